@@ -1,21 +1,67 @@
 //! Parses the ACL file (`aclfile`), in any encoding, at startup and for `ACL LOAD`.
 
+use std::fmt;
+
 use core_types::show_bytes;
 
 use super::selector::RuleError;
-use super::{Acl, User, is_word, rules_of};
+use super::{Acl, User, UserError, is_word, rules_of};
 
 /// Users by name.
 pub(crate) type Users = Vec<(Vec<u8>, User)>;
 
+/// The invalid lines of an ACL file, with their numbers. [`fmt::Display`] gives Redis's message.
+#[derive(Debug)]
+pub(crate) struct FileError {
+    file: String,
+    lines: Vec<(usize, LineError)>,
+}
+
+#[derive(Debug)]
+enum LineError {
+    NoKeyword,
+    InvalidName(Vec<u8>),
+    User(UserError),
+}
+
+impl fmt::Display for FileError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (number, error) in &self.lines {
+            let at = format!("{}:{number}", self.file);
+            match error {
+                LineError::NoKeyword => {
+                    write!(f, "{at} should start with user keyword followed by the username")
+                }
+                LineError::InvalidName(name) => {
+                    write!(f, "{at}: username '{}' contains invalid characters", show_bytes(name))
+                }
+                LineError::User(UserError::Duplicate(name)) => {
+                    write!(
+                        f,
+                        "WARNING: Duplicate user '{}' found on line {number}",
+                        String::from_utf8_lossy(name)
+                    )
+                }
+                // Quote only this kind of rule, because any other may contain a password.
+                LineError::User(UserError::Rule(rule, error @ RuleError::Unknown)) => {
+                    write!(f, "{at}: Error in applying operation '{}': {error}", show_bytes(rule))
+                }
+                LineError::User(UserError::Rule(_, error)) => write!(f, "{at}: {error}"),
+                LineError::User(error) => write!(f, "{at}: {}", error.to_string().trim_end_matches('.')),
+            }?;
+            f.write_str(". ")?;
+        }
+        f.write_str(
+            "WARNING: ACL errors detected, no change to the previously active ACL rules was performed",
+        )
+    }
+}
+
 /// Parses all users. A line is empty or `user name rule …`. There are no comments, since `ACL SAVE` rewrites
 /// the whole file.
-///
-/// # Errors
-/// Every error in the file, with its line number, in Redis's wording.
-pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<Users, String> {
+pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<Users, FileError> {
     let mut users = Users::new();
-    let mut wrong = String::new();
+    let mut lines = Vec::new();
     for (index, line) in text.split(|byte| *byte == b'\n').enumerate() {
         // Redis treats a line as a C string that ends at NUL.
         let line = trim(line.split(|byte| *byte == 0).next().unwrap_or_default(), b" \t\r");
@@ -25,36 +71,29 @@ pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<
         let number = index + 1;
         match read_user(line, all_channels) {
             Ok((name, _)) if users.iter().any(|(known, _)| known == name) => {
-                let name = String::from_utf8_lossy(name);
-                wrong += &format!("WARNING: Duplicate user '{name}' found on line {number}. ");
+                lines.push((number, LineError::User(UserError::Duplicate(name.to_vec()))));
             }
             Ok((name, user)) => users.push((name.to_vec(), user)),
-            Err(why) => wrong += &format!("{file}:{number}{why}. "),
+            Err(error) => lines.push((number, error)),
         }
     }
-    if wrong.is_empty() {
-        return Ok(users);
-    }
-    Err(wrong + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
+    if lines.is_empty() { Ok(users) } else { Err(FileError { file: file.to_owned(), lines }) }
 }
 
 /// Parses one line.
-fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), String> {
+fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), LineError> {
     let mut words = line.split(|byte| *byte == b' ');
     let (Some(b"user"), Some(name)) = (words.next(), words.next()) else {
-        return Err(" should start with user keyword followed by the username".into());
+        return Err(LineError::NoKeyword);
     };
     if !is_word(name) {
-        return Err(format!(": username '{}' contains invalid characters", show_bytes(name)));
+        return Err(LineError::InvalidName(name.to_vec()));
     }
     let mut user = User::new(all_channels);
-    for rule in rules_of(words).map_err(|why| format!(": {}", why.trim_end_matches('.')))? {
+    for rule in rules_of(words).map_err(LineError::User)? {
         let rule = trim(&rule, b"\t\r");
-        user.apply(rule, all_channels).map_err(|fault| match fault {
-            // Quote only this kind of rule, because any other may contain a password.
-            RuleError::Unknown => format!(": Error in applying operation '{}': {fault}", show_bytes(rule)),
-            _ => format!(": {fault}"),
-        })?;
+        user.apply(rule, all_channels)
+            .map_err(|error| LineError::User(UserError::Rule(rule.to_vec(), error)))?;
     }
     Ok((name, user))
 }
@@ -89,7 +128,7 @@ mod tests {
     use super::*;
 
     fn lines_of(text: &[u8]) -> Result<Vec<Vec<u8>>, String> {
-        let users = read_users("users.acl", text, false)?;
+        let users = read_users("users.acl", text, false).map_err(|error| error.to_string())?;
         Ok(users.iter().map(|(name, user)| user.line(name)).collect())
     }
 

@@ -38,7 +38,7 @@ pub(crate) use catalogue::is_command;
 pub(crate) use file::{Users, read_users};
 pub(crate) use journal::{Context, Denial, Journal, Reason};
 pub(crate) use selector::{Denied, Selector};
-pub(crate) use user::{User, is_word, rules_of};
+pub(crate) use user::{User, UserError, is_word, rules_of};
 
 /// Identifies a user for as long as it exists. The first ID is `default`, which is never deleted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use core_types::Args;
-use keyspace::{CommandSpec, Flags};
+use keyspace::{CommandSpec, Flags, KeyAccess};
 
 use super::catalogue;
 use crate::table::Call;
@@ -212,7 +212,7 @@ impl Selector {
         if !self.all_keys && spec.group != "pubsub" {
             let mut indexes = spec.key_places(args).enumerate();
             let denied =
-                indexes.find(|(nth, index)| !self.allows_key(&args[*index], spec.flags_of_key(args, *nth)));
+                indexes.find(|(nth, index)| !self.allows_key(&args[*index], spec.access_to_key(args, *nth)));
             if let Some((_, index)) = denied {
                 return Err(Denied::Key(index));
             }
@@ -232,10 +232,8 @@ impl Selector {
         self.all_keys || self.keys.iter().any(|known| known.read && known.pattern == b"*")
     }
 
-    fn allows_key(&self, key: &[u8], flags: &[&str]) -> bool {
-        let reads = flags.contains(&"access");
-        let writes = ["insert", "delete", "update"].iter().any(|flag| flags.contains(flag));
-        let fits = |known: &KeyPattern| (known.read || !reads) && (known.write || !writes);
+    fn allows_key(&self, key: &[u8], access: KeyAccess) -> bool {
+        let fits = |known: &KeyPattern| (known.read || !access.read) && (known.write || !access.write);
         self.all_keys || self.keys.iter().any(|known| fits(known) && keyspace::matches(&known.pattern, key))
     }
 

@@ -1,10 +1,40 @@
 //! One user: its credentials and permissions.
 
+use std::fmt;
+
 use core_types::Args;
 use sha2::{Digest, Sha256};
 
 use super::selector::{Denied, RuleError, Selector};
 use crate::table::Call;
+
+/// An invalid declaration of a user. [`fmt::Display`] gives Redis's message for a configuration file.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum UserError {
+    /// The selector that starts with this word has no closing parenthesis.
+    Unclosed(Vec<u8>),
+    Rule(Vec<u8>, RuleError),
+    /// The user of this name is declared twice.
+    Duplicate(Vec<u8>),
+}
+
+impl fmt::Display for UserError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = String::from_utf8_lossy;
+        match self {
+            UserError::Unclosed(word) => {
+                write!(f, "Unmatched parenthesis in acl selector starting at '{}'.", text(word))
+            }
+            UserError::Rule(rule, error) => write!(f, "Error in user declaration '{}': {error}", text(rule)),
+            UserError::Duplicate(name) => write!(
+                f,
+                "Error in user declaration '{}': Duplicate user found. A user can only be defined once in \
+                 config files",
+                text(name)
+            ),
+        }
+    }
+}
 
 /// A user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,14 +85,12 @@ impl User {
     }
 
     /// Parses a line `user name rule …`. `line` starts with the name.
-    pub(crate) fn from_line(line: &[Vec<u8>], all_channels: bool) -> Result<User, String> {
+    pub(crate) fn from_line(line: &[Vec<u8>], all_channels: bool) -> Result<User, UserError> {
         // `default` already exists, so Redis resets it, which sets `sanitize-payload`.
         let mut user = User { sanitize: line[0] == super::DEFAULT, ..User::new(all_channels) };
         let rules = rules_of(line[1..].iter().map(Vec::as_slice))?;
         for rule in rules {
-            user.apply(&rule, all_channels).map_err(|fault| {
-                format!("Error in user declaration '{}': {fault}", String::from_utf8_lossy(&rule))
-            })?;
+            user.apply(&rule, all_channels).map_err(|error| UserError::Rule(rule, error))?;
         }
         Ok(user)
     }
@@ -142,7 +170,7 @@ impl User {
 ///
 /// # Errors
 /// A parenthesis that is not closed.
-pub(crate) fn rules_of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Result<Vec<Vec<u8>>, String> {
+pub(crate) fn rules_of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Result<Vec<Vec<u8>>, UserError> {
     let mut rules: Vec<Vec<u8>> = Vec::new();
     let mut open: Option<(Vec<u8>, &[u8])> = None;
     for word in words {
@@ -159,10 +187,7 @@ pub(crate) fn rules_of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Result<Vec<
     }
     match open {
         None => Ok(rules),
-        Some((_, first)) => {
-            let first = String::from_utf8_lossy(first);
-            Err(format!("Unmatched parenthesis in acl selector starting at '{first}'."))
-        }
+        Some((_, first)) => Err(UserError::Unclosed(first.to_vec())),
     }
 }
 

@@ -11,14 +11,14 @@
 //!   over without the data if both offsets are 0.
 
 use core_types::{Args, LogLevel, NodeId, Offset};
+use keyspace::ErrorReply;
 
-use super::arguments::Refusal;
 use super::{Context, LinkId, Output};
 use crate::layers::election::manual::{Manual, Master, Start, Way, begin, pause};
 use crate::layers::safeguards::history::switchover_offset;
 
 /// `CLUSTER FAILOVER [FORCE | TAKEOVER]`
-pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let mode = match args.get(2) {
         None => Way::Plain,
         Some(option) if option.eq_ignore_ascii_case(b"force") => Way::Force,

@@ -2,8 +2,9 @@
 //! others.
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, NodeId, Slot};
+use keyspace::ErrorReply;
 
-use super::arguments::{Refusal, integer_at, known_at, text_at};
+use super::arguments::{integer_at, known_at, text_at};
 use super::state::Forgotten;
 use super::{Context, Flag, Output};
 use crate::layers::election::epochs::without_vote;
@@ -14,7 +15,7 @@ use crate::layers::wire::parse_integer;
 const FORGOTTEN_FOR: Millis = Millis::from_secs(60);
 
 /// `CLUSTER MEET ip port [bus port]`
-pub(crate) fn meet(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn meet(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let port = parse_integer(&args[3]);
     let port = port.ok_or_else(|| format!("ERR Invalid TCP base port specified: {}", text_at(args, 3)))?;
     let bus_port = match args.len() {
@@ -29,12 +30,15 @@ pub(crate) fn meet(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refu
             context.start_handshake(&ip.to_string(), port, bus_port, true);
             Ok(())
         }
-        _ => Err(format!("ERR Invalid node address specified: {}:{}", text_at(args, 2), text_at(args, 3))),
+        _ => {
+            Err(format!("ERR Invalid node address specified: {}:{}", text_at(args, 2), text_at(args, 3))
+                .into())
+        }
     }
 }
 
 /// `CLUSTER FORGET id`
-pub(crate) fn forget(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn forget(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let cluster = &*context.cluster;
     let is_relayed = |id| cluster.forgotten.get(&id).is_some_and(|gone| gone.relayed);
     if NodeId::parse(&args[2]).is_ok_and(|id| cluster.member(&id).is_none() && is_relayed(id)) {
@@ -54,7 +58,7 @@ pub(crate) fn forget(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Re
 }
 
 /// `CLUSTER REPLICATE id`
-pub(crate) fn replicate(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn replicate(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let cluster = &*context.cluster;
     let id = known_at(cluster, args, 2)?;
     if id == cluster.me() {
@@ -72,7 +76,7 @@ pub(crate) fn replicate(context: &mut Context<'_>, args: Args<'_>) -> Result<(),
 }
 
 /// `CLUSTER RESET [HARD | SOFT]`
-pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let hard = match args.get(2) {
         None => false,
         Some(keyword) if keyword.eq_ignore_ascii_case(b"hard") => true,
@@ -113,7 +117,7 @@ pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Ref
 }
 
 /// `CLUSTER SET-CONFIG-EPOCH epoch`
-pub(crate) fn set_config_epoch(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn set_config_epoch(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let number = integer_at(args, 2)?;
     let epoch =
         Epoch(u64::try_from(number).map_err(|_| format!("ERR Invalid config epoch specified: {number}"))?);
@@ -141,7 +145,7 @@ pub(crate) fn bump_epoch(context: &mut Context<'_>) -> String {
 }
 
 /// `CLUSTER COUNT-FAILURE-REPORTS id`
-pub(crate) fn count_failure_reports(context: &mut Context<'_>, args: Args<'_>) -> Result<i64, Refusal> {
+pub(crate) fn count_failure_reports(context: &mut Context<'_>, args: Args<'_>) -> Result<i64, ErrorReply> {
     let (now, timeout) = (context.now, context.config.cluster_node_timeout);
     let id = known_at(context.cluster, args, 2)?;
     let reports = context.cluster.member_mut(&id).map_or(0, |member| member.fail_reports.count(now, timeout));

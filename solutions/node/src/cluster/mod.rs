@@ -38,7 +38,7 @@ mod upstream;
 mod view;
 mod voter;
 
-pub(crate) use arguments::{Refusal, integer_at, known_at, text_at};
+pub(crate) use arguments::{integer_at, known_at, text_at};
 pub(crate) use machine::{Context, Data, LinkId, Output};
 pub(crate) use member::{Flag, Flags, Link, Member};
 pub(crate) use show::preferred_name;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use core_types::{Args, NodeId, Reply, Slot, SlotRange};
+use keyspace::ErrorReply;
 
-use super::arguments::{Refusal, known_at};
+use super::arguments::known_at;
 use super::{Cluster, Context, Flag, Member};
 use crate::config::{Config, EndpointType};
 use crate::layers::sharding::ranges;
@@ -170,7 +171,7 @@ impl Context<'_> {
     }
 
     /// `CLUSTER REPLICAS id`: one line per replica.
-    pub(crate) fn replicas(&self, args: Args<'_>) -> Result<Vec<String>, Refusal> {
+    pub(crate) fn replicas(&self, args: Args<'_>) -> Result<Vec<String>, ErrorReply> {
         let id = known_at(self.cluster, args, 2)?;
         if self.cluster.member(&id).is_some_and(|member| member.flags.has(Flag::Replica)) {
             return Err("ERR The specified node is not a master".into());

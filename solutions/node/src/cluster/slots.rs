@@ -1,8 +1,9 @@
 //! Commands that assign slots: `CLUSTER ADDSLOTS`, `DELSLOTS`, `FLUSHSLOTS` and `SETSLOT`.
 
 use core_types::{Args, LogLevel, NodeId, Slot, SlotSet};
+use keyspace::ErrorReply;
 
-use super::arguments::{Refusal, known_at, member_at, slot_at, text_at};
+use super::arguments::{known_at, member_at, slot_at, text_at};
 use super::{Cluster, Context, Output};
 use crate::layers::redirection::{Effects, Moving, SetSlot, SlotState};
 
@@ -16,14 +17,16 @@ fn is_range(args: Args<'_>) -> bool {
 }
 
 /// `CLUSTER ADDSLOTS`, `ADDSLOTSRANGE`, `DELSLOTS`, `DELSLOTSRANGE`. An error changes no slot.
-pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let delete = args[1].to_ascii_lowercase().starts_with(b"del");
     let mut ranges = Vec::new();
     if is_range(args) {
         for index in (2..args.len()).step_by(2) {
             let (first, last) = (slot_at(args, index)?, slot_at(args, index + 1)?);
             if first > last {
-                return Err(format!("ERR start slot number {first} is greater than end slot number {last}"));
+                return Err(
+                    format!("ERR start slot number {first} is greater than end slot number {last}").into()
+                );
             }
             ranges.push((first, last));
         }
@@ -39,9 +42,11 @@ pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Re
     let named = ranges.iter().flat_map(|(first, last)| first.number()..=last.number());
     for slot in named.filter_map(Slot::new) {
         match (cluster.owner(slot), delete) {
-            (None, true) => return Err(format!("ERR Slot {slot} is already unassigned")),
-            (Some(_), false) => return Err(format!("ERR Slot {slot} is already busy")),
-            _ if !chosen.insert(slot) => return Err(format!("ERR Slot {slot} specified multiple times")),
+            (None, true) => return Err(format!("ERR Slot {slot} is already unassigned").into()),
+            (Some(_), false) => return Err(format!("ERR Slot {slot} is already busy").into()),
+            _ if !chosen.insert(slot) => {
+                return Err(format!("ERR Slot {slot} specified multiple times").into());
+            }
             _ => {}
         }
     }
@@ -64,7 +69,7 @@ pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Re
 }
 
 /// `CLUSTER FLUSHSLOTS`
-pub(crate) fn flush(context: &mut Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn flush(context: &mut Context<'_>) -> Result<(), ErrorReply> {
     if context.data.keys > 0 {
         return Err("ERR DB must be empty to perform CLUSTER FLUSHSLOTS.".into());
     }
@@ -79,7 +84,7 @@ pub(crate) fn flush(context: &mut Context<'_>) -> Result<(), Refusal> {
 }
 
 /// `CLUSTER SETSLOT slot (MIGRATING id | IMPORTING id | STABLE | NODE id)`
-pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
+pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let cluster = &mut *context.cluster;
     if !cluster.myself().is_master() {
         return Err("ERR Please use SETSLOT only with masters.".into());
@@ -128,8 +133,8 @@ fn change(
     args: Args<'_>,
     slot: Slot,
     state: &mut SlotState<NodeId>,
-) -> Result<Effects, Refusal> {
-    let text = |error: crate::layers::redirection::SetSlotError| error.text(slot);
+) -> Result<Effects, ErrorReply> {
+    let text = |error: crate::layers::redirection::SetSlotError| ErrorReply::from(error.text(slot));
     let two_sided: Option<fn(NodeId) -> SetSlot<NodeId>> = match () {
         () if args.len() == 5 && args.is(3, "migrating") => Some(SetSlot::Migrating),
         () if args.len() == 5 && args.is(3, "importing") => Some(SetSlot::Importing),
@@ -152,7 +157,7 @@ fn change(
     }
 }
 
-fn master(cluster: &Cluster, id: NodeId) -> Result<NodeId, Refusal> {
+fn master(cluster: &Cluster, id: NodeId) -> Result<NodeId, ErrorReply> {
     match cluster.member(&id) {
         Some(member) if !member.flags.has(super::Flag::Replica) => Ok(id),
         _ => Err("ERR Target node is not a master".into()),

@@ -14,7 +14,7 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 
 use bus::{Bitmap, KINDS};
-use core_types::{Epoch, Millis, NodeId, Slot, SlotSet};
+use core_types::{Broken, Epoch, Millis, NodeId, Slot, SlotSet};
 
 use super::bus::Bus;
 use super::candidate::Election;
@@ -345,27 +345,29 @@ impl Cluster {
     }
 
     /// Checks the invariants, and returns the first violation.
-    pub(crate) fn check(&self) -> Result<(), String> {
-        let Some(myself) = self.members.get(&self.me) else { return Err("we are no member".into()) };
+    pub(crate) fn check(&self) -> Result<(), Broken> {
+        let broken =
+            |detail: String| Err(Broken::new("what a node knows of its cluster agrees with itself", detail));
+        let Some(myself) = self.members.get(&self.me) else { return broken("we are no member".into()) };
         if !myself.flags.has(Flag::Myself) {
-            return Err("our own entry is not marked".into());
+            return broken("our own entry is not marked".into());
         }
         // Checking 16,384 slots is slow, so do it only after a change. Every change of owner is counted.
         let changed = self.checked.replace(Some(self.last_change)) != Some(self.last_change);
         for (id, member) in &self.members {
             if member.id != *id {
-                return Err(format!("{} stands under {id}", member.id));
+                return broken(format!("{} stands under {id}", member.id));
             }
             if !changed {
                 continue;
             }
             if let Some(slot) = self.owners.missing(*id, &member.slots) {
-                return Err(format!("{id} and the table disagree about {slot:?}"));
+                return broken(format!("{id} and the table disagree about {slot:?}"));
             }
         }
         let counted: usize = self.members.values().map(|member| member.slots.len()).sum();
         if counted != self.owners.assigned() {
-            return Err(format!("{} slots have owners, members have {counted}", self.owners.assigned()));
+            return broken(format!("{} slots have owners, members have {counted}", self.owners.assigned()));
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! The form in which cluster nodes are identified to clients.
 
 use super::Choice;
+use super::error::ValueError;
 
 /// `cluster-preferred-endpoint-type`
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,7 +20,7 @@ impl Choice for EndpointType {
 }
 
 /// Validates an announced host name (`isValidAnnouncedHostname` in Redis's `config.c`).
-pub(super) fn announced_name(name: &str) -> Result<(), String> {
+pub(super) fn announced_name(name: &str) -> Result<(), ValueError> {
     if name.len() >= 256 {
         return Err("Hostnames must be less than 256 characters".into());
     }

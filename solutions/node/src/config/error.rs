@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::{NAME, VERSION};
+use crate::acl::UserError;
 
 /// How many characters of a line an error quotes.
 const EXCERPT: usize = 300;
@@ -55,6 +56,48 @@ impl fmt::Display for LoadError {
 }
 
 impl std::error::Error for LoadError {}
+
+/// Why the value of a directive is invalid. [`fmt::Display`] gives the message of Redis's `config.c`.
+#[derive(Debug)]
+pub(crate) enum ValueError {
+    ArgumentCount,
+    NotYesOrNo,
+    NotAnInteger,
+    NotAMemoryValue,
+    OutOfRange {
+        min: i64,
+        max: i64,
+    },
+    NotOneOf(Vec<&'static str>),
+    User(UserError),
+    /// It breaks a rule of this one directive, which the message states.
+    Rule(&'static str),
+}
+
+impl From<&'static str> for ValueError {
+    fn from(message: &'static str) -> ValueError {
+        ValueError::Rule(message)
+    }
+}
+
+impl fmt::Display for ValueError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ValueError::ArgumentCount => f.write_str("wrong number of arguments"),
+            ValueError::NotYesOrNo => f.write_str("argument must be 'yes' or 'no'"),
+            ValueError::NotAnInteger => f.write_str("argument couldn't be parsed into an integer"),
+            ValueError::NotAMemoryValue => f.write_str("argument must be a memory value"),
+            ValueError::OutOfRange { min, max } => {
+                write!(f, "argument must be between {min} and {max} inclusive")
+            }
+            ValueError::NotOneOf(words) => {
+                write!(f, "argument(s) must be one of the following: {}", words.join(", "))
+            }
+            ValueError::User(error) => write!(f, "{error}"),
+            ValueError::Rule(message) => f.write_str(message),
+        }
+    }
+}
 
 /// Shortens a line and escapes its control characters, so that it is safe to print in a terminal.
 pub fn excerpt(line: &str) -> String {

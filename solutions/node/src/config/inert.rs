@@ -2,8 +2,9 @@
 //! but have no effect. The startup log lists those that differ from Redis's default.
 
 use super::Config;
+use super::error::ValueError;
 use super::table::{Change, Directive, INT_MAX, Kind, all, directive, hidden, renamed};
-use super::values::{self, WRONG_NUMBER};
+use super::values;
 
 /// The values that an inert directive accepts.
 pub(super) enum Shape {
@@ -16,16 +17,16 @@ pub(super) enum Shape {
     Word(&'static [&'static str]),
     Text,
     /// Several words, possibly in one argument. The function validates them and returns the value to show.
-    Words(fn(&[&str]) -> Result<String, String>),
+    Words(fn(&[&str]) -> Result<String, ValueError>),
 }
 
 impl Shape {
     /// Validates a value, and returns it as `CONFIG GET` shows it.
-    pub(super) fn read(&self, words: &[&str]) -> Result<String, String> {
+    pub(super) fn read(&self, words: &[&str]) -> Result<String, ValueError> {
         if let Shape::Words(read) = self {
             return read(words);
         }
-        let &[word] = words else { return Err(WRONG_NUMBER.into()) };
+        let &[word] = words else { return Err(ValueError::ArgumentCount) };
         Ok(match *self {
             Shape::YesNo => values::show_yes_or_no(values::yes_or_no(word)?),
             Shape::Number(min, max) => values::in_range(values::integer(word)?, min, max)?.to_string(),
@@ -58,7 +59,7 @@ pub(super) const fn inert(
 }
 
 /// Ignoring a request for TLS would be unsafe, so it is rejected.
-fn no_tls_port(words: &[&str]) -> Result<String, String> {
+fn no_tls_port(words: &[&str]) -> Result<String, ValueError> {
     let port = Shape::Number(0, 65535).read(words)?;
     if port == "0" {
         Ok(port)
@@ -67,7 +68,7 @@ fn no_tls_port(words: &[&str]) -> Result<String, String> {
     }
 }
 
-fn no_tls(words: &[&str]) -> Result<String, String> {
+fn no_tls(words: &[&str]) -> Result<String, ValueError> {
     let wanted = Shape::YesNo.read(words)?;
     if wanted == "no" { Ok(wanted) } else { Err("there is no TLS here: links would not be encrypted".into()) }
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use core_types::Millis;
 use keyspace::{Evict, Keyspace, Usage};
 
+use super::error::ValueError;
 use super::{Choice, Config, values};
 
 /// The eviction policy (`maxmemory-policy`).
@@ -58,8 +59,8 @@ impl fmt::Display for ClientsLimit {
     }
 }
 
-pub(super) fn set_clients_limit(config: &mut Config, words: &[&str]) -> Result<(), String> {
-    let &[word] = words else { return Err(values::WRONG_NUMBER.into()) };
+pub(super) fn set_clients_limit(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
+    let &[word] = words else { return Err(ValueError::ArgumentCount) };
     let percent = word.strip_suffix('%').and_then(|number| number.parse::<u64>().ok());
     config.maxmemory_clients = match percent {
         Some(percent @ 0..=100) => ClientsLimit::Percent(percent as u8),
@@ -181,7 +182,7 @@ pub(super) fn show_output_limits(config: &Config) -> String {
     shown.collect::<Vec<_>>().join(" ")
 }
 
-pub(super) fn set_output_limits(config: &mut Config, words: &[&str]) -> Result<(), String> {
+pub(super) fn set_output_limits(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
     if words.is_empty() || !words.len().is_multiple_of(4) {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }
@@ -196,9 +197,7 @@ pub(super) fn set_output_limits(config: &mut Config, words: &[&str]) -> Result<(
         let bytes = |word| values::memory(word).ok().and_then(|bytes| u64::try_from(bytes).ok());
         let seconds = four[3].parse::<u32>().ok();
         let (Some(hard), Some(soft), Some(seconds)) = (bytes(four[1]), bytes(four[2]), seconds) else {
-            return Err(
-                "Error in hard, soft or soft_seconds setting in buffer limit configuration.".to_string()
-            );
+            return Err("Error in hard, soft or soft_seconds setting in buffer limit configuration.".into());
         };
         limits[class] = OutputLimit { hard, soft, patience: Millis::from_secs(u64::from(seconds)) };
     }

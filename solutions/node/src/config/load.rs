@@ -4,6 +4,7 @@ use std::path::Path;
 use core_types::show_bytes;
 use solution_0::split_inline;
 
+use super::error::ValueError;
 use super::{Config, LoadError, Mode, WrongLine, table};
 
 /// An input that the driver must read, because this crate does no I/O.
@@ -182,7 +183,7 @@ impl<'r> Loader<'r> {
                         self.stop_at(&location, format!("{why}. Too many errors: the rest was not read"))
                     );
                 }
-                self.wrong.push(WrongLine { why, ..location });
+                self.wrong.push(WrongLine { why: why.to_string(), ..location });
             }
         }
         Ok(())
@@ -200,14 +201,17 @@ impl<'r> Loader<'r> {
         line: &[u8],
         location: &WrongLine,
         depth: usize,
-    ) -> Result<Result<(), String>, LoadError> {
+    ) -> Result<Result<(), ValueError>, LoadError> {
         let Ok(words) = split_inline(line) else {
             return Ok(Err("Unbalanced quotes in configuration line".into()));
         };
         let words = words.as_args();
         if words.is(0, "user") && words.len() > 1 {
             // Names, patterns and passwords of users are bytes, as in `ACL SETUSER`.
-            return Ok(self.config.add_user(words.iter().skip(1).map(<[u8]>::to_vec).collect()));
+            return Ok(self
+                .config
+                .add_user(words.iter().skip(1).map(<[u8]>::to_vec).collect())
+                .map_err(ValueError::User));
         }
         let words: Result<Vec<&str>, _> = words.iter().map(std::str::from_utf8).collect();
         let Ok(words) = words else { return Ok(Err("argument must be UTF-8 text".into())) };
@@ -244,7 +248,7 @@ impl<'r> Loader<'r> {
         }
     }
 
-    fn take_directive(&mut self, name: &str, values: &[&str]) -> Result<(), String> {
+    fn take_directive(&mut self, name: &str, values: &[&str]) -> Result<(), ValueError> {
         let Some(directive) = table::find(name) else { return self.config.take_other(name, values) };
         self.given.push(directive.name);
         // A single argument may contain all the words.
@@ -283,10 +287,10 @@ impl<'r> Loader<'r> {
     /// Runs the checks that need all lines.
     fn check_all(&mut self) {
         if let Some(lines) = &self.config.sentinel
-            && let Err((location, why)) = crate::sentinel::Sentinel::check(lines)
-            && let Some(line) = self.sentinel.get(location)
+            && let Err((index, why)) = crate::sentinel::Sentinel::check(lines)
+            && let Some(line) = self.sentinel.get(index)
         {
-            self.wrong.push(WrongLine { why, ..line.clone() });
+            self.wrong.push(WrongLine { why: why.into(), ..line.clone() });
         }
         // In a cluster, `nodes.conf` determines the master.
         if self.config.cluster_enabled
@@ -315,7 +319,8 @@ impl Loader<'_> {
         let text = text.map_err(|why| {
             LoadError::Users(format!("Error loading ACLs, opening file '{aclfile}': {why}"))
         })?;
-        crate::acl::read_users(aclfile, &text, *acl_opens_channels).map_err(LoadError::Users)?;
+        crate::acl::read_users(aclfile, &text, *acl_opens_channels)
+            .map_err(|error| LoadError::Users(error.to_string()))?;
         *users_file = Some(text);
         Ok(())
     }

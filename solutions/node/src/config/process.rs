@@ -1,7 +1,8 @@
 //! Directives about the process: supervision, OOM score, shutdown signals and socket permissions.
 
 use super::Config;
-use super::values::{self, Choice, WRONG_NUMBER};
+use super::error::ValueError;
+use super::values::{self, Choice};
 
 /// The supervisor to notify when the process is ready (`supervised`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -42,8 +43,8 @@ impl Choice for OomScoreMode {
 }
 
 /// `oom-score-adj-values`: for a master, a replica and a background child.
-pub(super) fn set_oom_scores(config: &mut Config, words: &[&str]) -> Result<(), String> {
-    let &[master, replica, saving] = words else { return Err(WRONG_NUMBER.into()) };
+pub(super) fn set_oom_scores(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
+    let &[master, replica, saving] = words else { return Err(ValueError::ArgumentCount) };
     let mut scores = [0; 3];
     for (score, word) in scores.iter_mut().zip([master, replica, saving]) {
         *score = word
@@ -80,7 +81,7 @@ impl ShutdownOn {
     }
 }
 
-pub(super) fn set_shutdown(of: &mut ShutdownOn, words: &[&str]) -> Result<(), String> {
+pub(super) fn set_shutdown(of: &mut ShutdownOn, words: &[&str]) -> Result<(), ValueError> {
     const WORDS: &[&str] = &["default", "save", "nosave", "now", "force"];
     let mut wanted = ShutdownOn::default();
     // An empty list gets the same error as an unknown word.
@@ -104,8 +105,8 @@ pub(super) fn set_shutdown(of: &mut ShutdownOn, words: &[&str]) -> Result<(), St
 }
 
 /// `unixsocketperm`: an octal number, as `chmod` takes it.
-pub(super) fn set_permissions(config: &mut Config, words: &[&str]) -> Result<(), String> {
-    let &[word] = words else { return Err(WRONG_NUMBER.into()) };
+pub(super) fn set_permissions(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
+    let &[word] = words else { return Err(ValueError::ArgumentCount) };
     let Ok(number) = i64::from_str_radix(word, 8) else {
         return Err("argument couldn't be parsed as an octal number".into());
     };

@@ -1,7 +1,8 @@
 //! Configuration lines that `CONFIG` does not know, such as `rename-command` and `user`.
 
+use super::error::ValueError;
 use super::{Config, values};
-use crate::acl::{self, User};
+use crate::acl::{self, User, UserError};
 
 /// Directives of earlier versions that are now ignored (`deprecated_configs` in Redis's `config.c`).
 const DEPRECATED: [&str; 3] =
@@ -9,7 +10,7 @@ const DEPRECATED: [&str; 3] =
 
 impl Config {
     /// Applies a line that is not in the table of directives. `name` is in lower case.
-    pub(super) fn take_other(&mut self, name: &str, values: &[&str]) -> Result<(), String> {
+    pub(super) fn take_other(&mut self, name: &str, values: &[&str]) -> Result<(), ValueError> {
         match (name, values) {
             ("enable-test-partition", [value]) => {
                 self.enable_test_partition = values::yes_or_no(value)?;
@@ -26,19 +27,16 @@ impl Config {
     }
 
     /// Adds a line `user name rule …`. `line` starts with the name.
-    pub(super) fn add_user(&mut self, line: Vec<Vec<u8>>) -> Result<(), String> {
+    pub(super) fn add_user(&mut self, line: Vec<Vec<u8>>) -> Result<(), UserError> {
         if self.users.iter().any(|user| user[0] == line[0]) {
-            return Err(format!(
-                "Error in user declaration '{}': Duplicate user found. A user can only be defined once in config files",
-                String::from_utf8_lossy(&line[0])
-            ));
+            return Err(UserError::Duplicate(line[0].clone()));
         }
         User::from_line(&line, self.acl_opens_channels)?;
         self.users.push(line);
         Ok(())
     }
 
-    fn rename_command(&mut self, old: &str, new: &str) -> Result<(), String> {
+    fn rename_command(&mut self, old: &str, new: &str) -> Result<(), ValueError> {
         let (old, new) = (old.to_ascii_lowercase(), new.to_ascii_lowercase());
         // Accept commands that only Redis has, so that its files load. Any other name is a typo.
         let exists = |name: &str| acl::is_command(name.as_bytes());

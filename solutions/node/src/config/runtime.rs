@@ -1,4 +1,7 @@
+use std::fmt::Display;
+
 use core_types::Args;
+use keyspace::ErrorReply;
 
 use super::Config;
 use super::table::{Change, Directive, all, find};
@@ -81,14 +84,14 @@ impl Config {
                 return Err(format!("ERR Unknown option or number of arguments for CONFIG SET - '{name}'"));
             };
             match directive.change {
-                Change::AtStart => return Err(failed(&name, "can't set immutable config")),
+                Change::AtStart => return Err(failed(&name, "can't set immutable config").into()),
                 Change::Protected if !self.enable_protected_configs.allows(local) => {
-                    return Err(failed(&name, "can't set protected config"));
+                    return Err(failed(&name, "can't set protected config").into());
                 }
                 Change::Protected | Change::Any => {}
             }
             if chosen.iter().any(|(other, ..)| other.eq_ignore_ascii_case(&name)) {
-                return Err(failed(&name, "duplicate parameter"));
+                return Err(failed(&name, "duplicate parameter").into());
             }
             chosen.push((name, directive, pair[1]));
         }
@@ -96,7 +99,7 @@ impl Config {
         for (name, directive, value) in &chosen {
             let value =
                 std::str::from_utf8(value).map_err(|_| failed(name, "argument must be UTF-8 text"))?;
-            directive.set_value(&mut next, value).map_err(|why| failed(name, &why))?;
+            directive.set_value(&mut next, value).map_err(|why| failed(name, why))?;
         }
         let old_notes = self.notes();
         *self = next;
@@ -108,6 +111,6 @@ impl Config {
 }
 
 /// The error reply for a `CONFIG SET` that failed because of the directive `name`.
-pub(crate) fn failed(name: &str, why: &str) -> String {
-    format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {why}")
+pub(crate) fn failed(name: &str, why: impl Display) -> ErrorReply {
+    format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {why}").into()
 }

@@ -2,11 +2,12 @@ use core_types::Millis;
 
 use super::Config;
 use super::endpoints::announced_name;
+use super::error::ValueError;
 use super::inert::{INERT, Shape};
 use super::limits;
 use super::newer::{self, NEWER};
 use super::process;
-use super::values::{self, Choice, WRONG_NUMBER};
+use super::values::{self, Choice};
 use super::words::{
     any_text, plain_append_name, plain_file_name, plain_folder_name, set_bind, set_events, set_replicaof,
     set_save, show_replicaof, show_save,
@@ -36,13 +37,13 @@ pub(super) enum Change {
 
 pub(super) enum Kind {
     /// Takes one word.
-    Word { get: fn(&Config) -> String, set: fn(&mut Config, &str) -> Result<(), String> },
+    Word { get: fn(&Config) -> String, set: fn(&mut Config, &str) -> Result<(), ValueError> },
     /// An integer in a range. With `memory`, it is a byte count with an optional unit.
     Number { get: fn(&Config) -> i64, set: fn(&mut Config, i64), min: i64, max: i64, memory: bool },
     /// Validated, stored and shown, but without effect, because the feature does not exist here.
     Inert { name: &'static str, shape: Shape, default: &'static str },
     /// Takes several words, or one argument that holds them.
-    Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), String> },
+    Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), ValueError> },
 }
 
 impl Directive {
@@ -63,7 +64,7 @@ impl Directive {
     }
 
     /// Sets it from the single argument of `CONFIG SET`. After an error nothing has changed.
-    pub(super) fn set_value(&self, config: &mut Config, value: &str) -> Result<(), String> {
+    pub(super) fn set_value(&self, config: &mut Config, value: &str) -> Result<(), ValueError> {
         match self.takes_words() {
             true => self.set(config, &value.split(' ').collect::<Vec<_>>()),
             false => self.set(config, &[value]),
@@ -71,7 +72,7 @@ impl Directive {
     }
 
     /// Sets it from the words after its name. After an error nothing has changed.
-    pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), String> {
+    pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
         match (&self.kind, words) {
             (Kind::Words { set, .. }, _) => set(config, words)?,
             (Kind::Inert { name, shape, .. }, _) => drop(config.inert.insert(name, shape.read(words)?)),
@@ -81,7 +82,7 @@ impl Directive {
                 // As in Redis, a size that overflows 64 bits is reported as out of range.
                 set(config, values::in_range(number, min, max)?);
             }
-            _ => return Err(WRONG_NUMBER.into()),
+            _ => return Err(ValueError::ArgumentCount),
         }
         Ok(())
     }

@@ -2,17 +2,13 @@
 
 use core_types::LogLevel;
 
-/// The texts of Redis's `config.c`.
-pub(super) const WRONG_NUMBER: &str = "wrong number of arguments";
-const NOT_YES_OR_NO: &str = "argument must be 'yes' or 'no'";
-const NOT_AN_INTEGER: &str = "argument couldn't be parsed into an integer";
-const NOT_A_MEMORY_VALUE: &str = "argument must be a memory value";
+use super::error::ValueError;
 
-pub(super) fn yes_or_no(text: &str) -> Result<bool, String> {
+pub(super) fn yes_or_no(text: &str) -> Result<bool, ValueError> {
     match text {
         _ if text.eq_ignore_ascii_case("yes") => Ok(true),
         _ if text.eq_ignore_ascii_case("no") => Ok(false),
-        _ => Err(NOT_YES_OR_NO.into()),
+        _ => Err(ValueError::NotYesOrNo),
     }
 }
 
@@ -21,16 +17,16 @@ pub(super) fn show_yes_or_no(value: bool) -> String {
 }
 
 /// Parses an integer in canonical form only: no `+1`, no `01`, no spaces.
-pub(super) fn integer(text: &str) -> Result<i64, String> {
+pub(super) fn integer(text: &str) -> Result<i64, ValueError> {
     match text.parse::<i64>() {
         Ok(number) if number.to_string() == text => Ok(number),
-        _ => Err(NOT_AN_INTEGER.into()),
+        _ => Err(ValueError::NotAnInteger),
     }
 }
 
 /// Parses a byte count with an optional unit: `k` is 1000, `kb` is 1024, and so on up to `gb`. An overflow
 /// yields -1, which then fails the range check.
-pub(super) fn memory(text: &str) -> Result<i64, String> {
+pub(super) fn memory(text: &str) -> Result<i64, ValueError> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
     let (number, unit) = text.split_at(digits);
     let factor: u64 = match unit.to_ascii_lowercase().as_str() {
@@ -41,28 +37,24 @@ pub(super) fn memory(text: &str) -> Result<i64, String> {
         "mb" => 1 << 20,
         "g" => 1_000_000_000,
         "gb" => 1 << 30,
-        _ => return Err(NOT_A_MEMORY_VALUE.into()),
+        _ => return Err(ValueError::NotAMemoryValue),
     };
     if number.is_empty() {
-        return Err(NOT_A_MEMORY_VALUE.into());
+        return Err(ValueError::NotAMemoryValue);
     }
     let bytes = number.parse::<u64>().ok().and_then(|number| number.checked_mul(factor));
     // -1 is in no directive's range.
     Ok(bytes.and_then(|bytes| i64::try_from(bytes).ok()).unwrap_or(-1))
 }
 
-pub(super) fn in_range(number: i64, min: i64, max: i64) -> Result<i64, String> {
-    if (min..=max).contains(&number) {
-        Ok(number)
-    } else {
-        Err(format!("argument must be between {min} and {max} inclusive"))
-    }
+pub(super) fn in_range(number: i64, min: i64, max: i64) -> Result<i64, ValueError> {
+    if (min..=max).contains(&number) { Ok(number) } else { Err(ValueError::OutOfRange { min, max }) }
 }
 
 /// The index of `text` in `words`, ignoring case.
-pub(super) fn index_in(text: &str, words: &[&str]) -> Result<usize, String> {
+pub(super) fn index_in(text: &str, words: &[&'static str]) -> Result<usize, ValueError> {
     let found = words.iter().position(|word| text.eq_ignore_ascii_case(word));
-    found.ok_or_else(|| format!("argument(s) must be one of the following: {}", words.join(", ")))
+    found.ok_or_else(|| ValueError::NotOneOf(words.to_vec()))
 }
 
 /// A value that is written as one of a few words.
@@ -74,7 +66,7 @@ pub(crate) trait Choice: Copy + PartialEq + 'static {
         Self::WORDS.iter().find(|(_, value)| *value == self).expect("every value has a word").0
     }
 
-    fn read(text: &str) -> Result<Self, String> {
+    fn read(text: &str) -> Result<Self, ValueError> {
         let words: Vec<&str> = Self::WORDS.iter().map(|(word, _)| *word).collect();
         Ok(Self::WORDS[index_in(text, &words)?].1)
     }
@@ -90,7 +82,7 @@ impl Choice for LogLevel {
 }
 
 /// Parses numbers from 0 to 100 into their shortest form. A single empty word gives an empty list.
-pub(super) fn percentiles(words: &[&str]) -> Result<String, String> {
+pub(super) fn percentiles(words: &[&str]) -> Result<String, ValueError> {
     let mut shown = Vec::new();
     for word in words.iter().filter(|_| words != [""]) {
         match word.parse::<f64>() {
@@ -107,7 +99,7 @@ pub(super) fn percentiles(words: &[&str]) -> Result<String, String> {
 }
 
 /// `900 1 300 10`: pairs of seconds and changes; a single empty word clears them.
-pub(super) fn save_points(words: &[&str]) -> Result<Vec<(u64, u64)>, String> {
+pub(super) fn save_points(words: &[&str]) -> Result<Vec<(u64, u64)>, ValueError> {
     const INVALID: &str = "Invalid save parameters";
     if words == [""] {
         return Ok(Vec::new());
@@ -118,6 +110,6 @@ pub(super) fn save_points(words: &[&str]) -> Result<Vec<(u64, u64)>, String> {
     let number = |text: &str, min: u64| text.parse::<u64>().ok().filter(|number| *number >= min);
     words
         .chunks(2)
-        .map(|pair| number(pair[0], 1).zip(number(pair[1], 0)).ok_or_else(|| INVALID.to_owned()))
+        .map(|pair| number(pair[0], 1).zip(number(pair[1], 0)).ok_or_else(|| INVALID.into()))
         .collect()
 }

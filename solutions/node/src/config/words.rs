@@ -4,38 +4,39 @@ use core_types::Endpoint;
 use keyspace::Classes;
 
 use super::Config;
-use super::values::{self, WRONG_NUMBER};
+use super::error::ValueError;
+use super::values;
 
-pub(super) fn any_text(_: &str) -> Result<(), String> {
+pub(super) fn any_text(_: &str) -> Result<(), ValueError> {
     Ok(())
 }
 
-pub(super) fn plain_file_name(name: &str) -> Result<(), String> {
+pub(super) fn plain_file_name(name: &str) -> Result<(), ValueError> {
     if name.contains(['/', '\\']) {
         return Err("dbfilename can't be a path, just a filename".into());
     }
     Ok(())
 }
 
-pub(super) fn plain_append_name(name: &str) -> Result<(), String> {
+pub(super) fn plain_append_name(name: &str) -> Result<(), ValueError> {
     if name.is_empty() || name.contains(['/', '\\']) {
         return Err("appendfilename can't be a path, just a filename".into());
     }
     Ok(())
 }
 
-pub(super) fn plain_folder_name(name: &str) -> Result<(), String> {
+pub(super) fn plain_folder_name(name: &str) -> Result<(), ValueError> {
     if name.is_empty() || name.contains(['/', '\\']) {
         return Err("appenddirname can't be a path, just a dirname".into());
     }
     Ok(())
 }
 
-pub(super) fn set_bind(config: &mut Config, words: &[&str]) -> Result<(), String> {
+pub(super) fn set_bind(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
     /// Redis's CONFIG_BINDADDR_MAX.
     const MAX_ADDRESSES: usize = 16;
     if words.is_empty() {
-        return Err(WRONG_NUMBER.into());
+        return Err(ValueError::ArgumentCount);
     }
     if words.len() > MAX_ADDRESSES {
         return Err("Too many bind addresses specified.".into());
@@ -48,8 +49,8 @@ pub(super) fn show_replicaof(config: &Config) -> String {
     config.replicaof.as_ref().map(|master| format!("{} {}", master.host, master.port)).unwrap_or_default()
 }
 
-pub(super) fn set_replicaof(config: &mut Config, words: &[&str]) -> Result<(), String> {
-    let &[host, port] = words else { return Err(WRONG_NUMBER.into()) };
+pub(super) fn set_replicaof(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
+    let &[host, port] = words else { return Err(ValueError::ArgumentCount) };
     if host.eq_ignore_ascii_case("no") && port.eq_ignore_ascii_case("one") {
         config.replicaof = None;
         return Ok(());
@@ -59,8 +60,8 @@ pub(super) fn set_replicaof(config: &mut Config, words: &[&str]) -> Result<(), S
     Ok(())
 }
 
-pub(super) fn set_events(config: &mut Config, words: &[&str]) -> Result<(), String> {
-    let &[flags] = words else { return Err(WRONG_NUMBER.into()) };
+pub(super) fn set_events(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
+    let &[flags] = words else { return Err(ValueError::ArgumentCount) };
     let classes = Classes::parse(flags);
     config.notify_keyspace_events = classes.ok_or("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.")?;
     Ok(())
@@ -72,7 +73,7 @@ pub(super) fn show_save(config: &Config) -> String {
     points.join(" ")
 }
 
-pub(super) fn set_save(config: &mut Config, words: &[&str]) -> Result<(), String> {
+pub(super) fn set_save(config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
     config.save = values::save_points(words)?;
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Parsing and executing commands. The consequences of a write are in [`propagate`](super::propagate).
 
 use core_types::{Args, ExpiredKey, LogLevel, Origin, Reply};
-use keyspace::{Ctx, Flags, Handler};
+use keyspace::{Ctx, ErrorReply, Flags, Handler};
 
 use crate::layers::one_replica::{CommandTraits, Gate, Refusal, expired_key, may_run};
 use crate::layers::wire::{Encoder, Limits};
@@ -11,6 +11,7 @@ use crate::node::conn::{Conn, Input, Kind, Replies};
 use crate::node::events::OUTPUT_HIGH_WATER;
 use crate::node::http::is_http;
 use crate::node::pubsub::subscriber_error;
+use crate::node::spikes::LatencyEvent;
 use crate::table::{Call, Run};
 
 impl Node {
@@ -188,7 +189,7 @@ impl Node {
             self.stats.count_error(&conn.out[begin + 1..]);
         }
         let is_fast = call.spec.flags.contains(Flags::FAST);
-        self.note_latency(if is_fast { "fast-command" } else { "command" }, took);
+        self.note_latency(if is_fast { LatencyEvent::FastCommand } else { LatencyEvent::Command }, took);
         if took as i64 >= self.config.slowlog_log_slower_than
             && self.config.slowlog_log_slower_than >= 0
             && !call.spec.flags.contains(Flags::SKIP_SLOWLOG)
@@ -235,7 +236,7 @@ impl Node {
     }
 
     /// Checks whether the node's current state allows this client to run this command.
-    pub(crate) fn admit(&self, conn: &Conn, call: Call) -> Result<(), String> {
+    pub(crate) fn admit(&self, conn: &Conn, call: Call) -> Result<(), ErrorReply> {
         let spec = call.spec;
         // `EXEC` is admitted only if each of the queued commands would be.
         let queued = conn.transaction.as_ref().filter(|_| spec.name == "exec");
@@ -243,13 +244,13 @@ impl Node {
         let all = |flag| spec.flags.contains(flag) && queued.is_none_or(|queued| queued.all(flag));
         let write = any(Flags::WRITE);
         if (write || spec.name == "ping")
-            && let Some(text) = self.persistence.write_error(&self.config).map(String::from)
+            && let Some(text) = self.persistence.write_error(&self.config)
             && !self.replication.is_replica()
         {
             return Err(text);
         }
         if write && let Some(text) = self.replication.write_refusal(self.now, &self.config) {
-            return Err(text);
+            return Err(text.into());
         }
         let loading = self.persistence.is_loading();
         if self.replication.is_replica() || loading {
@@ -265,7 +266,7 @@ impl Node {
             may_run(&gate, Origin::Client, traits).map_err(|refusal| refusal.to_string())?;
         }
         if any(Flags::NO_ASYNC_LOADING) && self.is_async_loading() {
-            return Err(Refusal::Loading.to_string());
+            return Err(Refusal::Loading.to_string().into());
         }
         if conn.is_replica() && [Flags::WRITE, Flags::READONLY, Flags::MAY_REPLICATE].into_iter().any(any) {
             return Err("ERR Replica can't interact with the keyspace".into());

@@ -8,7 +8,7 @@
 //! follow every change of every value, and would still miss the unused space in tables.
 
 use core_types::{ArgsBuf, LogLevel};
-use keyspace::{Classes, CommandSpec, Event, Flags};
+use keyspace::{Classes, CommandSpec, ErrorReply, Event, Flags};
 
 use crate::config::{OutputLimit, Policy};
 use crate::effect::ConnId;
@@ -16,6 +16,7 @@ use crate::layers::offsets::BLOCK;
 use crate::layers::trees::{self, OverLimit};
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
+use crate::node::spikes::LatencyEvent;
 use crate::node::upkeep::PARTS;
 
 pub(crate) const OUT_OF_MEMORY: &str = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -45,7 +46,7 @@ enum Eviction {
 impl Node {
     /// Enforces `maxmemory`: evicts keys, and if that fails, rejects commands that need more memory.
     #[inline]
-    pub(crate) fn enforce_maxmemory(&mut self, conn: &Conn, spec: &CommandSpec) -> Result<(), String> {
+    pub(crate) fn enforce_maxmemory(&mut self, conn: &Conn, spec: &CommandSpec) -> Result<(), ErrorReply> {
         if self.config.maxmemory == 0 || self.evict() {
             return Ok(());
         }
@@ -82,7 +83,7 @@ impl Node {
         if result == Eviction::Freed {
             self.schedule_upkeep();
         }
-        self.note_latency("eviction-cycle", took);
+        self.note_latency(LatencyEvent::EvictionCycle, took);
         result != Eviction::None
     }
 

@@ -26,8 +26,7 @@ impl Node {
         if self.is_sentinel() {
             self.check_absence_of_data()?;
         }
-        let known = self.cluster.as_ref().map_or(Ok(()), |cluster| cluster.check());
-        known.map_err(|detail| Broken::new("what a node knows of its cluster agrees with itself", detail))
+        self.cluster.as_ref().map_or(Ok(()), |cluster| cluster.check())
     }
 
     fn check_absence_of_data(&self) -> Result<(), Broken> {

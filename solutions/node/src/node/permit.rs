@@ -1,7 +1,7 @@
 //! Authentication and ACL checks, which come before all other checks of a command.
 
 use core_types::Args;
-use keyspace::Flags;
+use keyspace::{ErrorReply, Flags};
 
 use crate::acl::{Context, Denial, Denied, Reason};
 use crate::node::Node;
@@ -11,7 +11,7 @@ use crate::table::Call;
 impl Node {
     /// Checks that the client is authenticated, if required, and that its user may run this command.
     #[inline]
-    pub(crate) fn permit(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), String> {
+    pub(crate) fn permit(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), ErrorReply> {
         if !conn.authenticated && !call.spec.flags.contains(Flags::NO_AUTH) && !self.acl.is_open() {
             return Err("NOAUTH Authentication required.".into());
         }
@@ -20,6 +20,7 @@ impl Node {
             match denied {
                 Denied::Command => {
                     format!("NOPERM this user has no permissions to run the '{}' command", call.spec.name)
+                        .into()
                 }
                 Denied::Key(_) => {
                     "NOPERM this user has no permissions to access one of the keys used as arguments".into()
@@ -29,14 +30,19 @@ impl Node {
                         .into()
                 }
                 Denied::Pattern(option, _) => {
-                    format!("ERR {option} option of SORT denied due to insufficient ACL permissions.")
+                    format!("ERR {option} option of SORT denied due to insufficient ACL permissions.").into()
                 }
             }
         })
     }
 
     /// Checks a queued command again at `EXEC`, because the ACL rules may have changed.
-    pub(crate) fn permit_queued(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), String> {
+    pub(crate) fn permit_queued(
+        &mut self,
+        conn: &Conn,
+        call: Call,
+        args: Args<'_>,
+    ) -> Result<(), ErrorReply> {
         self.acl.check(conn.user, call, args).map_err(|denied| {
             self.note_denied(conn, call, args, denied, Context::Transaction);
             let why = match denied {
@@ -46,8 +52,7 @@ impl Node {
             };
             format!(
                 "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This \
-                 command is no longer allowed for the following reason: {why}"
-            )
+                 command is no longer allowed for the following reason: {why}").into()
         })
     }
 

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Args, Protocol, Reply, Slot};
-use keyspace::{Classes, Event};
+use keyspace::{Classes, ErrorReply, Event};
 
 use crate::effect::ConnId;
 use crate::layers::sharding::key_slot;
@@ -257,7 +257,7 @@ fn deliver(conn: &mut Conn, word: &str, pattern: Option<&[u8]>, channel: &[u8], 
 }
 
 /// Redis's error for a command that a RESP2 subscriber may not send.
-pub(crate) fn subscriber_error(conn: &Conn, name: &str) -> Option<String> {
+pub(crate) fn subscriber_error(conn: &Conn, name: &str) -> Option<ErrorReply> {
     const ALLOWED: [&str; 9] = [
         "ping",
         "subscribe",
@@ -273,8 +273,7 @@ pub(crate) fn subscriber_error(conn: &Conn, name: &str) -> Option<String> {
         return None;
     }
     Some(format!(
-        "ERR Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
-    ))
+        "ERR Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context").into())
 }
 
 /// `PUBLISH channel message`

@@ -11,9 +11,29 @@ use crate::node::conn::Conn;
 /// The number of samples kept per event (`LATENCY_TS_LEN` in Redis's `latency.h`).
 const MAX_SAMPLES: usize = 160;
 
-/// Samples by event: `command`, `fast-command`, `expire-cycle`, `eviction-cycle`.
+/// An event that the latency monitor measures, in alphabetical order as `LATENCY` lists them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LatencyEvent {
+    Command,
+    EvictionCycle,
+    ExpireCycle,
+    FastCommand,
+}
+
+impl LatencyEvent {
+    fn name(self) -> &'static str {
+        match self {
+            LatencyEvent::Command => "command",
+            LatencyEvent::EvictionCycle => "eviction-cycle",
+            LatencyEvent::ExpireCycle => "expire-cycle",
+            LatencyEvent::FastCommand => "fast-command",
+        }
+    }
+}
+
+/// The samples of each event.
 #[derive(Debug, Default)]
-pub(crate) struct Spikes(BTreeMap<&'static str, Series>);
+pub(crate) struct Spikes(BTreeMap<LatencyEvent, Series>);
 
 #[derive(Debug, Default)]
 struct Series {
@@ -30,7 +50,7 @@ struct Sample {
 }
 
 impl Spikes {
-    fn add(&mut self, event: &'static str, second: u64, millis: u64) {
+    fn add(&mut self, event: LatencyEvent, second: u64, millis: u64) {
         let series = self.0.entry(event).or_default();
         series.worst = series.worst.max(millis);
         match series.samples.back_mut() {
@@ -43,15 +63,15 @@ impl Spikes {
     }
 
     fn of(&self, event: &[u8]) -> Option<(&'static str, &Series)> {
-        let found = self.0.iter().find(|(name, _)| name.as_bytes().eq_ignore_ascii_case(event));
-        found.map(|(name, series)| (*name, series))
+        let mut all = self.0.iter().map(|(event, series)| (event.name(), series));
+        all.find(|(name, _)| name.as_bytes().eq_ignore_ascii_case(event))
     }
 }
 
 impl Node {
     /// Records that an event blocked the node for `micros` microseconds.
     #[inline]
-    pub(crate) fn note_latency(&mut self, event: &'static str, micros: u64) {
+    pub(crate) fn note_latency(&mut self, event: LatencyEvent, micros: u64) {
         let threshold = self.config.latency_monitor_threshold;
         if threshold > 0 && micros / 1000 >= threshold {
             self.diagnostics.spikes.add(event, self.now.as_secs(), micros / 1000);
@@ -78,7 +98,7 @@ pub(crate) fn latest(spikes: &Spikes, conn: &mut Conn) {
     for (event, series) in &spikes.0 {
         let last = series.samples.back().copied().unwrap_or(Sample { second: 0, millis: 0 });
         reply.array(4);
-        reply.bulk(event.as_bytes());
+        reply.bulk(event.name().as_bytes());
         reply.integer(last.second as i64);
         reply.integer(last.millis as i64);
         reply.integer(series.worst as i64);
@@ -89,7 +109,7 @@ pub(crate) fn latest(spikes: &Spikes, conn: &mut Conn) {
 pub(crate) fn reset(spikes: &mut Spikes, conn: &mut Conn, args: Args<'_>) {
     let before = spikes.0.len();
     let named = |event: &str| args.iter().skip(2).any(|name| name.eq_ignore_ascii_case(event.as_bytes()));
-    spikes.0.retain(|event, _| args.len() > 2 && !named(event));
+    spikes.0.retain(|event, _| args.len() > 2 && !named(event.name()));
     let gone = before - spikes.0.len();
     conn.encoder().integer(gone as i64);
 }
@@ -118,12 +138,14 @@ pub(crate) fn doctor(spikes: &Spikes, threshold: u64, conn: &mut Conn) {
         let count = series.samples.len() as u64;
         let mean = series.samples.iter().map(|sample| sample.millis).sum::<u64>() / count.max(1);
         let advice = match *event {
-            "command" => "SLOWLOG GET shows slow commands with their arguments.",
-            "fast-command" => "These commands have little to do: the machine was busy with something else.",
-            "expire-cycle" => "Many keys, or large ones, came to their end at the same time.",
-            _ => "Many keys had to go for 'maxmemory'.",
+            LatencyEvent::Command => "SLOWLOG GET shows slow commands with their arguments.",
+            LatencyEvent::FastCommand => {
+                "These commands have little to do: the machine was busy with something else."
+            }
+            LatencyEvent::ExpireCycle => "Many keys, or large ones, came to their end at the same time.",
+            LatencyEvent::EvictionCycle => "Many keys had to go for 'maxmemory'.",
         };
-        let worst = series.worst;
+        let (event, worst) = (event.name(), series.worst);
         let _ = writeln!(text, "{event}: {count} times, {mean} ms on average, {worst} ms at worst. {advice}");
     }
     if text.is_empty() {

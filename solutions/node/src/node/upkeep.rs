@@ -26,11 +26,12 @@ use core_types::Millis;
 
 use crate::effect::{ConnId, Effect};
 use crate::node::Node;
+use crate::node::spikes::LatencyEvent;
 
 /// A kind of work.
 struct Kind {
     /// Its event in the latency monitor, if Redis has one.
-    event: Option<&'static str>,
+    event: Option<LatencyEvent>,
     /// Does one step. Returns false if no work of this kind remains.
     step: fn(&mut Node) -> bool,
     /// The approximate cost of a step, in key deletions.
@@ -38,8 +39,8 @@ struct Kind {
 }
 
 const KINDS: [Kind; 4] = [
-    Kind { event: Some("expire-cycle"), step: Node::expire_step, cost: 20 },
-    Kind { event: Some("eviction-cycle"), step: Node::evict_step, cost: 5 },
+    Kind { event: Some(LatencyEvent::ExpireCycle), step: Node::expire_step, cost: 20 },
+    Kind { event: Some(LatencyEvent::EvictionCycle), step: Node::evict_step, cost: 5 },
     Kind { event: None, step: Node::free_step, cost: PARTS },
     // Closing a socket needs a system call.
     Kind { event: None, step: Node::close_step, cost: 30 },

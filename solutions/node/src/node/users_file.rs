@@ -1,6 +1,7 @@
 //! `ACL LOAD` and `ACL SAVE`: reading and writing the ACL file (`aclfile`).
 
 use core_types::{Args, LogLevel, Reply};
+use keyspace::ErrorReply;
 
 use crate::acl::{DEFAULT, Users, read_users};
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
@@ -50,22 +51,21 @@ impl Node {
             (FileEvent::Piece(bytes), Some(read)) => read.extend_from_slice(bytes),
             (FileEvent::End, Some(read)) => {
                 let users = read_users(name, read, self.config.acl_opens_channels);
-                self.users_loaded(users.map_err(|wrong| format!("ERR {wrong}")));
+                self.users_loaded(users.map_err(|wrong| format!("ERR {wrong}").into()));
             }
             (FileEvent::Missing, Some(_)) => {
                 let why = format!("ERR Error loading ACLs, opening file '{name}': No such file or directory");
-                self.users_loaded(Err(why));
+                self.users_loaded(Err(why.into()));
             }
             (FileEvent::Failed(why), Some(_)) => {
                 let why = format!("ERR Error loading ACLs, opening file '{name}': {why}");
-                self.users_loaded(Err(why));
+                self.users_loaded(Err(why.into()));
             }
-            (FileEvent::Committed, None) => self.users_file_ended(None),
+            (FileEvent::Committed, None) => self.users_file_ended(Ok(())),
             (FileEvent::Failed(why), None) => {
                 let why = format!("Writing ACL file for ACL SAVE: {why}");
                 self.log(LogLevel::Warning, why);
-                self.users_file_ended(Some(
-                    "ERR There was an error trying to save the ACLs. Please check the server logs for more information",
+                self.users_file_ended(Err("ERR There was an error trying to save the ACLs. Please check the server logs for more information".into(),
                 ));
             }
             _ => {}
@@ -74,25 +74,23 @@ impl Node {
     }
 
     /// Installs the loaded users, and disconnects all clients of users other than `default`.
-    fn users_loaded(&mut self, users: Result<Users, String>) {
+    fn users_loaded(&mut self, users: Result<Users, ErrorReply>) {
         match users {
-            Err(why) => self.users_file_ended(Some(&why)),
+            Err(why) => self.users_file_ended(Err(why)),
             Ok(users) => {
                 let default = self.acl.find(DEFAULT).unwrap_or_default();
                 let gone = self.conns.iter().filter(|conn| conn.is_client() && conn.user != default);
                 let gone: Vec<ConnId> = gone.map(|conn| conn.id).collect();
                 self.acl.replace_all(users, self.config.requirepass.as_deref());
-                self.users_file_ended(None);
+                self.users_file_ended(Ok(()));
                 gone.into_iter().for_each(|id| self.close(id));
             }
         }
     }
 
-    fn users_file_ended(&mut self, error: Option<&str>) {
+    fn users_file_ended(&mut self, result: Result<(), ErrorReply>) {
         let Some(job) = self.files.users.take() else { return };
-        self.answer_waiting(job.client, |reply| {
-            reply.done(error.map_or(Ok(()), |text| Err(text.to_owned())));
-        });
+        self.answer_waiting(job.client, |reply| reply.done(result));
     }
 }
 

@@ -12,7 +12,7 @@ impl Sentinel {
     ///
     /// # Errors
     /// The index of the first invalid line, and the error message.
-    pub(crate) fn load(&mut self, now: Millis, lines: &[Vec<String>]) -> Result<(), (usize, String)> {
+    pub(crate) fn load(&mut self, now: Millis, lines: &[Vec<String>]) -> Result<(), (usize, &'static str)> {
         let pass = |line: &[String]| match line.first().map(|word| word.to_ascii_lowercase()).as_deref() {
             Some("monitor") => 1,
             Some(

@@ -1,18 +1,16 @@
 //! Sentinel settings: `SENTINEL SET`, and reading and writing the `sentinel` lines of the file.
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId, show_bytes};
+use keyspace::ErrorReply;
 
 use super::{Sentinel, Settings};
 use crate::layers::watching::Kind;
 use crate::quoted::quoted;
 use crate::reply::ReplyExt;
 
-/// Redis's error message for an invalid line.
-type LineError = String;
-
 impl Sentinel {
     /// Validates the lines. The error has the index of the first invalid line, and the message.
-    pub(crate) fn check(lines: &[Vec<String>]) -> Result<(), (usize, String)> {
+    pub(crate) fn check(lines: &[Vec<String>]) -> Result<(), (usize, &'static str)> {
         let dummy_id = RunId::random(&mut core_types::Rng::new(0));
         Sentinel::new(dummy_id, 0, 0, Millis::ZERO).load(Millis::ZERO, lines)
     }
@@ -38,7 +36,7 @@ impl Sentinel {
         name: &str,
         args: Args<'_>,
         may_run: &dyn Fn(&str) -> bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), ErrorReply> {
         let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
         let mut index = 3;
         while index < args.len() {
@@ -46,7 +44,9 @@ impl Sentinel {
             let count = values_of(&option);
             if !is_option(&option) || index + count >= args.len() {
                 let option = text(index);
-                return Err(format!("ERR Unknown option or number of arguments for SENTINEL SET '{option}'"));
+                return Err(
+                    format!("ERR Unknown option or number of arguments for SENTINEL SET '{option}'").into()
+                );
             }
             if self.deny_scripts_reconfig && option.ends_with("-script") {
                 return Err("ERR Reconfiguration of scripts path is denied for security reasons. Check the \
@@ -57,7 +57,7 @@ impl Sentinel {
             if option.ends_with("-script") && !values[0].is_empty() && !may_run(&values[0]) {
                 let which =
                     if option == "notification-script" { "Notification" } else { "Client reconfiguration" };
-                return Err(format!("ERR {which} script seems non existing or non executable"));
+                return Err(format!("ERR {which} script seems non existing or non executable").into());
             }
             set_option(&mut self.master_mut(name).settings, &option, &values).map_err(|wrong| {
                 format!("ERR Invalid argument '{wrong}' for SENTINEL SET '{}'", text(index))
@@ -81,9 +81,9 @@ impl Sentinel {
     ///
     /// # Errors
     /// The message for an invalid line.
-    pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), LineError> {
+    pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), &'static str> {
         self.now = now;
-        let no_master = || "No such master with specified name.".to_string();
+        const NO_MASTER: &str = "No such master with specified name.";
         // A bare `sentinel` line is ignored.
         let Some((&name, rest)) = words.split_first() else { return Ok(()) };
         let name = name.to_ascii_lowercase();
@@ -91,7 +91,7 @@ impl Sentinel {
             ("monitor", [name, host, port, quorum]) => {
                 let quorum: usize = quorum.parse().unwrap_or(0);
                 if quorum == 0 {
-                    return Err("Quorum must be 1 or greater.".into());
+                    return Err("Quorum must be 1 or greater.");
                 }
                 let at = self.endpoint(host, port)?;
                 let settings = Settings {
@@ -123,7 +123,7 @@ impl Sentinel {
                 }
             }
             ("config-epoch" | "leader-epoch", [master, epoch]) => {
-                let master = self.masters.get_mut(*master).ok_or_else(no_master)?;
+                let master = self.masters.get_mut(*master).ok_or(NO_MASTER)?;
                 let epoch = read_epoch(epoch);
                 if name == "config-epoch" {
                     master.config_epoch = epoch;
@@ -135,26 +135,26 @@ impl Sentinel {
             }
             ("known-slave" | "known-replica", [master, host, port]) => {
                 let at = self.endpoint(host, port)?;
-                self.masters.get(*master).ok_or_else(no_master)?;
+                self.masters.get(*master).ok_or(NO_MASTER)?;
                 self.add_replica(master, at).ok_or("Duplicate hostname and port for replica.")?;
             }
             // The old form without an ID is ignored.
             ("known-sentinel", [_, _, _]) => {}
             ("known-sentinel", [master, host, port, id]) => {
                 let at = self.endpoint(host, port)?;
-                let known = &self.masters.get(*master).ok_or_else(no_master)?.sentinels;
+                let known = &self.masters.get(*master).ok_or(NO_MASTER)?.sentinels;
                 let id =
                     RunId::parse(id.as_bytes()).map_err(|_| "Malformed Sentinel id in known-sentinel")?;
                 if known.iter().any(|key| self.instance(*key).run_id == Some(id)) {
-                    return Err("Duplicate runid for sentinel.".into());
+                    return Err("Duplicate runid for sentinel.");
                 }
                 self.add_sentinel(master, at, id);
             }
             (option, [master, values @ ..]) if is_line(option) && values.len() == values_of(option) => {
-                let settings = &mut self.masters.get_mut(*master).ok_or_else(no_master)?.settings;
+                let settings = &mut self.masters.get_mut(*master).ok_or(NO_MASTER)?.settings;
                 set_by_line(settings, option, values)?;
             }
-            _ => return Err("Unrecognized sentinel configuration statement.".into()),
+            _ => return Err("Unrecognized sentinel configuration statement."),
         }
         Ok(())
     }
@@ -236,13 +236,13 @@ impl Sentinel {
         lines
     }
 
-    fn endpoint(&self, host: &str, port: &str) -> Result<Endpoint, LineError> {
+    fn endpoint(&self, host: &str, port: &str) -> Result<Endpoint, &'static str> {
         if !self.accepts_host(host) {
-            return Err("Can't resolve instance hostname.".into());
+            return Err("Can't resolve instance hostname.");
         }
         match u16::try_from(read_number(port)) {
             Ok(port) => Ok(Endpoint::new(host, port)),
-            Err(_) => Err("Invalid port number.".into()),
+            Err(_) => Err("Invalid port number."),
         }
     }
 }
@@ -254,10 +254,13 @@ fn read_number(text: &str) -> i64 {
     text[..sign + digits].parse().unwrap_or(0)
 }
 
-/// Redis's error message, which has a plural for one of the three options.
-fn yes_or_no(name: &str) -> String {
-    let plural = if name == "deny-scripts-reconfig" { "s" } else { "" };
-    format!("Please specify yes or no for the {name} option{plural}.")
+/// Redis's error message for a value that is neither `yes` nor `no`.
+fn yes_or_no(name: &str) -> &'static str {
+    match name {
+        "resolve-hostnames" => "Please specify yes or no for the resolve-hostnames option.",
+        "announce-hostnames" => "Please specify yes or no for the announce-hostnames option.",
+        _ => "Please specify yes or no for the deny-scripts-reconfig options.",
+    }
 }
 
 /// Whether a master option has its own line in the file. The quorum is part of the `monitor` line.
@@ -271,7 +274,7 @@ fn values_of(option: &str) -> usize {
 }
 
 /// Sets one option of a master by a line of the file. Lines are read less strictly than `SENTINEL SET`.
-fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result<(), LineError> {
+fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result<(), &'static str> {
     let value = values[0];
     match option {
         "parallel-syncs" => settings.parallel_syncs = usize::try_from(read_number(value)).unwrap_or(0),
@@ -280,7 +283,7 @@ fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result
             settings.reboot_down_after = Millis(period);
         }
         "rename-command" if settings.renamed.iter().any(|(from, _)| from.eq_ignore_ascii_case(value)) => {
-            return Err("Same command renamed multiple times with rename-command.".into());
+            return Err("Same command renamed multiple times with rename-command.");
         }
         _ => {
             let values: Vec<String> = values.iter().map(|value| value.to_string()).collect();

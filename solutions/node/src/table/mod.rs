@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use core_types::Args;
 use foldhash::fast::FixedState;
 use indexmap::IndexMap;
-use keyspace::{CommandSpec, Handler};
+use keyspace::{CommandSpec, ErrorReply, Handler};
 
 mod categories;
 mod command;
@@ -135,7 +135,7 @@ fn exists(name: &str, sentinel: bool) -> bool {
     }
 }
 
-fn find_sub(command: &'static Command, sub: &[u8]) -> Result<Call, String> {
+fn find_sub(command: &'static Command, sub: &[u8]) -> Result<Call, ErrorReply> {
     let family = command.spec.name.len() + 1;
     let position =
         command.subs.iter().position(|spec| spec.name.as_bytes()[family..].eq_ignore_ascii_case(sub));
@@ -145,12 +145,12 @@ fn find_sub(command: &'static Command, sub: &[u8]) -> Result<Call, String> {
         }
         None => {
             let family = command.spec.name.to_ascii_uppercase();
-            Err(format!("ERR unknown subcommand '{}'. Try {family} HELP.", shown(sub, 128)))
+            Err(format!("ERR unknown subcommand '{}'. Try {family} HELP.", shown(sub, 128)).into())
         }
     }
 }
 
-pub(crate) fn unknown_command(args: Args<'_>) -> String {
+pub(crate) fn unknown_command(args: Args<'_>) -> ErrorReply {
     // As in Redis's `processCommand`: up to 128 bytes of the name, then arguments until their list, with
     // quotes and spaces, reaches 128 bytes.
     const MAX_BYTES: usize = 128;
@@ -163,6 +163,7 @@ pub(crate) fn unknown_command(args: Args<'_>) -> String {
         list.push_str(&format!("'{piece}' "));
     }
     format!("ERR unknown command '{}', with args beginning with: {list}", shown(args.name(), MAX_BYTES))
+        .into()
 }
 
 fn shown(bytes: &[u8], limit: usize) -> String {

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use core_types::Args;
+use keyspace::ErrorReply;
 
 use super::{Call, Command, exists, find_sub, unknown_command};
 
@@ -73,17 +74,17 @@ impl Names {
 
     /// Finds the command or subcommand, and checks its arity.
     #[inline]
-    pub(crate) fn resolve(&self, args: Args<'_>, sentinel: bool) -> Result<Call, String> {
+    pub(crate) fn resolve(&self, args: Args<'_>, sentinel: bool) -> Result<Call, ErrorReply> {
         let call = self.find(args, sentinel)?;
         if !call.spec.accepts(args.len()) {
-            return Err(format!("ERR wrong number of arguments for '{}' command", call.spec.name));
+            return Err(format!("ERR wrong number of arguments for '{}' command", call.spec.name).into());
         }
         Ok(call)
     }
 
     /// Like `resolve`, without the arity check.
     #[inline]
-    pub(crate) fn find(&self, args: Args<'_>, sentinel: bool) -> Result<Call, String> {
+    pub(crate) fn find(&self, args: Args<'_>, sentinel: bool) -> Result<Call, ErrorReply> {
         let command = self.lookup(args.name()).filter(|command| {
             // On a data node, only the first condition is normally evaluated.
             !(sentinel || command.spec.group == "sentinel") || exists(command.spec.name, sentinel)

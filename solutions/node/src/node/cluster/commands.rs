@@ -1,10 +1,11 @@
 //! The `CLUSTER` command: dispatches its subcommands.
 
 use core_types::{Args, Reply};
+use keyspace::ErrorReply;
 
 use super::keys;
 use super::routing::DISABLED;
-use crate::cluster::{Cluster, Context, Refusal, manual, membership, slots};
+use crate::cluster::{Cluster, Context, manual, membership, slots};
 use crate::layers::sharding::key_slot;
 use crate::node::Node;
 use crate::node::commands::wrong_arguments;
@@ -76,7 +77,7 @@ pub(super) fn known(node: &mut Node) -> &mut Cluster {
 }
 
 /// Runs a subcommand, and replies with `+OK` or its error.
-fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> Result<(), Refusal>) {
+fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> Result<(), ErrorReply>) {
     let done = node.in_cluster(act).unwrap_or(Ok(()));
     // The client that gives up slots may itself subscribe to their shard channels.
     node.listeners.drop_own_channels(conn);
@@ -84,7 +85,7 @@ fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> R
 }
 
 /// Replies with a number or an error.
-fn answer(conn: &mut Conn, count: Result<i64, Refusal>) {
+fn answer(conn: &mut Conn, count: Result<i64, ErrorReply>) {
     match count {
         Ok(number) => conn.encoder().integer(number),
         Err(text) => conn.encoder().error(&text),

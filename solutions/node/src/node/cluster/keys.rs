@@ -1,14 +1,14 @@
 //! Counting, listing and deleting the keys of a slot.
 
 use core_types::{Args, ArgsBuf, Reply, Slot};
-use keyspace::Keyspace;
+use keyspace::{ErrorReply, Keyspace};
 
-use crate::cluster::{Refusal, integer_at};
+use crate::cluster::integer_at;
 use crate::layers::wire::Encoder;
 use crate::node::Node;
 
 /// `CLUSTER COUNTKEYSINSLOT slot`
-pub(super) fn count(keyspace: &Keyspace, args: Args<'_>) -> Result<i64, Refusal> {
+pub(super) fn count(keyspace: &Keyspace, args: Args<'_>) -> Result<i64, ErrorReply> {
     let slot = integer_at(args, 2)?;
     let slot = u16::try_from(slot).ok().and_then(Slot::new).ok_or("ERR Invalid slot")?;
     Ok(keyspace.db(0).count_in_slot(slot) as i64)

@@ -1,19 +1,20 @@
 //! Fault injection on the bus: `DEBUG DROP-CLUSTER-PACKET-FILTER` and `DEBUG CLUSTERLINK KILL`.
 
 use core_types::Args;
+use keyspace::ErrorReply;
 
-use crate::cluster::{Flag, Refusal, integer_at, known_at, text_at};
+use crate::cluster::{Flag, integer_at, known_at, text_at};
 use crate::node::Node;
 
 impl Node {
     /// Drops incoming packets of the given type from now on. The type -1 turns the filter off.
-    pub(crate) fn drop_packets(&mut self, args: Args<'_>) -> Result<(), Refusal> {
+    pub(crate) fn drop_packets(&mut self, args: Args<'_>) -> Result<(), ErrorReply> {
         self.cluster_host.bus.dropped = u16::try_from(integer_at(args, 2)?).ok();
         Ok(())
     }
 
     /// Closes the connection `TO` a member, the one `FROM` it, or `ALL`.
-    pub(crate) fn kill_bus_links(&mut self, args: Args<'_>) -> Result<(), Refusal> {
+    pub(crate) fn kill_bus_links(&mut self, args: Args<'_>) -> Result<(), ErrorReply> {
         let Some(cluster) = &self.cluster else {
             return Err("ERR Debug option only available for cluster mode enabled setup!".into());
         };
@@ -25,7 +26,7 @@ impl Node {
             b"to" => (member.link, None),
             b"from" => (None, member.inbound),
             b"all" => (member.link, member.inbound),
-            _ => return Err(format!("ERR Unknown direction {}", text_at(args, 3))),
+            _ => return Err(format!("ERR Unknown direction {}", text_at(args, 3)).into()),
         };
         self.in_cluster(|context| to.into_iter().chain(from).for_each(|link| context.close(link.id)));
         Ok(())

@@ -4,7 +4,7 @@
 //! something get a specific error.
 
 use core_types::{Args, Reply};
-use keyspace::rdb;
+use keyspace::{ErrorReply, rdb};
 
 use crate::node::conn::Conn;
 use crate::table::help;
@@ -86,7 +86,7 @@ fn may_flush(args: Args<'_>) -> bool {
 }
 
 /// The error in the options of `FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]`, if any.
-fn wrong_option(args: Args<'_>) -> Option<String> {
+fn wrong_option(args: Args<'_>) -> Option<ErrorReply> {
     let (mut index, mut named, mut with_code) = (2, false, false);
     while let Some(option) = args.get(index) {
         if !with_code && args.is(index, "withcode") {
@@ -98,7 +98,7 @@ fn wrong_option(args: Args<'_>) -> Option<String> {
                 return Some("ERR library name argument was not given".into());
             }
         } else {
-            return Some(format!("ERR Unknown argument {}", String::from_utf8_lossy(option)));
+            return Some(format!("ERR Unknown argument {}", String::from_utf8_lossy(option)).into());
         }
         index += 1;
     }

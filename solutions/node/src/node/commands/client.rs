@@ -1,6 +1,7 @@
 //! The `CLIENT` command: inspecting and controlling connections.
 
 use core_types::{Args, Millis, Protocol, Reply};
+use keyspace::ErrorReply;
 
 use super::connection::check_name;
 use crate::acl::{Acl, UserId};
@@ -120,13 +121,13 @@ enum Class {
 }
 
 impl Class {
-    fn of(word: &[u8]) -> Result<Class, String> {
+    fn of(word: &[u8]) -> Result<Class, ErrorReply> {
         match word.to_ascii_lowercase().as_slice() {
             b"normal" => Ok(Class::Normal),
             b"master" => Ok(Class::Master),
             b"replica" | b"slave" => Ok(Class::Replica),
             b"pubsub" => Ok(Class::Pubsub),
-            _ => Err(format!("ERR Unknown client type '{}'", String::from_utf8_lossy(word))),
+            _ => Err(format!("ERR Unknown client type '{}'", String::from_utf8_lossy(word)).into()),
         }
     }
 
@@ -153,7 +154,7 @@ struct KillFilter {
 }
 
 impl KillFilter {
-    fn parse(args: Args<'_>, acl: &Acl) -> Result<KillFilter, String> {
+    fn parse(args: Args<'_>, acl: &Acl) -> Result<KillFilter, ErrorReply> {
         let mut chosen = KillFilter { skip_me: true, ..KillFilter::default() };
         for at in (2..args.len()).step_by(2) {
             let Some(value) = args.get(at + 1) else { return Err(SYNTAX.into()) };

@@ -1,6 +1,7 @@
 //! Commands about the server as a whole.
 
 use core_types::{Args, Millis, Reply};
+use keyspace::ErrorReply;
 
 use crate::config::{self, Config};
 use crate::node::Node;
@@ -45,7 +46,7 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         return conn.encoder().error("LOADING Redis is loading the dataset in memory");
     }
     let before = node.config.clone();
-    let changed = node.config.set(args.from(2), conn.is_local());
+    let changed = node.config.set(args.from(2), conn.is_local()).map_err(ErrorReply::from);
     let changed = changed.and_then(|changed| match node.change_host(&before, &changed.names) {
         Ok(()) => Ok(changed),
         Err(text) => {
@@ -77,7 +78,7 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 
 impl Node {
     /// Applies the changed directives that affect the process. `old` is the previous configuration.
-    fn change_host(&mut self, old: &Config, changed: &[&str]) -> Result<(), String> {
+    fn change_host(&mut self, old: &Config, changed: &[&str]) -> Result<(), ErrorReply> {
         let listens = [
             ("port", old.port != self.config.port, "Unable to listen on this port. Check server logs."),
             ("bind", old.bind != self.config.bind, "Failed to bind to specified addresses."),
@@ -90,7 +91,7 @@ impl Node {
         }
         if changed.contains(&"dir") {
             let entered = self.process.host.enter(&self.config.dir);
-            self.config.dir = entered.map_err(|why| config::failed("dir", &why))?;
+            self.config.dir = entered.map_err(|why| config::failed("dir", why))?;
         }
         match self.update_oom_score() {
             true => Ok(()),
