@@ -269,7 +269,7 @@ impl Block {
             "\n<details class=\"every-step\"><summary>{}</summary>\n\
              <pre class=\"session\">{}</pre></details>",
             escape(
-                &language.text("Every step, to type along", "The title of a fold below a terminal session.")
+                &language.text("Full transcript", "The title of a fold below a terminal session.")
             ),
             commands.join("\n")
         )
@@ -394,7 +394,7 @@ $ ha-cli -p 7000 GET \"a<b\"
         assert_eq!(
             blocks[0].to_html(&English),
             "<pre class=\"session\"><span class=\"command\">ha-cli -p 7000 GET &quot;a&lt;b&quot;</span>\n(nil)\n# Replication</pre>\n\
-             <details class=\"every-step\"><summary>Every step, to type along</summary>\n<pre class=\"session\">\
+             <details class=\"every-step\"><summary>Full transcript</summary>\n<pre class=\"session\">\
              <span class=\"command\">ha-server --port 7000 &amp;</span>\n\
              <span class=\"command\">ha-cli -p 7000 GET &quot;a&lt;b&quot;</span></pre></details>"
         );
