@@ -18,7 +18,8 @@
     main.addEventListener("blur", () => main.removeAttribute("tabindex"));
     document.body.prepend(skip);
 
-    // mdBook's sidebar toggle is a label, which may not have `aria-expanded`, and which a keyboard cannot reach.
+    // mdBook's sidebar toggle is a label, which may not have `aria-expanded`, and which a keyboard cannot
+    // reach.
     const toggle = /** @type {HTMLElement} */ (document.getElementById("mdbook-sidebar-toggle"));
     toggle.setAttribute("role", "button");
     toggle.tabIndex = 0;
@@ -33,7 +34,8 @@
         listing.style.setProperty("--columns", String(Math.max(...lines.map(line => line.length))));
     }
 
-    // A box that scrolls sideways takes the focus. The arrow keys then scroll it; elsewhere mdBook turns the page with them.
+    // A box that scrolls sideways takes the focus. The arrow keys then scroll it; elsewhere mdBook turns the
+    // page with them.
     const SCROLLING = "pre > code, .table-wrapper, .run-drawing";
     const scrolls = (/** @type {Element} */ box) => box.scrollWidth > box.clientWidth;
     const sizes = new ResizeObserver(entries => {

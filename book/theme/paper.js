@@ -1,4 +1,5 @@
-// Prepares a page for printing. The page with the whole book also gets a title page, a table of contents and running footers.
+// Prepares a page for printing. The page with the whole book also gets a title page, a table of contents and
+// running footers.
 
 {
     /** @type {Record<string, string>} */
@@ -6,6 +7,8 @@
     const t = (/** @type {string} */ english) => translations[english] ?? english;
     const main = /** @type {HTMLElement} */ (document.querySelector("main"));
 
+    /** The titles' ids of the chapters that are of no use on paper. */
+    const WEB_ONLY = ["what-you-have-understood", "sandbox"];
     /** A drawing that is higher than this, in its own units, may continue on the next sheet. */
     const TALL = 560;
     /** Such a drawing is cut into strips that are at least this high. */
@@ -41,9 +44,10 @@
             if (node instanceof HTMLElement && node.style.breakBefore === "page") node.remove();
             else chapters.at(-1)?.append(node);
         }
-        main.append(...chapters);
+        const printed = chapters.filter(chapter => !WEB_ONLY.includes(chapter.children[0].id));
+        main.append(...printed);
         document.head.append(footers);
-        return chapters;
+        return printed;
     };
 
     const titlePage = () => make(
@@ -64,7 +68,10 @@
         return make("nav", { className: "paper-contents" }, make("h1", {}, t("Table of contents")), make("ul", {}, ...entries));
     };
 
-    /** Copies of a drawing that together show all of it. A browser breaks the page between them, and never within a line of text. */
+    /**
+     * Copies of a drawing that together show all of it. A browser breaks the page between them, and never
+     * within a line of text.
+     */
     const strips = (/** @type {SVGSVGElement} */ drawing) => {
         const { x, y, width, height } = drawing.viewBox.baseVal;
         const baseline = (/** @type {Element} */ text) => Number(text.getAttribute("y"));
