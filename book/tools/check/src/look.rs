@@ -1,8 +1,8 @@
 //! `cargo book look`: opens every page in a browser, in a light and a dark theme, wide and narrow.
 //!
 //! It finds what only a browser can: script errors, missing images, horizontal scrolling, and text in
-//! drawings that is too small or too faint. The checks are in `page.js`, and [`chromium`] controls the
-//! browser.
+//! drawings that is too small or too faint. The checks are in `page.js`, `audit.js` runs the accessibility
+//! rules of axe-core, and [`chromium`] controls the browser.
 
 pub mod chromium;
 pub mod readme;
@@ -24,6 +24,8 @@ pub struct Options {
     pub page: Option<String>,
     /// Write a screenshot of each page to this folder.
     pub pictures: Option<PathBuf>,
+    /// The source of axe-core, from [`axe`]. Without it, accessibility is not audited.
+    pub axe: Option<String>,
 }
 
 /// A colour scheme and a window width.
@@ -35,14 +37,35 @@ struct View {
 
 /// Both themes, at the width of a desktop and of a phone.
 const VIEWS: [View; 4] = [
-    View { name: "light-wide", scheme: "light", width: 1280 },
+    View { name: "light-wide", scheme: "light", width: 1440 },
     View { name: "light-narrow", scheme: "light", width: 390 },
-    View { name: "dark-wide", scheme: "dark", width: 1280 },
+    View { name: "dark-wide", scheme: "dark", width: 1440 },
     View { name: "dark-narrow", scheme: "dark", width: 390 },
 ];
 
 /// A JavaScript expression that checks a page, and returns a list of problems.
 const PAGE_CHECKS: &str = include_str!("look/page.js");
+
+/// A JavaScript expression that returns the serious and critical findings of axe-core.
+const AUDIT: &str = include_str!("look/audit.js");
+
+/// An audit takes seconds, so by default only these pages get one. Together they have a scene, promises, a
+/// riddle, a quiz, listings, figures, plots and every kind of box.
+const AUDITED: [&str; 3] = ["ch05-failing-over.html", "understood.html", "zh-CN/introduction.html"];
+
+/// Reads axe-core from the repository at `root`. Returns `None`, and says so, if it is not installed.
+///
+/// # Errors
+/// If it is not installed, and `HA_REQUIRE_CHROMIUM` is set.
+pub fn axe(root: &Path) -> Result<Option<String>> {
+    const MISSING: &str = "axe-core is not installed: `npm ci --prefix .ci/js`";
+    let source = std::fs::read_to_string(root.join(".ci/js/node_modules/axe-core/axe.min.js"));
+    if source.is_err() && std::env::var_os("HA_REQUIRE_CHROMIUM").is_none() {
+        eprintln!("skipped the accessibility audit, because {MISSING}");
+        return Ok(None);
+    }
+    source.map(Some).context(MISSING)
+}
 
 /// Checks every page below `root`, and returns the number of pages and their problems.
 ///
@@ -64,16 +87,23 @@ pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
     for page in &pages {
         // Each problem, with the views in which it occurred.
         let mut found_in: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        let is_audited = AUDITED.iter().any(|audited| Path::new(audited) == page.as_path());
+        let axe =
+            options.axe.as_ref().filter(|_| is_audited || in_all_views && !page.ends_with("print.html"));
         for view in views(page, in_all_views) {
             let url = format!("http://{address}/{}", page.display());
-            let seen = look(&mut browser, &url, view);
-            for what in seen.with_context(|| format!("{} ({})", page.display(), view.name))? {
-                found_in.entry(what).or_default().push(view.name);
-            }
+            let context = || format!("{} ({})", page.display(), view.name);
+            let mut found = look(&mut browser, &url, view).with_context(context)?;
             if let Some(folder) = &options.pictures {
                 let name = page.with_extension("").to_string_lossy().replace(['/', '\\'], "-");
                 std::fs::create_dir_all(folder)?;
                 std::fs::write(folder.join(format!("{name}-{}.png", view.name)), browser.picture(None)?)?;
+            }
+            if let Some(axe) = axe {
+                found.extend(audit(&mut browser, axe).with_context(context)?);
+            }
+            for what in found {
+                found_in.entry(what).or_default().push(view.name);
             }
         }
         let named = found_in.into_iter().map(|(what, views)| format!("{what} ({})", views.join(", ")));
@@ -105,6 +135,12 @@ fn look(browser: &mut Chromium, url: &str, view: &View) -> Result<BTreeSet<Strin
     let reported: Vec<String> =
         serde_json::from_value(answer).context("page.js answers with a list of words")?;
     Ok(browser.errors().into_iter().chain(reported).collect())
+}
+
+/// Audits the open page. This changes the page, so it comes last.
+fn audit(browser: &mut Chromium, axe: &str) -> Result<Vec<String>> {
+    browser.value(&format!("{axe}\n;null"))?;
+    serde_json::from_value(browser.value(AUDIT)?).context("audit.js returns a list of strings")
 }
 
 /// The pages that a reader can open. `toc.html` is left out, because it is only a frame for browsers without

@@ -74,7 +74,9 @@ fn run(task: Task) -> Result<ExitCode> {
             Ok(check(&Workspace::find()?, options))
         }
         Task::Look { page, pictures, readme } => {
-            look(&Workspace::find()?, &look::Options { page, pictures }, readme)
+            let workspace = Workspace::find()?;
+            let axe = if readme { None } else { look::axe(&workspace.root)? };
+            look(&workspace, &look::Options { page, pictures, axe }, readme)
         }
         Task::Record { names } => {
             let (workspace, only) = (Workspace::find()?, Only(names));

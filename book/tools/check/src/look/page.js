@@ -38,6 +38,17 @@
         }
     }
 
+    // On a desktop, no listing has to be scrolled. Those in closed folds count, too.
+    if (innerWidth >= 1440) {
+        const folds = [...main.querySelectorAll("details:not([open]):has(pre > code)")];
+        for (const fold of folds) fold.open = true;
+        for (const listing of main.querySelectorAll("pre > code")) {
+            const hidden = listing.scrollWidth - listing.clientWidth;
+            if (hidden > 0) complaints.push(`a listing is cut off by ${hidden} pixels: ${words(listing)}`);
+        }
+        for (const fold of folds) fold.open = false;
+    }
+
     // The text of drawings: there, large enough, dark enough, inside, and not on top of other text.
     const channels = color => {
         const numbers = (color.match(/[\d.]+/g) || []).map(Number);

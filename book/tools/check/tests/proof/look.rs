@@ -1,25 +1,27 @@
 //! `look` finds the problems that only a browser can detect.
 
 use book::pages;
+use chapters::workspace::Workspace;
 use proof::look::{self, Options};
 
 use crate::reader::has_chromium;
 use crate::small_book::SmallBook;
 
 /// Builds a book of one chapter, and returns the problems of the page whose name contains `name`.
-fn look_at(name: &str, chapter: &str) -> anyhow::Result<Vec<String>> {
+fn look_at(name: &str, chapter: &str, axe: Option<String>) -> anyhow::Result<Vec<String>> {
     let book = SmallBook::new(chapter);
     let output = book.path("out");
     let built = pages::build(&book.workspace(), Some(&output));
     assert!(built.is_good(), "{:#?}", built.report(&book.workspace()));
-    let (pages, problems) = look::run(&output, &Options { page: Some(name.into()), ..Options::default() })?;
+    let (pages, problems) =
+        look::run(&output, &Options { page: Some(name.into()), axe, ..Options::default() })?;
     assert_eq!(pages, 1);
     Ok(problems.iter().map(ToString::to_string).collect())
 }
 
 /// The problems of a chapter, or `None` if no browser is installed.
 fn problems_of(chapter: &str) -> Option<Vec<String>> {
-    has_chromium().then(|| look_at("a.html", chapter).expect("a browser that answers"))
+    has_chromium().then(|| look_at("a.html", chapter, None).expect("a browser that answers"))
 }
 
 #[test]
@@ -59,8 +61,24 @@ fn each_kind_of_problem_is_reported() {
 }
 
 #[test]
+fn a_cut_off_listing_and_an_inaccessible_button_are_reported() {
+    let axe = look::axe(&Workspace::find().expect("we are in it").root).expect("axe-core");
+    if axe.is_none() || !has_chromium() {
+        return;
+    }
+    let listing = format!("<details>\n\n```text\n{}\n```\n\n</details>", "wide ".repeat(40));
+    let found =
+        look_at("a.html", &format!("# A\n\n<button></button>\n\n{listing}\n"), axe).expect("a browser");
+    for (what, views) in
+        [("a listing is cut off", "(light-wide, dark-wide)"), ("button-name", "dark-narrow)")]
+    {
+        assert!(found.iter().any(|line| line.contains(what) && line.ends_with(views)), "{what}: {found:#?}");
+    }
+}
+
+#[test]
 fn an_unknown_page_name_is_an_error() {
     // The name is checked first, so this test needs no browser.
-    let error = look_at("nonsense", "# A\n").expect_err("there is no such page").to_string();
+    let error = look_at("nonsense", "# A\n", None).expect_err("there is no such page").to_string();
     assert!(error.contains("`nonsense`") && error.contains("a.html"), "{error}");
 }

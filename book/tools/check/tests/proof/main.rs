@@ -2,13 +2,15 @@
 //! unless `HA_REQUIRE_CHROMIUM` is set.
 //!
 //! - `check`, `sessions` and `look` find a planted error in a `small_book`.
-//! - `scenes`, `answers`, `promises`, `quiz`, `recorded` and `translated` use the real book in a browser
-//!   (`reader`). Code that all pages share is tested on examples, or on every page with `HA_BOOK_ALL=1`.
+//! - `scenes`, `answers`, `page`, `promises`, `quiz`, `recorded` and `translated` use the real book in a
+//!   browser (`reader`). Code that all pages share is tested on examples, or on every page with
+//!   `HA_BOOK_ALL=1`.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.
 
 mod answers;
 mod check;
 mod look;
+mod page;
 mod promises;
 mod quiz;
 mod reader;

@@ -1,0 +1,29 @@
+//! What the theme adds to mdBook's page: keyboard access, and the printed edition.
+
+use serde_json::json;
+
+use crate::reader::Reader;
+
+#[test]
+fn a_page_works_by_keyboard_and_on_paper() {
+    let Some(mut reader) = Reader::new() else { return };
+    reader.open("ch00-the-wire.html", 360);
+    reader.press(&["Tab", "Enter"]);
+    reader.holds("document.activeElement.localName === 'main'");
+
+    reader
+        .value("until(() => document.querySelector('main > pre > code[tabindex]')).then(box => box.focus())");
+    reader.press(&["ArrowRight"]);
+    reader.value("until(() => document.activeElement.scrollLeft > 0)");
+    reader.shows("location.pathname", "ch00-the-wire");
+
+    reader.call("Page.addScriptToEvaluateOnNewDocument", json!({ "source": "window.print = () => {}" }));
+    reader.open("print.html", 1440);
+    reader.shows("document.querySelector('main').firstChild.textContent", "Redis High Availability by Hand");
+    reader.shows("document.querySelector('.paper-contents a[href=\"#glossary\"]').textContent", "Glossary");
+    let has = |selector: &str| format!("document.querySelector('main {selector}') !== null");
+    reader.value("dispatchEvent(new Event('beforeprint'))");
+    reader.holds(&format!("{} && !({})", has(".paper-strips svg + svg"), has("details:not([open])")));
+    reader.value("dispatchEvent(new Event('afterprint'))");
+    reader.holds(&format!("{} && !({})", has("details:not([open])"), has(".paper-strips")));
+}
