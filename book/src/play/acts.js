@@ -1,6 +1,7 @@
 // The reader's actions ("acts"): as sentences, as lines of lab 10's schedules, and as fields for the address.
 
 import { t } from "./language.js";
+import { withLabNames } from "./names.js";
 
 /** The fields of each act, in the order in which the address has them: a host, a list of hosts, a number, a yes or no. */
 export const FIELDS = {
@@ -92,7 +93,7 @@ function event(act, writes) {
  * one of the writes that this run has lost.
  */
 export function schedule(acts, writes) {
-    const moments = acts.filter(act => act.at > 0).map(act => ({ at: act.at, text: event(act, writes) ?? `// ${words(act)}` }));
+    const moments = acts.filter(act => act.at > 0).map(withLabNames).map(act => ({ at: act.at, text: event(act, writes) ?? `// ${words(act)}` }));
     const gone = writes.filter(write => write.lost !== null && write.outcome === "acknowledged");
     // A write from the middle is lost in the lab, too, if its times differ by a few milliseconds.
     const lost = gone[gone.length >> 1];

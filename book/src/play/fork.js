@@ -1,5 +1,6 @@
 // Draws recorded runs: a fork, whose two runs are one line until they diverge, or a single run.
 
+import { list } from "./acts.js";
 import { button, make, withCode } from "./dom.js";
 import { sentences, t } from "./language.js";
 import { clock } from "./story.js";
@@ -27,7 +28,7 @@ export function drawFork({ shared, question, with: kept, without }) {
     return make(
         "div",
         { class: "fork" },
-        make("div", { class: "fork-line" }, lines(shared, 0)),
+        make("div", { class: "fork-line" }, roles(without), lines(shared, 0)),
         make("p", { class: "fork-question", style: turn(shared.length) }, withCode(question)),
         side(kept, "with", t("With the promise: {answer}", kept)),
         side(without, "without", t("Without it: {answer}" /* Without the promise. */, without)),
@@ -43,7 +44,20 @@ export function wholeRun({ shared, without }) {
 /** One run, with no sign of whether it is a good one. */
 export function drawRun(run) {
     const lines = run.lines.map(one => line(one, hasTimes(run.lines)));
-    return make("div", {}, make("div", { class: "fork-line" }, lines, outcome(run)), legend(run.writes));
+    return make("div", {}, make("div", { class: "fork-line" }, roles(run), lines, outcome(run)), legend(run.writes));
+}
+
+/** Introduces the master and its replicas, because their names do not tell which is which. */
+function roles({ request }) {
+    const hosts = request?.scene.hosts.map(text => text.split(": ")) ?? [];
+    const named = wanted => hosts.filter(([, role]) => role === wanted).map(([name]) => name);
+    const [master] = named("master");
+    if (!master) return null;
+    const replicas = named(`replica of ${master}`);
+    const values = { master, replicas: list(replicas) };
+    return make("p", {}, replicas.length > 1
+        ? t("At the start, {master} is the master, and {replicas} are its replicas.", values)
+        : t("At the start, {master} is the master, and {replicas} is its replica.", values));
 }
 
 /** An experiment without a network may take no time. */

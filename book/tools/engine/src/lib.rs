@@ -10,10 +10,10 @@
 //! let request = r#"{"version": 1, "scene": "lost-write", "seed": 1,
 //!     "settings": {"min-replicas-to-write": "0"},
 //!     "acts": [{"at": 1000, "do": "load", "client": "client", "every": 500},
-//!              {"at": 3000, "do": "kill", "host": "master"}],
+//!              {"at": 3000, "do": "kill", "host": "redis-1"}],
 //!     "until": 20000, "after": 0}"#;
 //! let answer = play::run(request);
-//! assert!(answer.contains(r#""name":"promoted","host":"replica-1""#));
+//! assert!(answer.contains(r#""name":"promoted","host":"redis-2""#));
 //! ```
 //!
 //! Times are milliseconds from the end of the scene's setup. `acts` are sorted by time. The answer has only

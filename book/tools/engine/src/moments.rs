@@ -52,9 +52,9 @@ impl Moments {
     pub(crate) fn lost(&mut self, now: Millis, keys: &[String]) {
         let text = match keys {
             [] => return,
-            [one] => format!("The write {one} is gone: its client was told OK, and no node has it any more."),
+            [one] => format!("The write {one} is lost: it was acknowledged, but no node has it now."),
             [first, .., last] => format!(
-                "{} writes are gone, {first} to {last}: their client was told OK, and no node has them any more.",
+                "{} writes are lost, {first} to {last}: they were acknowledged, but no node has them now.",
                 keys.len()
             ),
         };
@@ -78,11 +78,13 @@ impl Moments {
         let (name, text) = match flag {
             "-MOVED" => (
                 "moved",
-                format!("{from} redirects {to} to {other}, for good: slot {slot} belongs to {other}."),
+                format!("{from} redirects {to} to {other} with MOVED: slot {slot} belongs to {other}."),
             ),
             _ => (
                 "ask",
-                format!("{from} redirects {to} to {other} for this one key: slot {slot} is moving there."),
+                format!(
+                    "{from} redirects {to} to {other} with ASK, for one command: slot {slot} is moving there."
+                ),
             ),
         };
         if self.is_new(name, &other) {
@@ -95,7 +97,7 @@ impl Moments {
         let host = state.host;
         let of = state.of.as_deref().unwrap_or("its master");
         if last.role == Some("replica") && state.role == Some("master") && state.serves.is_none() {
-            self.report(now, "promoted", Some(host), format!("{host} is a master now."));
+            self.report(now, "promoted", Some(host), format!("{host} is now a master."));
         }
         if (last.link, state.link) == (Some("down"), Some("up")) {
             self.ends(&["full-sync"], host);
@@ -105,7 +107,7 @@ impl Moments {
         let was_down = self.holds.iter().any(|(name, _)| *name == "cluster-down");
         if was_down && served.all(|serves| serves) {
             self.holds.retain(|(name, _)| *name != "cluster-down");
-            self.report(now, "cluster-up", None, "Every node that is up serves its clients again.".into());
+            self.report(now, "cluster-up", None, "Every running node serves its clients again.".into());
         }
         self.failure_flags(now, last, state, all);
         if (last.serves, state.serves) == (Some(true), Some(false)) {
@@ -118,9 +120,9 @@ impl Moments {
     fn stops(&mut self, now: Millis, state: &State) {
         let (host, (reached, of)) = (state.host, state.masters_reached);
         let why = if 2 * reached > of {
-            "reaches a majority of the masters, but some slots have no master that is up".to_string()
+            "reaches a majority of the masters, but some slots have no working master".to_string()
         } else {
-            format!("reaches only {reached} of {of} masters, itself included")
+            format!("reaches only {reached} of {of} masters, including itself")
         };
         if state.slots.is_some() {
             self.begins(now, "cluster-down", host, format!("{host} {why}. It refuses all commands."));
@@ -134,13 +136,13 @@ impl Moments {
             match *flag {
                 "pfail" => {
                     let text = format!(
-                        "{host} has not heard from {other} for too long, and suspects that it is down."
+                        "{host} has no reply from {other} within the node timeout, and flags it as PFAIL."
                     );
                     self.begins(now, "pfail", other, text);
                 }
                 "fail" => {
                     let text = format!(
-                        "A majority of the masters suspects {other}. {host} tells all nodes that {other} has failed."
+                        "A majority of the masters suspects {other}. {host} tells all nodes to flag it as FAIL."
                     );
                     self.begins(now, "fail", other, text);
                     let mut others = all
@@ -148,7 +150,7 @@ impl Moments {
                         .flatten()
                         .filter(|one| one.up && one.serves.is_some() && one.host != *other);
                     if others.all(|one| one.sees.get(other) == Some(&"fail")) {
-                        let text = format!("Every node that is up knows now that {other} has failed.");
+                        let text = format!("Every running node has now flagged {other} as FAIL.");
                         self.begins(now, "all-know", other, text);
                     }
                 }
@@ -172,7 +174,7 @@ impl Moments {
         match masters.iter().enumerate().find_map(pair) {
             None => self.ends(&["two-masters"], ""),
             Some((one, other)) if self.is_new("two-masters", "") => {
-                let text = format!("Two masters: {one} and {other} both take writes for the same keys.");
+                let text = format!("Split brain: {one} and {other} both accept writes for the same keys.");
                 self.report(now, "two-masters", None, text);
             }
             Some(_) => {}
@@ -184,44 +186,44 @@ impl Moments {
         let words: Vec<&str> = label.split_whitespace().collect();
         let (name, text) = match words[..] {
             ["+sdown", "master", _, master, ..] => {
-                let text =
-                    format!("{host} has not heard from {master} for too long, and thinks that it is down.");
+                let text = format!(
+                    "{host} has had no valid reply from {master} for too long, and considers it down (SDOWN)."
+                );
                 return self.begins(now, "sdown", master, text);
             }
             ["-sdown", "master", _, master, ..] => return self.ends(&["sdown", "odown"], master),
             ["+odown", "master", _, master, .., votes] => {
-                let (agree, quorum) = votes.split_once('/').unwrap_or((votes, votes));
-                let text = format!(
-                    "Enough sentinels agree that {master} is down: {agree}, and the quorum is {quorum}."
-                );
+                let quorum = votes.split_once('/').map_or(votes, |(_, quorum)| quorum);
+                let text =
+                    format!("The quorum of {quorum} is reached: {master} is objectively down (ODOWN).");
                 return self.begins(now, "odown", master, text);
             }
             ["+try-failover", ..] => (
                 "election-started",
-                format!("{host} wants to replace the master, and asks the other sentinels for their votes."),
+                format!("{host} starts a failover, and asks the other sentinels for their votes."),
             ),
             ["-failover-abort-not-elected", ..] => (
                 "no-majority",
-                format!("{host} did not get the votes of a majority, so it cannot replace the master."),
+                format!("{host} did not win a majority of the votes, so it abandons the failover."),
             ),
             ["Starting", "a", "failover", "election", ..] => {
                 ("election-started", format!("{host} asks all masters for their votes."))
             }
             ["Failover", "auth", "denied", "to", other, ..] => {
                 let other = roster.named(other.trim_end_matches(':')).into_owned();
-                ("vote-refused", format!("{host} does not vote for {other}."))
+                ("vote-refused", format!("{host} refuses to vote for {other}."))
             }
             ["Failover", "election", "won:", ..] => {
-                ("promoted", format!("{host} has the votes of a majority, and is a master now."))
+                ("promoted", format!("{host} wins a majority of the votes, and is now a master."))
             }
             ["Full", "resync", "from", "master:", ..] => ("full-sync", {
                 let is_first = self.is_new("full-sync", host);
-                let before = if is_first { "" } else { "The copy was interrupted and begins again: " };
-                format!("{before}{host} receives everything that its master has, a full synchronisation.")
+                let before = if is_first { "" } else { "The transfer was interrupted. " };
+                format!("{before}{host} starts a full synchronisation: it copies all of its master's data.")
             }),
             ["Successful", "partial", "resynchronization", ..] => (
                 "partial-sync",
-                format!("{host} receives only what it has missed, a partial synchronisation."),
+                format!("{host} receives only the writes that it missed: a partial resynchronisation."),
             ),
             _ => return,
         };

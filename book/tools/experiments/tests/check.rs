@@ -115,7 +115,7 @@ fn an_invalid_scene_is_rejected_with_a_reason() {
         (json!({"hosts": ["<b>: master"]}), json!({}), "letters, digits or hyphens"),
         (json!({"hosts": ["a: king"]}), json!({}), "not a name and a role"),
         (json!({"hosts": ["a: master", "b: replica of b"]}), json!({}), "earlier in the list"),
-        (json!({"hosts": ["a: master", "s: sentinel"]}), json!({}), "needs a host \"master\""),
+        (json!({"hosts": ["a: master", "b: master", "s: sentinel"]}), json!({}), "needs one master"),
         (json!({"hosts": ["a: master", "b: cluster master"]}), json!({}), "does not fit"),
         (json!({"hosts": one, "qourum": 1}), json!({}), "no field \"qourum\""),
         (json!({"hosts": one, "data-bytes": 1_u64 << 40}), json!({}), "at most"),

@@ -47,7 +47,7 @@ impl<'t> Group<'t> {
     /// Adds a sentinel that watches `shop`, whose master is the host `master`. The trace shows its events.
     /// `settings` are lines of its file, such as `down-after-milliseconds shop 1000`.
     pub fn sentinel(&mut self, name: &str, quorum: usize, settings: &[&str]) -> HostId {
-        let fixed = sentinel_directives(name, self.sentinels, quorum);
+        let fixed = sentinel_directives(name, self.sentinels, "master", quorum);
         let lines = fixed.iter().map(String::as_str).chain(settings.iter().copied());
         let lines = lines.map(|line| line.split(' ').map(String::from).collect()).collect();
         let config = Config {

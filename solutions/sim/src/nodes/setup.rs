@@ -35,13 +35,13 @@ pub fn run_id(index: usize) -> String {
 
 /// The `sentinel` directives, without that word, of a sentinel that watches [`SHOP`] at the host `master`. It
 /// announces its name instead of an address, so that its events are easy to read.
-pub(super) fn sentinel_directives(name: &str, index: usize, quorum: usize) -> [String; 5] {
+pub(super) fn sentinel_directives(name: &str, index: usize, master: &str, quorum: usize) -> [String; 5] {
     [
         format!("myid {}", run_id(index)),
         "resolve-hostnames yes".into(),
         "announce-hostnames yes".into(),
         format!("announce-ip {name}"),
-        format!("monitor {SHOP} master {PORT} {quorum}"),
+        format!("monitor {SHOP} {master} {PORT} {quorum}"),
     ]
 }
 

@@ -69,7 +69,7 @@ fn a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(reader: &mut Reade
 
 fn an_action_starts_the_run_and_a_deviating_run_is_reported(reader: &mut Reader) {
     open(reader, "introduction");
-    for replica in ["replica-1", "replica-2"] {
+    for replica in ["redis-2", "redis-3"] {
         reader.click(&format!("part('[data-host={replica}]')"));
         reader.click("part('.play-hands button')");
         reader.holds("player().playing");

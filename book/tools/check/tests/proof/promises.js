@@ -61,7 +61,7 @@
             const player = await playIt();
             player.pause();
             await player.jump(1000);
-            player.act({ do: "ask", host: "master", command });
+            player.act({ do: "ask", host: "redis-1", command });
             await until(() => !player.playing && lines().at(-1).includes(sentence));
             (await labelled("Undo")).click();
             await player.jump(3000);

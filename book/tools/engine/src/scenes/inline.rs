@@ -93,7 +93,7 @@ impl Setup {
                 Role::ClusterReplicaOf(master) if !self.hosts.0.contains(&(master, Role::ClusterMaster)) => {
                     "must name a cluster master"
                 }
-                Role::Sentinel if !self.is_star() => "needs a host \"master\" that all other nodes follow",
+                Role::Sentinel if !self.is_star() => "needs one master that all other nodes follow",
                 Role::Operator if shards < 2 => "needs two cluster masters",
                 _ => continue,
             };

@@ -6,8 +6,11 @@ use super::{Preset, Setting, Target};
 use crate::hosts::Role;
 
 /// A master with one replica and a client.
-const PAIR: &[(&str, Role)] =
-    &[("master", Role::Master), ("replica", Role::ReplicaOf("master")), ("client", Role::ClientOf("master"))];
+const PAIR: &[(&str, Role)] = &[
+    ("redis-1", Role::Master),
+    ("redis-2", Role::ReplicaOf("redis-1")),
+    ("client", Role::ClientOf("redis-1")),
+];
 
 /// Nodes sync each write before they reply, so only the failure that the scene shows can lose a write.
 const DURABLE: [&str; 2] = ["appendonly yes", "appendfsync always"];
@@ -17,7 +20,7 @@ const SHORT_TIMEOUT: [&str; 2] = ["repl-timeout 5", "repl-ping-replica-period 1"
 
 const BACKLOG: Setting = Setting {
     name: "repl-backlog-size",
-    label: "How much of the stream of writes a node remembers",
+    label: "How much of the replication stream a node keeps in its backlog",
     value: "16kb",
     values: &["16kb", "1mb"],
     target: Target::Nodes,
@@ -25,7 +28,7 @@ const BACKLOG: Setting = Setting {
 
 const MIN_REPLICAS: Setting = Setting {
     name: "min-replicas-to-write",
-    label: "How many replicas must answer a master, or it refuses writes",
+    label: "How many connected replicas a master needs to accept writes",
     value: "0",
     values: &["0", "1", "2"],
     target: Target::Nodes,
@@ -33,7 +36,7 @@ const MIN_REPLICAS: Setting = Setting {
 
 const DOWN_AFTER: Setting = Setting {
     name: "down-after-milliseconds",
-    label: "Milliseconds without an answer until a sentinel considers a node down",
+    label: "Milliseconds without a valid reply before a sentinel considers a node down",
     value: "5000",
     values: &["1000", "5000", "15000"],
     target: Target::Sentinels,
@@ -41,7 +44,7 @@ const DOWN_AFTER: Setting = Setting {
 
 const NODE_TIMEOUT: Setting = Setting {
     name: "cluster-node-timeout",
-    label: "Milliseconds without an answer until a node suspects another one",
+    label: "Milliseconds without a reply before a node flags another as PFAIL",
     value: "2000",
     values: &["1000", "2000", "5000"],
     target: Target::Nodes,
@@ -49,7 +52,7 @@ const NODE_TIMEOUT: Setting = Setting {
 
 const FULL_COVERAGE: Setting = Setting {
     name: "cluster-require-full-coverage",
-    label: "If one slot has no master that is up, no slot is served",
+    label: "Stop serving all slots if any slot has no working master",
     value: "yes",
     values: &["yes", "no"],
     target: Target::Nodes,
@@ -59,15 +62,15 @@ pub(super) const ALL: &[Preset] = &[
     Preset {
         name: "empty-restart",
         title: "A restart that erases everything",
-        about: "A master keeps its data in memory only; its replica also writes to disk. Let the client write, kill the master, \
-                and start it again. What does the replica hold afterwards?",
+        about: "A master keeps its data in memory only; its replica also writes to disk. Let the client \
+                write, kill the master, and start it again. What does the replica hold afterwards?",
         hosts: PAIR,
         settings: &[Setting {
             name: "appendonly",
-            label: "The master writes its data to disk, too",
+            label: "Whether the master also writes its data to disk",
             value: "no",
             values: &["no", "yes"],
-            target: Target::Of("master"),
+            target: Target::Of("redis-1"),
         }],
         nodes: &["appendfsync always"],
         length: Millis(30_000),
@@ -75,9 +78,9 @@ pub(super) const ALL: &[Preset] = &[
     },
     Preset {
         name: "full-sync",
-        title: "Ten seconds without a cable",
-        about: "A client writes 4 KB at a time, and a replica follows the master. Cut the link between the two for ten seconds. \
-                Does the replica receive only what it has missed, or everything?",
+        title: "A link that is down for ten seconds",
+        about: "A client writes 4 KB at a time, and a replica follows the master. Cut the link between the \
+                two for ten seconds. Does the replica receive only what it has missed, or everything?",
         hosts: PAIR,
         nodes: &SHORT_TIMEOUT,
         settings: &[BACKLOG],
@@ -87,33 +90,34 @@ pub(super) const ALL: &[Preset] = &[
     Preset {
         name: "endless-sync",
         title: "A replica that never catches up",
-        about: "The line to the replica is slow, and a client writes all the time. Kill the replica and start it again: it needs \
-                a complete copy, and new writes have to wait at the master until it has one. How much may wait?",
+        about: "The link to the replica is slow, and a client writes all the time. Kill the replica and \
+                start it again: it needs a full synchronisation, and the master buffers new writes until \
+                that ends. Is the buffer large enough?",
         hosts: PAIR,
         // A limit for replicas takes effect only above the size of the backlog.
         nodes: &["repl-backlog-size 16kb"],
         settings: &[Setting {
             name: "client-output-buffer-limit",
-            label: "How much may wait for a replica before the master closes the connection",
+            label: "How much output a master buffers for a replica before it closes the connection",
             value: "replica 16kb 0 0",
             values: &["replica 16kb 0 0", "replica 256kb 0 0"],
             target: Target::Nodes,
         }],
         keys: ("page:", 4096),
-        rate: Some(("master", 32 * 1024)),
+        rate: Some(("redis-1", 32 * 1024)),
         data_bytes: 256 * 1024,
         ..DEFAULT
     },
     Preset {
         name: "promotion",
-        title: "A new master, by hand",
-        about: "A master has two replicas and no sentinels. Kill the master, make replica-1 the new one with REPLICAOF NO ONE, and \
-                let replica-2 follow it. Does replica-2 have to copy everything again?",
+        title: "Promoting a replica by hand",
+        about: "A master has two replicas and no sentinels. Kill the master, promote redis-2 with REPLICAOF \
+                NO ONE, and let redis-3 follow it. Does redis-3 have to copy everything again?",
         hosts: &[
-            ("master", Role::Master),
-            ("replica-1", Role::ReplicaOf("master")),
-            ("replica-2", Role::ReplicaOf("master")),
-            ("client", Role::ClientOf("master")),
+            ("redis-1", Role::Master),
+            ("redis-2", Role::ReplicaOf("redis-1")),
+            ("redis-3", Role::ReplicaOf("redis-1")),
+            ("client", Role::ClientOf("redis-1")),
         ],
         nodes: &SHORT_TIMEOUT,
         settings: &[BACKLOG],
@@ -123,15 +127,15 @@ pub(super) const ALL: &[Preset] = &[
     Preset {
         name: "dead-or-slow",
         title: "Dead, or only slow?",
-        about: "Three sentinels send a PING to a master once a second. Freeze the master for a while, and then let it go on. How \
-                long may it be frozen before the sentinels replace it?",
+        about: "Three sentinels send a PING to a master once a second. Freeze the master for a while, then \
+                unfreeze it. How long can it stay frozen before the sentinels replace it?",
         hosts: &[
-            ("master", Role::Master),
-            ("replica", Role::ReplicaOf("master")),
+            ("redis-1", Role::Master),
+            ("redis-2", Role::ReplicaOf("redis-1")),
             ("s1", Role::Sentinel),
             ("s2", Role::Sentinel),
             ("s3", Role::Sentinel),
-            ("client", Role::ClientOf("master")),
+            ("client", Role::ClientOf("redis-1")),
         ],
         nodes: &DURABLE,
         settings: &[DOWN_AFTER],
@@ -139,17 +143,18 @@ pub(super) const ALL: &[Preset] = &[
     },
     Preset {
         name: "lost-write",
-        title: "OK, and gone",
-        about: "A client writes to a master with two replicas, and three sentinels watch over them. Cut the master and its client \
-                off from all other hosts, go on writing, and repair the network. What becomes of those writes?",
+        title: "Acknowledged, then lost",
+        about: "A client writes to a master with two replicas, and three sentinels monitor them. Cut the \
+                master and its client off from all other hosts, keep writing until the sentinels have failed \
+                over, and repair the network. What happens to those writes?",
         hosts: &[
-            ("master", Role::Master),
-            ("replica-1", Role::ReplicaOf("master")),
-            ("replica-2", Role::ReplicaOf("master")),
+            ("redis-1", Role::Master),
+            ("redis-2", Role::ReplicaOf("redis-1")),
+            ("redis-3", Role::ReplicaOf("redis-1")),
             ("s1", Role::Sentinel),
             ("s2", Role::Sentinel),
             ("s3", Role::Sentinel),
-            ("client", Role::ClientOf("master")),
+            ("client", Role::ClientOf("redis-1")),
         ],
         nodes: &DURABLE,
         settings: &[MIN_REPLICAS, DOWN_AFTER],
@@ -158,11 +163,11 @@ pub(super) const ALL: &[Preset] = &[
     Preset {
         name: "quorum",
         title: "A quorum, but no majority",
-        about: "Three sentinels watch a master. The quorum is 1: one sentinel is enough to declare the master down. Kill the master \
-                and two of the sentinels. May the third one replace the master?",
+        about: "Three sentinels watch a master. The quorum is 1: one sentinel is enough to declare the \
+                master down. Kill the master and two of the sentinels. Can the third one replace the master?",
         hosts: &[
-            ("master", Role::Master),
-            ("replica", Role::ReplicaOf("master")),
+            ("redis-1", Role::Master),
+            ("redis-2", Role::ReplicaOf("redis-1")),
             ("s1", Role::Sentinel),
             ("s2", Role::Sentinel),
             ("s3", Role::Sentinel),
@@ -182,9 +187,9 @@ pub(super) const ALL: &[Preset] = &[
     },
     Preset {
         name: "gossip",
-        title: "How bad news travels",
-        about: "Five masters share the slots of a cluster, and there are no sentinels. Kill E. Which node suspects it first, and \
-                when do all others know?",
+        title: "How gossip spreads a failure",
+        about: "Five masters share the slots of a cluster, and there are no sentinels. Kill E. Which node \
+                suspects it first, and when do all others know?",
         hosts: &[
             ("A", Role::ClusterMaster),
             ("B", Role::ClusterMaster),
@@ -199,9 +204,9 @@ pub(super) const ALL: &[Preset] = &[
     },
     Preset {
         name: "moving-slot",
-        title: "A slot on its way",
-        about: "An operator moves one slot from A to B, step by step, while a client writes keys of that slot. Which node takes \
-                the writes at each step?",
+        title: "Migrating a slot",
+        about: "An operator moves one slot from A to B, step by step, while a client writes keys of that \
+                slot. Which node accepts the writes at each step?",
         hosts: &[
             ("A", Role::ClusterMaster),
             ("B", Role::ClusterMaster),
@@ -210,7 +215,7 @@ pub(super) const ALL: &[Preset] = &[
         ],
         settings: &[Setting {
             name: "cluster-preferred-endpoint-type",
-            label: "How a node names another one when it redirects a client",
+            label: "Whether a redirection contains a hostname or an IP address",
             value: "hostname",
             values: &["hostname", "ip"],
             target: Target::Nodes,
@@ -221,9 +226,9 @@ pub(super) const ALL: &[Preset] = &[
     },
     Preset {
         name: "two-candidates",
-        title: "Two replicas, one place",
-        about: "Master C has two replicas, c1 and c2. Kill C. Both replicas may take its slots, and only one of them should. Who \
-                decides?",
+        title: "An election with two candidates",
+        about: "Master C has two replicas, c1 and c2. Kill C. Either replica could take over its slots, but \
+                only one may. Who decides?",
         hosts: &[
             ("A", Role::ClusterMaster),
             ("B", Role::ClusterMaster),
@@ -238,9 +243,9 @@ pub(super) const ALL: &[Preset] = &[
     },
     Preset {
         name: "lone-majority",
-        title: "A majority that stops",
-        about: "Three masters share the slots, and none has a replica. Cut C off. A and B are a majority, and they are well. Do \
-                they go on serving their own slots?",
+        title: "A majority that stops serving",
+        about: "Three masters share the slots, and none has a replica. Cut C off. A and B are healthy, and \
+                form a majority. Do they keep serving their own slots?",
         hosts: &[
             ("A", Role::ClusterMaster),
             ("B", Role::ClusterMaster),

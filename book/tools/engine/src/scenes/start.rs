@@ -60,11 +60,11 @@ impl Setup {
         Ok(drill)
     }
 
-    /// True if all nodes but the host `master` follow that host.
+    /// True if there is one master, and all other nodes follow it.
     pub(super) fn is_star(&self) -> bool {
         let nodes = self.hosts.kinds().filter(|(_, kind)| *kind == Kind::Node).count();
-        self.hosts.0.contains(&("master", Role::Master))
-            && self.hosts.count(Role::ReplicaOf("master")) + 1 == nodes
+        let master = self.hosts.0.iter().find(|(_, role)| *role == Role::Master);
+        master.is_some_and(|(name, _)| self.hosts.count(Role::ReplicaOf(name)) + 1 == nodes)
     }
 
     /// Starts a cluster, and returns when it has formed.

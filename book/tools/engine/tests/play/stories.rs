@@ -24,30 +24,30 @@ pub(crate) fn all() -> Vec<Story> {
     let host = |at, what, host| act(at, what, json!({ "host": host }));
     let ask = |at, host, command| act(at, "ask", json!({ "host": host, "command": command }));
     let between = |at, what, from: &[&str], to: &[&str]| act(at, what, json!({ "from": from, "to": to }));
-    let others = ["replica-1", "replica-2", "s1", "s2", "s3"];
+    let others = ["redis-2", "redis-3", "s1", "s2", "s3"];
 
     let restart =
-        [load(500, 500), load(5000, 0), host(6000, "kill", "master"), host(6050, "restart", "master")];
+        [load(500, 500), load(5000, 0), host(6000, "kill", "redis-1"), host(6050, "restart", "redis-1")];
     let cable = [
         load(500, 1000),
-        between(3000, "cut", &["master"], &["replica"]),
-        between(13_000, "heal", &["master"], &["replica"]),
+        between(3000, "cut", &["redis-1"], &["redis-2"]),
+        between(13_000, "heal", &["redis-1"], &["redis-2"]),
     ];
-    let sale = [load(500, 500), host(3000, "kill", "replica"), host(3500, "restart", "replica")];
+    let sale = [load(500, 500), host(3000, "kill", "redis-2"), host(3500, "restart", "redis-2")];
     let by_hand = [
         load(500, 500),
-        host(3000, "kill", "master"),
-        ask(5000, "replica-1", "REPLICAOF NO ONE"),
-        ask(6000, "replica-2", "REPLICAOF replica-1 7000"),
+        host(3000, "kill", "redis-1"),
+        ask(5000, "redis-2", "REPLICAOF NO ONE"),
+        ask(6000, "redis-3", "REPLICAOF redis-2 7000"),
     ];
     let pause =
-        |time: u64| [load(500, 500), host(3000, "pause", "master"), host(3000 + time, "resume", "master")];
+        |time: u64| [load(500, 500), host(3000, "pause", "redis-1"), host(3000 + time, "resume", "redis-1")];
     let cut_off = [
         load(1000, 1000),
-        between(3000, "cut", &["master", "client"], &others),
-        between(30_000, "heal", &["master", "client"], &others),
+        between(3000, "cut", &["redis-1", "client"], &others),
+        between(30_000, "heal", &["redis-1", "client"], &others),
     ];
-    let alone = [host(2000, "kill", "s2"), host(2000, "kill", "s3"), host(2000, "kill", "master")];
+    let alone = [host(2000, "kill", "s2"), host(2000, "kill", "s3"), host(2000, "kill", "redis-1")];
     let move_slot = [load(200, 500), act(2000, "load", json!({ "client": "operator", "every": 1000 }))];
     let split = [
         load(200, 300),

@@ -6,7 +6,7 @@ use crate::ask::{act, fresh, read, request, text};
 #[test]
 fn an_invalid_request_gets_a_one_sentence_error() {
     let good =
-        request("lost-write", 1, json!({}), &[act(1, "kill", json!({ "host": "master" }))], 10).to_string();
+        request("lost-write", 1, json!({}), &[act(1, "kill", json!({ "host": "redis-1" }))], 10).to_string();
     let with = |name: &str, value: Value| {
         let mut request: Value = serde_json::from_str(&good).expect("JSON");
         request[name] = value;
@@ -37,12 +37,12 @@ fn an_invalid_request_gets_a_one_sentence_error() {
         (with("experiment", json!("servers")), "\"way\" is missing"),
         (r#"{"version":1,"experiment":"servers","way":"luck","count":4}"#.into(), "no way \"luck\""),
         (r#"{"version":1,"experiment":"servers","way":"ring","count":1}"#.into(), "between 2 and 12"),
-        (with_act(1, "explode", json!({ "host": "master" })), "no action \"explode\""),
+        (with_act(1, "explode", json!({ "host": "redis-1" })), "no action \"explode\""),
         (with_act(1, "kill", json!({ "host": "<b>" })), "no host \"<b>\""),
         (with_act(1, "kill", json!({})), "\"host\" is missing"),
-        (with_act(1, "cut", json!({ "from": "master", "to": ["s1"] })), "list of hosts"),
+        (with_act(1, "cut", json!({ "from": "redis-1", "to": ["s1"] })), "list of hosts"),
         (with_act(1, "cut", json!({ "from": [], "to": ["s1"] })), "list of hosts"),
-        (with_act(1, "write", json!({ "client": "master" })), "not a client"),
+        (with_act(1, "write", json!({ "client": "redis-1" })), "not a client"),
         (with_act(1, "load", json!({ "client": "client", "every": 1 })), "every 100 ms"),
         (with_act(1, "jump", json!({ "host": "s1", "ms": 1e30 })), "jumps"),
         (with_act(1, "fill-disk", json!({ "host": "client" })), "has no disk"),
@@ -73,12 +73,12 @@ fn the_terminal_explains_why_it_refuses_a_command() {
         ("GET", "(error) ERR wrong number of arguments for 'get' command"),
         ("SET greeting \"<b>hello</b>\"", "OK"),
     ] {
-        let acts = [act(100, "ask", json!({ "host": "master", "command": command }))];
+        let acts = [act(100, "ask", json!({ "host": "redis-1", "command": command }))];
         let run = read(&fresh(&request("lost-write", 1, json!({}), &acts, 200)));
         assert_eq!(run["answers"].as_array().map(Vec::len), Some(1), "{command}");
         let output = text(&run["answers"][0], "text");
         assert!(output.contains(expected) && !output.contains('\n'), "{command}: {output}");
         let master = &run["states"].as_array().expect("states")[0];
-        assert_eq!((text(master, "host"), &master["up"]), ("master", &json!(true)));
+        assert_eq!((text(master, "host"), &master["up"]), ("redis-1", &json!(true)));
     }
 }

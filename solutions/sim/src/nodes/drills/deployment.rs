@@ -18,7 +18,7 @@ pub enum Part {
         /// The name of its master, if it is a replica.
         follows: Option<String>,
     },
-    /// A sentinel that watches [`SHOP`], whose master is at the host `master`.
+    /// A sentinel that watches [`SHOP`], whose master is the first node that follows no other.
     Sentinel {
         /// How many must agree that a master is down.
         quorum: usize,
@@ -206,10 +206,11 @@ impl Deployment {
     fn sentinel_file(&self, name: &str, index: usize, quorum: usize) -> String {
         let sentinels =
             self.parts.iter().take(index).filter(|(_, part)| matches!(part, Part::Sentinel { .. }));
+        let master = self.parts.iter().find(|(_, part)| *part == Part::Node { follows: None });
         let fixed =
-            sentinel_directives(name, sentinels.count(), quorum).map(|line| format!("sentinel {line}"));
+            sentinel_directives(name, sentinels.count(), master.map_or("master", |(name, _)| name), quorum);
         let mut lines = vec![format!("port {SENTINEL_PORT}")];
-        lines.extend(fixed);
+        lines.extend(fixed.map(|line| format!("sentinel {line}")));
         let more = self.given.lines_of_sentinel(name).chain(self.settings.lines_of_sentinel(name));
         lines.extend(more.map(String::from));
         lines.join("\n")
