@@ -4,10 +4,11 @@ import { make } from "./dom.js";
 import { ask } from "./engine.js";
 import { Question } from "./question.js";
 import { Reads } from "./reads.js";
+import { Ring } from "./ring.js";
 import { Servers } from "./servers.js";
 import { styles } from "./styles.js";
 
-const KINDS = { reads: Reads, servers: Servers };
+const KINDS = { reads: Reads, ring: Ring, servers: Servers };
 
 /** Fills the element. */
 export async function open(element) {

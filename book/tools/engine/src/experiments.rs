@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 
+use core_types::Slot;
 use serde::Serialize;
 use switch::sharding::compare::{self, Keys, Scheme};
+use switch::sharding::{Hash, Ring, key_slot};
 use switch::wire::{CommandDecoder, Limits};
 
 use crate::request::VERSION;
@@ -12,11 +14,16 @@ use crate::request::VERSION;
 const PAGES: usize = 200;
 /// Ring points for each server, as in most client libraries.
 const POINTS: u32 = 160;
+/// The keys on the drawn ring, and its points for each server: few enough to label each one.
+const RING_KEYS: usize = 20;
+const RING_POINTS: u32 = 4;
 
 /// The experiments that a page can request.
 pub(crate) enum Experiment {
     /// One more server joins `count` others.
     Servers { scheme: Scheme, count: usize },
+    /// One more server joins `count` others on a ring that is small enough to draw.
+    Ring { count: usize },
     /// A command arrives in two pieces, the first with `cut` bytes.
     Reads { cut: usize },
 }
@@ -30,6 +37,8 @@ pub(crate) const SCHEMES: [(&str, Scheme); 3] =
 pub(crate) enum Outcome {
     /// Which server has each page before and after.
     Servers { version: u64, before: Vec<usize>, after: Vec<usize> },
+    /// The same keys under each scheme.
+    Ring { version: u64, modulo: Placement, ring: Placement, slots: Placement },
     /// The command that is split, and the names that the customers see: from a server that treats each read
     /// as one command (`hasty`), and from one that waits for a complete command (`patient`).
     Reads { version: u64, command: String, hasty: Vec<String>, patient: Vec<String> },
@@ -44,11 +53,70 @@ impl Experiment {
                 let before = compare::owners(scheme, &keys, count);
                 Outcome::Servers { version, before, after: compare::joined_by_one(scheme, &keys, count) }
             }
+            Experiment::Ring { count } => {
+                let schemes = [Scheme::Modulo, Scheme::Ring(RING_POINTS), Scheme::Slots];
+                let [modulo, ring, slots] = schemes.map(|scheme| Placement::new(scheme, count));
+                Outcome::Ring { version, modulo, ring, slots }
+            }
             Experiment::Reads { cut } => {
                 let [hasty, patient] = [Server::hasty, Server::patient].map(|server| shown(server, cut));
                 Outcome::Reads { version, command: ask_for(CUT), hasty, patient }
             }
         }
+    }
+}
+
+/// Keys and servers on a circle. Each `at` is a fraction of the circle, and each server is an index.
+#[derive(Serialize)]
+pub(crate) struct Placement {
+    keys: Vec<PlacedKey>,
+    /// The points of the ring after the server has joined, or the ends of the slot ranges before it joins.
+    points: Vec<PlacedPoint>,
+}
+
+#[derive(Serialize)]
+struct PlacedKey {
+    name: String,
+    at: f64,
+    before: usize,
+    after: usize,
+}
+
+#[derive(Serialize)]
+struct PlacedPoint {
+    at: f64,
+    server: usize,
+}
+
+impl Placement {
+    /// Places the keys on `count` servers, and again after one more has joined.
+    fn new(scheme: Scheme, count: usize) -> Placement {
+        let hash_at = |hash: u32| f64::from(hash) / 2f64.powi(32);
+        let slot_at = |slot: Slot| f64::from(slot.number()) / f64::from(Slot::COUNT);
+        let keys = Keys::new(RING_KEYS);
+        let before = compare::owners(scheme, &keys, count);
+        let after = compare::joined_by_one(scheme, &keys, count);
+        let keys = (0..RING_KEYS).map(|index| {
+            let name = format!("user:{index}");
+            let at = match scheme {
+                Scheme::Slots => slot_at(key_slot(name.as_bytes())),
+                _ => hash_at(Hash::Md5.of(name.as_bytes())),
+            };
+            PlacedKey { name, at, before: before[index], after: after[index] }
+        });
+        let points = match scheme {
+            Scheme::Modulo => Vec::new(),
+            Scheme::Ring(points) => {
+                let ring = Ring::with_points(&compare::servers(count + 1), points);
+                let points = ring.points().iter();
+                points.map(|point| PlacedPoint { at: hash_at(point.at), server: point.server }).collect()
+            }
+            Scheme::Slots => {
+                let ranges = compare::even(count).into_iter().enumerate();
+                ranges.map(|(server, range)| PlacedPoint { at: slot_at(range.last), server }).collect()
+            }
+        };
+        Placement { keys: keys.collect(), points }
     }
 }
 

@@ -63,6 +63,8 @@
 //!
 //! - `{"version": 1, "experiment": "servers", "way": "ring", "count": 4}`: the server of each page `before`
 //!   and `after` a fifth server joins. `way` is `modulo`, `ring` or `slots`.
+//! - `{"version": 1, "experiment": "ring", "count": 3}`: the positions and owners of a few keys when a fourth
+//!   server joins, under `modulo`, `ring` and `slots`.
 //! - `{"version": 1, "experiment": "reads", "cut": 9}`: a command arrives in two pieces, the first with 9
 //!   bytes. The answer has the names that a shop's customers see if the server treats each read as one
 //!   command (`hasty`), and if it waits for a complete command (`patient`).

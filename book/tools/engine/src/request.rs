@@ -106,18 +106,19 @@ impl Request {
 }
 
 fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Error> {
+    let count = || match fields.number("count")? {
+        count @ 2..=MAX_SERVERS => Ok(count as usize),
+        _ => Err(invalid!("\"count\" must be between 2 and {MAX_SERVERS}.")),
+    };
     match fields.text("experiment")? {
         "servers" => {
             let name = fields.text("way")?;
             let scheme = SCHEMES.iter().find(|(known, _)| *known == name);
             let (_, scheme) =
                 scheme.ok_or_else(|| invalid!("There is no way {} to place a page.", quoted(name)))?;
-            let count = fields.number("count")?;
-            if !(2..=MAX_SERVERS).contains(&count) {
-                return Err(invalid!("\"count\" must be between 2 and {MAX_SERVERS}."));
-            }
-            Ok(Experiment::Servers { scheme: *scheme, count: count as usize })
+            Ok(Experiment::Servers { scheme: *scheme, count: count()? })
         }
+        "ring" => Ok(Experiment::Ring { count: count()? }),
         "reads" => Ok(Experiment::Reads { cut: fields.number("cut")? as usize }),
         other => Err(invalid!("There is no experiment {}.", quoted(other))),
     }

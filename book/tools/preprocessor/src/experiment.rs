@@ -40,6 +40,8 @@ pub struct Experiment {
 pub enum Name {
     /// A server joins a pool, and cached pages move.
     Servers,
+    /// A server joins a hash ring.
+    Ring,
     /// A command arrives in two pieces.
     Reads,
 }

@@ -8,6 +8,10 @@ fn servers(way: &str, count: u64) -> Value {
     json!({ "version": 1, "experiment": "servers", "way": way, "count": count })
 }
 
+fn ring(count: u64) -> Value {
+    json!({ "version": 1, "experiment": "ring", "count": count })
+}
+
 fn reads(cut: usize) -> Value {
     json!({ "version": 1, "experiment": "reads", "cut": cut })
 }
@@ -15,7 +19,22 @@ fn reads(cut: usize) -> Value {
 pub(crate) fn all() -> Vec<Value> {
     let servers =
         ["modulo", "ring", "slots"].into_iter().flat_map(|way| [2, 4, 9].map(|count| servers(way, count)));
-    servers.chain([0, 1, 15, 100].map(reads)).collect()
+    servers.chain([0, 1, 15, 100].map(reads)).chain([ring(3)]).collect()
+}
+
+#[test]
+fn a_drawn_key_belongs_to_the_next_point_clockwise() {
+    for count in 2..=6 {
+        let answer = read(&fresh(&ring(count)));
+        for (scheme, owner) in [("ring", "after"), ("slots", "before")] {
+            let [keys, points] =
+                ["keys", "points"].map(|name| answer[scheme][name].as_array().expect("a list"));
+            for key in keys {
+                let next = points.iter().find(|point| point["at"].as_f64() >= key["at"].as_f64());
+                assert_eq!(key[owner], next.unwrap_or(&points[0])["server"], "{scheme}: {key}");
+            }
+        }
+    }
 }
 
 #[test]
