@@ -230,6 +230,10 @@ impl Page<'_> {
             },
             "figure" => {
                 let (name, caption) = figure::name_and_caption(name, argument)?;
+                if let Some(id) = name.strip_suffix(".svg") {
+                    let svg = include::read(self.src, &format!("figures/{name}"))?;
+                    return Ok(figure::diagram(id, &svg, &language.text(caption, CAPTION), language));
+                }
                 match self.drawing(name)? {
                     Recording::Run(trace) => {
                         Ok(figure::figure(name, &trace, &language.text(caption, CAPTION), language))

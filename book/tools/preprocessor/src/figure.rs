@@ -1,6 +1,9 @@
-//! Renders recordings: a trace as a transcript or a space-time diagram, and numbers as a plot.
+//! Renders figures: a trace as a transcript or a space-time diagram, numbers as a plot, and SVG files.
+
+use std::sync::LazyLock;
 
 use anyhow::{Result, anyhow};
+use regex::{Captures, Regex};
 use trace::{Kind, Trace};
 
 use crate::data::Plot;
@@ -10,6 +13,10 @@ use crate::{plot, table};
 /// A diagram measures a label by counting characters, so this filler temporarily follows each double-width
 /// character.
 const FILLER: char = '\u{2060}';
+
+/// Matches the opening tag and the content of a label, title or description in an SVG file.
+static SVG_TEXT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(<(?:text|title|desc)\b[^>]*>)([^<]+)").expect("a fixed pattern"));
 
 /// Escapes `text` for HTML.
 pub fn escape(text: &str) -> String {
@@ -91,9 +98,20 @@ pub fn figure(name: &str, trace: &Trace, caption: &str, language: &dyn Language)
         let words = escape(&language.text(english, "In a figure, beside the line of a host."));
         svg = svg.replace(&format!(">{english}</text>"), &format!(">{words}</text>"));
     }
-    // Markdown ends a block of HTML at the first blank line.
-    let svg: Vec<&str> = svg.lines().filter(|line| !line.trim().is_empty()).collect();
-    framed("run", name, &svg.join("\n"), caption, "")
+    framed("run", name, &svg, caption, "")
+}
+
+/// Renders an SVG file with its caption. Its texts are translated, except for those with the class `code`.
+pub fn diagram(name: &str, svg: &str, caption: &str, language: &dyn Language) -> String {
+    let svg = SVG_TEXT.replace_all(svg, |found: &Captures<'_>| {
+        let (whole, [tag, text]) = found.extract();
+        if tag.contains("code") || !text.contains(char::is_lowercase) {
+            return whole.to_string();
+        }
+        let english = text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
+        format!("{tag}{}", escape(&language.text(&english, "In a diagram. A label must not get wider.")))
+    });
+    framed("run diagram", name, &svg, caption, "")
 }
 
 /// The text that a diagram writes for an event.
@@ -123,6 +141,9 @@ pub fn plot(name: &str, plot: &Plot, caption: &str, language: &dyn Language) -> 
 
 /// Wraps a drawing in a scrollable frame, followed by its caption and `footer`.
 fn framed(class: &str, name: &str, svg: &str, caption: &str, footer: &str) -> String {
+    // Markdown ends a block of HTML at the first blank line.
+    let svg: Vec<&str> = svg.lines().filter(|line| !line.trim().is_empty()).collect();
+    let svg = svg.join("\n");
     let (label, caption) = (escape(&caption.replace('`', "")), with_code(caption));
     format!(
         "<figure class=\"{class}\" id=\"figure-{name}\">\n<div class=\"run-drawing\" tabindex=\"0\" role=\"group\" \

@@ -122,6 +122,21 @@ fn has_all(text: &str, parts: &[&str]) {
 }
 
 #[test]
+fn the_labels_of_an_svg_file_are_translated_except_for_code() {
+    let book = Book::new(&[("a < b", "甲 < 乙"), ("epoch", "纪元")]);
+    book.write("src/a.md", "# 1. The vote\n\n{{#figure a.svg \"A diagram.\"}}\n");
+    book.write(
+        "src/figures/a.svg",
+        "<svg><desc>a &lt; b</desc>\n\n<text>epoch</text><text class=\"code\">epoch</text></svg>",
+    );
+    let page = book.build();
+    assert!(
+        page.contains("<desc>甲 &lt; 乙</desc>\n<text>纪元</text><text class=\"code\">epoch</text>"),
+        "{page}"
+    );
+}
+
+#[test]
 fn both_languages_have_the_same_ids_and_link_to_each_other() {
     let book = Book::new(&CHINESE);
     has_all(

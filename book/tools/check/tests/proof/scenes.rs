@@ -77,6 +77,39 @@ fn every_experiment_answers_its_question_and_follows_its_controls() {
 }
 
 #[test]
+fn the_ring_works_by_keyboard_from_a_disk_and_matches_its_static_figure() {
+    const MOVED_KEYS: &str = "part('desc').textContent.split(' moves from ').length - 1";
+    let Some(mut reader) = Reader::new() else { return };
+    reader.url = on_disk(&PAGES);
+    reader.open("ch06-distributing-data.html", 360);
+    reader.value("element('ha-experiment', 1)");
+    reader.holds("!document.getElementById('figure-ch06-ring').checkVisibility()");
+    assert_eq!(reader.value(MOVED_KEYS), 0);
+
+    reader.value("before(first())");
+    reader.press(&["Tab", "Enter"]);
+    reader.value("until(answer)");
+    let drawn = reader.value("[...part('svg').children].map(child => `  ${child.outerHTML}\\n`).join('')");
+    let drawn = format!("\n{}</svg>", drawn.as_str().expect("a text"));
+    let file = include_str!("../../../../src/figures/ch06-ring.svg").replace('\r', "");
+    assert!(file.contains(&format!("\"img\">{drawn}")), "ch06-ring.svg should continue with:{drawn}");
+
+    // The focus is on the list of schemes, and the slider is next.
+    reader.press(&["Tab", "ArrowRight"]);
+    reader.value("until(() => part('.play-tally').textContent.includes('server 6 joins'))");
+    for scheme in ["modulo", "slots"] {
+        let rule = reader.value("part('desc').textContent");
+        reader.value(&format!("part('select').value = '{scheme}', part('select').onchange()"));
+        reader.value(&format!("until(() => part('desc').textContent !== {rule})"));
+        let moved = reader.value(MOVED_KEYS);
+        reader.shows("part('.play-tally').textContent", &format!(" {moved} with {scheme}"));
+        // The legend has one more.
+        reader.holds(&format!("part('svg').querySelectorAll('circle.accent').length === {moved} + 1"));
+    }
+    reader.assert_no_errors();
+}
+
+#[test]
 fn a_book_that_is_opened_from_a_disk_can_be_played() {
     let Some(mut reader) = Reader::new() else { return };
     reader.url = on_disk(&PAGES);
