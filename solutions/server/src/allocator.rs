@@ -1,57 +1,57 @@
-//! What the process does about the memory that it has and does not need.
+//! Keeps the process from holding memory that it does not need.
 //!
-//! - Huge pages are not used. The system would give two mebibytes where a few kilobytes are wanted: a million
-//!   small keys took a fifth more with them. Redis does the same (`disable-thp yes`).
-//! - What is left of a data set that was deleted goes back to the system. The allocator keeps free memory for
-//!   later, and looks through it only while it has work; a server that has just been emptied may have none.
+//! - Transparent huge pages are disabled. The kernel would allocate 2 MiB where a few kilobytes are needed:
+//!   with them, a million small keys took 20 % more memory. Redis does the same (`disable-thp yes`).
+//! - Memory freed by a large deletion is returned to the OS. The allocator purges its free memory only while
+//!   it is in use, and a server that has just been flushed may be idle.
 
-/// Takes part in no huge pages from now on.
+/// Disables transparent huge pages for this process.
 #[cfg(target_os = "linux")]
 #[expect(unsafe_code, reason = "no safe wrapper knows this call")]
 pub(crate) fn no_huge_pages() {
-    // SAFETY: the call takes four numbers and sets a flag of this process. If it is not known to the system, it
-    // fails, and things stay as they are.
+    // SAFETY: the call takes only integers and sets a flag of this process. A kernel without the flag returns
+    // an error and changes nothing.
     unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, 1, 0, 0, 0) };
 }
 
-/// Elsewhere the system decides.
+/// Other systems have no such setting.
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn no_huge_pages() {}
 
-/// So many bytes less than there were are worth a look at all that is left, and so is this part of them.
-const WORTH_IT: u64 = 8 << 20;
-const PART: u64 = 8;
+/// Memory is released after usage has dropped by `MIN_FREED` bytes and by 1/`PEAK_DIVISOR` of its peak.
+const MIN_FREED: u64 = 8 << 20;
+const PEAK_DIVISOR: u64 = 8;
 
-/// Notices when much has been freed.
+/// Detects large drops in memory usage.
 #[derive(Default)]
-pub(crate) struct GiveBack {
-    /// The most that was in use since memory was last given back.
-    most: u64,
+pub(crate) struct MemoryReleaser {
+    /// Peak usage since the last release, in bytes.
+    peak: u64,
 }
 
-impl GiveBack {
-    /// To be called now and then, with the number of bytes in use. Looking through what is left costs time in
-    /// proportion to it, so this happens only after as much has been freed.
+impl MemoryReleaser {
+    /// Call this periodically with the number of bytes in use. A release takes time in proportion to the
+    /// heap, so it happens only after a fixed share of the heap has been freed.
     pub(crate) fn release_unused(&mut self, used: u64) {
         if self.is_due(used) {
-            give_back();
+            release_to_os();
         }
     }
 
     fn is_due(&mut self, used: u64) -> bool {
-        self.most = self.most.max(used);
-        let due = self.most - used >= WORTH_IT.max(self.most / PART);
+        self.peak = self.peak.max(used);
+        let due = self.peak - used >= MIN_FREED.max(self.peak / PEAK_DIVISOR);
         if due {
-            self.most = used;
+            self.peak = used;
         }
         due
     }
 }
 
-/// In a debug build, which does not allocate with mimalloc, there is nothing to give.
+/// Has no effect in a debug build, which does not use mimalloc.
 #[expect(unsafe_code, reason = "the allocator can be asked in no other way")]
-fn give_back() {
-    // SAFETY: may be called at any time by any thread; it touches only what nobody uses.
+fn release_to_os() {
+    // SAFETY: `mi_collect` may be called from any thread at any time. It touches only free memory.
     unsafe { libmimalloc_sys::mi_collect(true) };
 }
 
@@ -60,9 +60,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn much_that_was_freed_is_noticed_once() {
+    fn a_large_drop_in_usage_triggers_one_release() {
         const MIB: u64 = 1 << 20;
-        let mut watch = GiveBack::default();
+        let mut watch = MemoryReleaser::default();
         let mut due = |mebibytes: u64| watch.is_due(mebibytes * MIB);
         assert!(!due(100));
         assert!(!due(88), "less than an eighth");

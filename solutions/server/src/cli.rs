@@ -1,21 +1,22 @@
-//! `ha-cli`: talks to a node, as `redis-cli` does and with the same output.
+//! `ha-cli`: a command-line client with the options and the output of `redis-cli`.
 //!
-//! One command from the command line, commands from standard input, or a prompt with a history, names to
-//! complete and hints. The output is meant for people if it goes to a terminal, and plain if it goes into a
-//! pipe, exactly as `redis-cli` prints it. `--pipe` is for mass insertion, `--bigkeys`, `--stat`, `--latency` and their
-//! like are for looking at a server (see [`survey`]), `--tally` for finding out whether writes are lost (see [`mod@tally`]), and
-//! `--cluster` for looking after a whole cluster (see [`cluster`]).
+//! It runs one command from its arguments, reads commands from standard input, or shows a prompt with
+//! history, completion and hints. Like `redis-cli`, it formats replies on a terminal and prints them raw into
+//! a pipe. `--pipe` does mass insertion; `--bigkeys`, `--stat` and `--latency` inspect a server (see
+//! [`survey`]); `--tally` detects lost writes (see [`mod@tally`]); and `--cluster` manages a cluster (see
+//! [`cluster`]).
 //!
 //! # Differences from Redis
 //!
-//! - `-c` learns: after the first redirection it asks for the table of all slots (chapter 8), and from then on
-//!   goes to the right node at once. `redis-cli` is redirected again for each change of node.
-//! - Within a transaction no redirection is followed. `redis-cli` follows, and the command then runs outside of
-//!   the transaction.
-//! - An error in the options is explained, with the option that was probably meant.
-//! - What is missing: `--latency-dist`, `--intrinsic-latency`, `--lru-test`, `--rdb`, `--replica`, Lua (`--eval`), TLS.
+//! - With `-c`, it fetches the slot table after the first redirection (chapter 8) and then sends each command
+//!   straight to the right node. `redis-cli` is redirected every time the node changes.
+//! - Within a transaction no redirection is followed. `redis-cli` follows, and the command then runs outside
+//!   of the transaction.
+//! - A mistyped option gets an explanation and a suggestion.
+//! - Not supported: `--latency-dist`, `--intrinsic-latency`, `--lru-test`, `--rdb`, `--replica`, Lua
+//!   (`--eval`), TLS.
 
-/// `println!` that does not mind if nobody reads any more, as in `ha-cli … | head`.
+/// A `println!` that ignores a closed pipe, as in `ha-cli … | head`.
 macro_rules! outln {
     ($($arg:tt)*) => { $crate::cli::print_line(format_args!($($arg)*)) };
 }
@@ -48,32 +49,32 @@ use session::Session;
 use settings::Settings;
 use survey::{Survey, SurveyOptions};
 
-/// Runs `ha-cli` with these arguments, the program's name left out.
+/// Runs `ha-cli`. `args` excludes the program name.
 pub fn main(args: &[OsString]) -> ExitCode {
-    let ended_well = match args::parse(args) {
+    let succeeded = match args::parse(args) {
         Ok(Invocation::Client(args)) => run_client(*args),
         Ok(Invocation::Cluster(args)) => cluster::run(*args),
         Err(error) => {
-            // Help is an error to clap, but not a failure.
+            // clap returns `--help` as an error, but it is not a failure.
             let _ = error.print();
             !error.use_stderr()
         }
     };
-    if ended_well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn run_client(mut args: ClientArgs) -> bool {
-    let settled = args.login.settle();
-    if settled.warn {
+    let resolved = args.login.resolve();
+    if resolved.warn {
         warn_about_password();
     }
     let mut command: Vec<Vec<u8>> =
-        args.command.iter().map(|word| word.as_encoded_bytes().to_vec()).collect();
-    if let Err(why) = words_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command) {
+        args.command.iter().map(|arg| arg.as_encoded_bytes().to_vec()).collect();
+    if let Err(why) = arg_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command) {
         eprintln!("{why}");
         return false;
     }
-    let settings = Settings::new(&args, settled.db);
+    let settings = Settings::new(&args, resolved.db);
     if args.survey.tally {
         return tally::run(settings, args.sentinel);
     }
@@ -96,11 +97,11 @@ fn run_client(mut args: ClientArgs) -> bool {
 
 fn print_line(line: std::fmt::Arguments<'_>) {
     let mut stdout = std::io::stdout().lock();
-    // What is being done goes on all the same: a half-moved slot would be worse than an unread line.
+    // Continue even if the pipe is closed: a half-migrated slot would be worse than a lost line.
     let _ = writeln!(stdout, "{line}");
 }
 
-/// One field of a text like that of `INFO`.
+/// Returns one field of an `INFO`-style text.
 fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
 }
@@ -111,8 +112,8 @@ fn warn_about_password() {
     );
 }
 
-/// `-x`: standard input becomes the last word. `-X`: it takes the place of the words that are like the tag.
-fn words_from_stdin(is_last: bool, tag: Option<&str>, command: &mut Vec<Vec<u8>>) -> Result<(), String> {
+/// Reads standard input as the last argument (`-x`), or in place of the argument equal to `tag` (`-X`).
+fn arg_from_stdin(is_last: bool, tag: Option<&str>, command: &mut Vec<Vec<u8>>) -> Result<(), String> {
     let read = || {
         let mut bytes = Vec::new();
         std::io::stdin()
@@ -124,10 +125,10 @@ fn words_from_stdin(is_last: bool, tag: Option<&str>, command: &mut Vec<Vec<u8>>
     if is_last {
         command.push(read()?);
     } else if let Some(tag) = tag {
-        let Some(place) = command.iter().skip(1).position(|word| word == tag.as_bytes()) else {
+        let Some(index) = command.iter().skip(1).position(|arg| arg == tag.as_bytes()) else {
             return Err("Using -X option but stdin tag not match.".into());
         };
-        command[place + 1] = read()?;
+        command[index + 1] = read()?;
     }
     Ok(())
 }

@@ -1,10 +1,10 @@
-//! The one place that reads the clock, or waits for it.
+//! The only module that reads the clock or sleeps.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use core_types::Millis;
 
-/// The wall clock: expiry times are wall-clock times and travel to the replicas.
+/// The wall-clock time. Expiry times use it, because they are sent to replicas.
 #[expect(clippy::disallowed_methods, reason = "the edge, where time comes in")]
 pub(crate) fn now() -> Millis {
     let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -17,13 +17,13 @@ pub(crate) fn instant() -> Instant {
     Instant::now()
 }
 
-/// Nothing happens in this thread meanwhile.
+/// Blocks the current thread.
 #[expect(clippy::disallowed_methods, reason = "people and real servers need real time")]
 pub(crate) fn pause(time: Duration) {
     std::thread::sleep(time);
 }
 
-/// Seconds from the command line; no number of them is an error.
+/// Converts seconds from the command line. An out-of-range value becomes `Duration::MAX`.
 pub(crate) fn seconds(seconds: f64) -> Duration {
     Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
 }

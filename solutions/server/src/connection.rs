@@ -1,4 +1,4 @@
-//! One connection: a task that shovels bytes between its socket and the node.
+//! One connection: a task that moves bytes between its socket and the node.
 
 use std::future::Future;
 use std::io;
@@ -16,29 +16,28 @@ use crate::socket::{Reader, Socket};
 use crate::tasks::{ConnState, Linger};
 use crate::{clock, reason};
 
-/// How many writes in a row a connection may do before others have their turn.
-const WRITES_IN_A_ROW: usize = 16;
+/// How many consecutive writes a connection may do before it yields to other tasks.
+const MAX_CONSECUTIVE_WRITES: usize = 16;
 
 pub(crate) struct Connection {
     driver: Rc<Driver>,
     socket: Reader,
     id: ConnId,
     state: Rc<ConnState>,
-    /// The time of the event that is being handled: the clock is read once for a read and the writes
-    /// that answer it.
+    /// The time of the current event. The clock is read once for a read and the writes that follow it.
     now: Option<Millis>,
-    /// The node was told of the end already; the socket is only held, for a peer that is cut off.
+    /// The node considers the connection closed. The socket stays open only because the peer is partitioned.
     is_held: bool,
     linger: Linger,
 }
 
-/// What a task found out about its socket.
+/// The result of writing pending output.
 enum Output {
     /// Nothing is left to write.
     Empty,
-    /// The socket takes no more right now; it wakes us when it does.
+    /// The socket is full. The task is woken when it becomes writable.
     Blocked,
-    /// It takes more, but others should have their turn.
+    /// More can be written, but the task should yield first.
     More,
 }
 
@@ -48,10 +47,9 @@ impl Connection {
         Connection { driver, socket, id, state, now: None, is_held: false, linger: Linger::default() }
     }
 
-    /// Reads and hands on until the socket has nothing more for us. Writing is the driver's, but for what
-    /// the socket did not take at once. `Ready` at the end of the connection; an error and the peer's end
-    /// are the same to us.
-    fn shovel(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+    /// Feeds input to the node until the socket is drained. The driver does the writing, except for output
+    /// that the socket did not accept at once. Returns `Ready` when the connection ends, by EOF or by error.
+    fn pump(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         loop {
             if self.state.cut.get() {
                 if self.state.closing.get() && !self.is_held {
@@ -59,7 +57,7 @@ impl Connection {
                     self.driver.hold(&self.state);
                     self.driver.forget(self.id);
                 }
-                // Healing wakes us.
+                // The task is woken when the partition heals.
                 return Poll::Pending;
             }
             if self.is_held {
@@ -67,7 +65,7 @@ impl Connection {
             }
             if self.state.closing.get() {
                 if self.driver.node.borrow().holds_back(self.id) {
-                    // It waits for the disk; then we are woken.
+                    // The output is waiting for the disk. The task is woken afterwards.
                     return Poll::Pending;
                 }
                 return self.finish(cx);
@@ -102,12 +100,12 @@ impl Connection {
         Poll::Ready(Ok(full))
     }
 
-    /// Writes what is pending, as far as the socket takes it.
+    /// Writes as much pending output as the socket accepts.
     fn write(&mut self, cx: &mut Context<'_>) -> io::Result<Output> {
         let state = Rc::clone(&self.state);
         let mut socket = state.socket.borrow_mut();
         let Some(socket) = &mut *socket else { return Ok(Output::Empty) };
-        for _ in 0..WRITES_IN_A_ROW {
+        for _ in 0..MAX_CONSECUTIVE_WRITES {
             let mut node = self.driver.node.borrow_mut();
             let pending = node.pending(self.id);
             if pending.is_empty() {
@@ -126,7 +124,7 @@ impl Connection {
         Ok(Output::More)
     }
 
-    /// The node wants the connection closed: the rest of the output goes first, within reason.
+    /// Closes the connection after writing the remaining output, or after the linger timeout.
     fn finish(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.write(cx)? {
             // Dropping the socket closes it.
@@ -137,7 +135,7 @@ impl Connection {
     }
 }
 
-/// Puts the task at the end of the queue.
+/// Reschedules the task behind the other ready tasks.
 fn yield_turn<T>(cx: &mut Context<'_>) -> Poll<T> {
     cx.waker().wake_by_ref();
     Poll::Pending
@@ -150,8 +148,8 @@ impl Future for Connection {
         let this = self.get_mut();
         this.state.waker.register(cx.waker());
         this.now = None;
-        let done = this.shovel(cx);
-        // However it ended, the node hears of it once.
+        let done = this.pump(cx);
+        // Notify the node exactly once, however the connection ended.
         done.map(|_| {
             if !this.is_held {
                 this.driver.forget(this.id);
@@ -160,19 +158,19 @@ impl Future for Connection {
     }
 }
 
-/// Connects from this address of ours, if there is one and it can be used.
+/// Connects to `to`, from the source address `from` if that is usable.
 async fn connect(from: &str, to: SocketAddr) -> io::Result<TcpStream> {
     let from = from.parse::<IpAddr>().ok().filter(|from| from.is_ipv4() == to.is_ipv4());
     let Some(from) = from else { return TcpStream::connect(to).await };
     let socket = if to.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     match socket.bind(SocketAddr::new(from, 0)) {
         Ok(()) => socket.connect(to).await,
-        // As in Redis, better from elsewhere than not at all.
+        // As in Redis, fall back to the default source address.
         Err(_) => TcpStream::connect(to).await,
     }
 }
 
-/// Carries out `Effect::Connect`, and then serves the connection.
+/// Executes `Effect::Connect`, and then serves the connection.
 pub(crate) async fn open(driver: Rc<Driver>, id: ConnId, state: Rc<ConnState>, to: Endpoint) {
     let from = driver.node.borrow().config().bind_source_addr.clone();
     let connecting = async {

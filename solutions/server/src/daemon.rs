@@ -1,40 +1,40 @@
-//! A process in the background, and whoever watches over it.
+//! Daemonizing, and notifying systemd.
 
 use node::config::Config;
 
-/// Goes on in the background, if that is configured and nobody watches over the process: as a child, without the terminal.
-/// The process that was started ends here. Only for a process with one thread.
+/// Forks into the background if `daemonize` is set and there is no supervisor. The parent exits here, and the
+/// child detaches from the terminal. Call this only while the process has a single thread.
 #[cfg(unix)]
-pub(crate) fn go_to_background(config: &Config) -> std::io::Result<bool> {
+pub(crate) fn daemonize(config: &Config) -> std::io::Result<bool> {
     if !config.daemonize || supervisor(config).is_some() {
         return Ok(false);
     }
     #[expect(unsafe_code, reason = "a process can be divided in no other way")]
-    // SAFETY: no other thread runs yet that could hold a lock in the copy.
+    // SAFETY: there is no other thread yet, so the child inherits no held locks.
     let child = unsafe { libc::fork() };
     match child {
         -1 => return Err(std::io::Error::last_os_error()),
         0 => {}
         _ => std::process::exit(0),
     }
-    // It can only fail for the leader of a group, which a new child is not.
+    // `setsid` fails only for a process group leader, and a new child is not one.
     let _ = rustix::process::setsid();
-    let nowhere = std::fs::File::options().read(true).write(true).open("/dev/null")?;
-    rustix::stdio::dup2_stdin(&nowhere)?;
-    rustix::stdio::dup2_stdout(&nowhere)?;
-    rustix::stdio::dup2_stderr(&nowhere)?;
+    let null = std::fs::File::options().read(true).write(true).open("/dev/null")?;
+    rustix::stdio::dup2_stdin(&null)?;
+    rustix::stdio::dup2_stdout(&null)?;
+    rustix::stdio::dup2_stderr(&null)?;
     Ok(true)
 }
 
 #[cfg(not(unix))]
-pub(crate) fn go_to_background(config: &Config) -> std::io::Result<bool> {
+pub(crate) fn daemonize(config: &Config) -> std::io::Result<bool> {
     match config.daemonize {
         true => Err(std::io::Error::other("there is no background here: leave 'daemonize' at 'no'")),
         false => Ok(false),
     }
 }
 
-/// The socket by which systemd wants to hear of us.
+/// The path of systemd's notification socket, if the process is supervised.
 #[cfg(unix)]
 fn supervisor(config: &Config) -> Option<std::ffi::OsString> {
     use node::config::Supervised;
@@ -43,7 +43,7 @@ fn supervisor(config: &Config) -> Option<std::ffi::OsString> {
     std::env::var_os("NOTIFY_SOCKET").filter(|_| wanted)
 }
 
-/// Tells systemd what we do: `READY=1`, `STOPPING=1`. Nobody is told if nobody has asked.
+/// Sends a state such as `READY=1` or `STOPPING=1` to systemd. Does nothing without a supervisor.
 #[cfg(target_os = "linux")]
 pub(crate) fn notify_supervisor(config: &Config, what: &str) {
     use std::os::linux::net::SocketAddrExt;
@@ -55,7 +55,7 @@ pub(crate) fn notify_supervisor(config: &Config, what: &str) {
         [b'@', name @ ..] => SocketAddr::from_abstract_name(name),
         _ => SocketAddr::from_pathname(&path),
     };
-    // Who does not listen has no use for it.
+    // Ignore errors: the supervisor may not be listening.
     let _ = address.and_then(|address| UnixDatagram::unbound()?.send_to_addr(what.as_bytes(), &address));
 }
 

@@ -1,19 +1,19 @@
-//! Files, on a thread of their own: a disk that is slow stops nobody but those who wait for it.
+//! File I/O on its own thread, so that a slow disk delays only the clients that wait for it.
 //!
-//! Everything asked for goes through one queue and is done in order, which is what the node relies on when
-//! it replaces one file by another. Answers come back through a channel to a task of the driver.
+//! Effects go through one queue and run in order. The node relies on that when it replaces one file with
+//! another. Results return through a channel to a task of the driver.
 //!
-//! What is small, and what clients wait for, does not queue behind a snapshot: a `Record` and an `Overwrite`
-//! are written where they are asked for. That is one `write(2)` into the system's memory, much less
-//! than to wake a thread for it. Only if something asked for the same file earlier is still in the queue do they join it.
+//! Small writes that clients wait for must not queue behind a snapshot, so `Record` and `Overwrite` run on
+//! the calling thread. One `write(2)` to the page cache is much cheaper than waking a thread. A `Record` is
+//! queued only if an earlier effect on the same file is still in the queue.
 //!
-//! What is added to a file is there whole or not at all: if the disk takes only a part of it, that part is taken back. If not even
-//! that can be done, the file cannot be opened again before it is.
+//! An append is all or nothing: after a partial write, the file is truncated to its old length. If that fails
+//! too, the file must be truncated before it can be opened again.
 //!
-//! A file that is read comes in pieces. There are never more than a few on their way, so that a large file
-//! takes no more memory than a small one, and the driver serves others between two pieces.
+//! Files are read in chunks, with only a few in flight. So a large file takes no more memory than a small
+//! one, and the driver serves clients between chunks.
 //!
-//! Every operation keeps to the rules of Windows on all systems: a file is synced or truncated only through a handle with write
+//! All platforms follow the rules of Windows: a file is synced or truncated only through a handle with write
 //! access, which append mode does not give. The system test `windows_rules` enforces this on Linux.
 
 use std::cell::{Cell, RefCell};
@@ -32,70 +32,70 @@ use crate::driver::Driver;
 use crate::{clock, reason};
 
 /// Bytes of a file that are read and loaded at a time.
-const PIECE: usize = 64 * 1024;
+const CHUNK_SIZE: usize = 64 * 1024;
 
-/// Pieces that may wait to be loaded.
-const AHEAD: usize = 8;
+/// How many chunks may wait to be loaded.
+const READ_AHEAD: usize = 8;
 
-/// So many names of files that have failed are kept: far more than can wait to be given up.
-const FAILED: usize = 64;
+/// How many names of failed files are kept. This is far more than can be waiting for a `Discard`.
+const MAX_FAILED: usize = 64;
 
-/// Where effects go.
+/// The driver's handle to the disk thread.
 pub(crate) struct Disk {
     jobs: mpsc::Sender<Job>,
     /// How many effects were put in the queue.
     count: Cell<u64>,
-    /// Files with effects in the queue, and which was the last.
+    /// The sequence number of the last queued effect of each file.
     last: RefCell<BTreeMap<FileId, u64>>,
     shared: Arc<Shared>,
 }
 
-/// What the thread and the driver both know.
+/// State shared by the disk thread and the driver.
 #[derive(Default)]
 struct Shared {
     /// How many effects of the queue are done.
     done: AtomicU64,
     /// The files that are open.
     open: Mutex<BTreeMap<FileId, Arc<Open>>>,
-    /// Where those are that have failed lately: whoever gives one up wants it deleted.
+    /// The names of recently failed files, so that a `Discard` can still delete them.
     failed: Mutex<BTreeMap<FileId, String>>,
-    /// Files that are longer than they should be, by name, and how long they should be.
+    /// Files whose truncation failed, by name, with their correct length.
     too_long: Mutex<BTreeMap<String, u64>>,
 }
 
 enum Job {
     Effect(FileEffect),
-    /// To be told that everything before is done.
+    /// Signals when all earlier jobs are done.
     Flush(tokio::sync::oneshot::Sender<()>),
 }
 
-/// Where answers come from.
+/// Receives the results from the disk thread.
 pub(crate) struct Answers {
     receiver: tokio::sync::mpsc::Receiver<(FileId, Answer)>,
 }
 
-/// A [`FileEvent`] that can go from thread to thread.
+/// An owned [`FileEvent`], which can be sent between threads.
 enum Answer {
     Piece(Vec<u8>),
     Event(Event),
 }
 
-/// Any event but a piece of a file.
+/// Any event except `FileEvent::Piece`.
 type Event = FileEvent<'static>;
 
 impl Disk {
     /// Starts the thread.
     pub(crate) fn start() -> (Disk, Answers) {
         let (jobs, queue) = mpsc::channel();
-        let (answers, receiver) = tokio::sync::mpsc::channel(AHEAD);
+        let (answers, receiver) = tokio::sync::mpsc::channel(READ_AHEAD);
         let shared = Arc::<Shared>::default();
         let worker = Worker { shared: Arc::clone(&shared), answers };
         std::thread::spawn(move || worker.work(&queue));
         (Disk { jobs, count: Cell::default(), last: RefCell::default(), shared }, Answers { receiver })
     }
 
-    /// Carries out an effect that is done at once, and says what became of it. Any other goes to the end of the queue.
-    pub(crate) fn ask(&self, effect: FileEffect) -> Option<(FileId, Event)> {
+    /// Executes a small write at once and returns its result. Queues any other effect.
+    pub(crate) fn submit(&self, effect: FileEffect) -> Option<(FileId, Event)> {
         match effect {
             FileEffect::Record { file, bytes } if !self.is_queued(file) => {
                 let open = self.shared.open(file)?;
@@ -125,13 +125,13 @@ impl Disk {
         let _ = self.jobs.send(Job::Effect(effect));
     }
 
-    /// Something that must be done before the next write to this file still waits.
+    /// True if the queue holds an effect that must precede the next write to this file.
     fn is_queued(&self, file: FileId) -> bool {
         let last = self.last.borrow().get(&file).copied();
         last.is_some_and(|number| number > self.shared.done.load(Ordering::Acquire))
     }
 
-    /// Waits until everything that was asked for is done.
+    /// Waits until all queued effects are done.
     pub(crate) async fn finish(&self) {
         let (done, finished) = tokio::sync::oneshot::channel();
         if self.jobs.send(Job::Flush(done)).is_ok() {
@@ -140,7 +140,8 @@ impl Disk {
     }
 }
 
-/// The file that this is about, unless a later write may overtake it: a sync promises nothing of what comes later.
+/// The file whose later writes must wait for this effect. A write may overtake a sync, which guarantees
+/// nothing about later data.
 fn must_precede(effect: &FileEffect) -> Option<FileId> {
     match effect {
         FileEffect::Read { file, .. }
@@ -163,7 +164,7 @@ impl Shared {
         lock(&self.open).get(&file).cloned()
     }
 
-    /// Adds all of it, or nothing.
+    /// Appends all of `bytes`, or nothing.
     fn append(&self, open: &Open, bytes: &[u8], sync: bool) -> io::Result<Event> {
         let mut written = 0;
         let mut outcome = Ok(());
@@ -180,40 +181,40 @@ impl Shared {
         }
         if outcome.is_err() && written > 0 {
             let length = open.file.metadata()?.len().saturating_sub(written as u64);
-            self.shorten(&open.file, &open.name, length);
+            self.truncate(&open.file, &open.name, length);
         }
         outcome.map(|()| FileEvent::Written(bytes.len()))
     }
 
-    /// Cuts a file off, now or before it is opened again.
-    fn shorten(&self, file: &File, name: &str, length: u64) {
+    /// Truncates a file now or, if that fails, when it is next opened.
+    fn truncate(&self, file: &File, name: &str, length: u64) {
         if file.set_len(length).and_then(|()| file.sync_data()).is_err() {
             lock(&self.too_long).insert(name.to_owned(), length);
         }
     }
 
-    /// The file is closed, and deaf from then on.
+    /// Closes a file after an error. Later writes to it are ignored.
     fn fail(&self, file: FileId, error: &io::Error) -> Event {
         if let Some(open) = lock(&self.open).remove(&file) {
             let mut failed = lock(&self.failed);
             failed.insert(file, open.name.clone());
-            // Many are never given up, since there is nothing to delete.
-            if failed.len() > FAILED {
+            // Bound the map: many failed files are never discarded.
+            if failed.len() > MAX_FAILED {
                 failed.pop_first();
             }
         }
         failed(error)
     }
 
-    /// Takes the name of a file that is given up, and closes it if it is open.
-    fn give_up(&self, file: FileId) -> Option<String> {
+    /// Closes a discarded file if it is open, and returns its name.
+    fn discard(&self, file: FileId) -> Option<String> {
         let open = lock(&self.open).remove(&file).map(|open| open.name.clone());
         open.or_else(|| lock(&self.failed).remove(&file))
     }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // A panic ends the process; see `unwritten`.
+    // Poisoning cannot matter, because a panic ends the process (see `unwritten`).
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -222,7 +223,7 @@ fn failed(error: &io::Error) -> Event {
 }
 
 impl Answers {
-    /// Tells the node what became of what it asked for, for ever.
+    /// Delivers the results to the node. Runs forever.
     pub(crate) async fn deliver(mut self, driver: Rc<Driver>) {
         while let Some((file, answer)) = self.receiver.recv().await {
             match answer {
@@ -248,10 +249,10 @@ struct Open {
 
 impl Worker {
     fn work(&self, queue: &mpsc::Receiver<Job>) {
-        while let Ok(asked) = queue.recv() {
-            match asked {
+        while let Ok(job) = queue.recv() {
+            match job {
                 Job::Effect(effect) => {
-                    self.carry_out(effect);
+                    self.execute(effect);
                     self.shared.done.fetch_add(1, Ordering::Release);
                 }
                 Job::Flush(done) => drop(done.send(())),
@@ -259,7 +260,7 @@ impl Worker {
         }
     }
 
-    fn carry_out(&self, effect: FileEffect) {
+    fn execute(&self, effect: FileEffect) {
         match effect {
             FileEffect::Read { file, name } => {
                 let read = self.read(file, &name);
@@ -290,12 +291,12 @@ impl Worker {
                 lock(&self.shared.open).remove(&file);
             }
             FileEffect::Discard { file } => {
-                if let Some(name) = self.shared.give_up(file) {
+                if let Some(name) = self.shared.discard(file) {
                     let _ = fs::remove_file(name);
                 }
             }
             FileEffect::Truncate { name, length } => match File::options().write(true).open(&name) {
-                Ok(file) => self.shared.shorten(&file, &name, length),
+                Ok(file) => self.shared.truncate(&file, &name, length),
                 Err(_) => drop(lock(&self.shared.too_long).insert(name, length)),
             },
             FileEffect::Remove { name } => drop(fs::remove_file(name)),
@@ -330,7 +331,8 @@ impl Worker {
         }
     }
 
-    /// Does something with a file that is open. If it fails, the file is closed, and deaf from then on.
+    /// Runs an operation on an open file. After an error the file is closed, and later operations are
+    /// ignored.
     fn with(&self, file: FileId, act: impl FnOnce(&Open) -> io::Result<Event>) {
         let Some(open) = self.shared.open(file) else { return };
         let answer = act(&open).unwrap_or_else(|error| self.shared.fail(file, &error));
@@ -344,12 +346,12 @@ impl Worker {
             Err(error) => return failed(&error),
         };
         loop {
-            let mut piece = vec![0; PIECE];
-            match opened.read(&mut piece) {
+            let mut chunk = vec![0; CHUNK_SIZE];
+            match opened.read(&mut chunk) {
                 Ok(0) => return FileEvent::End,
                 Ok(count) => {
-                    piece.truncate(count);
-                    let _ = self.answers.blocking_send((file, Answer::Piece(piece)));
+                    chunk.truncate(count);
+                    let _ = self.answers.blocking_send((file, Answer::Piece(chunk)));
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return failed(&error),
@@ -358,7 +360,7 @@ impl Worker {
     }
 }
 
-/// As much as fits a block of the disk is there whole or not at all, whatever happens meanwhile.
+/// Overwrites the start of a file. The write is atomic if it fits in one disk block.
 fn overwrite(name: &str, bytes: &[u8]) -> io::Result<Event> {
     let mut file = File::options().write(true).create(true).truncate(false).open(name)?;
     file.write_all(bytes)?;
@@ -369,7 +371,7 @@ fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {
     open.file.sync_all()?;
     let Some(to) = to else { return Ok(()) };
     rename(&open.name, to)?;
-    // A new name is on the disk once its folder is.
+    // A rename is durable only after its directory has been synced.
     #[cfg(unix)]
     {
         let folder = Path::new(to).parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -378,8 +380,8 @@ fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {
     Ok(())
 }
 
-/// Windows refuses a rename while another program, such as a virus scanner, has one of the files open. That passes quickly, so
-/// the rename is tried again for up to a second.
+/// Renames a file, retrying for up to a second. Windows refuses a rename while another program, such as a
+/// virus scanner, briefly has one of the files open.
 fn rename(from: &str, to: &str) -> io::Result<()> {
     const ERROR_ACCESS_DENIED: i32 = 5;
     const ERROR_SHARING_VIOLATION: i32 = 32;

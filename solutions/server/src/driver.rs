@@ -1,4 +1,4 @@
-//! What all connections share: the node, the read buffer, and the carrying out of what the node asks.
+//! The state that all connections share: the node, the read buffer, and the execution of the node's effects.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio::task::spawn_local;
 
-use crate::allocator::GiveBack;
+use crate::allocator::MemoryReleaser;
 use crate::connection::{Connection, open};
 use crate::disk::Disk;
 use crate::listeners::{Listeners, PortKind};
@@ -26,22 +26,22 @@ use crate::{clock, reason};
 
 pub(crate) struct Driver {
     pub(crate) node: RefCell<Node>,
-    /// Every task reads into this one. Its bytes are the node's before the task gives way.
+    /// The read buffer of all tasks. A task passes its contents to the node before it yields.
     pub(crate) scratch: RefCell<Box<[u8]>>,
     log: Log,
     pub(crate) disk: Disk,
     pub(crate) programs: Programs,
     pub(crate) listeners: Rc<Listeners>,
     connections: Connections<ConnId>,
-    /// Connections that are over for the node, and that the peer, who is cut off, must not hear of yet.
+    /// Connections that the node has closed, but that stay open until their peer's partition heals.
     held: RefCell<Vec<Rc<ConnState>>>,
-    /// Somebody is cut off.
+    /// True while a test partition is active.
     pub(crate) partitioned: Cell<bool>,
-    /// The node reads from almost nobody: those who wait for that must be told of its end.
-    stood_still: Cell<bool>,
+    /// A blocked transaction has paused most input. The paused tasks must be woken when it ends.
+    was_stalled: Cell<bool>,
     writers: Writers<ConnId>,
     timer: Timer,
-    /// The append-only file has grown.
+    /// Notified when the append-only file has data to write.
     flush: Notify,
     exit: Cell<Option<i32>>,
     pub(crate) exited: Notify,
@@ -59,7 +59,7 @@ impl Driver {
             connections: Connections::default(),
             held: RefCell::default(),
             partitioned: Cell::new(false),
-            stood_still: Cell::new(false),
+            was_stalled: Cell::new(false),
             writers: Writers::default(),
             timer: Timer::default(),
             flush: Notify::new(),
@@ -68,19 +68,19 @@ impl Driver {
         })
     }
 
-    /// Tells the node of one event and does what it then asks for.
+    /// Passes one event to the node, and executes the resulting effects.
     pub(crate) fn event<R>(self: &Rc<Self>, handle: impl FnOnce(&mut Node, Millis) -> R) -> R {
         let result = handle(&mut self.node.borrow_mut(), clock::now());
         self.settle();
         result
     }
 
-    /// Carries out the node's effects, and puts the connections that have something to write on the list.
+    /// Executes the node's effects, and queues the connections that have pending output.
     pub(crate) fn settle(self: &Rc<Self>) {
         loop {
             let effect = self.node.borrow_mut().poll_effect();
             match effect {
-                Some(effect) => self.carry_out(effect),
+                Some(effect) => self.execute(effect),
                 None => break,
             }
         }
@@ -94,7 +94,7 @@ impl Driver {
         if node.wants_turn() {
             self.writers.wake();
         }
-        if self.stood_still.replace(node.has_blocked_transaction()) && !node.has_blocked_transaction() {
+        if self.was_stalled.replace(node.has_blocked_transaction()) && !node.has_blocked_transaction() {
             self.connections.each(|_, state| {
                 if state.paused.take() {
                     state.waker.wake();
@@ -104,7 +104,7 @@ impl Driver {
         self.timer.want(node.next_deadline());
     }
 
-    fn carry_out(self: &Rc<Self>, effect: Effect) {
+    fn execute(self: &Rc<Self>, effect: Effect) {
         match effect {
             Effect::Log { level, role, text } => self.log.line(role, level, &text),
             Effect::Connect { conn, to } => {
@@ -114,11 +114,11 @@ impl Driver {
             }
             Effect::Close { conn } => self.connections.close(conn),
             Effect::File(effect) => {
-                if let Some((file, event)) = self.disk.ask(effect) {
+                if let Some((file, event)) = self.disk.submit(effect) {
                     self.node.borrow_mut().file_event(clock::now(), file, event);
                 }
             }
-            // All of the node is in this thread.
+            // The whole node runs on this thread, so sleeping stalls it.
             Effect::Stall { time } => clock::pause(Duration::from_millis(time.0)),
             Effect::Run { id, path, args } => {
                 drop(spawn_local(programs::run(Rc::clone(self), id, path, args)));
@@ -132,7 +132,7 @@ impl Driver {
         }
     }
 
-    /// The exit code, once the node has asked for the end.
+    /// The exit code, once the node has asked to exit.
     pub(crate) fn exit_code(&self) -> Option<i32> {
         self.exit.get()
     }
@@ -141,36 +141,36 @@ impl Driver {
         self.log.line(self.node.borrow().log_mark(), level, text);
     }
 
-    /// Who is cut off has changed.
+    /// Applies a change of the test partition to all connections.
     fn partition(&self) {
         let node = self.node.borrow();
         self.partitioned.set(node.is_partitioned());
         self.connections.each(|id, state| state.cut_or_heal(node.is_cut(id)));
-        // Which of those that are over were behind this cut or that does not matter any more.
+        // Held connections are released only when all partitions have healed.
         if !node.is_partitioned() {
             self.held.borrow_mut().drain(..).for_each(|state| state.cut_or_heal(false));
         }
     }
 
-    /// What a peer has said of itself may have shown that it is cut off.
+    /// Rechecks the partition after input, which may have identified the peer as partitioned.
     pub(crate) fn check_partition(&self, id: ConnId, state: &ConnState) {
         if self.partitioned.get() {
             state.cut_or_heal(self.node.borrow().is_cut(id));
         }
     }
 
-    /// Keeps a connection open that the node has closed, until the cut is healed.
+    /// Keeps a connection that the node has closed open until the partition heals.
     pub(crate) fn hold(&self, state: &Rc<ConnState>) {
         self.held.borrow_mut().push(Rc::clone(state));
     }
 
-    /// The connection is over, whoever ended it.
+    /// Removes a connection that either side has closed, and notifies the node.
     pub(crate) fn forget(self: &Rc<Self>, id: ConnId) {
         self.connections.remove(id);
         self.event(|node, now| node.closed(now, id));
     }
 
-    /// Takes whoever connects, for ever.
+    /// Accepts connections. Runs forever.
     pub(crate) async fn accept_all(self: Rc<Self>) {
         loop {
             let (kind, accepted) = poll_fn(|cx| self.listeners.poll_accept(cx)).await;
@@ -196,7 +196,7 @@ impl Driver {
             #[cfg(unix)]
             Socket::Unix(_) => {}
         }
-        // The line must be there before the node's first effect for it is carried out.
+        // Register the connection before executing the node's first effect for it.
         let id = match kind {
             PortKind::Clients => self.node.borrow_mut().accept(clock::now(), peer),
             PortKind::Nodes => self.node.borrow_mut().accept_bus(clock::now(), peer),
@@ -207,11 +207,11 @@ impl Driver {
         state
     }
 
-    /// Writes what the connections have to say, for ever.
+    /// Writes the pending output of all connections. Runs forever.
     pub(crate) async fn write_all(self: Rc<Self>) {
         loop {
             self.writers.wait().await;
-            // The replicas get what all of these commands wrote in one piece.
+            // Send this turn's writes to the replicas in one batch.
             if self.node.borrow().wants_turn() {
                 self.event(|node, now| node.end_turn(now));
             }
@@ -230,33 +230,33 @@ impl Driver {
         self.settle();
     }
 
-    /// Socket options, the same for clients and for the link to our master.
+    /// Sets the socket options, for both incoming and outgoing connections.
     pub(crate) fn prepare(&self, stream: &TcpStream) {
-        // A failure costs speed or a late discovery of a dead peer, not correctness.
+        // Ignore errors: they only cost speed, or delay the detection of a dead peer.
         let _ = stream.set_nodelay(true);
         let seconds = self.node.borrow().config().tcp_keepalive.as_secs();
         if seconds > 0 {
             let time = TcpKeepalive::new().with_time(Duration::from_secs(seconds));
-            // Three questions within one period more, as in Redis's anet.c.
+            // Send three probes within one more period, as in Redis's anet.c.
             let keepalive = time.with_interval(Duration::from_secs((seconds / 3).max(1)));
             let _ = SockRef::from(stream).set_tcp_keepalive(&keepalive);
         }
     }
 
-    /// Waits for the files of an earlier run, but not long. Clients can connect already, and are served when
-    /// this returns: only if there is much to load do they hear of it.
-    pub(crate) async fn load_for_a_moment(&self) {
-        const MOMENT: Duration = Duration::from_millis(100);
+    /// Waits briefly for the data files to load. Clients can already connect, and are served after this
+    /// returns, so they see `-LOADING` only if loading takes long.
+    pub(crate) async fn wait_briefly_for_load(&self) {
+        const TIMEOUT: Duration = Duration::from_millis(100);
         let loaded = async {
             while self.node.borrow().is_loading() {
                 tokio::task::yield_now().await;
             }
         };
-        let _ = tokio::time::timeout(MOMENT, loaded).await;
+        let _ = tokio::time::timeout(TIMEOUT, loaded).await;
     }
 
-    /// Lets the node write its append-only file, for ever: whenever it has grown, and everybody whose bytes
-    /// had arrived by then has had a turn. If clients wait for the disk, those who came meanwhile have theirs too.
+    /// Flushes the append-only file after all readable connections have been served. Runs forever. If clients
+    /// wait for the fsync, it yields once more, so that new arrivals can share it.
     pub(crate) async fn flush_files(self: Rc<Self>) {
         loop {
             self.flush.notified().await;
@@ -267,22 +267,22 @@ impl Driver {
         }
     }
 
-    /// Lets time pass for the node, for ever.
-    pub(crate) async fn keep_time(self: Rc<Self>) {
-        let mut give_back = GiveBack::default();
+    /// Ticks the node at its deadlines. Runs forever.
+    pub(crate) async fn run_timer(self: Rc<Self>) {
+        let mut releaser = MemoryReleaser::default();
         loop {
             let deadline = self.node.borrow().next_deadline();
             if !self.timer.wait(deadline).await {
                 continue;
             }
             self.event(|node, now| node.tick(now));
-            give_back.release_unused(used_memory());
+            releaser.release_unused(used_memory());
         }
     }
 }
 
-/// Where `to` is. Addresses need no resolver, and no thread for it. Of several addresses the first one of IPv4 is taken:
-/// nodes listen there, and not always on both.
+/// Resolves an endpoint. An IP address needs no resolver thread. IPv4 is preferred, because nodes listen on
+/// it but not always on IPv6.
 pub(crate) async fn resolve(to: &Endpoint) -> std::io::Result<SocketAddr> {
     let found: Vec<SocketAddr> = tokio::net::lookup_host((to.host.as_str(), to.port)).await?.collect();
     let found = found.iter().find(|addr| addr.is_ipv4()).or(found.first()).copied();

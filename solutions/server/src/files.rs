@@ -9,18 +9,18 @@ use node::config::{Config, LoadError, Source};
 use crate::meters::may_run;
 use crate::reason;
 
-/// The largest configuration file, in bytes. The limit is for mistakes: a snapshot, a log or a device in its place.
+/// The largest configuration file, in bytes. The limit catches a wrong path: a snapshot, a log or a device.
 const MAX_CONFIG_SIZE: usize = 64 * 1024 * 1024;
 
 /// Reads the command line and the files it names.
 pub(crate) fn load_config(args: &[String]) -> Result<Config, LoadError> {
     let mut args = args.to_vec();
     if is_called_sentinel() {
-        let behind_file = usize::from(args.first().is_some_and(|first| !first.starts_with('-')));
-        args.insert(behind_file, "--sentinel".to_owned());
+        let after_file = usize::from(args.first().is_some_and(|first| !first.starts_with('-')));
+        args.insert(after_file, "--sentinel".to_owned());
     }
     let mut config = Config::for_server(&args, &mut read)?;
-    // We are going to another directory, and must find it again.
+    // Make the path absolute, because the working directory is about to change.
     if let Ok(path) = std::path::absolute(&config.file)
         && !config.file.is_empty()
     {
@@ -29,7 +29,7 @@ pub(crate) fn load_config(args: &[String]) -> Result<Config, LoadError> {
     Ok(config)
 }
 
-/// A program that is started by the name of a sentinel is one: `redis-sentinel` is a link to `redis-server`.
+/// True if the program's name selects Sentinel mode: `redis-sentinel` is a link to `redis-server`.
 fn is_called_sentinel() -> bool {
     let path = std::env::args_os().next().unwrap_or_default();
     Path::new(&path).file_name().is_some_and(|name| name.to_string_lossy().contains("-sentinel"))
@@ -44,7 +44,7 @@ fn read(source: Source<'_>) -> Result<Vec<u8>, String> {
     read.map_err(|error| reason(&error))
 }
 
-/// Reads a configuration file, unless it is too large to be one.
+/// Reads a configuration file of at most [`MAX_CONFIG_SIZE`] bytes.
 pub(crate) fn read_config(path: &Path) -> io::Result<Vec<u8>> {
     read_limited(File::open(path)?, Vec::new())
 }
@@ -58,11 +58,11 @@ fn read_limited(source: impl Read, mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// All files that fit, one after the other in the order of their names.
+/// Concatenates all files that match a pattern, in name order.
 fn read_matching(pattern: &str) -> io::Result<Vec<u8>> {
     let as_a_shell = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::new() };
     let mut bytes = Vec::new();
-    // As in Redis, a pattern that makes no sense fits nothing.
+    // As in Redis, an invalid pattern matches nothing.
     for path in glob::glob_with(pattern, as_a_shell).into_iter().flatten() {
         bytes = read_limited(File::open(path?)?, bytes)?;
         bytes.push(b'\n');
@@ -70,7 +70,7 @@ fn read_matching(pattern: &str) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Makes sure that a sentinel can run its programs, before it needs them in the middle of a failover.
+/// Checks at startup that a sentinel's scripts are executable, so that a failover does not find out.
 pub(crate) fn check_programs(config: &Config) -> Result<(), String> {
     for line in config.sentinel.iter().flatten() {
         let [option, _, path] = &line[..] else { continue };
@@ -82,20 +82,20 @@ pub(crate) fn check_programs(config: &Config) -> Result<(), String> {
         if !may_run(path) {
             let line = format!("sentinel {}", line.join(" "));
             let text = std::fs::read_to_string(&config.file).unwrap_or_default();
-            // A line of an included file, or one with quotes, is told without its number.
+            // The line number is omitted for a line in an included file, or one with quotes.
             let number = text.lines().position(|known| known.trim() == line);
-            let place =
+            let location =
                 number.map(|index| format!("Reading the configuration file, at line {}\n", index + 1));
             return Err(format!(
                 "{}>>> '{line}'\n{which} script seems non existing or non executable.",
-                place.unwrap_or_default()
+                location.unwrap_or_default()
             ));
         }
     }
     Ok(())
 }
 
-/// Makes sure that the log can be written, while there is somebody to tell.
+/// Checks that the log file is writable, while errors can still go to the terminal.
 pub(crate) fn check_log(config: &Config) -> Result<(), String> {
     if config.logfile.is_empty() {
         return Ok(());
@@ -106,7 +106,7 @@ pub(crate) fn check_log(config: &Config) -> Result<(), String> {
         .map_err(|error| format!("Can't open the log file '{}': {}", config.logfile, reason(&error)))
 }
 
-/// Makes sure that a sentinel can keep its state, which is in its configuration file.
+/// Checks that a sentinel can write its configuration file, where it stores its state.
 pub(crate) fn check_sentinel_file(path: &str) -> Result<(), String> {
     if path.is_empty() {
         return Err("Sentinel needs config file on disk to save state".into());
@@ -117,8 +117,8 @@ pub(crate) fn check_sentinel_file(path: &str) -> Result<(), String> {
         .map_err(|error| format!("Sentinel config file {path} is not writable: {}", reason(&error)))
 }
 
-/// Makes sure that no other node uses the same file for what it knows of its cluster. The lock lasts as long as what is
-/// returned. It is on a file of its own beside: the other is replaced whenever it is written.
+/// Keeps other nodes from using the same cluster configuration file, until the returned file is dropped. The
+/// lock is on a separate file, because the configuration file is replaced on every write.
 pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>, String> {
     if !config.cluster_enabled {
         return Ok(None);
@@ -139,7 +139,7 @@ pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>, String>
     }
 }
 
-/// Goes to the working directory, and puts the name of where we are into the configuration.
+/// Changes to the configured working directory, and stores its absolute path in the configuration.
 pub(crate) fn enter_dir(config: &mut Config) -> Result<(), String> {
     if !config.dir.is_empty() {
         let entered = std::env::set_current_dir(&config.dir);
@@ -151,8 +151,8 @@ pub(crate) fn enter_dir(config: &mut Config) -> Result<(), String> {
     Ok(())
 }
 
-/// Writes our process id, if a file for it is configured, and returns its full name. A failure is not fatal, in Redis
-/// neither.
+/// Writes the PID file, if one is configured, and returns its absolute path. As in Redis, a failure is not
+/// fatal.
 pub(crate) fn write_pid_file(config: &Config) -> Option<PathBuf> {
     if config.pidfile.is_empty() {
         return None;
@@ -162,7 +162,7 @@ pub(crate) fn write_pid_file(config: &Config) -> Option<PathBuf> {
     Some(path)
 }
 
-/// The full name of the socket in the file system, if there is one.
+/// The absolute path of the Unix socket, if there is one.
 pub(crate) fn socket_path(config: &Config) -> Option<PathBuf> {
     if config.unixsocket.is_empty() { None } else { std::path::absolute(&config.unixsocket).ok() }
 }

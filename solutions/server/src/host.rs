@@ -13,7 +13,7 @@ use crate::reason;
 pub(crate) struct Process {
     pub(crate) listeners: Rc<Listeners>,
     pub(crate) log: Log,
-    /// What the process had before a directive changed it, as long as one does.
+    /// The original OOM score, while a directive overrides it.
     pub(crate) oom_score: Option<i32>,
 }
 
@@ -32,7 +32,7 @@ impl Host for Process {
     }
 
     fn listen(&mut self, old: &Config, new: &Config) -> Result<(), String> {
-        // An address that is in use by ourselves is not free either.
+        // Close first: our own listener would make the address unavailable.
         self.listeners.close_ports();
         self.open_ports(new).inspect_err(|_| drop(self.open_ports(old)))
     }

@@ -1,34 +1,32 @@
-//! The node on real sockets: `ha-server`, `ha-cli` to talk to it, and `ha-proxy` in front of several.
+//! The node on real sockets (`ha-server`), its client (`ha-cli`), and the sharding proxy (`ha-proxy`).
 //!
-//! Everything that decides is in the crate `node`. Here is only the edge: sockets, the clock, the log,
-//! signals, the configuration's files.
+//! All logic is in the crate `node`. This crate does only the I/O: sockets, the clock, the log, signals and
+//! files.
 //!
 //! # How the driver works
 //!
-//! One thread, one [`node::Node`], one task for each connection. A task that finds its socket readable
-//! reads into a buffer that all tasks share and hands the node that slice. The node names the connections
-//! that have something to say now (the one that asked; after a write, the replicas too), and one further
-//! task writes for all of them, after everything that could be read has been executed. That makes one read
-//! and one write for a whole pipeline of commands, no copy in between, and peers that wake once for many
-//! replies.
+//! There is one thread, one [`node::Node`], and one task for each connection. A task whose socket is readable
+//! reads into a shared buffer and passes that slice to the node. The node reports which connections have
+//! output (the client, and after a write the replicas too). One more task writes for all of them, after all
+//! available input has been executed. So a whole pipeline costs one read and one write with no copy in
+//! between, and peers wake once for many replies.
 //!
-//! - A slow reader blocks nobody: its bytes stay in the node's buffer for it, and its own task waits until
-//!   the socket takes more. If a client lets its replies pile up, the node says so, and its task stops
-//!   reading.
-//! - A client that never stops sending does not starve the others: a task gives way after each full buffer.
+//! - A slow reader blocks no other client. Its output stays in the node's buffer, and its own task waits
+//!   until the socket is writable. If too much output piles up, the task stops reading.
+//! - A client that never stops sending does not starve the others: a task yields after each full buffer.
 //! - The clock is read once for each event.
-//! - Files have a thread of their own, which does one thing after the other and says when it is done. The
-//!   append-only file goes on once everybody whose bytes had arrived has had a turn, so that one `fsync`
-//!   serves them all.
+//! - File operations run in order on their own thread. The append-only file is flushed after all readable
+//!   connections have been served, so that one `fsync` covers them all.
 //!
 //! # Differences from Redis
 //!
-//! - `enable-test-partition yes`, which is off by default, lets tests and the bench cut a node off from others: sockets
-//!   with those peers are left alone, as if the cable were cut. See the module `partition` of the crate `node`.
+//! - `enable-test-partition yes` (off by default) lets tests and benchmarks simulate a network partition:
+//!   sockets to the partitioned peers are neither read nor written. See the module `partition` of the crate
+//!   `node`.
 //! - A panic, which only a bug of ours can cause, ends the process. If the panic is the `todo!` of an
 //!   exercise, it ends with one line that names the exercise; see [`unwritten`].
-//! - `HA_EXIT_WITH_PARENT=1` in the environment: end when standard input does. A program that starts nodes
-//!   keeps the other end of that pipe, so that a killed program leaves no node behind.
+//! - With `HA_EXIT_WITH_PARENT=1`, the process exits at the end of standard input. A program that starts
+//!   nodes holds the other end of that pipe, so it leaves no node behind if it is killed.
 
 mod allocator;
 pub mod cli;
@@ -57,12 +55,12 @@ pub mod unwritten;
 pub use meters::{Counting, used_memory};
 pub use start::main;
 
-/// The system's reason for an error, as C's `strerror` gives it: without Rust's `(os error 111)`.
+/// The text of an OS error as C's `strerror` gives it, without Rust's `(os error 111)`.
 pub(crate) fn reason(error: &std::io::Error) -> String {
     let text = error.to_string();
     match text.split_once(" (os error") {
         Some((reason, _)) => reason.to_owned(),
-        // What the resolver says comes with a prefix of its own.
+        // Resolver errors have a prefix instead.
         None => match text.strip_prefix("failed to lookup address information: ") {
             Some(reason) => reason.to_owned(),
             None => text,

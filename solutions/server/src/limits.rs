@@ -2,12 +2,12 @@
 
 use crate::log::Log;
 
-/// Files we need beside the clients' sockets (`CONFIG_MIN_RESERVED_FDS` in Redis's `server.h`).
+/// File descriptors reserved for uses other than clients (`CONFIG_MIN_RESERVED_FDS` in Redis's `server.h`).
 #[cfg(unix)]
 const RESERVED: u64 = 32;
 
-/// Raises the limit to what `clients` and `others` further sockets need. Returns how many clients fit, or `None` if not even
-/// one does. If that is fewer than asked for, the log says why, with `mark` as the role of the process.
+/// Raises the limit for `clients` clients and `others` other sockets. Returns how many clients fit, or `None`
+/// if none does. If fewer fit than requested, logs the reason with the role character `mark`.
 #[cfg(unix)]
 pub(crate) fn allowed_clients(clients: usize, others: usize, log: &Log, mark: char) -> Option<usize> {
     use core_types::LogLevel;
@@ -16,7 +16,7 @@ pub(crate) fn allowed_clients(clients: usize, others: usize, log: &Log, mark: ch
     let reserved = RESERVED + others as u64;
     let wanted = clients as u64 + reserved;
     let limit = getrlimit(Resource::Nofile);
-    // No limit at all is `None`.
+    // `None` means unlimited.
     let Some(current) = limit.current.filter(|current| *current < wanted) else { return Some(clients) };
     // A privileged process can raise the hard limit; otherwise the soft one goes up to it.
     let asked = Rlimit { current: Some(wanted), maximum: limit.maximum.map(|hard| hard.max(wanted)) };
@@ -43,7 +43,7 @@ pub(crate) fn allowed_clients(clients: usize, others: usize, log: &Log, mark: ch
     Some(allowed)
 }
 
-/// Elsewhere sockets do not count as open files.
+/// On other platforms, sockets do not count as open files.
 #[cfg(not(unix))]
 pub(crate) fn allowed_clients(clients: usize, _others: usize, _log: &Log, _mark: char) -> Option<usize> {
     Some(clients)

@@ -1,4 +1,4 @@
-//! Listening, with Redis's rules for `bind` and its words for what goes wrong.
+//! Opens the listening sockets, with Redis's `bind` rules and error messages.
 
 use std::io;
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
@@ -12,16 +12,16 @@ use socket2::{Domain, Socket, Type};
 use crate::log::Log;
 use crate::reason;
 
-/// What the start has opened.
+/// The sockets opened at startup.
 pub(crate) struct Opened {
     pub(crate) clients: Vec<TcpListener>,
-    /// Where the other nodes of a cluster connect.
+    /// The listeners of the cluster bus.
     pub(crate) nodes: Vec<TcpListener>,
     #[cfg(unix)]
     pub(crate) unix: Option<(UnixListener, String)>,
 }
 
-/// Opens everything that the configuration names. `None`: we cannot serve, and the log says why.
+/// Opens all configured listeners. On failure, logs the reason and returns `None`.
 pub(crate) fn open_all(config: &Config, log: &Log) -> Option<Opened> {
     let warn = |text: &str| log.line('M', LogLevel::Warning, text);
     let clients = listen_for_clients(config, log)?;
@@ -58,7 +58,7 @@ pub(crate) fn listen_for_clients(config: &Config, log: &Log) -> Option<Vec<TcpLi
     if config.port == 0 { Some(Vec::new()) } else { listen_on(config, config.port, "TCP", log) }
 }
 
-/// A socket in the file system. One that an earlier run has left there is replaced.
+/// Listens on a Unix socket, replacing one left by an earlier run.
 #[cfg(unix)]
 fn listen_at(path: &str, config: &Config) -> Result<UnixListener, ListenError> {
     use std::os::unix::fs::PermissionsExt;
@@ -76,7 +76,7 @@ fn listen_at(path: &str, config: &Config) -> Result<UnixListener, ListenError> {
     Ok(socket.into())
 }
 
-/// Opens the port where a cluster's other nodes connect. None without a cluster.
+/// Opens the cluster bus port. The list is empty unless cluster mode is enabled.
 fn listen_for_nodes(config: &Config, log: &Log) -> Option<Vec<TcpListener>> {
     if !config.cluster_enabled {
         return Some(Vec::new());
@@ -100,7 +100,7 @@ fn listen_for_nodes(config: &Config, log: &Log) -> Option<Vec<TcpListener>> {
     listen_on(config, port, "cluster", log)
 }
 
-/// How far the port of the cluster bus is from that for clients (`CLUSTER_PORT_INCR` in Redis's `cluster.h`).
+/// The bus port's offset from the client port (`CLUSTER_PORT_INCR` in Redis's `cluster.h`).
 const BUS_PORT_OFFSET: u16 = 10_000;
 
 fn listen_on(config: &Config, port: u16, what: &str, log: &Log) -> Option<Vec<TcpListener>> {
@@ -113,7 +113,7 @@ fn listen_on(config: &Config, port: u16, what: &str, log: &Log) -> Option<Vec<Tc
         match listen(address, port, config) {
             Ok(listener) => listeners.push(listener),
             Err(error) => {
-                // An address that this machine may well lack is no reason to worry anybody.
+                // Silently skip an optional address that this machine lacks.
                 if optional && may_be_missing(&error.source) {
                     continue;
                 }
@@ -181,6 +181,6 @@ fn may_be_missing(error: &io::Error) -> bool {
 #[cfg(unix)]
 const NOT_SUPPORTED: [i32; 5] =
     [libc::ENOPROTOOPT, libc::EPROTONOSUPPORT, libc::ESOCKTNOSUPPORT, libc::EPFNOSUPPORT, libc::EAFNOSUPPORT];
-/// The same errors of Winsock.
+/// The same errors in Winsock.
 #[cfg(not(unix))]
 const NOT_SUPPORTED: [i32; 5] = [10042, 10043, 10044, 10046, 10047];

@@ -39,7 +39,7 @@ impl Listener {
             }),
             #[cfg(unix)]
             Listener::Unix(listener, path) => listener.poll_accept(cx).map_ok(|(stream, _)| {
-                // Redis shows the path in the place of both addresses.
+                // Redis shows the path as both the peer address and the local address.
                 let addr = format!("{path}:0");
                 (Socket::Unix(stream), Peer { local_addr: addr.clone(), addr, loopback: true })
             }),
@@ -53,12 +53,12 @@ pub(crate) struct Listeners {
     open: RefCell<Vec<(Listener, PortKind)>>,
     /// The listener to poll first, so that a busy one does not starve the others.
     next: Cell<usize>,
-    /// The task that waits here.
+    /// Wakes the accepting task.
     waker: TaskWaker,
 }
 
 impl Listeners {
-    /// Opens what the start has found free.
+    /// Registers the sockets opened at startup.
     pub(crate) fn open(&self, opened: Opened) -> io::Result<()> {
         self.add(opened.clients, PortKind::Clients)?;
         self.add(opened.nodes, PortKind::Nodes)?;

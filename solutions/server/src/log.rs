@@ -11,7 +11,7 @@ use crate::clock;
 /// Writes lines to standard output, or to a file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
-    /// Empty for standard output. Opened for each line, as in Redis, so that the file can be moved away.
+    /// Empty for standard output. As in Redis, the file is opened for each line, so that it can be rotated.
     path: String,
 }
 
@@ -20,7 +20,7 @@ impl Log {
         Log { path: path.to_owned() }
     }
 
-    /// `role` is `M` for a master, `S` for a replica, `C` while we are none of both yet.
+    /// `role` is `M` for a master, `S` for a replica, and `C` during startup.
     pub(crate) fn line(&self, role: char, level: LogLevel, text: &str) {
         self.text(&format_line(std::process::id(), role, clock::now(), level, text));
     }
@@ -42,7 +42,7 @@ fn format_line(pid: u32, role: char, now: Millis, level: LogLevel, text: &str) -
         Some(time) => time.format("%d %b %Y %H:%M:%S%.3f").to_string(),
         None => now.to_string(),
     };
-    // A peer's bytes may be in the text: one event stays one line.
+    // The text may contain a peer's bytes. Keep each event on one line.
     let text = text.replace(['\r', '\n'], " ");
     format!("{pid}:{role} {time} {} {text}\n", level.mark())
 }
@@ -52,11 +52,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_looks_like_one_of_redis() {
+    fn log_lines_have_the_redis_format() {
         let line = format_line(12345, 'M', Millis(1_795_295_166_123), LogLevel::Notice, "Ready to\r\naccept");
         let (head, rest) = line.split_at(8);
         assert_eq!(head, "12345:M ");
-        // Whatever the time zone: the day may be another, the shape is the same.
+        // The day and the hour depend on the time zone, so check only the rest.
         assert!(rest.contains(" Nov 2026 ") && rest.ends_with(".123 * Ready to  accept\n"), "{rest}");
     }
 }

@@ -1,4 +1,4 @@
-//! What the process knows about itself: allocated memory, processor time, and a stopwatch.
+//! Measurements of the process: allocated memory, CPU time and elapsed time.
 
 use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
@@ -9,70 +9,70 @@ use std::time::Instant;
 
 use node::Meters;
 
-/// An allocator that counts what it has handed out, in bytes, as they were asked for.
+/// An allocator that counts the requested bytes.
 ///
-/// Each thread gathers its own sum and adds it to the common one when it has become large. So a count
-/// costs next to nothing, and is off by at most [`GATHER`] for each thread.
+/// Each thread keeps a local sum and adds it to the global one when it grows large. Counting is therefore
+/// almost free, and off by at most [`MAX_LOCAL`] for each thread.
 #[derive(Debug)]
 pub struct Counting<A>(pub A);
 
-/// How far a thread's own sum may go before the others learn of it, in bytes.
-const GATHER: i64 = 32 * 1024;
+/// The local sum at which a thread updates the global one, in bytes.
+const MAX_LOCAL: i64 = 32 * 1024;
 
 static USED: AtomicI64 = AtomicI64::new(0);
 
 thread_local! {
-    static MINE: Cell<i64> = const { Cell::new(0) };
+    static LOCAL: Cell<i64> = const { Cell::new(0) };
 }
 
 fn count(bytes: i64) {
-    // Without a destructor the cell is there as long as its thread, so this never fails.
-    let _ = MINE.try_with(|mine| {
-        let sum = mine.get() + bytes;
-        if sum.abs() < GATHER {
-            mine.set(sum);
+    // This never fails: a thread-local without a destructor lives as long as its thread.
+    let _ = LOCAL.try_with(|local| {
+        let sum = local.get() + bytes;
+        if sum.abs() < MAX_LOCAL {
+            local.set(sum);
         } else {
-            mine.set(0);
+            local.set(0);
             USED.fetch_add(sum, Ordering::Relaxed);
         }
     });
 }
 
 #[expect(unsafe_code, reason = "an allocator can be written in no other way")]
-// SAFETY: every call is passed on as it is; only numbers are added besides.
+// SAFETY: every call is forwarded unchanged. Only a counter is updated.
 unsafe impl<A: GlobalAlloc> GlobalAlloc for Counting<A> {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as i64);
-        // SAFETY: the caller keeps to what `alloc` asks for.
+        // SAFETY: the caller upholds the contract of `alloc`.
         unsafe { self.0.alloc(layout) }
     }
 
-    unsafe fn dealloc(&self, place: *mut u8, layout: Layout) {
+    unsafe fn dealloc(&self, ptr: *mut u8, layout: Layout) {
         count(-(layout.size() as i64));
-        // SAFETY: the caller keeps to what `dealloc` asks for.
-        unsafe { self.0.dealloc(place, layout) }
+        // SAFETY: the caller upholds the contract of `dealloc`.
+        unsafe { self.0.dealloc(ptr, layout) }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as i64);
-        // SAFETY: the caller keeps to what `alloc_zeroed` asks for.
+        // SAFETY: the caller upholds the contract of `alloc_zeroed`.
         unsafe { self.0.alloc_zeroed(layout) }
     }
 
-    unsafe fn realloc(&self, place: *mut u8, layout: Layout, size: usize) -> *mut u8 {
+    unsafe fn realloc(&self, ptr: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         count(size as i64 - layout.size() as i64);
-        // SAFETY: the caller keeps to what `realloc` asks for.
-        unsafe { self.0.realloc(place, layout, size) }
+        // SAFETY: the caller upholds the contract of `realloc`.
+        unsafe { self.0.realloc(ptr, layout, size) }
     }
 }
 
-/// Bytes that are allocated, as far as this thread knows.
+/// Allocated bytes, without the local sums of other threads.
 pub fn used_memory() -> u64 {
-    let mine = MINE.with(Cell::get);
-    u64::try_from(USED.load(Ordering::Relaxed) + mine).unwrap_or(0)
+    let local = LOCAL.with(Cell::get);
+    u64::try_from(USED.load(Ordering::Relaxed) + local).unwrap_or(0)
 }
 
-/// Whether there is a program at this path that we may run.
+/// Whether this process may execute the file at `path`.
 #[cfg(unix)]
 pub(crate) fn may_run(path: &str) -> bool {
     rustix::fs::access(path, rustix::fs::Access::EXEC_OK).is_ok()
@@ -112,7 +112,7 @@ impl Meters for ProcessMeters {
     }
 
     fn resident_memory(&self) -> u64 {
-        // Pages: all, resident, … Linux has 4 KiB pages on every machine this is built for.
+        // The second field counts resident pages. All supported Linux targets have 4 KiB pages.
         const PAGE: u64 = 4096;
         let text = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
         text.split(' ').nth(1).and_then(|pages| pages.parse().ok()).map_or(0, |pages: u64| pages * PAGE)
@@ -144,9 +144,9 @@ impl Meters for ProcessMeters {
     }
 }
 
-/// Microseconds in the system and in the program, from a file of the kernel's about a process or a thread.
+/// System and user CPU time in microseconds, from the `stat` file of a process or thread.
 fn cpu_in(path: &str) -> (u64, u64) {
-    // Behind the name, which may hold anything, in parentheses. A tick is 10 ms, whatever the kernel's.
+    // Fields are counted after the name in parentheses, which may contain anything. A tick is always 10 ms.
     const TICK: u64 = 10_000;
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let fields = text.rsplit_once(") ").map_or("", |(_, fields)| fields);

@@ -1,4 +1,4 @@
-//! Programs of the operator's that a sentinel runs.
+//! Runs a sentinel's notification and reconfiguration scripts.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -11,14 +11,14 @@ use tokio::sync::oneshot;
 
 use crate::driver::Driver;
 
-/// The programs that run, by the node's names for them.
+/// The running scripts, by the ID that the node gave them.
 #[derive(Default)]
 pub(crate) struct Programs {
     running: RefCell<BTreeMap<u64, oneshot::Sender<()>>>,
 }
 
 impl Programs {
-    /// Ends a program by force.
+    /// Kills a script.
     pub(crate) fn end(&self, id: u64) {
         if let Some(end) = self.running.borrow_mut().remove(&id) {
             let _ = end.send(());
@@ -26,13 +26,13 @@ impl Programs {
     }
 }
 
-/// Runs a program to its end, and tells the node how it ended.
+/// Runs a script, and reports its exit status to the node.
 pub(crate) async fn run(driver: Rc<Driver>, id: u64, path: String, args: Vec<String>) {
     let (end, ended) = oneshot::channel();
     driver.programs.running.borrow_mut().insert(id, end);
     let started = Command::new(path).args(args).stdin(Stdio::null()).kill_on_drop(true).spawn();
     let how = match started {
-        // As a shell says it. Redis does not try such a program again either.
+        // The script could not start. As in Redis, exit code 2 means that it is not retried.
         Err(_) => ProgramEnd::Code(2),
         Ok(mut child) => tokio::select! {
             status = child.wait() => status.map_or(ProgramEnd::Code(2), end_of),
@@ -46,7 +46,7 @@ pub(crate) async fn run(driver: Rc<Driver>, id: u64, path: String, args: Vec<Str
     driver.event(|node, now| node.run_ended(now, id, how));
 }
 
-/// The signal that ends a process by force.
+/// The number of SIGKILL.
 const KILL: i32 = 9;
 
 #[cfg(unix)]

@@ -1,8 +1,8 @@
 //! The proxy on real sockets: `ha-proxy pools.toml`.
 //!
-//! Everything that decides is in the crate `proxy`. The driver works as the node's does (see the head of this
-//! crate): one thread, one task for each connection that reads into a buffer they all share, and one that writes
-//! for all of them once everything that could be read has been dealt with.
+//! All logic is in the crate `proxy`. The driver works like the node's (see the crate documentation): one
+//! thread, one reading task for each connection with a shared buffer, and one task that writes for all of
+//! them after all available input has been handled.
 
 mod connection;
 mod driver;
@@ -81,7 +81,7 @@ fn run(options: &Options) -> Result<(), String> {
     LocalSet::new().block_on(&runtime, serve(proxy, listeners, log))
 }
 
-/// Serves until a signal comes.
+/// Serves until a signal arrives.
 async fn serve(proxy: Proxy, listeners: Vec<TcpListener>, log: Log) -> Result<(), String> {
     let driver = Driver::new(proxy, log);
     for (pool, listener) in listeners.into_iter().enumerate() {
@@ -91,7 +91,7 @@ async fn serve(proxy: Proxy, listeners: Vec<TcpListener>, log: Log) -> Result<()
         spawn_local(Rc::clone(&driver).accept_all(listener, pool));
     }
     spawn_local(Rc::clone(&driver).write_all());
-    spawn_local(Rc::clone(&driver).keep_time());
+    spawn_local(Rc::clone(&driver).run_timer());
     signals::ignore_twemproxy_signals();
     let mut signals = signals::Signals::new();
     if crate::start::ends_with_parent() {

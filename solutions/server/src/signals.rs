@@ -1,6 +1,6 @@
-//! The signals that ask a process to end, and the one that must not.
+//! Signal handling: SIGINT and SIGTERM request a shutdown, and SIGHUP is ignored.
 
-/// Waits for signals, from its creation on. A closed terminal (SIGHUP) changes nothing from then on.
+/// Receives shutdown signals from the moment it is created. Creating it also disables SIGHUP.
 pub(crate) struct Signals {
     #[cfg(unix)]
     end: Option<[tokio::signal::unix::Signal; 2]>,
@@ -11,7 +11,7 @@ impl Signals {
     pub(crate) fn new() -> Signals {
         use tokio::signal::unix::{SignalKind, signal};
 
-        // Whoever listens for a signal once has turned off what it does by default, for good.
+        // Registering a handler once disables the default action permanently.
         let _ = signal(SignalKind::hangup());
         let (interrupt, terminate) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate()));
         Signals {
@@ -19,7 +19,7 @@ impl Signals {
         }
     }
 
-    /// The name of the next one.
+    /// Waits for the next signal and returns its name.
     #[cfg(unix)]
     pub(crate) async fn next(&mut self) -> &'static str {
         match &mut self.end {
@@ -27,7 +27,7 @@ impl Signals {
                 _ = interrupt.recv() => "SIGINT",
                 _ = terminate.recv() => "SIGTERM",
             },
-            // Then signals do what they do by default.
+            // No handlers could be installed, so the default actions apply.
             None => std::future::pending().await,
         }
     }
@@ -46,7 +46,7 @@ impl Signals {
     }
 }
 
-/// Twemproxy survives these signals, and scripts for its logs send them. By default they would end or suspend the process.
+/// Ignores the signals that Twemproxy's logging scripts send. By default they end or suspend a process.
 pub(crate) fn ignore_twemproxy_signals() {
     #[cfg(unix)]
     for number in [libc::SIGUSR1, libc::SIGUSR2, libc::SIGTTIN, libc::SIGTTOU] {

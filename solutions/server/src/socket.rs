@@ -1,4 +1,4 @@
-//! The two kinds of sockets that clients come by, TCP and a path in the file system, as one.
+//! One type for TCP and Unix sockets.
 
 use std::io;
 use std::pin::Pin;
@@ -38,11 +38,11 @@ pub(crate) enum Reader {
 }
 
 impl Reader {
-    /// Reads once, and says how many bytes have come. The peer's end is an error.
+    /// Reads once and returns the number of bytes. EOF is an error.
     pub(crate) fn poll_read(&mut self, cx: &mut Context<'_>, into: &mut [u8]) -> Poll<io::Result<usize>> {
         let mut buffer = ReadBuf::new(into);
-        // Unlike `try_read`, this knows that a buffer that was not filled means an empty socket, and
-        // saves the system call that would only say so.
+        // Unlike `try_read`, `poll_read` treats a partly filled buffer as a drained socket, which saves one
+        // system call.
         ready!(match self {
             Reader::Tcp(reader) => Pin::new(reader).poll_read(cx, &mut buffer),
             #[cfg(unix)]
@@ -70,7 +70,7 @@ impl Writer {
         }
     }
 
-    /// Writes what the socket takes at once.
+    /// Writes as much as the socket accepts without blocking.
     pub(crate) fn try_write(&self, bytes: &[u8]) -> io::Result<usize> {
         match self {
             Writer::Tcp(writer) => writer.try_write(bytes),

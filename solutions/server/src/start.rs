@@ -1,4 +1,4 @@
-//! From the command line to a serving process, and out again.
+//! Startup and shutdown of `ha-server`.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::process::ExitCode;
@@ -23,7 +23,7 @@ use crate::{allocator, clock, daemon, files, limits, listen, reason, unwritten};
 /// Set to end the process when standard input ends.
 const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
-/// Runs `ha-server` with these arguments, the program's name left out.
+/// Runs `ha-server`. `args` excludes the program name.
 pub fn main(args: &[String]) -> ExitCode {
     allocator::no_huge_pages();
     match args {
@@ -70,7 +70,7 @@ pub fn main(args: &[String]) -> ExitCode {
         log.line(mark, LogLevel::Warning, &format!("{why}. Exiting..."));
         return ExitCode::FAILURE;
     }
-    let in_background = match daemon::go_to_background(&config) {
+    let in_background = match daemon::daemonize(&config) {
         Ok(in_background) => in_background,
         Err(error) => {
             eprintln!("Cannot go to the background: {}", reason(&error));
@@ -143,7 +143,7 @@ fn announce(config: &Config, log: &Log, without_arguments: bool) {
     }
 }
 
-/// Serves until the node asks for the end, and returns its exit code.
+/// Serves until the node asks to exit, and returns the exit code.
 async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i32 {
     let signals = Signals::new();
     let listeners = Rc::<Listeners>::default();
@@ -164,10 +164,10 @@ async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i
     spawn_local(answers.deliver(Rc::clone(&driver)));
     spawn_local(Rc::clone(&driver).flush_files());
     spawn_local(stop_on_signal(Rc::clone(&driver), signals));
-    driver.load_for_a_moment().await;
+    driver.wait_briefly_for_load().await;
     spawn_local(Rc::clone(&driver).accept_all());
     spawn_local(Rc::clone(&driver).write_all());
-    spawn_local(Rc::clone(&driver).keep_time());
+    spawn_local(Rc::clone(&driver).run_timer());
     spawn_local(notify_when_ready(Rc::clone(&driver)));
     if watch_stdin {
         spawn_local(stop_with_parent(Rc::clone(&driver)));
@@ -175,9 +175,9 @@ async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i
     loop {
         if let Some(code) = driver.exit_code() {
             daemon::notify_supervisor(driver.node.borrow().config(), "STOPPING=1\n");
-            // What is promised to be on the disk must get there first; but who insists on the end does not wait for it.
-            let patience = if code == 0 { Duration::MAX } else { Duration::from_secs(1) };
-            let _ = tokio::time::timeout(patience, driver.disk.finish()).await;
+            // Finish the queued disk writes first. A forced exit waits for only a second.
+            let timeout = if code == 0 { Duration::MAX } else { Duration::from_secs(1) };
+            let _ = tokio::time::timeout(timeout, driver.disk.finish()).await;
             return code;
         }
         driver.exited.notified().await;
@@ -191,7 +191,7 @@ async fn stop_on_signal(driver: Rc<Driver>, mut signals: Signals) {
     }
 }
 
-/// systemd holds back what depends on us until we have our data.
+/// Notifies systemd once the data is loaded. It delays dependent services until then.
 async fn notify_when_ready(driver: Rc<Driver>) {
     while driver.node.borrow().is_loading() {
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -199,7 +199,7 @@ async fn notify_when_ready(driver: Rc<Driver>) {
     daemon::notify_supervisor(driver.node.borrow().config(), "STATUS=Ready to accept connections\nREADY=1\n");
 }
 
-/// The environment asks us to end with whoever holds the other end of standard input.
+/// True if the process should exit when its parent closes standard input.
 pub(crate) fn ends_with_parent() -> bool {
     std::env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1")
 }
@@ -214,7 +214,7 @@ async fn stop_with_parent(driver: Rc<Driver>) {
     }
 }
 
-/// Waits for the end of standard input: whoever started us is gone.
+/// Waits for the end of standard input, which means that the parent has exited.
 pub(crate) async fn end_of_input() {
     let (ended, end) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {

@@ -1,19 +1,19 @@
-//! `ha-server --stop`: ends the servers that this terminal has started, whatever its shell.
+//! `ha-server --stop`: stops the servers that were started from this terminal, in any shell.
 //!
-//! What a shell starts in the background is its child, and so is this program: they have the same parent. Nodes of
-//! `cargo workbook cluster up`, servers of other terminals and those of the system have another one.
+//! A shell's background jobs have the same parent as this program. Nodes of `cargo workbook cluster up`,
+//! servers of other terminals, and system services have a different parent.
 
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, getpid, getppid, kill_process, test_kill_process};
 
-/// Real Redis and Valkey can take part in a session, too.
+/// The programs to stop. A session may also use real Redis and Valkey.
 const SERVERS: [&str; 6] =
     ["ha-server", "ha-proxy", "redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"];
 
-/// A master gives its replicas ten seconds to catch up before it ends (`shutdown-timeout`).
-const PATIENCE: Duration = Duration::from_secs(15);
+/// Longer than the ten seconds that a master waits for its replicas at shutdown (`shutdown-timeout`).
+const TIMEOUT: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// A running server.
@@ -40,12 +40,12 @@ pub(crate) fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     }
     for server in &ours {
-        // It may have ended by itself by now. One that is paused has to continue before it can end.
+        // The server may have exited already. A suspended one needs SIGCONT to handle the SIGTERM.
         let _ = kill_process(server.pid, Signal::TERM);
         let _ = kill_process(server.pid, Signal::CONT);
     }
-    let left = left_after_a_while(&ours);
-    // Their last words come first: they write to the same terminal.
+    let left = wait_for_exit(&ours);
+    // Report only now, after the servers' last log lines: they write to the same terminal.
     for server in ours.iter().filter(|server| !left.contains(server)) {
         println!("Ended: {}", server.line);
     }
@@ -59,17 +59,17 @@ pub(crate) fn main() -> ExitCode {
     if left.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// Waits for the end of `servers`, and returns those that do not end.
-fn left_after_a_while(servers: &[Server]) -> Vec<Server> {
+/// Waits for `servers` to exit, and returns those that are still running at the timeout.
+fn wait_for_exit(servers: &[Server]) -> Vec<Server> {
     let mut waited = Duration::ZERO;
     loop {
         let running = running();
         let is_left = |server: &&Server| running.iter().any(|other| other.pid == server.pid);
         let left: Vec<Server> = servers.iter().filter(is_left).cloned().collect();
-        if left.is_empty() || waited >= PATIENCE {
+        if left.is_empty() || waited >= TIMEOUT {
             return left;
         }
-        // No system wakes us when a process ends that is not our child.
+        // Poll, because a process can wait only for its own children.
         crate::clock::pause(PAUSE);
         waited += PAUSE;
     }
@@ -78,14 +78,15 @@ fn left_after_a_while(servers: &[Server]) -> Vec<Server> {
 impl Server {
     fn is_of_this_terminal(&self) -> bool {
         let parent = getppid();
-        // In a container the shell may be process 1, which adopts all whose parent has ended. Those are in the process
-        // group of that parent, and a job of the shell is in its own.
+        // In a container the shell may be process 1, which adopts orphans. An orphan stays in its former
+        // parent's process group, whereas a job of the shell leads its own.
         let adopted = parent == Some(Pid::INIT) && self.group != Some(self.pid);
         parent.is_some() && self.parent == parent && !adopted && session(self.pid) == session(getpid())
     }
 }
 
-/// None for a session whose leader is outside of this container. Linux gives it the number 0, on which rustix's `getsid` panics.
+/// Returns `None` if the session leader is outside this container. Linux then reports session 0, on which
+/// rustix's `getsid` panics.
 #[cfg(target_os = "linux")]
 fn session(pid: Pid) -> Option<Pid> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
@@ -97,13 +98,13 @@ fn session(pid: Pid) -> Option<Pid> {
     rustix::process::getsid(Some(pid)).ok()
 }
 
-/// All servers of this machine, but not this process.
+/// All servers on this machine, except this process.
 fn running() -> Vec<Server> {
     let all = if std::path::Path::new("/proc/self/stat").exists() { from_proc() } else { from_ps() };
     all.into_iter().filter(|server| server.pid != getpid()).collect()
 }
 
-/// Linux tells by files, so that it needs no `ps`.
+/// Lists the servers from `/proc`, so that Linux needs no `ps`.
 fn from_proc() -> Vec<Server> {
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     entries
@@ -120,7 +121,7 @@ fn from_proc() -> Vec<Server> {
         .collect()
 }
 
-/// macOS and the others have the `ps` of POSIX.
+/// Lists the servers with POSIX `ps`, for macOS and other systems.
 fn from_ps() -> Vec<Server> {
     let columns = ["pid=", "ppid=", "pgid=", "stat=", "ucomm=", "args="];
     let output =
@@ -138,7 +139,7 @@ fn from_ps() -> Vec<Server> {
         .collect()
 }
 
-/// None for other programs, and for a server that has ended and that its parent has not yet asked for.
+/// Returns `None` for other programs and for zombies.
 fn server([pid, parent, group, state, name]: [&str; 5], line: &str) -> Option<Server> {
     let number = |text: &str| Pid::from_raw(text.parse().ok()?);
     let runs = SERVERS.contains(&name) && !state.starts_with('Z');
@@ -151,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_servers_that_run_count() {
+    fn zombies_and_other_programs_are_ignored() {
         let line = "/home/Ann O'Hara/ha-server --port 7000 ";
         let found = server(["12", "7", "12", "S+", "ha-server"], line).unwrap();
         assert_eq!((found.pid.as_raw_nonzero().get(), found.line.as_str()), (12, line.trim()));
@@ -160,15 +161,15 @@ mod tests {
         assert_eq!(server(["12", "0", "0", "S", "ha-server"], line).unwrap().parent, None);
     }
 
-    /// macOS has only `ps`; here both can be asked for the same process.
+    /// macOS has only `ps`. On Linux, its result can be compared with `/proc`.
     #[test]
     #[cfg(target_os = "linux")]
-    fn ps_tells_what_the_files_tell() {
+    fn ps_and_proc_agree() {
         use std::io::{Read, Write};
         use std::process::Stdio;
 
         if Command::new("ps").output().is_err() {
-            eprintln!("SKIPPED ps_tells_what_the_files_tell: ps not found");
+            eprintln!("SKIPPED ps_and_proc_agree: ps not found");
             return;
         }
         let folder = std::env::temp_dir().join(format!("Ann O'Hara's {}", std::process::id()));
@@ -177,7 +178,7 @@ mod tests {
         let mut command = Command::new(folder.join("ha-server"));
         let mut child =
             command.arg("-u").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
-        // A process has no command line at first. When it answers, it has one.
+        // A new process has no command line at first. Wait until it echoes a byte.
         child.stdin.as_mut().expect("a pipe").write_all(b"?").expect("it listens");
         child.stdout.as_mut().expect("a pipe").read_exact(&mut [0]).expect("it answers");
         let pid = Pid::from_child(&child);

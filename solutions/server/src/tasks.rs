@@ -1,5 +1,5 @@
-//! What the drivers of the node and of the proxy have in common: the table of their connections, how a connection's task
-//! is woken, who has something to write, and the timer.
+//! Parts shared by the drivers of the node and the proxy: the connection table, task wakers, the write queue
+//! and the timer. "State machine" below means the node or the proxy.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -18,18 +18,18 @@ use tokio::time::Sleep;
 use crate::clock;
 use crate::socket::{Reader, Socket, Writer};
 
-/// Size of the read buffer that all connections share, in bytes: as much as one read takes from a socket.
+/// The size of the shared read buffer, in bytes. It limits a single read.
 const SCRATCH: usize = 64 * 1024;
 
 /// How long the peer of a connection that we close may take to read the remaining output.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// The read buffer. Its bytes are the machine's before the task that read them gives way.
+/// Creates the read buffer. A task passes its contents to the state machine before it yields.
 pub(crate) fn scratch() -> RefCell<Box<[u8]>> {
     RefCell::new(vec![0; SCRATCH].into_boxed_slice())
 }
 
-/// The ID of a connection. Slots are used again, IDs never.
+/// The ID of a connection. Table slots are reused, but IDs are not.
 pub(crate) trait Id: Copy + Eq {
     fn slot(self) -> usize;
 }
@@ -46,39 +46,39 @@ impl Id for LinkId {
     }
 }
 
-/// What a driver keeps for one connection, and its task looks at.
+/// The state of one connection, shared by the driver and the connection's task.
 #[derive(Default)]
 pub(crate) struct ConnState {
-    /// The machine wants it closed.
+    /// The state machine has asked to close the connection.
     pub(crate) closing: Cell<bool>,
-    /// The socket took less than there was: the connection's own task writes the rest.
+    /// The socket was full, so the connection's own task writes the rest.
     pub(crate) blocked: Cell<bool>,
-    /// The machine takes no more input until output has left: the task must be told when it has.
+    /// Input is paused until output has been sent. The task must be woken then.
     pub(crate) paused: Cell<bool>,
-    /// Its peer is cut off, in a test: the socket is left alone, and new ones are not opened.
+    /// The peer is behind a test partition: the socket is not used, and no new one is opened.
     pub(crate) cut: Cell<bool>,
-    /// Where to write. `None` while we are still connecting.
+    /// The write half. `None` while still connecting.
     pub(crate) socket: RefCell<Option<Writer>>,
-    /// Its task.
+    /// Wakes the connection's task.
     pub(crate) waker: TaskWaker,
 }
 
 impl ConnState {
-    /// The connection is established. Returns the half of its socket that its task reads.
+    /// Stores the write half of an established connection, and returns the read half.
     pub(crate) fn attach(&self, socket: Socket) -> Reader {
         let (reader, writer) = socket.into_split();
         self.socket.replace(Some(writer));
         reader
     }
 
-    /// Waits until a connection is made, or has failed. `None`: the machine gave up waiting.
+    /// Waits for `connecting` to finish. Returns `None` if the state machine closes the connection first.
     pub(crate) async fn connect<T>(&self, connecting: impl Future<Output = T>) -> Option<T> {
         let mut connecting = pin!(connecting);
         let outcome = poll_fn(|cx| {
             self.waker.register(cx.waker());
             match (self.closing.get(), self.cut.get()) {
                 (true, _) => Poll::Ready(None),
-                // To a peer that is cut off nothing is opened; healing wakes us.
+                // Do not connect to a partitioned peer. The task is woken when the partition heals.
                 (false, true) => Poll::Pending,
                 (false, false) => connecting.as_mut().poll(cx).map(Some),
             }
@@ -86,21 +86,22 @@ impl ConnState {
         outcome.await
     }
 
-    /// Lets the task of a refused client close its socket before the next client is accepted. Otherwise a burst of refused
-    /// clients would use up the file descriptors that are reserved for files and for outgoing connections.
+    /// Lets the task of a refused client close its socket before the next client is accepted. Otherwise a
+    /// burst of refused clients would use up the file descriptors that are reserved for files and for
+    /// outgoing connections.
     pub(crate) async fn wait_if_refused(&self) {
         if self.closing.get() {
             tokio::task::yield_now().await;
         }
     }
 
-    /// Writes what the socket takes at once, and says how much that was. The rest is for the connection's own task, which
-    /// can wait for the socket. `None`: there was nothing to try.
+    /// Writes without blocking and returns the number of bytes. The connection's own task writes the rest.
+    /// Returns `None` if no write was attempted.
     pub(crate) fn write_at_once(&self, pending: &[u8]) -> Option<usize> {
         if pending.is_empty() || self.blocked.get() || self.closing.get() || self.cut.get() {
             return None;
         }
-        // An error is found again, and handled, by the task.
+        // Ignore an error here: the task's own write hits it again and handles it.
         let written = self.socket.borrow().as_ref()?.try_write(pending).unwrap_or_default();
         self.blocked.set(written < pending.len());
         if self.blocked.get() || self.paused.take() {
@@ -109,7 +110,7 @@ impl ConnState {
         Some(written)
     }
 
-    /// Afterwards its task sees what has piled up.
+    /// Sets the partition flag. On healing, wakes the task to handle the pending input and output.
     pub(crate) fn cut_or_heal(&self, cut: bool) {
         if self.cut.replace(cut) && !cut {
             self.blocked.set(true);
@@ -123,7 +124,7 @@ impl ConnState {
 pub(crate) struct Linger(Option<Pin<Box<Sleep>>>);
 
 impl Linger {
-    /// `Ready` when the time is over. It runs from the first call.
+    /// Returns `Ready` after the timeout, which starts at the first call.
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         self.0.get_or_insert_with(|| Box::pin(tokio::time::sleep(LINGER))).as_mut().poll(cx)
     }
@@ -132,7 +133,7 @@ impl Linger {
 /// A connection and its state.
 type Slot<N> = Option<(N, Rc<ConnState>)>;
 
-/// What a driver keeps for each connection, by ID.
+/// The state of each connection, by ID.
 pub(crate) struct Connections<N>(RefCell<Vec<Slot<N>>>);
 
 impl<N> Default for Connections<N> {
@@ -152,7 +153,7 @@ impl<N: Id> Connections<N> {
         state
     }
 
-    /// `None`: it is over, and its slot may belong to a successor already.
+    /// Returns `None` for a closed connection, even if its slot has been reused.
     pub(crate) fn get(&self, id: N) -> Option<Rc<ConnState>> {
         match self.0.borrow().get(id.slot()) {
             Some(Some((known, state))) if *known == id => Some(Rc::clone(state)),
@@ -160,7 +161,7 @@ impl<N: Id> Connections<N> {
         }
     }
 
-    /// Has its task close it.
+    /// Asks the connection's task to close it.
     pub(crate) fn close(&self, id: N) {
         if let Some(state) = self.get(id) {
             state.closing.set(true);
@@ -176,7 +177,7 @@ impl<N: Id> Connections<N> {
         }
     }
 
-    /// Does something with every one. It must not add or remove any.
+    /// Calls `act` for every connection. It must not add or remove connections.
     pub(crate) fn each(&self, mut act: impl FnMut(N, &ConnState)) {
         self.0.borrow().iter().flatten().for_each(|(id, state)| act(*id, state));
     }
@@ -202,10 +203,10 @@ impl TaskWaker {
     }
 }
 
-/// Connections with something to write, and how the task that writes for all of them is woken.
+/// The queue of connections with pending output, served by a single writer task.
 ///
-/// It is woken by the first of the connections that are readable right now, so it runs after all of them: everything that
-/// has arrived is dealt with before the first reply leaves. The peers then wake once for many replies, not once for each.
+/// The first readable connection wakes the writer task, which therefore runs after all currently readable
+/// ones. All available input is handled before the first reply is sent, so peers wake once for many replies.
 /// (Redis does the same in `beforeSleep`.)
 pub(crate) struct Writers<N> {
     list: RefCell<VecDeque<N>>,
@@ -227,7 +228,7 @@ impl<N: Id> Writers<N> {
         list.push_back(id);
     }
 
-    /// There is something else to do for that task.
+    /// Wakes the writer task for other work, without queueing a connection.
     pub(crate) fn wake(&self) {
         self.work.notify_one();
     }
@@ -236,8 +237,8 @@ impl<N: Id> Writers<N> {
         self.work.notified().await;
     }
 
-    /// Does something for each that stands in the list now. What comes meanwhile has its turn after the connections that
-    /// can be read by then.
+    /// Calls `write` for each connection that is queued now. Connections queued meanwhile are served after
+    /// the next round of reads.
     pub(crate) async fn serve(&self, connections: &Connections<N>, write: impl Fn(N, &ConnState)) {
         let count = self.list.borrow().len();
         for _ in 0..count {
@@ -253,14 +254,14 @@ impl<N: Id> Writers<N> {
     }
 }
 
-/// When the task that keeps the time will wake, and how to make it look again.
+/// The deadline of the timer task, and a way to wake it earlier.
 pub(crate) struct Timer {
     at: Cell<Millis>,
     earlier: Notify,
 }
 
-/// How long to sleep when nothing wants waking: a clock may jump.
-const LONGEST: Millis = Millis(1000);
+/// The longest sleep. It is limited because the wall clock may jump.
+const MAX_SLEEP: Millis = Millis(1000);
 
 impl Default for Timer {
     fn default() -> Timer {
@@ -269,19 +270,19 @@ impl Default for Timer {
 }
 
 impl Timer {
-    /// Something is wanted at this time, perhaps earlier than it was before.
+    /// Wakes the timer task if this deadline is earlier than the one it is waiting for.
     pub(crate) fn want(&self, deadline: Option<Millis>) {
         if deadline.is_some_and(|deadline| deadline < self.at.get()) {
             self.earlier.notify_one();
         }
     }
 
-    /// Waits until then. False if something may be wanted earlier: ask again.
+    /// Waits for the deadline. Returns false if an earlier one was requested: the caller must ask again.
     pub(crate) async fn wait(&self, deadline: Option<Millis>) -> bool {
-        let wait = deadline.map_or(LONGEST, |deadline| deadline.since(clock::now()).min(LONGEST));
+        let wait = deadline.map_or(MAX_SLEEP, |deadline| deadline.since(clock::now()).min(MAX_SLEEP));
         self.at.set(deadline.unwrap_or(Millis(u64::MAX)));
         if wait == Millis::ZERO {
-            // Never the whole thread, even if a tick were wanted at every moment.
+            // Yield, so that constant ticks cannot starve the other tasks.
             tokio::task::yield_now().await;
             return true;
         }

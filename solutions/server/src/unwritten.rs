@@ -1,4 +1,4 @@
-//! An exercise that is not written yet, met in a running server.
+//! Reports an unwritten exercise that a running server reaches.
 //!
 //! With `--features lab-1` the node runs the learner's layer. Its unwritten parts are
 //! `todo!("lab 1.2: title")`; when one is reached, the server ends with one line that names it.
@@ -6,11 +6,11 @@
 use std::any::Any;
 use std::panic;
 
-/// The exit code of a server that met an unwritten exercise.
+/// The exit code of a server that has reached an unwritten exercise.
 pub const EXIT_CODE: i32 = 3;
 
-/// From now on a panic ends the process, whichever task it happens in: with [`EXIT_CODE`] and one line
-/// if it is an unwritten exercise, else with 101 and what Rust prints. `before_exit` runs first.
+/// Makes a panic in any task exit the process: with [`EXIT_CODE`] and one line for an unwritten exercise, and
+/// otherwise with 101 and Rust's usual message. `before_exit` runs first.
 pub fn end_process_on_panic(before_exit: impl Fn() + Send + Sync + 'static) {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
@@ -24,7 +24,7 @@ pub fn end_process_on_panic(before_exit: impl Fn() + Send + Sync + 'static) {
     }));
 }
 
-/// A panic's own text. The compiler makes a `&str` of a message that it knows in full.
+/// The message of a panic. It is a `&str` if it is constant, and a `String` otherwise.
 fn text_of(payload: &(dyn Any + Send)) -> &str {
     let owned = payload.downcast_ref::<String>().map(String::as_str);
     owned.or_else(|| payload.downcast_ref::<&str>().copied()).unwrap_or_default()
@@ -60,13 +60,13 @@ mod tests {
         }
     }
 
-    /// A number that the compiler does not put into the text by itself.
+    /// A number that the compiler cannot fold into the message.
     fn one() -> u8 {
         std::hint::black_box(1)
     }
 
     #[test]
-    fn another_panic_is_left_alone() {
+    fn other_panics_are_not_rewritten() {
         for text in ["", "index out of bounds", "not yet implemented", "not yet implemented: lab x.1: y"] {
             assert_eq!(explain(text), None, "{text}");
         }

@@ -1,7 +1,6 @@
-//! The programs as somebody starts them who has a question, or who mistypes.
+//! How the programs respond to `--version` and to a mistyped option.
 //!
-//! These tests stand in this package for one more reason: so that `cargo test` builds the programs together with the
-//! tests, and the system tests find them (`HA_BIN_DIR`).
+//! These tests also make `cargo test` build the programs, which the system tests need (`HA_BIN_DIR`).
 
 use std::process::{Command, Output};
 
@@ -10,7 +9,7 @@ fn run(program: &str, args: &[&str]) -> Output {
 }
 
 #[test]
-fn each_program_says_who_it_is() {
+fn each_program_prints_its_name_and_version() {
     for (name, program) in [
         ("ha-server", env!("CARGO_BIN_EXE_ha-server")),
         ("ha-cli", env!("CARGO_BIN_EXE_ha-cli")),
@@ -24,7 +23,7 @@ fn each_program_says_who_it_is() {
 }
 
 #[test]
-fn a_wrong_directive_ends_the_start_with_its_line() {
+fn an_unknown_directive_aborts_startup_and_is_quoted() {
     let output = run(env!("CARGO_BIN_EXE_ha-server"), &["--port", "0", "--prot", "7000"]);
     let text = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{text}");

@@ -1,4 +1,5 @@
-//! A replica with a limit of its own, and a master that writes ten times as much: in virtual time, and with real memory.
+//! A replica with its own `maxmemory`, whose master writes ten times as much. Time is virtual, memory is
+//! real.
 
 use core_types::Millis;
 use node::config::Config;
@@ -7,7 +8,7 @@ use node::{ConnId, Effect, Meters, Node};
 #[global_allocator]
 static ALLOCATOR: server::Counting<std::alloc::System> = server::Counting(std::alloc::System);
 
-/// Knows the memory, and no time: only the amount of work ends a slice.
+/// Measures memory but not time, so only the amount of work ends an eviction cycle.
 struct Memory;
 
 impl Meters for Memory {
@@ -18,10 +19,10 @@ impl Meters for Memory {
 
 const LIMIT: u64 = 4 << 20;
 
-/// An empty data set: the head, the end, and no checksum.
+/// An empty RDB file: the header, the EOF marker, and a zero checksum.
 const EMPTY: &[u8] = b"REDIS0011\xff\0\0\0\0\0\0\0\0";
 
-/// Says what a master says until its replica follows it. Returns the replica's connection.
+/// Plays the master's side of the handshake and full sync. Returns the replication link.
 fn synchronise(node: &mut Node, now: Millis) -> ConnId {
     node.tick(now);
     let connect = std::iter::from_fn(|| node.poll_effect()).find_map(|effect| match effect {
@@ -31,10 +32,10 @@ fn synchronise(node: &mut Node, now: Millis) -> ConnId {
     let link = connect.expect("a replica looks for its master");
     node.connected(now, link, "127.0.0.1:1");
     loop {
-        let said = String::from_utf8_lossy(node.pending(link)).into_owned();
-        node.sent(now, link, said.len());
-        assert!(!said.is_empty(), "the replica has fallen silent");
-        for command in said.split('*').skip(1) {
+        let request = String::from_utf8_lossy(node.pending(link)).into_owned();
+        node.sent(now, link, request.len());
+        assert!(!request.is_empty(), "the replica has fallen silent");
+        for command in request.split('*').skip(1) {
             if command.contains("PSYNC") {
                 let reply = format!("+FULLRESYNC {} 0\r\n${}\r\n", "a".repeat(40), EMPTY.len());
                 node.receive(now, link, &[reply.as_bytes(), EMPTY].concat());
@@ -46,7 +47,7 @@ fn synchronise(node: &mut Node, now: Millis) -> ConnId {
 }
 
 #[test]
-fn a_replica_keeps_to_its_own_limit_while_its_master_writes_on() {
+fn a_replica_stays_within_its_maxmemory_under_constant_writes() {
     let lines = format!(
         "replicaof 127.0.0.1 1\nreplica-ignore-maxmemory no\nmaxmemory {LIMIT}\nmaxmemory-policy allkeys-lru"
     );
@@ -56,7 +57,7 @@ fn a_replica_keeps_to_its_own_limit_while_its_master_writes_on() {
     node.set_meters(Box::new(Memory));
     let link = synchronise(&mut node, now);
     let value = "x".repeat(1_000);
-    // No time passes: the limit holds while the master writes, and not only after its next pause.
+    // No time passes, so the limit must be enforced during the writes and not by a later tick.
     for number in 0..40_000 {
         let key = format!("key:{number}");
         let command = format!("*3\r\n$3\r\nSET\r\n${}\r\n{key}\r\n$1000\r\n{value}\r\n", key.len());

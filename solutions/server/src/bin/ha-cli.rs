@@ -1,4 +1,4 @@
-//! Talks to a node: `ha-cli [-p port] [command [argument …]]`.
+//! The command-line client: `ha-cli [-p port] [command [argument …]]`.
 
 use std::process::ExitCode;
 

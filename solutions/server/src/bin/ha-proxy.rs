@@ -1,4 +1,4 @@
-//! Spreads keys over several servers, and looks like one: `ha-proxy pools.toml`.
+//! A proxy that shards keys over several servers: `ha-proxy pools.toml`.
 
 use std::process::ExitCode;
 

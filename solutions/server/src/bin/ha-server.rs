@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-/// The system's allocator is what a Redis of the same machine would not use either.
+/// Like Redis, release builds do not use the system allocator.
 #[cfg(not(debug_assertions))]
 #[global_allocator]
 static ALLOCATOR: server::Counting<mimalloc::MiMalloc> = server::Counting(mimalloc::MiMalloc);

@@ -1,4 +1,4 @@
-//! What the command line asks for.
+//! Command-line options.
 
 use std::ffi::OsString;
 
@@ -8,7 +8,7 @@ use super::cluster::{ClusterArgs, options};
 use super::survey::Survey;
 use super::uri::Uri;
 
-/// How to reach a server and log in; the same for the client and for `--cluster`.
+/// Connection and login options, shared by the client and `--cluster`.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Login {
     /// Server's host name or address
@@ -35,8 +35,8 @@ pub(super) struct Login {
 }
 
 impl Login {
-    /// The password to use, and whether it stands on the command line, where others can read it.
-    pub(super) fn settle(&mut self) -> Settled {
+    /// Merges the URI and `REDISCLI_AUTH` into the other options.
+    pub(super) fn resolve(&mut self) -> Resolved {
         let mut db = None;
         if let Some(uri) = self.uri.take() {
             self.host = uri.host;
@@ -49,16 +49,16 @@ impl Login {
         if self.password.is_none() {
             self.password = std::env::var("REDISCLI_AUTH").ok();
         }
-        Settled { db, warn: on_command_line && !self.no_auth_warning }
+        Resolved { db, warn: on_command_line && !self.no_auth_warning }
     }
 }
 
-/// What else came out of the login's options.
+/// The other results of [`Login::resolve`].
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Settled {
-    /// The database that the URI names.
+pub(super) struct Resolved {
+    /// The database in the URI.
     pub(super) db: Option<u64>,
-    /// A password stands on the command line, and nobody said that this is fine.
+    /// A password is on the command line, and `--no-auth-warning` is not set.
     pub(super) warn: bool,
 }
 
@@ -87,8 +87,8 @@ pub(super) struct ClientArgs {
     /// Run the command this many times (-1: for ever)
     #[arg(short = 'r', value_name = "times", default_value_t = 1, allow_negative_numbers = true)]
     pub(super) repeat: i64,
-    /// With -r, --stat and --latency: this many seconds between two lines; with --bigkeys: between 100 batches of keys;
-    /// with --tally: between two writes
+    /// With -r, --stat and --latency: this many seconds between two lines; with --bigkeys: between 100
+    /// batches of keys; with --tally: between two writes
     #[arg(short = 'i', value_name = "seconds", default_value_t = 0.0)]
     pub(super) interval: f64,
     /// Read the last argument from standard input
@@ -165,14 +165,14 @@ impl std::str::FromStr for Choice {
     }
 }
 
-/// What kind of run this is.
+/// The mode that the command line selects.
 pub(super) enum Invocation {
     Client(Box<ClientArgs>),
     Cluster(Box<ClusterArgs>),
 }
 
-/// Reads the arguments, the program's name left out. The client's options end at the first word that is
-/// none: its command starts there. `--cluster` before that makes it another program, with options anywhere.
+/// Parses the arguments, without the program name. The client's options end at the first non-option, where
+/// the command starts. A `--cluster` before that selects the cluster manager, which takes options anywhere.
 pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
     let named = |args: &[OsString]| [&["ha-cli".into()], args].concat();
     let Some(sorted) = options::sort(args) else {
@@ -201,13 +201,13 @@ mod tests {
     }
 
     #[test]
-    fn the_definitions_are_sound() {
+    fn clap_definitions_are_valid() {
         ClientArgs::command().debug_assert();
         ClusterArgs::command().debug_assert();
     }
 
     #[test]
-    fn a_command_keeps_its_dashes() {
+    fn arguments_of_the_command_are_not_parsed_as_options() {
         let args = client("-p 7000 -r -1 SET k -1 -n 3 --cluster create");
         assert_eq!((args.login.port, args.repeat, args.db), (7000, -1, 0));
         assert_eq!(args.command, ["SET", "k", "-1", "-n", "3", "--cluster", "create"]);
@@ -215,13 +215,13 @@ mod tests {
     }
 
     #[test]
-    fn a_uri_brings_everything() {
+    fn a_uri_sets_address_login_and_database() {
         let mut args = client("-p 1 -u redis://me:s%20t@example.net:7002/4");
-        let settled = args.login.settle();
+        let resolved = args.login.resolve();
         let login = args.login;
-        assert_eq!((login.host.as_str(), login.port, settled.db), ("example.net", 7002, Some(4)));
+        assert_eq!((login.host.as_str(), login.port, resolved.db), ("example.net", 7002, Some(4)));
         assert_eq!((login.user.as_deref(), login.password.as_deref()), (Some("me"), Some("s t")));
-        assert!(settled.warn);
+        assert!(resolved.warn);
     }
 
     #[test]

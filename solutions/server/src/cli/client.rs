@@ -23,12 +23,12 @@ impl Client {
         &self.stream
     }
 
-    /// Puts a command at the end of those that go out next.
+    /// Appends a command to the send buffer.
     pub(super) fn queue<A: AsRef<[u8]>>(&mut self, command: &[A]) {
         write_command(&mut self.unsent, command.iter().map(AsRef::as_ref));
     }
 
-    /// Sends what is queued.
+    /// Sends the queued commands.
     pub(super) fn flush(&mut self) -> io::Result<()> {
         let result = self.stream.write_all(&self.unsent);
         self.unsent.clear();
@@ -40,32 +40,32 @@ impl Client {
         self.flush()
     }
 
-    /// Waits for the next thing the server says, a push included.
+    /// Waits for the next frame, which may be a push.
     pub(super) fn next_frame(&mut self) -> io::Result<Frame> {
         loop {
             let frame = self.decoder.decode(&mut self.received);
-            let frame = frame.map_err(|error| self.no_reply(&error))?;
+            let frame = frame.map_err(|error| self.protocol_error(&error))?;
             if let Some(frame) = frame {
                 return Ok(frame);
             }
-            let mut piece = [0; 16 * 1024];
-            match self.stream.read(&mut piece) {
+            let mut chunk = [0; 16 * 1024];
+            match self.stream.read(&mut chunk) {
                 Ok(0) => {
                     return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "Server closed the connection"));
                 }
-                Ok(count) => self.received.extend_from_slice(&piece[..count]),
+                Ok(count) => self.received.extend_from_slice(&chunk[..count]),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
         }
     }
 
-    /// What came makes no sense, since no Redis server has said it.
-    fn no_reply(&self, error: &FrameError) -> io::Error {
+    /// Builds the error for input that is not RESP, with a guess at what kind of server sent it.
+    fn protocol_error(&self, error: &FrameError) -> io::Error {
         let address = self.stream.peer_addr().ok().and_then(|address| address.as_socket());
         let found = address.and_then(|address| NotRedis::of(&self.received, address.port()));
-        let who = found.map_or_else(String::new, |found| format!(": {found}. {}", found.advice()));
-        io::Error::new(io::ErrorKind::InvalidData, format!("{error}{who}"))
+        let hint = found.map_or_else(String::new, |found| format!(": {found}. {}", found.advice()));
+        io::Error::new(io::ErrorKind::InvalidData, format!("{error}{hint}"))
     }
 
     /// Waits for the next reply; pushes are dropped.
@@ -78,13 +78,13 @@ impl Client {
         }
     }
 
-    /// Sends a command of our own, such as `AUTH`, and waits for its reply.
+    /// Sends a command and waits for its reply.
     pub(super) fn call<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<Frame> {
         self.send(command)?;
         self.next_reply()
     }
 
-    /// Sends a command, after an `ASKING` if that is wanted. Only the reply to the command is still to be read.
+    /// Sends a command, preceded by `ASKING` if `asking` is set. The caller reads only the command's reply.
     pub(super) fn send_asking<A: AsRef<[u8]>>(&mut self, command: &[A], asking: bool) -> io::Result<()> {
         if !asking {
             return self.send(command);
@@ -93,7 +93,7 @@ impl Client {
         self.call(command).map(drop)
     }
 
-    /// Proves who we are, if there is a password.
+    /// Sends `AUTH` if there is a password.
     pub(super) fn log_in(&mut self, user: Option<&str>, password: Option<&str>) -> io::Result<Frame> {
         let Some(password) = password else { return Ok(Frame::Simple("OK".into())) };
         let mut auth = vec!["AUTH"];
@@ -103,7 +103,7 @@ impl Client {
     }
 }
 
-/// What `HELLO` takes for a protocol's number.
+/// The `HELLO` command that selects a protocol.
 pub(super) fn hello(protocol: Protocol) -> [&'static str; 2] {
     match protocol {
         Protocol::Resp2 => ["HELLO", "2"],

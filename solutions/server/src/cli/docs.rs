@@ -1,10 +1,10 @@
-//! What a server says of its own commands (`COMMAND DOCS`), as one line of syntax each.
+//! Parses `COMMAND DOCS` into one line of syntax for each command.
 
 use std::collections::BTreeMap;
 
 use core_types::Frame;
 
-/// The commands of a server by name, upper case; those with subcommands also as `CONFIG GET`.
+/// A server's commands by upper-case name. Subcommands have names such as `CONFIG GET`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Docs {
     pub(super) commands: BTreeMap<String, Doc>,
@@ -15,9 +15,9 @@ pub(super) struct Doc {
     pub(super) summary: String,
     pub(super) since: String,
     pub(super) group: String,
-    /// Its arguments, each as one word or phrase: `key`, `[EX seconds|PX milliseconds]`, `member [member ...]`.
+    /// The syntax of each argument: `key`, `[EX seconds|PX milliseconds]`, `member [member ...]`.
     pub(super) arguments: Vec<String>,
-    /// It only holds subcommands.
+    /// The command only groups subcommands, like `CONFIG`.
     pub(super) is_container: bool,
 }
 
@@ -29,14 +29,14 @@ impl Docs {
     }
 
     fn add_all(&mut self, map: &Frame) {
-        for (name, facts) in pairs(map) {
+        for (name, entry) in pairs(map) {
             let name = text(name).replace('|', " ").to_ascii_uppercase();
-            let subcommands = get(facts, "subcommands");
+            let subcommands = get(entry, "subcommands");
             let doc = Doc {
-                summary: get(facts, "summary").map(text).unwrap_or_default(),
-                since: get(facts, "since").map(text).unwrap_or_default(),
-                group: get(facts, "group").map(text).unwrap_or_default(),
-                arguments: get(facts, "arguments")
+                summary: get(entry, "summary").map(text).unwrap_or_default(),
+                since: get(entry, "since").map(text).unwrap_or_default(),
+                group: get(entry, "group").map(text).unwrap_or_default(),
+                arguments: get(entry, "arguments")
                     .map(|list| items(list).iter().map(syntax).collect())
                     .unwrap_or_default(),
                 is_container: subcommands.is_some(),
@@ -48,14 +48,14 @@ impl Docs {
         }
     }
 
-    /// The command that these words begin with, and how many of the words are its name.
+    /// Finds the command that `words` starts with. Also returns the number of words in its name.
     pub(super) fn find(&self, words: &[&str]) -> Option<(usize, &Doc)> {
         let name = |count: usize| words[..count].join(" ").to_ascii_uppercase();
         (1..=words.len().min(2)).rev().find_map(|count| Some((count, self.commands.get(&name(count))?)))
     }
 }
 
-/// One argument in the notation of the manuals: `|` between alternatives, brackets around what may be missing.
+/// Formats an argument as the Redis documentation does: `|` between alternatives, brackets if optional.
 fn syntax(argument: &Frame) -> String {
     let parts = || get(argument, "arguments").map(items).unwrap_or_default();
     let flags: Vec<String> =
@@ -85,7 +85,7 @@ fn syntax(argument: &Frame) -> String {
     if has("optional") { format!("[{whole}]") } else { whole }
 }
 
-/// The pairs of a map, which in RESP2 is a list of names and values in turn.
+/// The pairs of a map. RESP2 sends a map as a flat array of names and values.
 fn pairs(map: &Frame) -> Vec<(&Frame, &Frame)> {
     match map {
         Frame::Map(pairs) => pairs.iter().map(|(name, value)| (name, value)).collect(),
@@ -130,7 +130,7 @@ pub(super) mod tests {
         flat(&fields)
     }
 
-    /// `SET`, `ZADD` and `CONFIG GET`, roughly.
+    /// Abridged documentation of `SET`, `ZADD` and `CONFIG GET`.
     pub(in crate::cli) fn some() -> Docs {
         let ex = argument("seconds", "integer", Some("EX"), &[], &[]);
         let px = argument("milliseconds", "integer", Some("PX"), &[], &[]);
@@ -165,7 +165,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn arguments_are_written_as_in_the_manuals() {
+    fn arguments_are_formatted_as_in_the_redis_docs() {
         let docs = some();
         let line = |words: &[&str]| docs.find(words).map(|(count, doc)| (count, doc.arguments.join(" ")));
         assert_eq!(line(&["set"]), Some((1, "key value [GET] [EX seconds|PX milliseconds]".into())));
@@ -177,7 +177,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn nonsense_is_no_commands() {
+    fn a_malformed_reply_yields_no_commands() {
         for answer in [Frame::Null, Frame::Integer(1), Frame::Array(vec![word("a")]), Frame::Map(vec![])] {
             assert_eq!(Docs::read(&answer), Docs::default());
         }

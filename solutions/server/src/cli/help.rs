@@ -13,30 +13,30 @@ clear, quit             (so do Ctrl-L and Ctrl-D)
 Tab completes a command's name. Ctrl-C drops the line; while a command waits, it ends the wait.
 ";
 
-/// What `help` prints about these words.
-pub(super) fn about(docs: Option<&Docs>, words: &str) -> String {
+/// The output of `help <topic>`.
+pub(super) fn about(docs: Option<&Docs>, topic: &str) -> String {
     let Some(docs) = docs.filter(|docs| !docs.commands.is_empty()) else {
         return format!("{GENERAL}(This server does not describe its commands.)\n");
     };
-    if words.is_empty() {
+    if topic.is_empty() {
         let groups: BTreeSet<&str> = docs.commands.values().map(|doc| doc.group.as_str()).collect();
         let groups: Vec<String> =
             groups.into_iter().filter(|group| !group.is_empty()).map(|group| format!("@{group}")).collect();
         return format!("{GENERAL}Groups: {}\n", groups.join(" "));
     }
-    let wanted = words.to_ascii_uppercase();
+    let wanted = topic.to_ascii_uppercase();
     let group = wanted.strip_prefix('@').map(str::to_ascii_lowercase);
-    let fits = |name: &str, doc: &Doc| match &group {
+    let matches = |name: &str, doc: &Doc| match &group {
         Some(group) => doc.group == *group && !doc.is_container,
         None => name == wanted || name.strip_prefix(&wanted).is_some_and(|rest| rest.starts_with(' ')),
     };
     let found: Vec<String> = docs
         .commands
         .iter()
-        .filter(|(name, doc)| fits(name, doc))
+        .filter(|(name, doc)| matches(name, doc))
         .map(|(name, doc)| entry(name, doc))
         .collect();
-    if found.is_empty() { format!("Nothing is known about {words}.\n") } else { found.join("\n") }
+    if found.is_empty() { format!("Nothing is known about {topic}.\n") } else { found.join("\n") }
 }
 
 fn entry(name: &str, doc: &Doc) -> String {

@@ -8,15 +8,15 @@ use rustyline::{Context, Helper};
 
 use super::docs::Docs;
 
-/// Names to complete, and the arguments that a command still expects, greyed out behind the cursor.
+/// Completes command names, and shows the remaining arguments in grey after the cursor.
 pub(super) struct Hints {
     docs: Docs,
-    /// The user wants them.
+    /// Set by `:set hints`, cleared by `:set nohints`.
     pub(super) shown: bool,
     coloured: bool,
 }
 
-/// A hint is read, not taken over: what it names are not the values.
+/// A hint that cannot be accepted as a completion, since it shows argument names and not values.
 pub(super) struct Expected(String);
 
 impl Hint for Expected {
@@ -43,7 +43,7 @@ impl Hints {
         &self.docs
     }
 
-    /// What is missing behind this line.
+    /// The arguments that are still missing from this line.
     fn expected(&self, line: &str) -> Option<String> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let (name, doc) = self.docs.find(&words)?;
@@ -52,7 +52,7 @@ impl Hints {
         if doc.is_container {
             return (given == 0).then(|| if at_word_end { "subcommand" } else { " subcommand" }.to_owned());
         }
-        // A word that is being typed counts once it is complete.
+        // The last word is still being typed: show only the arguments after it.
         if given > 0 && !at_word_end {
             given -= 1;
             return Some(
@@ -80,12 +80,12 @@ impl Completer for Hints {
     type Candidate = String;
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<String>)> {
-        // After `help` a command's name, too.
+        // Command names are also completed after `help`.
         let start = if line.to_ascii_lowercase().starts_with("help ") { 5 } else { 0 };
         let typed = line.get(start..pos).unwrap_or_default().to_ascii_uppercase();
         let lower = line[start..].starts_with(|first: char| first.is_ascii_lowercase());
         let names = self.docs.commands.keys().filter(|name| !typed.is_empty() && name.starts_with(&typed));
-        // First the commands, and their subcommands once one of them is chosen.
+        // Offer subcommands only after their command has been typed.
         let depth = typed.split(' ').count();
         let names = names.filter(|name| name.split(' ').count() == depth);
         Ok((start, names.map(|name| if lower { name.to_ascii_lowercase() } else { name.clone() }).collect()))
@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hint_is_what_is_missing() {
+    fn a_hint_shows_the_missing_arguments() {
         let hints = Hints::new(some());
         let cases = [
             ("set", Some(" key value [GET] [EX seconds|PX milliseconds]")),

@@ -14,14 +14,14 @@ use super::reply_mode::take_repetition;
 use super::session::Session;
 use crate::clock::instant;
 
-/// How long a command may take before its time is worth a line.
+/// The duration of a command is printed if it is at least this long.
 const SLOW: Duration = Duration::from_millis(500);
 
 type Prompt = Editor<Hints, FileHistory>;
 
-/// A prompt, until the user has enough.
+/// Runs the prompt until the user quits.
 pub(super) fn run(session: &mut Session) {
-    // Pasted lines are commands like typed ones. A bracketed paste would come as one text, with line breaks in it.
+    // Disable bracketed paste, which would deliver several pasted commands as one line.
     let config = Config::builder().bracketed_paste(false).auto_add_history(false);
     let config = config.completion_type(CompletionType::List).build();
     let Ok(mut editor) = Prompt::with_config(config) else {
@@ -30,24 +30,24 @@ pub(super) fn run(session: &mut Session) {
     };
     let history = std::env::home_dir().map(|home| home.join(".ha-cli-history"));
     if let Some(path) = &history {
-        // There is none the first time.
+        // The file does not exist on the first run.
         let _ = editor.load_history(path);
     }
     session.interrupt.listen();
-    session.talkative = true;
+    session.print_redirects = true;
     session.connect();
-    editor.set_helper(Some(Hints::new(learn(session))));
+    editor.set_helper(Some(Hints::new(fetch_docs(session))));
     loop {
         match editor.readline(&prompt(session)) {
             Ok(line) => {
                 if !line.trim().is_empty() && !holds_a_password(&line) {
                     let _ = editor.add_history_entry(line.as_str());
                 }
-                if !obey(session, &mut editor, &line) {
+                if !execute_line(session, &mut editor, &line) {
                     break;
                 }
             }
-            // Ctrl-C drops the line, as in a shell; Ctrl-D leaves.
+            // As in a shell, Ctrl-C discards the line and Ctrl-D exits.
             Err(ReadlineError::Interrupted) => {}
             Err(_) => break,
         }
@@ -71,28 +71,28 @@ fn prompt(session: &Session) -> String {
 fn holds_a_password(line: &str) -> bool {
     let line = line.to_ascii_lowercase();
     let is_auth = line.trim_start().starts_with("auth");
-    is_auth || ["requirepass", "masterauth", " auth ", " setuser "].iter().any(|word| line.contains(word))
+    is_auth || ["requirepass", "masterauth", " auth ", " setuser "].iter().any(|arg| line.contains(arg))
 }
 
-/// What the server says of its commands. Nothing if it is none that can.
-fn learn(session: &mut Session) -> Docs {
+/// Fetches `COMMAND DOCS`. The result is empty if the server does not support it.
+fn fetch_docs(session: &mut Session) -> Docs {
     session.ask(&["COMMAND", "DOCS"]).map(|answer| Docs::read(&answer)).unwrap_or_default()
 }
 
-/// Does what a line asks for. False to leave.
-fn obey(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
-    let Ok(words) = split_inline(line.as_bytes()) else {
+/// Executes one line of input. Returns false to exit.
+fn execute_line(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
+    let Ok(args) = split_inline(line.as_bytes()) else {
         outln!("Invalid argument(s)");
         return true;
     };
-    let mut command: Vec<Vec<u8>> = words.as_args().iter().map(<[u8]>::to_vec).collect();
+    let mut command: Vec<Vec<u8>> = args.as_args().iter().map(<[u8]>::to_vec).collect();
     let Some(first) = command.first() else { return true };
     match first.to_ascii_lowercase().as_slice() {
         b"quit" | b"exit" => return false,
         b"clear" => drop(editor.clear_screen()),
         b"help" | b"?" => {
-            let words: Vec<_> = command[1..].iter().map(|word| String::from_utf8_lossy(word)).collect();
-            print!("{}", help::about(editor.helper().map(Hints::docs), &words.join(" ")));
+            let args: Vec<_> = command[1..].iter().map(|arg| String::from_utf8_lossy(arg)).collect();
+            print!("{}", help::about(editor.helper().map(Hints::docs), &args.join(" ")));
         }
         b":set" => match (command.get(1).map(Vec::as_slice), editor.helper_mut()) {
             (Some(b"hints"), Some(hints)) => hints.shown = true,
@@ -106,7 +106,7 @@ fn obey(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
                 Some(port) => {
                     let host = String::from_utf8_lossy(&command[1]).into_owned();
                     if session.go_to(Endpoint { host, port }) {
-                        let docs = learn(session);
+                        let docs = fetch_docs(session);
                         editor.set_helper(Some(Hints::new(docs)));
                     }
                 }
@@ -128,7 +128,7 @@ fn run_timed(session: &mut Session, command: &[Vec<u8>], times: u32) {
         }
     }
     let elapsed = start.elapsed();
-    if elapsed >= SLOW && session.settings.style == Style::People {
+    if elapsed >= SLOW && session.settings.style == Style::Pretty {
         outln!("({:.2}s)", elapsed.as_secs_f64());
     }
 }

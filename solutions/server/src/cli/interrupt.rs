@@ -6,10 +6,10 @@ use socket2::Socket;
 
 use super::client::Client;
 
-/// Ctrl-C at the prompt's command: it ends the command, not the program.
+/// Makes Ctrl-C cancel the running command instead of exiting the program.
 ///
-/// A command may block for ever (`BLPOP`, `SUBSCRIBE`, `MONITOR`). A connection on which one waits cannot be
-/// used for anything else, so Ctrl-C ends the connection: that wakes who reads from it.
+/// A command may block forever (`BLPOP`, `SUBSCRIBE`, `MONITOR`), and its connection is unusable meanwhile.
+/// So Ctrl-C shuts the connection down, which wakes the reading thread.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Interrupt {
     waits_on: Arc<Mutex<Option<Socket>>>,
@@ -17,16 +17,17 @@ pub(super) struct Interrupt {
 }
 
 impl Interrupt {
-    /// From now on Ctrl-C ends what [`guard`](Interrupt::guard) guards, and the program if that is nothing.
+    /// Installs the Ctrl-C handler. It closes the [guarded](Interrupt::guard) connection, or exits if there
+    /// is none.
     pub(super) fn listen(&self) {
         let me = self.clone();
-        // Without a handler Ctrl-C ends the program, which is no harm.
+        // If this fails, Ctrl-C exits the program, which is acceptable.
         let _ = ctrlc::set_handler(move || {
             let stream = me.waits_on.lock().unwrap_or_else(PoisonError::into_inner).take();
             match stream {
                 Some(stream) => {
                     me.pressed.store(true, Ordering::SeqCst);
-                    // It may be closed already: then there is nothing left to do.
+                    // The socket may already be closed.
                     let _ = stream.shutdown(Shutdown::Both);
                 }
                 None => std::process::exit(130),
@@ -34,14 +35,14 @@ impl Interrupt {
         });
     }
 
-    /// Until the guard is dropped, Ctrl-C ends this connection.
+    /// Until the guard is dropped, Ctrl-C closes this connection.
     pub(super) fn guard(&self, client: &Client) -> Guard {
         self.pressed.store(false, Ordering::SeqCst);
         self.set(client.stream().try_clone().ok());
         Guard(self.clone())
     }
 
-    /// True once after Ctrl-C.
+    /// Returns whether Ctrl-C was pressed, and clears the flag.
     pub(super) fn take(&self) -> bool {
         self.pressed.swap(false, Ordering::SeqCst)
     }

@@ -1,8 +1,8 @@
 //! `--pipe`: mass insertion.
 //!
-//! Commands are sent as fast as the server takes them, and nobody waits for replies in between: one thread
-//! writes, another one reads and counts. How does the reader know when the last reply has come? Nobody has
-//! counted the commands. So an `ECHO` of a word that nobody can guess goes out behind them: its reply is the last.
+//! One thread writes commands as fast as the server accepts them, and another reads and counts the replies.
+//! The commands are not parsed, so their number is unknown. To detect the last reply, the writer ends with an
+//! `ECHO` of a random marker.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io::{self, Read, Write};
@@ -18,29 +18,29 @@ use super::client::Client;
 use super::stream::is_timeout;
 use crate::reason;
 
-/// What came back.
+/// Totals of the replies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Count {
     errors: u64,
     replies: u64,
 }
 
-/// Sends all of standard input. `patience`: seconds without a reply after the last byte, 0 for ever. True if
-/// all of it went well.
-pub(super) fn run(mut client: Client, patience: u64) -> bool {
-    let word = RunId::random(&mut Rng::new(RandomState::new().build_hasher().finish())).to_string();
+/// Sends all of standard input, and returns true if there was no error. `timeout` limits the silence after
+/// the last byte, in seconds (0: no limit).
+pub(super) fn run(mut client: Client, timeout: u64) -> bool {
+    let marker = RunId::random(&mut Rng::new(RandomState::new().build_hasher().finish())).to_string();
     let mut writing = match client.stream().try_clone() {
         Ok(stream) => stream,
         Err(error) => return failed("Error", &error),
     };
-    // One look a second is enough to notice silence.
+    // Check for silence once a second.
     if let Err(error) = writing.set_read_timeout(Some(Duration::from_secs(1))) {
         return failed("Error", &error);
     }
     let all_sent = AtomicBool::new(false);
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
-            let sent = send(io::stdin().lock(), &mut writing, &word);
+            let sent = send(io::stdin().lock(), &mut writing, &marker);
             match &sent {
                 Ok(()) => outln!("All data transferred. Waiting for the last reply..."),
                 Err(_) => drop(writing.shutdown(Shutdown::Both)),
@@ -49,28 +49,28 @@ pub(super) fn run(mut client: Client, patience: u64) -> bool {
             sent
         });
         let mut count = Count::default();
-        let received = receive(&mut client, &word, &mut count, || all_sent.load(Ordering::SeqCst), patience);
+        let received = receive(&mut client, &marker, &mut count, || all_sent.load(Ordering::SeqCst), timeout);
         if received.is_err() && !writer.is_finished() {
-            // It may wait for input that nobody can take any more.
-            let well = report(received, patience, count);
-            std::process::exit(i32::from(!well));
+            // The writer may be blocked on standard input, so exit without joining it.
+            let ok = report(received, timeout, count);
+            std::process::exit(i32::from(!ok));
         }
         let sent = writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         if let Err(error) = sent {
             return failed("Error writing to the server", &error);
         }
-        report(received, patience, count)
+        report(received, timeout, count)
     })
 }
 
-fn report(received: io::Result<()>, patience: u64, count: Count) -> bool {
+fn report(received: io::Result<()>, timeout: u64, count: Count) -> bool {
     let arrived = match received {
         Ok(()) => {
             outln!("Last reply received from server.");
             true
         }
         Err(error) if is_timeout(&error) => {
-            eprintln!("No replies for {patience} seconds: exiting.");
+            eprintln!("No replies for {timeout} seconds: exiting.");
             false
         }
         Err(error) => failed("Error reading from the server", &error),
@@ -84,27 +84,27 @@ fn failed(what: &str, error: &io::Error) -> bool {
     false
 }
 
-/// Everything from `input`, and the `ECHO` behind it.
-fn send(input: impl Read, stream: &mut Socket, word: &str) -> io::Result<()> {
+/// Sends all of `input`, followed by the `ECHO`.
+fn send(input: impl Read, stream: &mut Socket, marker: &str) -> io::Result<()> {
     io::copy(&mut io::BufReader::with_capacity(64 * 1024, input), stream)?;
-    // An empty line is no command; it ends a last line that has no end of its own.
+    // The CRLF terminates an unterminated last line. The server ignores an empty line.
     let mut last = BytesMut::from("\r\n");
-    write_command(&mut last, ["ECHO", word].iter().map(|word| word.as_bytes()));
+    write_command(&mut last, ["ECHO", marker].iter().map(|marker| marker.as_bytes()));
     stream.write_all(&last)
 }
 
-/// Reads replies up to the one that is the word. Errors are shown.
+/// Reads replies up to the marker, and prints the errors.
 fn receive(
     client: &mut Client,
-    word: &str,
+    marker: &str,
     count: &mut Count,
     all_sent: impl Fn() -> bool,
-    patience: u64,
+    timeout: u64,
 ) -> io::Result<()> {
     let mut silent = 0;
     loop {
         match client.next_frame() {
-            Ok(Frame::Bulk(bytes)) if bytes == word.as_bytes() => return Ok(()),
+            Ok(Frame::Bulk(bytes)) if bytes == marker.as_bytes() => return Ok(()),
             Ok(Frame::Push(_)) => {}
             Ok(reply) => {
                 silent = 0;
@@ -116,7 +116,7 @@ fn receive(
             }
             Err(error) if is_timeout(&error) => {
                 silent += u64::from(all_sent());
-                if patience > 0 && silent >= patience {
+                if timeout > 0 && silent >= timeout {
                     return Err(error);
                 }
             }

@@ -1,15 +1,15 @@
-//! What a command is to the client: how its replies come, and how they are shown.
+//! Classifies commands by how their replies arrive and are printed.
 
-/// What kind of conversation a command begins.
+/// What the server sends in response to a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ReplyMode {
     /// One reply.
     Reply,
-    /// Pushes, for ever.
+    /// An endless stream of pushes.
     Subscribe,
-    /// Pushes, one for each name that is given up.
+    /// One push for each channel.
     Unsubscribe,
-    /// Replies, for ever.
+    /// An endless stream of replies.
     Monitor,
 }
 
@@ -24,12 +24,12 @@ impl ReplyMode {
     }
 }
 
-/// Its answer is the connection's end, unless it is refused.
-pub(super) fn ends_the_server(command: &[Vec<u8>]) -> bool {
+/// True for `SHUTDOWN`, which closes the connection without a reply if it succeeds.
+pub(super) fn is_shutdown(command: &[Vec<u8>]) -> bool {
     command[0].eq_ignore_ascii_case(b"shutdown")
 }
 
-/// `5 INCR x` runs five times: takes the number away and returns it.
+/// Removes and returns the repeat count of a line such as `5 INCR x`. The default is 1.
 pub(super) fn take_repetition(command: &mut Vec<Vec<u8>>) -> u32 {
     let number = command.first().and_then(|first| std::str::from_utf8(first).ok()?.parse().ok());
     match number {
@@ -41,10 +41,10 @@ pub(super) fn take_repetition(command: &mut Vec<Vec<u8>>) -> u32 {
     }
 }
 
-/// Commands whose reply is a text that is shown as it is.
+/// True if the command's reply is text that is printed verbatim.
 pub(super) fn is_verbatim_text(command: &[Vec<u8>]) -> bool {
-    let word = |index: usize| command.get(index).map(|word| word.to_ascii_lowercase()).unwrap_or_default();
-    match (word(0).as_slice(), word(1).as_slice()) {
+    let arg = |index: usize| command.get(index).map(|arg| arg.to_ascii_lowercase()).unwrap_or_default();
+    match (arg(0).as_slice(), arg(1).as_slice()) {
         (b"info" | b"lolwut", _) => true,
         (b"memory", b"malloc-stats" | b"doctor") | (b"client", b"list" | b"info") => true,
         (b"cluster", b"nodes" | b"info") => command.len() == 2,

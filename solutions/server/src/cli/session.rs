@@ -6,36 +6,37 @@ use node::layers::redirection::{Answer, Next};
 use solution_0::split_inline;
 
 use super::client::{Client, hello};
-use super::format::{Style, for_programs};
+use super::format::{Style, raw};
 use super::interrupt::Interrupt;
-use super::reply_mode::{ReplyMode, ends_the_server, is_verbatim_text, take_repetition};
+use super::reply_mode::{ReplyMode, is_shutdown, is_verbatim_text, take_repetition};
 use super::settings::Settings;
 use super::smart::{Smart, redirection};
 use super::stream;
 use crate::clock::{pause, seconds};
 use crate::reason;
 
-/// A conversation with a server that survives its connections; in cluster mode, with several.
+/// A client session that survives reconnects. In cluster mode it spans several servers.
 pub(super) struct Session {
     pub(super) settings: Settings,
-    /// Where the last command went, and the next one goes if nothing speaks for another place.
+    /// The server that got the last command. The next one goes there too, unless the slot table names
+    /// another.
     pub(super) here: Endpoint,
-    /// Between `MULTI` and what ends it; the prompt shows it.
+    /// True between `MULTI` and `EXEC` or `DISCARD`. The prompt shows it.
     pub(super) in_transaction: bool,
     pub(super) interrupt: Interrupt,
     /// The last command was ended by Ctrl-C.
     pub(super) interrupted: bool,
-    /// Say where a command was sent on to; not for a single command, whose output is its reply.
-    pub(super) talkative: bool,
+    /// Print redirections. Off for a single command, whose output must be only its reply.
+    pub(super) print_redirects: bool,
     clients: BTreeMap<Endpoint, Client>,
     smart: Option<Smart>,
 }
 
 /// How an exchange with one server ended.
 enum Outcome {
-    /// The reply has been shown. False: it was an error, where that counts as failure.
+    /// The reply has been printed. Holds false for an error reply under `-e`.
     Shown(bool),
-    /// The reply sends the command elsewhere.
+    /// The reply is `MOVED` or `ASK`.
     Redirected(Frame),
     /// The user pressed Ctrl-C.
     Interrupted,
@@ -51,7 +52,7 @@ impl Session {
             in_transaction: false,
             interrupt: Interrupt::default(),
             interrupted: false,
-            talkative: false,
+            print_redirects: false,
             clients: BTreeMap::new(),
         }
     }
@@ -60,17 +61,17 @@ impl Session {
         self.clients.contains_key(&self.here)
     }
 
-    /// Goes to another server, and forgets what it knew of the last one.
-    pub(super) fn go_to(&mut self, place: Endpoint) -> bool {
+    /// Connects to another server, dropping all connections and the slot table.
+    pub(super) fn go_to(&mut self, address: Endpoint) -> bool {
         self.clients.clear();
         self.settings.socket = None;
-        self.smart = self.settings.cluster_mode.then(|| Smart::new(place.clone()));
-        self.here = place;
+        self.smart = self.settings.cluster_mode.then(|| Smart::new(address.clone()));
+        self.here = address;
         self.connect()
     }
 
-    /// Connects if there is no connection: address, password, protocol, database. False if the server
-    /// cannot be reached; the user has been told.
+    /// Connects if necessary, then authenticates and selects the database and protocol. If the server is
+    /// unreachable, prints an error and returns false.
     pub(super) fn connect(&mut self) -> bool {
         if self.is_connected() {
             return true;
@@ -79,30 +80,30 @@ impl Session {
             Some(path) if *path == self.here.host => stream::unix(path),
             _ => stream::tcp(&self.here.host, self.here.port, None),
         };
-        match connected.and_then(|stream| self.introduce(Client::new(stream))) {
+        match connected.and_then(|stream| self.handshake(Client::new(stream))) {
             Ok(client) => {
                 self.clients.insert(self.here.clone(), client);
                 self.in_transaction = false;
                 true
             }
             Err(error) => {
-                let place = self.settings.show(&self.here);
-                eprintln!("Could not connect to Redis at {place}: {}", reason(&error));
+                let address = self.settings.show(&self.here);
+                eprintln!("Could not connect to Redis at {address}: {}", reason(&error));
                 false
             }
         }
     }
 
-    /// The connection itself, to use it in another way. `None` if there is none to be had; the user knows.
+    /// Connects and returns the connection. On failure, prints an error and returns `None`.
     pub(super) fn into_client(mut self) -> Option<Client> {
         self.connect();
         self.clients.remove(&self.here)
     }
 
-    fn introduce(&mut self, mut client: Client) -> io::Result<Client> {
+    fn handshake(&mut self, mut client: Client) -> io::Result<Client> {
         let settings = &self.settings;
         let reply = client.log_in(settings.user.as_deref(), settings.password.as_deref())?;
-        // Whoever is not let in need not try the rest. What is refused is told, and the connection can be used.
+        // After an error reply, print it and skip the remaining steps. The connection stays usable.
         if let Frame::Error(why) = reply {
             eprintln!("AUTH failed: {why}");
             return Ok(client);
@@ -122,7 +123,7 @@ impl Session {
         Ok(client)
     }
 
-    /// Runs a command from the command line, as often as it was asked for.
+    /// Runs a command from the command line as many times as `-r` specifies.
     pub(super) fn run_repeatedly(&mut self, command: &[Vec<u8>]) -> bool {
         let mut done = 0;
         while self.settings.repeat.is_none_or(|times| done < times) {
@@ -137,16 +138,16 @@ impl Session {
         true
     }
 
-    /// Runs each line of a text. One that makes no sense is told, and left out.
+    /// Runs each line of the input. A line that cannot be parsed is reported and skipped.
     pub(super) fn run_lines(&mut self, lines: impl BufRead) -> bool {
-        self.talkative = true;
+        self.print_redirects = true;
         for line in lines.split(b'\n') {
             let Ok(line) = line else { return false };
-            let Ok(words) = split_inline(&line) else {
+            let Ok(args) = split_inline(&line) else {
                 outln!("Invalid argument(s)");
                 continue;
             };
-            let mut command: Vec<Vec<u8>> = words.as_args().iter().map(<[u8]>::to_vec).collect();
+            let mut command: Vec<Vec<u8>> = args.as_args().iter().map(<[u8]>::to_vec).collect();
             let times = take_repetition(&mut command);
             let first = command.first().map(|first| first.to_ascii_lowercase());
             if first.is_some_and(|first| matches!(first.as_slice(), b"quit" | b"exit")) {
@@ -161,8 +162,8 @@ impl Session {
         true
     }
 
-    /// Runs one command and prints what the server says. False if there is no server to talk to (or if the
-    /// answer is an error, where that counts as failure).
+    /// Runs one command and prints the reply. Returns false if the server is unreachable, or for an error
+    /// reply under `-e`.
     pub(super) fn run(&mut self, command: &[Vec<u8>]) -> bool {
         self.interrupted = false;
         if self.smart.is_some() && !self.in_transaction {
@@ -172,22 +173,22 @@ impl Session {
         }
     }
 
-    /// To the server where we are, and nowhere else.
+    /// Runs a command on the current server, without following redirections.
     fn run_here(&mut self, command: &[Vec<u8>]) -> bool {
         match self.attempt(command, false) {
             None => false,
-            Some(Outcome::Shown(well)) => well,
+            Some(Outcome::Shown(ok)) => ok,
             Some(Outcome::Redirected(reply)) => self.show_reply(command, &reply),
             Some(Outcome::Interrupted) => true,
         }
     }
 
-    /// To the server that the slot table names, and on to where it sends us.
+    /// Runs a command on the server that the slot table names, and follows redirections.
     fn follow(&mut self, command: &[Vec<u8>]) -> bool {
         let Some(mut smart) = self.smart.take() else { return false };
-        let well = self.follow_with(&mut smart, command);
+        let ok = self.follow_with(&mut smart, command);
         self.smart = Some(smart);
-        well
+        ok
     }
 
     fn follow_with(&mut self, smart: &mut Smart, command: &[Vec<u8>]) -> bool {
@@ -200,22 +201,22 @@ impl Session {
         loop {
             self.here = request.to.clone();
             let reply = match self.attempt(command, request.asking) {
-                Some(Outcome::Shown(well)) => return well,
+                Some(Outcome::Shown(ok)) => return ok,
                 Some(Outcome::Interrupted) => return true,
                 Some(Outcome::Redirected(reply)) => Some(reply),
                 None => None,
             };
             let answer = reply.as_ref().map_or(Some(Answer::Broken), |reply| redirection(reply, &self.here));
-            // Another node may be there and know more; but nobody wants to wait for one that has been tried.
+            // Try other nodes after a connection failure, but at most as often as there are nodes.
             broken += usize::from(reply.is_none());
             let next = match &answer {
-                Some(answer) if broken < smart.places() => smart.answered(&mut request, answer),
+                Some(answer) if broken < smart.node_count() => smart.answered(&mut request, answer),
                 _ => Next::GiveUp,
             };
             match (next, reply, answer) {
                 (Next::Done | Next::GiveUp, Some(reply), _) => return self.show_reply(command, &reply),
                 (Next::Done | Next::GiveUp, None, _) => return false,
-                (_, _, Some(Answer::Moved(slot, to) | Answer::Ask(slot, to))) if self.talkative => {
+                (_, _, Some(Answer::Moved(slot, to) | Answer::Ask(slot, to))) if self.print_redirects => {
                     outln!("-> Redirected to slot [{slot}] located at {to}");
                 }
                 _ => {}
@@ -223,8 +224,8 @@ impl Session {
         }
     }
 
-    /// One exchange, with a second attempt if the connection has died while we were idle. `None`: there is no
-    /// answer, and the user has been told why.
+    /// Sends a command, and retries once if the idle connection turns out to be closed. If there is no reply,
+    /// prints an error and returns `None`.
     fn attempt(&mut self, command: &[Vec<u8>], asking: bool) -> Option<Outcome> {
         let fresh = !self.is_connected();
         if !self.connect() {
@@ -235,13 +236,13 @@ impl Session {
             Err(_) if self.interrupt.take() => {
                 self.clients.remove(&self.here);
                 outln!("");
-                // For the next command, and for the prompt.
+                // Reconnect for the prompt and the next command.
                 self.connect();
                 self.interrupted = true;
                 Some(Outcome::Interrupted)
             }
-            // A server that does what it is told here does not answer any more.
-            Err(_) if ends_the_server(command) => {
+            // A successful `SHUTDOWN` has no reply.
+            Err(_) if is_shutdown(command) => {
                 self.clients.remove(&self.here);
                 Some(Outcome::Shown(true))
             }
@@ -276,7 +277,7 @@ impl Session {
         }
         let reply = loop {
             match client.next_frame()? {
-                // Something that nobody asked for comes first; a subscription's answer is a push, too.
+                // An unrelated push may precede the reply. For subscriptions, the push is the reply.
                 push @ Frame::Push(_) if matches!(mode, ReplyMode::Reply | ReplyMode::Monitor) => {
                     if self.settings.show_pushes {
                         print(&self.settings.style.show(&push));
@@ -307,7 +308,7 @@ impl Session {
         Ok(Outcome::Shown(true))
     }
 
-    /// Shows a reply that is to be shown although it is an error. False if that counts as failure.
+    /// Prints a reply, which may be an error. Returns false for an error reply under `-e`.
     fn show_reply(&self, command: &[Vec<u8>], reply: &Frame) -> bool {
         if let Frame::Error(text) = reply
             && self.settings.error_is_failure
@@ -319,7 +320,7 @@ impl Session {
         true
     }
 
-    /// Keeps what the prompt shows, and what a new connection must repeat, up to date.
+    /// Tracks the state that the prompt shows and that a reconnect must restore.
     fn remember(&mut self, command: &[Vec<u8>], reply: &Frame) {
         if matches!(reply, Frame::Error(_)) {
             return;
@@ -351,7 +352,7 @@ impl Session {
         }
     }
 
-    /// A command of our own to where we are, such as one for the list of commands. `None` if it fails.
+    /// Runs an internal command, such as `COMMAND DOCS`, on the current server. Returns `None` on any error.
     pub(super) fn ask(&mut self, command: &[&str]) -> Option<Frame> {
         let client = self.clients.get_mut(&self.here)?;
         let reply = client.call(command).ok();
@@ -363,11 +364,11 @@ impl Session {
 }
 
 fn show(settings: &Settings, command: &[Vec<u8>], reply: &Frame) -> Vec<u8> {
-    if is_verbatim_text(command) { for_programs(reply, b"\n") } else { settings.style.show(reply) }
+    if is_verbatim_text(command) { raw(reply, b"\n") } else { settings.style.show(reply) }
 }
 
 fn print(text: &[u8]) {
     let mut stdout = io::stdout().lock();
-    // Nobody reads any more: then nobody misses it.
+    // Ignore a closed pipe.
     let _ = stdout.write_all(text).and_then(|()| stdout.flush());
 }

@@ -5,45 +5,45 @@ use core_types::{Endpoint, Protocol};
 use super::args::ClientArgs;
 use super::format::Style;
 
-/// What the client was asked for, in the form it needs.
+/// The client's settings, derived from the command line.
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
-    /// Where to go first. With a socket, the path is the host and the port is 0.
+    /// The first server to connect to. For a Unix socket, the host is the path and the port is 0.
     pub(super) start: Endpoint,
     pub(super) socket: Option<String>,
     pub(super) user: Option<String>,
     pub(super) password: Option<String>,
     pub(super) db: u64,
-    /// `None`: whatever the server starts with.
+    /// `None` keeps the server's default.
     pub(super) protocol: Option<Protocol>,
     pub(super) style: Style,
-    /// Show what arrives unasked.
+    /// Print RESP3 pushes.
     pub(super) show_pushes: bool,
-    /// How often to run the command; `None` for ever.
+    /// How many times to run the command. `None` repeats it forever.
     pub(super) repeat: Option<u64>,
     /// Seconds between two runs.
     pub(super) interval: f64,
-    /// Leave with an exit code if the server answers with an error.
+    /// Exit with a failure code after an error reply.
     pub(super) error_is_failure: bool,
     /// Follow redirections.
     pub(super) cluster_mode: bool,
 }
 
 impl Settings {
-    /// `db`: what a URI says, which wins.
+    /// `db` is the database from the URI, which overrides `-n`.
     pub(super) fn new(args: &ClientArgs, db: Option<u64>) -> Settings {
         let on_terminal = std::io::stdout().is_terminal();
         let json = args.json || args.quoted_json;
         let plain = Style::Plain {
             between: args.value_delimiter.clone().into_bytes(),
-            behind: args.reply_delimiter.clone().into_bytes(),
+            terminator: args.reply_delimiter.clone().into_bytes(),
         };
         let style = match args {
             _ if json => Style::Json { ascii: args.quoted_json },
             ClientArgs { csv: true, .. } => Style::Csv,
-            ClientArgs { no_raw: true, .. } => Style::People,
+            ClientArgs { no_raw: true, .. } => Style::Pretty,
             ClientArgs { raw: true, .. } => plain,
-            _ if on_terminal => Style::People,
+            _ if on_terminal => Style::Pretty,
             _ => plain,
         };
         let protocol = match args {
@@ -71,12 +71,12 @@ impl Settings {
         }
     }
 
-    /// A place as it is shown: `host:port`, `[::1]:port`, or the socket's path.
-    pub(super) fn show(&self, place: &Endpoint) -> String {
+    /// Formats an address as `host:port`, `[::1]:port`, or the socket's path.
+    pub(super) fn show(&self, address: &Endpoint) -> String {
         match &self.socket {
-            Some(path) if *path == place.host => path.clone(),
-            _ if place.host.contains(':') => format!("[{}]:{}", place.host, place.port),
-            _ => place.to_string(),
+            Some(path) if *path == address.host => path.clone(),
+            _ if address.host.contains(':') => format!("[{}]:{}", address.host, address.port),
+            _ => address.to_string(),
         }
     }
 }

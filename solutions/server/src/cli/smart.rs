@@ -1,4 +1,4 @@
-//! What makes `-c` smart: the slot table of chapter 8, and where the keys of a command stand.
+//! Client-side routing for `-c`: the slot table of chapter 8, and the key positions of commands.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use super::client::Client;
 
 /// A client's knowledge of a cluster.
 ///
-/// It asks for the table of all slots only after the first redirection. Until then every command goes to the
-/// server that it was started with, as with `redis-cli -c`, so that one can see the redirection.
+/// The slot table is fetched only after the first redirection. Until then every command goes to the initial
+/// server, as with `redis-cli -c`, so that the user can see the redirection.
 #[derive(Debug)]
 pub(super) struct Smart {
     cache: Cache,
@@ -19,14 +19,14 @@ pub(super) struct Smart {
     keys: BTreeMap<Vec<u8>, KeysAt>,
 }
 
-/// Where the first key of a command stands.
+/// The position of a command's first key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum KeysAt {
-    /// It has none.
+    /// The command has no keys.
     Nowhere,
-    /// At this place, the name being at 0.
-    Place(usize),
-    /// That depends on the other words.
+    /// At this index. The command name has index 0.
+    Index(usize),
+    /// The position depends on the arguments, so `COMMAND GETKEYS` is needed.
     AskServer,
 }
 
@@ -35,12 +35,12 @@ impl Smart {
         Smart { cache: Cache::new([start]), redirected: false, keys: BTreeMap::new() }
     }
 
-    /// How many servers it knows.
-    pub(super) fn places(&self) -> usize {
+    /// The number of known nodes.
+    pub(super) fn node_count(&self) -> usize {
         self.cache.places.len()
     }
 
-    /// A command that sets out: to the master of its slot, or else to where we are.
+    /// Creates a request for the slot's master, or for `here` if the master is unknown.
     pub(super) fn request(&self, slot: Option<Slot>, here: &Endpoint) -> InFlightRequest {
         let known = slot.and_then(|slot| self.cache.master(slot));
         InFlightRequest { slot, to: known.unwrap_or(here).clone(), asking: false, again: 0 }
@@ -52,19 +52,19 @@ impl Smart {
         self.cache.answered(request, answer)
     }
 
-    /// Asks for the whole table, if there is reason to.
+    /// Fetches the slot table if it is stale.
     pub(super) fn refresh(&mut self, client: &mut Client, here: &Endpoint) {
         if !(self.redirected && self.cache.stale) {
             return;
         }
-        // Without an answer the old table serves as well: its mistakes are put right one by one.
+        // If this fails, keep the old table: redirections correct it slot by slot.
         let table = client.call(&["CLUSTER", "SLOTS"]).ok();
         if let Some(table) = table.and_then(|table| Topology::from_slots(&table, here)) {
             self.cache.learn(&table);
         }
     }
 
-    /// The slot of a command's first key, once there is a table to look it up in.
+    /// The slot of a command's first key. Always `None` before the first redirection.
     pub(super) fn slot_of(&mut self, client: &mut Client, command: &[Vec<u8>]) -> Option<Slot> {
         if !self.redirected {
             return None;
@@ -81,11 +81,11 @@ impl Smart {
         };
         match rule {
             KeysAt::Nowhere => None,
-            KeysAt::Place(place) => command.get(place).map(|key| key_slot(key)),
+            KeysAt::Index(index) => command.get(index).map(|key| key_slot(key)),
             KeysAt::AskServer => {
-                let mut question = vec![b"COMMAND".as_slice(), b"GETKEYS"];
-                question.extend(command.iter().map(Vec::as_slice));
-                match client.call(&question).ok()? {
+                let mut query = vec![b"COMMAND".as_slice(), b"GETKEYS"];
+                query.extend(command.iter().map(Vec::as_slice));
+                match client.call(&query).ok()? {
                     Frame::Array(keys) => keys.first()?.as_bytes().map(key_slot),
                     _ => None,
                 }
@@ -95,26 +95,26 @@ impl Smart {
 }
 
 impl KeysAt {
-    /// Reads the answer to `COMMAND INFO name`: `[[name, arity, [flag …], first key, last key, step, …]]`; the
-    /// last of the further entries are the subcommands.
+    /// Parses the reply to `COMMAND INFO name`: `[[name, arity, [flag …], first key, last key, step, …]]`.
+    /// The last entry lists the subcommands.
     fn read(answer: &Frame) -> KeysAt {
         let Frame::Array(commands) = answer else { return KeysAt::Nowhere };
-        let Some(Frame::Array(facts)) = commands.first() else { return KeysAt::Nowhere };
-        let flags = match facts.get(2) {
+        let Some(Frame::Array(entry)) = commands.first() else { return KeysAt::Nowhere };
+        let flags = match entry.get(2) {
             Some(Frame::Array(flags) | Frame::Set(flags)) => flags.as_slice(),
             _ => &[],
         };
         let movable = flags.iter().any(|flag| flag.as_bytes() == Some(b"movablekeys"));
-        let has_subcommands = matches!(facts.get(9), Some(Frame::Array(list)) if !list.is_empty());
-        match facts.get(3) {
+        let has_subcommands = matches!(entry.get(9), Some(Frame::Array(list)) if !list.is_empty());
+        match entry.get(3) {
             _ if movable || has_subcommands => KeysAt::AskServer,
-            Some(Frame::Integer(first)) if *first > 0 => KeysAt::Place(*first as usize),
+            Some(Frame::Integer(first)) if *first > 0 => KeysAt::Index(*first as usize),
             _ => KeysAt::Nowhere,
         }
     }
 }
 
-/// Where a reply sends the client; `None` if it is no redirection.
+/// Parses a `MOVED` or `ASK` reply. Returns `None` for any other reply.
 pub(super) fn redirection(reply: &Frame, here: &Endpoint) -> Option<Answer> {
     let Frame::Error(text) = reply else { return None };
     Some(read_error(text, here)).filter(|answer| matches!(answer, Answer::Moved(..) | Answer::Ask(..)))

@@ -1,21 +1,21 @@
-//! `--tally`: writes numbers until Ctrl-C, and then accounts for every one of them.
+//! `--tally`: writes numbers until Ctrl-C, then checks which of them were stored.
 //!
-//! It is for those who break something on purpose, or move a data set: it shows when writes are not taken and for how long,
-//! and in the end whether one that was acknowledged is gone. It appends 0, 1, 2, … to lists, each number at most once and
-//! never a second time, whatever happens; so the lists can be compared with what it was told:
+//! Use it during a fault drill or a migration. It shows when writes fail and for how long, and at the end
+//! whether an acknowledged write was lost. It appends 0, 1, 2, … to lists and never retries a number, so the
+//! lists can be compared with the replies:
 //!
-//! | a number was | it must be there | it may be there |
-//! |---|---|---|
-//! | acknowledged | yes | |
-//! | refused by an error, or never sent | | no |
-//! | sent, and the connection broke before the answer | | yes |
+//! | a number that was | in the lists |
+//! |---|---|
+//! | acknowledged | must be present |
+//! | refused with an error, or never sent | must be absent |
+//! | sent, but the connection broke before the reply | may be present |
 //!
-//! There is one list in each sixteenth of the 16384 slots, so that every master of a cluster gets some of them. With `-c` it
-//! follows redirections as a good client does (chapter 8), with `--sentinel name` it asks sentinels for the master and asks
-//! again whenever it is refused (chapter 5). Without either it writes to one server, come what may.
+//! There is one list in each sixteenth of the 16384 slots, so that every master of a cluster gets writes.
+//! With `-c` it follows redirections (chapter 8). With `--sentinel name` it asks the sentinels for the
+//! master, and asks again after each failure (chapter 5). Otherwise it always writes to the same server.
 //!
-//! A program that runs it, such as `cargo workbook drill`, adds `--json` and gets one line for each write and one for the
-//! account. With `HA_EXIT_WITH_PARENT=1`, the end of standard input does what Ctrl-C does.
+//! With `--json`, which `cargo workbook drill` uses, it prints one line for each write and one for the
+//! result. With `HA_EXIT_WITH_PARENT=1`, the end of standard input acts like Ctrl-C.
 //!
 //! ```text
 //! {"number":7,"sent_ms":81,"done_ms":82,"outcome":"acknowledged","host":"127.0.0.1","port":7000}
@@ -39,22 +39,22 @@ use crate::clock::{instant, pause, seconds};
 use ledger::Ledger;
 use router::{Outcome, Router};
 
-/// How many lists.
+/// The number of lists.
 const LISTS: u16 = 16;
 
-/// After something else than an acknowledgement: nobody is helped by a thousand attempts a second.
-const REST: Duration = Duration::from_millis(20);
+/// The pause after a failed write, to avoid a busy loop.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// How many elements to read at once.
-const PIECE: usize = 10_000;
+const BATCH_SIZE: usize = 10_000;
 
-/// Writes and accounts. False if something is not as it was told, or if nothing can be said; the user has been told.
+/// Writes, then verifies. Returns false if the lists contradict the replies or cannot be read.
 pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
     let interval = seconds(settings.interval);
     let is_json = matches!(settings.style, Style::Json { .. });
     let mut router = Router::new(settings, sentinel);
     let lists: Vec<String> = (0..LISTS).map(list).collect();
-    if let Err(why) = are_free(&mut router, &lists) {
+    if let Err(why) = require_absent(&mut router, &lists) {
         return fail_with(&why);
     }
     let stop = until_interrupt();
@@ -71,21 +71,21 @@ pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
         if let Some(line) = ledger.enter(outcome, done).filter(|_| !is_json) {
             outln!("{line}");
         }
-        pause(if is_done { interval } else { interval.max(REST) });
+        pause(if is_done { interval } else { interval.max(RETRY_DELAY) });
     }
     if !is_json {
         outln!("");
     }
-    account(&mut router, &ledger, is_json)
+    verify(&mut router, &ledger, is_json)
 }
 
-/// Reads everything back. The lists stay if something is wrong with them.
-fn account(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
+/// Reads the lists back and compares them with the replies. Deletes them only if they match.
+fn verify(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
     let mut balance = ledger.balance();
     for list in ledger.lists() {
         let mut at = 0;
         loop {
-            let (from, to) = (at.to_string(), (at + PIECE - 1).to_string());
+            let (from, to) = (at.to_string(), (at + BATCH_SIZE - 1).to_string());
             let elements = match read(router, &["LRANGE", list, &from, &to]) {
                 Ok(Frame::Array(elements)) => elements,
                 Ok(other) => return fail_with(&format!("{list} is no list: {other:?}")),
@@ -93,16 +93,16 @@ fn account(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
             };
             elements.iter().for_each(|element| balance.found(list, element.as_bytes().unwrap_or_default()));
             at += elements.len();
-            if elements.len() < PIECE {
+            if elements.len() < BATCH_SIZE {
                 break;
             }
         }
     }
     outln!("{}", if is_json { balance.json() } else { balance.report(router.redirections()) });
-    if !balance.is_even() {
+    if !balance.is_consistent() {
         return false;
     }
-    // They were ours alone; should one of them stay, the next tally will say so.
+    // Ignore errors: the next run reports any list that is left over.
     let _ = ledger.lists().iter().map(|list| read(router, &["DEL", list])).collect::<Vec<_>>();
     true
 }
@@ -112,22 +112,22 @@ fn fail_with(why: &str) -> bool {
     false
 }
 
-/// A command about one list that may be repeated.
+/// Runs an idempotent command on one list, with retries.
 fn read(router: &mut Router, command: &[&str]) -> Result<Frame, String> {
     const ATTEMPTS: usize = 100;
     let mut why = String::new();
     for _ in 0..ATTEMPTS {
         match router.call(command, Some(key_slot(command[1].as_bytes()))) {
             Outcome::Reply(reply) => return Ok(reply),
-            Outcome::Refused(words) | Outcome::Unsent(words) | Outcome::Nothing(words) => why = words,
+            Outcome::Refused(message) | Outcome::Unsent(message) | Outcome::Unanswered(message) => why = message,
         }
-        pause(REST);
+        pause(RETRY_DELAY);
     }
     Err(why)
 }
 
-/// The lists must be empty, or what is found in the end would not be what was written.
-fn are_free(router: &mut Router, lists: &[String]) -> Result<(), String> {
+/// Fails if one of the lists exists, since its old elements would distort the result.
+fn require_absent(router: &mut Router, lists: &[String]) -> Result<(), String> {
     for list in lists {
         match read(router, &["EXISTS", list])? {
             Frame::Integer(0) => {}
@@ -141,13 +141,13 @@ fn are_free(router: &mut Router, lists: &[String]) -> Result<(), String> {
     Ok(())
 }
 
-/// The name of the list for this part of the slots.
+/// A list name that hashes into this sixteenth of the slots.
 fn list(part: u16) -> String {
     let here = |name: &String| key_slot(name.as_bytes()).number() / (Slot::COUNT / LISTS) == part;
     (0..).map(|number: u32| format!("tally:{number}")).find(here).unwrap_or_default()
 }
 
-/// Becomes true by Ctrl-C, or when the parent closes standard input. A second Ctrl-C ends the program.
+/// Returns a flag that is set by Ctrl-C, or when the parent closes standard input. A second Ctrl-C exits.
 fn until_interrupt() -> Arc<AtomicBool> {
     let stop = Arc::new(AtomicBool::new(false));
     if crate::start::ends_with_parent() {
@@ -158,7 +158,7 @@ fn until_interrupt() -> Arc<AtomicBool> {
         });
     }
     let flag = Arc::clone(&stop);
-    // Without a handler Ctrl-C ends the program, without an account.
+    // If this fails, Ctrl-C exits without a report.
     let _ = ctrlc::set_handler(move || {
         if flag.swap(true, Ordering::SeqCst) {
             std::process::exit(130);

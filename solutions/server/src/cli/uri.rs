@@ -1,6 +1,6 @@
 use std::str::FromStr;
 
-/// `redis://[[user:]password@]host[:port][/db]`. What is missing in it is left to the other options.
+/// `redis://[[user:]password@]host[:port][/db]`. Missing parts come from the other options.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Uri {
     pub(super) host: String,
@@ -10,7 +10,7 @@ pub(super) struct Uri {
     pub(super) db: Option<u64>,
 }
 
-// What can be wrong with it, as the user is told.
+// Error messages.
 const SCHEME: &str = "a URI starts with redis://";
 const TLS: &str = "TLS is not supported";
 const PORT: &str = "the port is no number up to 65535";
@@ -30,7 +30,7 @@ impl FromStr for Uri {
             Some((rest, db)) => (rest, Some(db.parse().map_err(|_| DATABASE)?)),
             None => (rest, None),
         };
-        // A password may hold an @ of its own.
+        // The password may contain an `@`, so split at the last one.
         let (login, address) = match rest.rsplit_once('@') {
             Some((login, address)) => (Some(login), address),
             None => (None, rest),
@@ -46,7 +46,7 @@ impl FromStr for Uri {
     }
 }
 
-/// An address of version 6 stands in brackets, since it is full of colons.
+/// Splits `host:port`. An IPv6 address is in brackets, since it contains colons.
 fn split_port(address: &str) -> Result<(&str, Option<u16>), &'static str> {
     let (host, port) = match address.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         Some((host, "")) => (host, None),
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_named() {
+    fn each_malformed_part_has_its_own_error() {
         let cases = [
             ("http://h", SCHEME),
             ("rediss://h", TLS),

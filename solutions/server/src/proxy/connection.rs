@@ -1,4 +1,4 @@
-//! One connection, of a client or to a server: a task that shovels bytes between its socket and the proxy.
+//! One client or server connection: a task that moves bytes between its socket and the proxy.
 
 use std::future::Future;
 use std::io;
@@ -35,11 +35,11 @@ impl Connection {
         Connection { driver, socket, link, state, linger: Linger::default() }
     }
 
-    /// Reads and hands on until the socket has nothing more for us. `Ready` at the end of the connection.
-    fn shovel(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+    /// Feeds input to the proxy until the socket is drained. Returns `Ready` when the connection ends.
+    fn pump(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         loop {
             if self.state.blocked.get() || self.state.closing.get() {
-                // Pending: the socket takes no more right now. A peer that is leaving may still send.
+                // `Pending` means that the socket is full. A closing peer may still send.
                 let written = self.write(cx);
                 if self.state.closing.get() {
                     return if written.is_ready() { written } else { self.linger.poll(cx).map(Ok) };
@@ -54,7 +54,7 @@ impl Connection {
             }
             let full = ready!(self.read(cx))?;
             if full {
-                // There is probably more; others should have their turn.
+                // There is probably more input, but yield to other tasks first.
                 cx.waker().wake_by_ref();
                 return Poll::Pending;
             }
@@ -85,7 +85,7 @@ impl Connection {
             }
             let written = ready!(socket.poll_write(cx, pending))?;
             proxy.sent(clock::now(), self.link, written);
-            // A slow client that still reads gets all its replies.
+            // Restart the linger timeout, so that a slow client that still reads gets all its replies.
             self.linger = Linger::default();
             drop(proxy);
             self.driver.settle();
@@ -99,13 +99,13 @@ impl Future for Connection {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let this = self.get_mut();
         this.state.waker.register(cx.waker());
-        // An error and the peer's end are the same to us.
-        let done = this.shovel(cx);
+        // An error and EOF are handled alike.
+        let done = this.pump(cx);
         done.map(|_| this.driver.forget(this.link))
     }
 }
 
-/// Carries out `Effect::Connect`, and then serves the connection.
+/// Executes `Effect::Connect`, and then serves the connection.
 pub(super) async fn open(driver: Rc<Driver>, link: LinkId, state: Rc<ConnState>, to: Endpoint) {
     match state.connect(async { TcpStream::connect(resolve(&to).await?).await }).await {
         None => driver.forget(link),

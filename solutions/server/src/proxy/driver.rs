@@ -1,4 +1,4 @@
-//! What all connections share: the proxy, the read buffer, and the carrying out of what the proxy asks.
+//! The state that all connections share: the proxy, the read buffer, and the execution of its effects.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -35,14 +35,14 @@ impl Driver {
         })
     }
 
-    /// Tells the proxy of one event and does what it then asks for.
-    pub(super) fn event<R>(self: &Rc<Self>, tell: impl FnOnce(&mut Proxy, Millis) -> R) -> R {
-        let result = tell(&mut self.proxy.borrow_mut(), clock::now());
+    /// Passes one event to the proxy, and executes the resulting effects.
+    pub(super) fn event<R>(self: &Rc<Self>, handle: impl FnOnce(&mut Proxy, Millis) -> R) -> R {
+        let result = handle(&mut self.proxy.borrow_mut(), clock::now());
         self.settle();
         result
     }
 
-    /// Carries out the proxy's effects, and notes who has something to write and who may go on.
+    /// Executes the proxy's effects, queues connections with pending output, and wakes resumed readers.
     pub(super) fn settle(self: &Rc<Self>) {
         loop {
             let effect = self.proxy.borrow_mut().poll_effect();
@@ -68,13 +68,13 @@ impl Driver {
         self.timer.want(proxy.next_deadline());
     }
 
-    /// The connection is over, whoever ended it.
+    /// Removes a connection that either side has closed, and notifies the proxy.
     pub(super) fn forget(self: &Rc<Self>, link: LinkId) {
         self.connections.remove(link);
         self.event(|proxy, now| proxy.closed(now, link));
     }
 
-    /// Takes clients of one pool, for ever.
+    /// Accepts the clients of one pool. Runs forever.
     pub(super) async fn accept_all(self: Rc<Self>, listener: TcpListener, pool: usize) {
         loop {
             match listener.accept().await {
@@ -95,8 +95,7 @@ impl Driver {
         }
     }
 
-    /// Writes what the connections have to say, for ever: to the servers many commands in one piece, to the
-    /// clients many replies.
+    /// Writes the pending output of all connections, which batches commands and replies. Runs forever.
     pub(super) async fn write_all(self: Rc<Self>) {
         loop {
             self.writers.wait().await;
@@ -114,8 +113,8 @@ impl Driver {
         self.settle();
     }
 
-    /// Lets time pass for the proxy, for ever.
-    pub(super) async fn keep_time(self: Rc<Self>) {
+    /// Ticks the proxy at its deadlines. Runs forever.
+    pub(super) async fn run_timer(self: Rc<Self>) {
         loop {
             let deadline = self.proxy.borrow().next_deadline();
             if self.timer.wait(deadline).await {
@@ -125,7 +124,7 @@ impl Driver {
     }
 }
 
-/// Small commands must not wait for others to share a packet with.
+/// Disables Nagle's algorithm, so that small commands are sent at once.
 pub(super) fn prepare(stream: &TcpStream) {
     // A failure costs speed, not correctness.
     let _ = stream.set_nodelay(true);

@@ -1,10 +1,10 @@
-//! `call` and `set-timeout`: the same for every node.
+//! `call` and `set-timeout`: run the same command on every node.
 
 use core_types::Frame;
 
-use super::super::format::for_programs;
+use super::super::format::raw;
 use super::console::{self, Failure};
-use super::links::{Links, Words, words};
+use super::links::{Links, Argv, argv};
 use super::view::View;
 
 /// Which nodes a command is for.
@@ -15,9 +15,9 @@ pub(super) enum Which {
     Replicas,
 }
 
-/// Runs a command on every node and shows what each one says.
-pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Words) -> Result<(), Failure> {
-    let shown: Vec<_> = command.iter().map(|word| String::from_utf8_lossy(word)).collect();
+/// Runs a command on every node and prints the replies.
+pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Argv) -> Result<(), Failure> {
+    let shown: Vec<_> = command.iter().map(|arg| String::from_utf8_lossy(arg)).collect();
     console::step(format!("Calling {}", shown.join(" ")));
     let wanted = |replica: bool| match which {
         Which::All => true,
@@ -33,14 +33,14 @@ pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Words
     let replies = links.round(nodes.iter().map(|at| (at.clone(), command.clone())).collect());
     for (at, reply) in nodes.iter().zip(replies) {
         match reply {
-            Ok(reply) => outln!("{at}: {}", String::from_utf8_lossy(&for_programs(&reply, b"\n"))),
+            Ok(reply) => outln!("{at}: {}", String::from_utf8_lossy(&raw(&reply, b"\n"))),
             Err(error) => outln!("{at}: Failed! {}", crate::reason(&error)),
         }
     }
     Ok(())
 }
 
-/// Sets `cluster-node-timeout` everywhere, and in the configuration files, too.
+/// Sets `cluster-node-timeout` on every node and rewrites the configuration files.
 pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> Result<(), Failure> {
     if milliseconds < 100 {
         return Err("Setting a node timeout of less than 100 milliseconds is a bad idea.".into());
@@ -49,8 +49,8 @@ pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> 
     let (mut good, mut bad) = (0, 0);
     for member in &view.members {
         let at = &member.at;
-        let set = words(format!("CONFIG SET cluster-node-timeout {milliseconds}"));
-        let replies = links.round(vec![(at.clone(), set), (at.clone(), words("CONFIG REWRITE"))]);
+        let set = argv(format!("CONFIG SET cluster-node-timeout {milliseconds}"));
+        let replies = links.round(vec![(at.clone(), set), (at.clone(), argv("CONFIG REWRITE"))]);
         let problem = replies.into_iter().find_map(|reply| match reply {
             Ok(Frame::Error(why)) => Some(why),
             Ok(_) => None,

@@ -1,4 +1,4 @@
-//! `check` and `info`: what state the cluster is in.
+//! `check` and `info`: report the state of the cluster.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,10 @@ use super::links::Links;
 use super::member::{Member, list, show_ranges};
 use super::view::View;
 
-/// What a check has found.
+/// The result of a check.
 pub(super) struct Health {
     pub(super) agreed: bool,
-    /// Slots that are on the move, or were when somebody stopped.
+    /// Slots whose migration is in progress or was interrupted.
     pub(super) open: BTreeSet<Slot>,
     pub(super) uncovered: Vec<Slot>,
 }
@@ -24,7 +24,7 @@ impl Health {
     }
 }
 
-/// One line for each master, and the sum.
+/// Prints one line for each master, and the totals.
 pub(super) fn info(links: &mut Links, view: &View) {
     let masters: Vec<&Member> = view.masters().collect();
     let mut keys = 0;
@@ -43,7 +43,7 @@ pub(super) fn info(links: &mut Links, view: &View) {
     outln!("{:.2} keys per slot on average.", keys as f64 / f64::from(Slot::COUNT));
 }
 
-/// Looks at everything and says what it finds. `quiet`: without the list of nodes.
+/// Runs all checks and prints the results. `quiet` omits the list of nodes.
 pub(super) fn check(links: &mut Links, view: &View, quiet: bool) -> Health {
     console::step(format!("Performing Cluster Check (using node {})", view.entry));
     if !quiet {
@@ -58,17 +58,17 @@ pub(super) fn check(links: &mut Links, view: &View, quiet: bool) -> Health {
     Health { agreed, open: open_slots(view), uncovered: coverage(view) }
 }
 
-/// All nodes.
+/// Prints all nodes.
 pub(super) fn show(view: &View) {
     for member in &view.members {
         show_member(view, member, "");
     }
 }
 
-/// A node in two or three lines.
+/// Prints one node.
 pub(super) fn show_member(view: &View, member: &Member, margin: &str) {
-    let letter = if member.is_replica() { 'S' } else { 'M' };
-    outln!("{margin}{letter}: {} {}", member.id, member.at);
+    let role = if member.is_replica() { 'S' } else { 'M' };
+    outln!("{margin}{role}: {} {}", member.id, member.at);
     outln!(
         "{margin}   slots:{} ({} slots) {}",
         show_ranges(&member.slots),
@@ -84,7 +84,7 @@ pub(super) fn show_member(view: &View, member: &Member, margin: &str) {
     }
 }
 
-/// Slots that somebody has marked.
+/// Reports and returns the slots that are migrating or importing on any node.
 pub(super) fn open_slots(view: &View) -> BTreeSet<Slot> {
     console::step("Check for open slots...");
     let mut open = BTreeSet::new();
@@ -104,7 +104,7 @@ pub(super) fn open_slots(view: &View) -> BTreeSet<Slot> {
     open
 }
 
-/// Slots that nobody claims.
+/// Reports and returns the slots that no node claims.
 pub(super) fn coverage(view: &View) -> Vec<Slot> {
     console::step("Check slots coverage...");
     let covered = view.covered();
@@ -122,7 +122,7 @@ pub(super) fn coverage(view: &View) -> Vec<Slot> {
     uncovered
 }
 
-/// Slots that more than one node claims, with those nodes.
+/// Reports and returns the slots that several nodes claim, with those nodes.
 pub(super) fn several_owners(view: &View) -> Vec<(Slot, Vec<&Member>)> {
     console::step("Check for multiple slot owners...");
     let mut found = Vec::new();

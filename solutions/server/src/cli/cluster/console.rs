@@ -1,4 +1,4 @@
-//! What the cluster commands print and ask: the prefixes and colours that people know from `redis-cli --cluster`.
+//! Output and prompts of the cluster commands, with the prefixes and colours of `redis-cli --cluster`.
 
 use std::fmt::Display;
 use std::io::{self, BufRead, IsTerminal, Write};
@@ -6,12 +6,12 @@ use std::io::{self, BufRead, IsTerminal, Write};
 use colored::Colorize;
 use indicatif::{ProgressBar, ProgressStyle};
 
-/// Why a command ends without having done its work.
+/// Why a command failed.
 #[derive(Debug)]
 pub(super) enum Failure {
-    /// The reason has still to be printed.
+    /// The caller must print this message.
     Because(String),
-    /// The reason has been printed already.
+    /// The message has already been printed.
     Reported,
 }
 
@@ -21,32 +21,32 @@ impl<T: Into<String>> From<T> for Failure {
     }
 }
 
-/// What is being done now.
+/// Announces the next step.
 pub(super) fn step(text: impl Display) {
     outln!("{}", format!(">>> {text}").bold());
 }
 
-/// A question that was looked into, with a good answer.
+/// Reports a check that passed.
 pub(super) fn ok(text: impl Display) {
     outln!("{}", format!("[OK] {text}").green().bold());
 }
 
-/// Something that the user should know, and that does not stop us.
+/// Reports a problem that does not stop the command.
 pub(super) fn warning(text: impl Display) {
     outln!("{}", format!("[WARNING] {text}").yellow().bold());
 }
 
-/// Something is wrong.
+/// Reports an error.
 pub(super) fn error(text: impl Display) {
     outln!("{}", format!("[ERR] {text}").red().bold());
 }
 
-/// Neither good nor bad, but it is the answer.
+/// Prints a highlighted notice.
 pub(super) fn remark(text: impl Display) {
     outln!("{}", format!("*** {text}").yellow().bold());
 }
 
-/// Puts a question. `None` at the end of the input.
+/// Prompts for one line. Returns `None` at the end of the input.
 pub(super) fn ask(question: impl Display) -> Option<String> {
     print!("{question} ");
     let _ = io::stdout().flush();
@@ -57,7 +57,7 @@ pub(super) fn ask(question: impl Display) -> Option<String> {
     }
 }
 
-/// Reads a password, which a terminal does not show.
+/// Reads a password, without echo on a terminal.
 pub(super) fn ask_password() -> Option<String> {
     let terminal = ::console::Term::stderr();
     if !(io::stdin().is_terminal() && terminal.is_term()) {
@@ -67,12 +67,12 @@ pub(super) fn ask_password() -> Option<String> {
     terminal.read_secure_line().ok()
 }
 
-/// True if the user writes `yes`, or has said so in advance.
+/// True if the user types `yes`, or has passed `--cluster-yes`.
 pub(super) fn confirm(yes: bool, question: &str) -> bool {
     yes || ask(format!("{question} (type 'yes' to accept):")).is_some_and(|answer| answer == "yes")
 }
 
-/// A bar for `total` steps, drawn only if errors go to a terminal.
+/// A progress bar for `total` slots. It is drawn only if standard error is a terminal.
 pub(super) fn bar(total: usize) -> ProgressBar {
     let style = "{bar:40.cyan/blue} {pos}/{len} slots, {msg} ({per_sec}, {eta} left)";
     let bar = ProgressBar::new(total as u64).with_message("0 keys");
@@ -82,7 +82,7 @@ pub(super) fn bar(total: usize) -> ProgressBar {
     bar
 }
 
-/// `1 slot`, `2 slots`.
+/// Formats a count with its noun: `1 slot`, `2 slots`.
 pub(super) fn count(number: usize, thing: &str) -> String {
     if number == 1 { format!("1 {thing}") } else { format!("{number} {thing}s") }
 }

@@ -1,4 +1,4 @@
-//! `create`: empty nodes become a cluster.
+//! `create`: builds a cluster from empty nodes.
 
 use std::net::ToSocketAddrs;
 use std::time::Duration;
@@ -9,16 +9,16 @@ use super::check;
 use super::console::{self, Failure};
 use super::keys::databases;
 use super::layout::Layout;
-use super::links::{Links, words};
+use super::links::{Links, argv};
 use super::member::Member;
 use super::view::{View, agree};
 use crate::cli::field;
 use crate::clock::pause;
 
-/// After so many looks without success the user hears what may be wrong; after [`GIVE_UP`] it is over.
-const WARN: u32 = 20;
-const GIVE_UP: u32 = 120;
-const LOOK: Duration = Duration::from_millis(500);
+/// Failed polls before a warning is printed. After [`MAX_POLLS`] the command fails.
+const POLLS_BEFORE_WARNING: u32 = 20;
+const MAX_POLLS: u32 = 120;
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) fn create(
     links: &mut Links,
@@ -45,7 +45,7 @@ pub(super) fn create(
     console::step("Nodes configuration updated");
     console::step("Assign a different config epoch to each node");
     for (index, node) in nodes.iter().enumerate() {
-        // It is no harm if a node has an epoch already: they would be made different later, one by one.
+        // An error reply is harmless: if a node already has an epoch, collisions are resolved later.
         links.call(node, format!("CLUSTER SET-CONFIG-EPOCH {}", index + 1))?;
     }
     console::step("Sending CLUSTER MEET messages to join the cluster");
@@ -59,7 +59,7 @@ pub(super) fn create(
     wait(
         links,
         nodes,
-        |links, nodes| follow(links, nodes, &ids, &layout),
+        |links, nodes| replicas_are_known(links, nodes, &ids, &layout),
         "the replicas to be known to all",
     )?;
     wait(links, nodes, is_up, "the cluster to take commands")?;
@@ -68,7 +68,7 @@ pub(super) fn create(
     if health.is_good() { Ok(()) } else { Err(Failure::Reported) }
 }
 
-/// The id of a node that can be taken into a cluster.
+/// Checks that a node is empty and not in a cluster, and returns its ID.
 pub(super) fn empty_node(links: &mut Links, node: &Endpoint) -> Result<NodeId, Failure> {
     let own = View::load_own(links, node)?;
     let info = links.text(node, "CLUSTER INFO")?;
@@ -120,7 +120,7 @@ fn show(nodes: &[Endpoint], ids: &[NodeId], layout: &Layout, replicas: usize) {
 
 fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Result<(), Failure> {
     let commands = layout.masters.iter().map(|(master, range)| {
-        let mut command = words("CLUSTER ADDSLOTS");
+        let mut command = argv("CLUSTER ADDSLOTS");
         command.extend(range.slots().map(|slot| slot.to_string().into_bytes()));
         (nodes[*master].clone(), command)
     });
@@ -137,8 +137,8 @@ fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Resul
     Ok(())
 }
 
-/// Introduces a node to another one, by address: `CLUSTER MEET` takes no names. The port of the other one's cluster
-/// bus is told if it is not the usual one.
+/// Makes `node` meet `other`. `CLUSTER MEET` takes no host names, so the name is resolved here. The bus port
+/// is sent only if it is not the default.
 pub(super) fn meet(links: &mut Links, node: &Endpoint, other: &Endpoint) -> Result<(), Failure> {
     let address = (other.host.as_str(), other.port).to_socket_addrs().ok().and_then(|mut found| found.next());
     let address =
@@ -155,19 +155,19 @@ pub(super) fn wait_for_join(links: &mut Links, nodes: &[Endpoint]) -> Result<(),
     wait(
         links,
         nodes,
-        |links, nodes| unacquainted(links, nodes).is_empty() && agree(links, nodes),
+        |links, nodes| missing_links(links, nodes).is_empty() && agree(links, nodes),
         "the cluster to join",
     )
 }
 
-/// Makes a node a replica. It may take a moment until it has heard of its master.
+/// Makes a node a replica. Retries while the node does not know the master yet.
 pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -> Result<(), Failure> {
-    let mut looks = 0;
+    let mut polls = 0;
     loop {
         match links.call(replica, format!("CLUSTER REPLICATE {master}"))? {
-            Frame::Error(why) if why.contains("Unknown node") && looks < WARN => {
-                looks += 1;
-                pause(LOOK);
+            Frame::Error(why) if why.contains("Unknown node") && polls < POLLS_BEFORE_WARNING => {
+                polls += 1;
+                pause(POLL_INTERVAL);
             }
             Frame::Error(why) => {
                 return Err(format!("Node {replica} does not become a replica: {why}").into());
@@ -184,28 +184,28 @@ fn wait(
     what: &str,
 ) -> Result<(), Failure> {
     outln!("Waiting for {what}");
-    for looks in 1..=GIVE_UP {
+    for polls in 1..=MAX_POLLS {
         if done(links, nodes) {
             return Ok(());
         }
-        if looks == WARN {
-            for (node, missing) in unacquainted(links, nodes) {
+        if polls == POLLS_BEFORE_WARNING {
+            for (node, missing) in missing_links(links, nodes) {
                 console::warning(format!("{node} has no connection to {}", missing.join(", ")));
             }
             outln!(
                 "The cluster bus has a port of its own, usually the node's port + 10000. Can the nodes reach it?"
             );
         }
-        pause(LOOK);
+        pause(POLL_INTERVAL);
     }
     Err(format!("Waited for {what} in vain.").into())
 }
 
-/// For each node those of the ids that it has no connection to yet.
-fn unacquainted(links: &mut Links, nodes: &[Endpoint]) -> Vec<(Endpoint, Vec<String>)> {
+/// For each node, lists the other nodes that it is not yet connected to.
+fn missing_links(links: &mut Links, nodes: &[Endpoint]) -> Vec<(Endpoint, Vec<String>)> {
     let seen: Vec<Vec<Member>> =
         nodes.iter().map(|node| View::as_seen_by(links, node).unwrap_or_default()).collect();
-    // A node knows best what its own id is.
+    // Take each ID from the node's own `myself` line.
     let id = |members: &[Member]| members.iter().find(|member| member.has("myself")).map(|member| member.id);
     let ids: Vec<Option<NodeId>> = seen.iter().map(|members| id(members)).collect();
     let knows = |members: &[Member], other: Option<NodeId>| {
@@ -219,14 +219,14 @@ fn unacquainted(links: &mut Links, nodes: &[Endpoint]) -> Vec<(Endpoint, Vec<Str
     lists.filter(|(_, missing)| !missing.is_empty()).collect()
 }
 
-/// True if every node serves its slots. A node waits for two seconds after it has seen that all is in order.
+/// True if every node reports `cluster_state:ok`. A node delays that by two seconds.
 fn is_up(links: &mut Links, nodes: &[Endpoint]) -> bool {
     let state = |links: &mut Links, node| links.text(node, "CLUSTER INFO");
     nodes.iter().all(|node| state(links, node).is_ok_and(|info| field(&info, "cluster_state") == Some("ok")))
 }
 
-/// True if every node knows every replica as the replica of its master.
-fn follow(links: &mut Links, nodes: &[Endpoint], ids: &[NodeId], layout: &Layout) -> bool {
+/// True if every node knows the master of every replica.
+fn replicas_are_known(links: &mut Links, nodes: &[Endpoint], ids: &[NodeId], layout: &Layout) -> bool {
     nodes.iter().all(|node| {
         let Ok(members) = View::as_seen_by(links, node) else { return false };
         layout.replicas.iter().all(|(replica, master)| {

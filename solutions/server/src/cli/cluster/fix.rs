@@ -1,7 +1,7 @@
-//! `fix`: closes slots that were left open, and covers those that nobody has.
+//! `fix`: closes open slots and assigns uncovered ones.
 //!
-//! What each of them needs is decided by chapter 8, from what the masters say about the slot; here it is asked for
-//! and carried out.
+//! The code of chapter 8 plans each repair from the masters' state of the slot. This module collects that
+//! state and executes the plan.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use super::console::{self, Failure};
 use super::keys::{self, KeyMove};
 use super::links::Links;
 use super::member::list;
-use super::mover::carry_out;
+use super::mover::execute_plan;
 use super::ready;
 use super::view::View;
 
@@ -39,17 +39,17 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
     check::info(links, view);
     let health = check::check(links, view, false);
     if !health.open.is_empty() {
-        guard(view, options, "open slots")?;
+        require_reachable(view, options, "open slots")?;
         for slot in &health.open {
             fix_open(links, &view.entry, *slot)?;
         }
     }
-    // Closing a slot may have given it to somebody.
+    // Closing a slot may have assigned it to a node.
     let view = &View::load(links, &view.entry)?;
     let covered = view.covered();
     let uncovered: Vec<Slot> = health.uncovered.into_iter().filter(|slot| !covered.contains(*slot)).collect();
     if !uncovered.is_empty() {
-        guard(view, options, "slots coverage")?;
+        require_reachable(view, options, "slots coverage")?;
         console::step("Fixing slots coverage...");
         fix_coverage(links, view, &uncovered)?;
     }
@@ -67,22 +67,22 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
     }
 }
 
-/// Without some of the masters nobody knows what they hold.
-fn guard(view: &View, options: &Options, what: &str) -> Result<(), Failure> {
+/// Refuses to continue while masters are unreachable, because their slots and keys are unknown.
+fn require_reachable(view: &View, options: &Options, what: &str) -> Result<(), Failure> {
     if view.unreachable.is_empty() || options.without_unreachable {
         return Ok(());
     }
-    let places: Vec<String> = view.unreachable.iter().map(|member| member.at.to_string()).collect();
+    let addresses: Vec<String> = view.unreachable.iter().map(|member| member.at.to_string()).collect();
     console::remark(format!(
         "Fixing {what} while {} cannot be reached is dangerous: their slots would be given to others, and the keys \
          that they hold would be lost. Bring them back first. If they will never come back, use \
          --cluster-fix-with-unreachable-masters.",
-        places.join(", ")
+        addresses.join(", ")
     ));
     Err(Failure::Reported)
 }
 
-/// What every master says about some slots.
+/// Collects every master's state of these slots.
 fn inspect(
     links: &mut Links,
     view: &View,
@@ -107,16 +107,16 @@ fn inspect(
 
 /// Closes one slot.
 fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failure> {
-    // What has been done for other slots may have changed this one.
+    // Reload the view: the repairs of other slots may have changed this one.
     let view = View::load(links, entry)?;
     console::step(format!("Fixing open slot {slot}"));
     let findings = inspect(links, &view, &[slot])?.remove(&slot).unwrap_or_default();
     let which = |holds: &dyn Fn(&Finding<NodeId>) -> bool| {
-        let places = findings
+        let addresses = findings
             .iter()
             .filter(|finding| holds(finding))
-            .map(|finding| view.place(finding.node).to_string());
-        places.collect::<Vec<_>>().join(",")
+            .map(|finding| view.address(finding.node).to_string());
+        addresses.collect::<Vec<_>>().join(",")
     };
     outln!("Set as migrating in: {}", which(&|finding| finding.migrating.is_some()));
     outln!("Set as importing in: {}", which(&|finding| finding.importing.is_some()));
@@ -124,16 +124,16 @@ fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failu
         let keys = console::count(finding.keys, "key");
         console::remark(format!(
             "{} holds {keys} of slot {slot} without owning it!",
-            view.place(finding.node)
+            view.address(finding.node)
         ));
     }
     if findings.iter().all(|finding| finding.migrating.is_none() && finding.importing.is_none()) {
-        // Only a replica still shows the mark, or it is gone by now.
+        // Only a replica still shows the slot as open, or it has been closed meanwhile.
         return Ok(());
     }
     match close(&findings) {
         Ok(repairs) => repair_all(links, &view, slot, &repairs),
-        // Nobody claims it, and nobody holds keys of it: then it is no open slot but an uncovered one.
+        // No node claims the slot or holds keys in it. Close it, and treat it as uncovered.
         Err(_) => {
             for finding in
                 findings.iter().filter(|finding| finding.importing.is_some() || finding.migrating.is_some())
@@ -145,12 +145,12 @@ fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failu
     }
 }
 
-/// Covers slots, after asking: if their owner is only away for a while, this is the wrong moment.
+/// Assigns uncovered slots. Asks first, because their owner may be down only temporarily.
 fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<(), Failure> {
     let findings = inspect(links, view, uncovered)?;
     let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
     let holders = |slot: &Slot| findings[slot].iter().filter(|finding| finding.keys > 0).count();
-    for (least, most, what, question) in [
+    for (min, max, what, question) in [
         (
             0,
             0,
@@ -171,7 +171,7 @@ fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<()
         ),
     ] {
         let slots: Vec<Slot> =
-            uncovered.iter().copied().filter(|slot| (least..=most).contains(&holders(slot))).collect();
+            uncovered.iter().copied().filter(|slot| (min..=max).contains(&holders(slot))).collect();
         if slots.is_empty() {
             continue;
         }
@@ -186,10 +186,10 @@ fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<()
     Ok(())
 }
 
-/// Who holds the most keys of a slot keeps it.
+/// Gives each slot with several owners to the node that holds most of its keys.
 fn fix_several_owners(links: &mut Links, view: &View) -> Result<(), Failure> {
-    let doubled: Vec<Slot> = check::several_owners(view).into_iter().map(|(slot, _)| slot).collect();
-    for (slot, findings) in inspect(links, view, &doubled)? {
+    let contested: Vec<Slot> = check::several_owners(view).into_iter().map(|(slot, _)| slot).collect();
+    for (slot, findings) in inspect(links, view, &contested)? {
         console::step(format!("Fixing multiple owners for slot {slot}..."));
         let Some(first) = findings.iter().find(|finding| finding.owns) else { continue };
         repair_all(links, view, slot, &cover(&findings, first.node))?;
@@ -207,41 +207,41 @@ fn repair_all(links: &mut Links, view: &View, slot: Slot, repairs: &[Repair<Node
     repairs.iter().try_for_each(|step| repair(links, view, slot, step))
 }
 
-/// Carries out one step of a repair.
+/// Executes one step of a repair.
 fn repair(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId>) -> Result<(), Failure> {
     match *step {
         Repair::Stable { at } => {
-            let at = view.place(at);
+            let at = view.address(at);
             outln!("Setting {slot} as STABLE in {at}");
             links.must(at, format!("CLUSTER SETSLOT {slot} STABLE"))?;
         }
         Repair::Own { at } => {
-            let at = view.place(at);
+            let at = view.address(at);
             outln!("Configuring {at} as the slot owner of {slot}");
             links.call(at, format!("CLUSTER DELSLOTS {slot}"))?;
             links.must(at, format!("CLUSTER ADDSLOTS {slot}"))?;
             links.must(at, "CLUSTER BUMPEPOCH")?;
         }
         Repair::Yield { at, to } => {
-            let place = view.place(at);
-            outln!("{place} gives up its claim on {slot}");
-            links.call(place, format!("CLUSTER DELSLOTS {slot}"))?;
-            links.must(place, format!("CLUSTER SETSLOT {slot} NODE {to}"))?;
-            links.must(place, format!("CLUSTER SETSLOT {slot} IMPORTING {to}"))?;
+            let address = view.address(at);
+            outln!("{address} gives up its claim on {slot}");
+            links.call(address, format!("CLUSTER DELSLOTS {slot}"))?;
+            links.must(address, format!("CLUSTER SETSLOT {slot} NODE {to}"))?;
+            links.must(address, format!("CLUSTER SETSLOT {slot} IMPORTING {to}"))?;
         }
         Repair::Transfer { from, to } => {
-            outln!("Moving slot {slot} from {} to {}", view.place(from), view.place(to));
-            carry_out(links, view, &[Move { slot, from, to }])?;
+            outln!("Moving slot {slot} from {} to {}", view.address(from), view.address(to));
+            execute_plan(links, view, &[Move { slot, from, to }])?;
         }
         Repair::MoveKeys { from, to } => {
-            let (from, to) = (view.place(from), view.place(to));
+            let (from, to) = (view.address(from), view.address(to));
             outln!("Moving all the {slot} slot keys from {from} to its owner {to}");
             for db in keys::databases(links, from)?.into_keys() {
                 KeyMove { slot, db, from, to }.run(links, links.moving.replace)?;
             }
         }
         Repair::Tell { at, owner } => {
-            links.must(view.place(at), format!("CLUSTER SETSLOT {slot} NODE {owner}"))?;
+            links.must(view.address(at), format!("CLUSTER SETSLOT {slot} NODE {owner}"))?;
         }
     }
     Ok(())

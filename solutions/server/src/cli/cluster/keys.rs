@@ -10,7 +10,7 @@ use bytes::Bytes;
 use core_types::{Endpoint, Frame, Slot};
 
 use super::console::{self, Failure};
-use super::links::{Links, Words, words};
+use super::links::{Links, Argv, argv};
 
 /// How many keys a node has in each database that is not empty.
 pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>, Failure> {
@@ -23,12 +23,12 @@ pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32
 
 /// How many keys a node has in each of these slots, in one database.
 fn count_in(links: &mut Links, at: &Endpoint, db: u32, slots: &[Slot]) -> Result<Vec<usize>, Failure> {
-    let questions = slots.iter().map(|slot| words(format!("CLUSTER COUNTKEYSINSLOT {slot}"))).collect();
+    let commands = slots.iter().map(|slot| argv(format!("CLUSTER COUNTKEYSINSLOT {slot}"))).collect();
     let count = |(reply, slot)| match reply {
         Frame::Integer(keys) => Ok(usize::try_from(keys).unwrap_or(0)),
         other => Err(format!("{at} cannot count its keys in slot {slot}: {other:?}").into()),
     };
-    links.call_in(at, db, questions)?.into_iter().zip(slots).map(count).collect()
+    links.call_in(at, db, commands)?.into_iter().zip(slots).map(count).collect()
 }
 
 /// How many keys a node has in each of these slots.
@@ -40,7 +40,7 @@ pub(super) fn count(links: &mut Links, at: &Endpoint, slots: &[Slot]) -> Result<
     Ok(sums)
 }
 
-/// Refuses if `from` has keys of these slots in a database that `to` lacks.
+/// Fails if `from` has keys of these slots in a database that `to` lacks.
 pub(super) fn check_target(
     links: &mut Links,
     from: &Endpoint,
@@ -55,7 +55,8 @@ pub(super) fn check_target(
     Ok(())
 }
 
-/// `MIGRATE` sends its keys even if the target refuses the `SELECT` before them, and they land in database 0.
+/// Fails if `to` lacks the database. `MIGRATE` sends its keys even if the target rejects the preceding
+/// `SELECT`, and they would end up in database 0.
 fn require_database(links: &mut Links, from: &Endpoint, to: &Endpoint, db: u32) -> Result<(), Failure> {
     links.call_in(to, db, Vec::new()).map(drop).map_err(|failure| match failure {
         Failure::Because(why) => format!("The keys in database {db} of {from} cannot be moved: {why}").into(),
@@ -63,7 +64,7 @@ fn require_database(links: &mut Links, from: &Endpoint, to: &Endpoint, db: u32) 
     })
 }
 
-/// The keys of one slot in one database, on their way from one node to another.
+/// The migration of one slot's keys in one database.
 #[derive(Clone, Copy)]
 pub(super) struct KeyMove<'a> {
     pub(super) slot: Slot,
@@ -73,7 +74,7 @@ pub(super) struct KeyMove<'a> {
 }
 
 impl KeyMove<'_> {
-    /// Moves all of them, and returns their number. Without `replace`, a key that has another value at the
+    /// Moves the keys and returns their count. Without `replace`, a key that has a different value on the
     /// target is an error.
     pub(super) fn run(self, links: &mut Links, replace: bool) -> Result<usize, Failure> {
         let KeyMove { slot, db, from, to } = self;
@@ -81,7 +82,7 @@ impl KeyMove<'_> {
             |links: &mut Links, command| Ok::<_, Failure>(links.call_in(from, db, vec![command])?.remove(0));
         let mut moved = 0;
         loop {
-            let list = words(format!("CLUSTER GETKEYSINSLOT {slot} {}", links.moving.keys));
+            let list = argv(format!("CLUSTER GETKEYSINSLOT {slot} {}", links.moving.keys));
             let keys: Vec<Bytes> = match call(links, list)? {
                 Frame::Array(keys) => {
                     keys.iter().filter_map(Frame::as_bytes).map(Bytes::copy_from_slice).collect()
@@ -106,17 +107,17 @@ impl KeyMove<'_> {
         }
     }
 
-    /// True if every one of these keys that is on both sides has the same value on both. The side that only
-    /// imports the slot needs `ASKING`, which does no harm at the owner.
+    /// True if every key that exists on both nodes has the same value on both. The importing node needs
+    /// `ASKING`, which is harmless on the owner.
     fn are_equal(self, links: &mut Links, keys: &[Bytes]) -> Result<bool, Failure> {
         let mut dump = |at: &Endpoint| {
             let commands =
-                keys.iter().flat_map(|key| [words("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);
+                keys.iter().flat_map(|key| [argv("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);
             Ok::<_, Failure>(links.call_in(at, self.db, commands.collect())?.into_iter().skip(1).step_by(2))
         };
         Ok(dump(self.from)?.zip(dump(self.to)?).all(|pair| match pair {
             (Frame::Bulk(one), Frame::Bulk(other)) => one == other,
-            // Only on one side: nothing is overwritten.
+            // The key exists only on the source, so nothing is overwritten.
             (Frame::Bulk(_), Frame::Null) => true,
             _ => false,
         }))
@@ -138,8 +139,8 @@ impl KeyMove<'_> {
     }
 }
 
-/// `MIGRATE` of some keys, with the login that we use ourselves: the target asks for it, too.
-pub(super) fn migrate(links: &Links, to: &Endpoint, db: u32, keys: &[Bytes], replace: bool) -> Words {
+/// Builds a `MIGRATE` command. It includes our credentials, because the target requires them too.
+pub(super) fn migrate(links: &Links, to: &Endpoint, db: u32, keys: &[Bytes], replace: bool) -> Argv {
     let text = |text: &str| text.as_bytes().to_vec();
     let mut command =
         vec![text("MIGRATE"), text(&to.host), text(&to.port.to_string()), text(""), text(&db.to_string())];

@@ -1,13 +1,13 @@
-//! Who becomes a master of what, and whose replica everybody else becomes, when a cluster is made.
+//! Chooses the masters, slots and replicas of a new cluster.
 //!
-//! Pure decisions: a machine that dies should take neither a master with its replica nor two replicas of the same
-//! master with it. Nothing is known of the machines but the hosts in the addresses.
+//! The goal is anti-affinity: one host should hold neither a master and its replica, nor two replicas of the
+//! same master. Hosts are known only from the nodes' addresses. This module does no I/O.
 
 use std::collections::BTreeMap;
 
 use core_types::{Endpoint, Slot, SlotRange};
 
-/// What each node of a new cluster is to be. Nodes are named by their places in the list they come from.
+/// The role of each node in a new cluster. Nodes are identified by their index in the input list.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Layout {
     /// The masters with their slots.
@@ -16,7 +16,7 @@ pub(super) struct Layout {
     pub(super) replicas: Vec<(usize, usize)>,
 }
 
-/// How bad a layout is.
+/// Counts the violations of anti-affinity. Lower is better.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Affinity {
     /// Replicas on the host of their master.
@@ -26,8 +26,8 @@ pub(super) struct Affinity {
 }
 
 impl Layout {
-    /// So many replicas for each master, at least; nodes that are left over become further replicas. `None`: that
-    /// makes fewer than three masters.
+    /// Gives each master at least `replicas` replicas. Leftover nodes become extra replicas. Returns `None`
+    /// if there would be fewer than three masters.
     pub(super) fn new(nodes: &[Endpoint], replicas: usize) -> Option<Layout> {
         let masters = nodes.len() / (replicas + 1);
         if masters < 3 {
@@ -44,15 +44,15 @@ impl Layout {
         Some(layout)
     }
 
-    /// Each replica goes to a master on another host, as long as there is a choice.
+    /// Assigns each replica to a master on another host, where possible.
     fn assign(&mut self, nodes: &[Endpoint], mut free: Vec<usize>, replicas: usize) {
-        // Masters and replicas come from the same order of hosts. One host further on they meet others.
+        // Masters and replicas are in the same host order. Rotating by one pairs different hosts.
         if !free.is_empty() {
             free.rotate_left(1);
         }
         let masters: Vec<usize> = self.masters.iter().map(|(master, _)| *master).collect();
         let rounds = masters.iter().flat_map(|master| std::iter::repeat_n(*master, replicas));
-        // What is left over is dealt out one by one.
+        // Leftover nodes are assigned round-robin.
         for master in rounds.chain(masters.iter().copied().cycle()) {
             if free.is_empty() {
                 return;
@@ -62,7 +62,7 @@ impl Layout {
         }
     }
 
-    /// Lets two replicas change places as long as that makes it better.
+    /// Swaps pairs of replicas while that improves the score.
     fn improve(&mut self, nodes: &[Endpoint]) {
         let mut best = self.affinity(nodes);
         loop {
@@ -90,7 +90,7 @@ impl Layout {
         self.replicas[other].1 = master;
     }
 
-    /// What is still together that should be apart.
+    /// Scores this layout.
     pub(super) fn affinity(&self, nodes: &[Endpoint]) -> Affinity {
         let host = |node: usize| nodes[node].host.as_str();
         let with_master = self.replicas.iter().filter(|(node, master)| host(*node) == host(*master)).count();
@@ -102,7 +102,7 @@ impl Layout {
     }
 }
 
-/// One node of each host in turn; hosts in the order of their first nodes.
+/// Orders the nodes round-robin by host, with hosts in order of first appearance.
 fn interleaved(nodes: &[Endpoint]) -> Vec<usize> {
     let mut turns: BTreeMap<&str, usize> = BTreeMap::new();
     let mut order: Vec<(usize, usize)> = nodes
@@ -118,7 +118,7 @@ fn interleaved(nodes: &[Endpoint]) -> Vec<usize> {
     order.into_iter().map(|(_, index)| index).collect()
 }
 
-/// All slots in so many parts of nearly the same size, cut where `redis-cli` cuts them.
+/// Splits all slots into `count` ranges of almost equal size, at the same boundaries as `redis-cli`.
 fn parts(count: usize) -> Vec<SlotRange> {
     let size = f32::from(Slot::COUNT) / count as f32;
     let mut first = 0;
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn slots_are_cut_as_redis_cli_cuts_them() {
+    fn slot_ranges_match_redis_cli() {
         let text = |count| parts(count).iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
         assert_eq!(text(3), "0-5460 5461-10922 10923-16383");
         assert_eq!(text(4), "0-4095 4096-8191 8192-12287 12288-16383");
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_live_on_other_hosts() {
+    fn replicas_are_placed_on_other_hosts() {
         for (hosts, replicas, left) in [
             ("aabbcc", 1, (0, 0)),
             ("abcabc", 1, (0, 0)),
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn left_over_nodes_become_further_replicas() {
+    fn leftover_nodes_become_extra_replicas() {
         let layout = Layout::new(&nodes("abcdefgh"), 1).unwrap();
         let count = |master: usize| layout.replicas.iter().filter(|(_, of)| *of == master).count();
         assert_eq!(layout.masters.iter().map(|(master, _)| count(*master)).collect::<Vec<_>>(), [1, 1, 1, 1]);
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn three_masters_are_the_least() {
+    fn at_least_three_masters_are_required() {
         assert_eq!(Layout::new(&nodes("abcde"), 1), None);
         assert_eq!(Layout::new(&[], 0), None);
         assert!(Layout::new(&nodes("abc"), 0).is_some());

@@ -11,17 +11,17 @@ use super::args::Moving;
 use super::console::Failure;
 use crate::reason;
 
-/// A command as its words.
-pub(super) type Words = Vec<Vec<u8>>;
+/// A command name and its arguments.
+pub(super) type Argv = Vec<Vec<u8>>;
 
-/// The words of a text, split at blanks.
-pub(super) fn words(text: impl AsRef<str>) -> Words {
-    text.as_ref().split(' ').map(|word| word.as_bytes().to_vec()).collect()
+/// Splits a command at spaces.
+pub(super) fn argv(text: impl AsRef<str>) -> Argv {
+    text.as_ref().split(' ').map(|arg| arg.as_bytes().to_vec()).collect()
 }
 
-/// A connection to each node that was spoken to.
+/// Connections to the nodes, opened on first use.
 pub(super) struct Links {
-    /// How we log in, and so do those who log in in our place (`MIGRATE`).
+    /// Our credentials. `MIGRATE` passes them on to the target.
     pub(super) login: Login,
     pub(super) moving: Moving,
     /// How long a node may take to accept a connection. `None`: no limit.
@@ -38,9 +38,9 @@ impl Links {
     fn client(&mut self, at: &Endpoint) -> io::Result<&mut Client> {
         if !self.open.contains_key(at) {
             let stream = stream::tcp(&at.host, at.port, self.connect_timeout)?;
-            // A node that moves keys answers when it is done.
-            let patience = Duration::from_millis(self.moving.timeout) + Duration::from_secs(5);
-            stream.set_read_timeout(Some(patience))?;
+            // `MIGRATE` replies only when it has finished.
+            let timeout = Duration::from_millis(self.moving.timeout) + Duration::from_secs(5);
+            stream.set_read_timeout(Some(timeout))?;
             let mut client = Client::new(stream);
             let reply = client.log_in(self.login.user.as_deref(), self.login.password.as_deref())?;
             if let Frame::Error(why) = reply {
@@ -51,18 +51,18 @@ impl Links {
         Ok(self.open.get_mut(at).expect("it has just been put there"))
     }
 
-    /// One command and its reply, which may be an error.
+    /// Sends one command and returns its reply, which may be an error reply.
     pub(super) fn call(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame, Failure> {
-        self.call_words(at, words(command))
+        self.call_argv(at, argv(command))
     }
 
-    /// The same for a command whose words may be any bytes.
-    pub(super) fn call_words(&mut self, at: &Endpoint, command: Words) -> Result<Frame, Failure> {
+    /// Like `call`, for binary arguments.
+    pub(super) fn call_argv(&mut self, at: &Endpoint, command: Argv) -> Result<Frame, Failure> {
         let [reply] = self.round(vec![(at.clone(), command)]).try_into().expect("one reply for one command");
         reply.map_err(|error| unreachable_text(at, &error).into())
     }
 
-    /// One command that has to succeed.
+    /// Sends one command, and fails on an error reply.
     pub(super) fn must(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame, Failure> {
         match self.call(at, command.as_ref())? {
             Frame::Error(why) => Err(format!("{at} refuses `{}`: {why}", command.as_ref()).into()),
@@ -70,25 +70,24 @@ impl Links {
         }
     }
 
-    /// One command whose reply is a text.
+    /// Sends one command and returns its reply as text.
     pub(super) fn text(&mut self, at: &Endpoint, command: &str) -> Result<String, Failure> {
         let reply = self.must(at, command)?;
         Ok(String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned())
     }
 
-    /// Commands for one database of a node, and their replies. Afterwards the connection is in database 0
-    /// again.
+    /// Runs commands in one database of a node, then selects database 0 again.
     pub(super) fn call_in(
         &mut self,
         at: &Endpoint,
         db: u32,
-        commands: Vec<Words>,
+        commands: Vec<Argv>,
     ) -> Result<Vec<Frame>, Failure> {
         if db != 0 {
             self.must(at, format!("SELECT {db}"))?;
         }
         let replies = self.round(commands.into_iter().map(|command| (at.clone(), command)).collect());
-        // A connection that broke is opened anew, in database 0.
+        // No `SELECT 0` is needed after an I/O error: the next connection starts in database 0.
         let replies =
             replies.into_iter().collect::<io::Result<_>>().map_err(|error| unreachable_text(at, &error))?;
         if db != 0 {
@@ -97,9 +96,9 @@ impl Links {
         Ok(replies)
     }
 
-    /// Many commands at once: each node gets all of its own in one piece and works while the others do, too.
-    /// The replies are in the order of the commands. A connection that breaks is made anew the next time.
-    pub(super) fn round(&mut self, commands: Vec<(Endpoint, Words)>) -> Vec<io::Result<Frame>> {
+    /// Pipelines commands to several nodes, which then work in parallel. Returns the replies in the order of
+    /// the commands. A broken connection is reopened on its next use.
+    pub(super) fn round(&mut self, commands: Vec<(Endpoint, Argv)>) -> Vec<io::Result<Frame>> {
         let mut broken: BTreeMap<Endpoint, (io::ErrorKind, String)> = BTreeMap::new();
         let mut used = BTreeSet::new();
         let note = |broken: &mut BTreeMap<_, _>, at: &Endpoint, error: &io::Error| {
@@ -143,10 +142,10 @@ impl Links {
     }
 }
 
-/// That a node cannot be talked to.
+/// The error message for a node that cannot be reached.
 pub(super) fn unreachable_text(at: &Endpoint, error: &io::Error) -> String {
     match error.kind() {
-        // It took the command, and then our patience came to its end.
+        // The command was sent, but the read timed out.
         io::ErrorKind::WouldBlock => format!("No answer from Redis at {at}"),
         _ => format!("Could not connect to Redis at {at}: {}", reason(error)),
     }

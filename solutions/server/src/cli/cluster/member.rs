@@ -12,28 +12,28 @@ pub(super) struct Member {
     /// Its master, if it is a replica.
     pub(super) master: Option<NodeId>,
     pub(super) slots: SlotSet,
-    /// Slots that are on their way to others. Only a node's own line says that.
+    /// Migrating slots with their targets. Only a node's own line lists them.
     pub(super) migrating: Vec<(Slot, NodeId)>,
-    /// Slots that are on their way here.
+    /// Importing slots with their sources.
     pub(super) importing: Vec<(Slot, NodeId)>,
-    /// The one that was asked has a connection to it.
+    /// The queried node has a link to this node.
     pub(super) linked: bool,
 }
 
 impl Member {
-    /// `id ip:port@bus[,hostname] flags master ping pong epoch link slot …`. `asked`: who wrote it; a node that
-    /// does not know its own address can be reached as we reached that one.
+    /// Parses `id ip:port@bus[,hostname] flags master ping pong epoch link slot …`. `asked` is the address of
+    /// the queried node. It stands in for a host that the line leaves empty.
     pub(super) fn parse(line: &str, asked: &Endpoint) -> Option<Member> {
-        let mut words = line.split(' ');
-        let id = words.next()?.parse().ok()?;
-        let address = words.next()?.split(',').next()?;
+        let mut fields = line.split(' ');
+        let id = fields.next()?.parse().ok()?;
+        let address = fields.next()?.split(',').next()?;
         let (address, bus) = address.split_once('@').unwrap_or((address, ""));
         let (host, port) = address.rsplit_once(':')?;
         let host = if host.is_empty() { &asked.host } else { host };
         let at = Endpoint::new(host, port.parse().ok()?);
-        let flags: Vec<String> = words.next()?.split(',').map(str::to_owned).collect();
-        let master = words.next()?.parse().ok();
-        let linked = words.nth(3)? == "connected";
+        let flags: Vec<String> = fields.next()?.split(',').map(str::to_owned).collect();
+        let master = fields.next()?.parse().ok();
+        let linked = fields.nth(3)? == "connected";
         let mut member = Member {
             id,
             at,
@@ -48,14 +48,14 @@ impl Member {
         if member.has("myself") {
             member.at = asked.clone();
         }
-        words.filter(|word| !word.is_empty()).try_for_each(|word| member.add(word))?;
+        fields.filter(|field| !field.is_empty()).try_for_each(|field| member.add(field))?;
         Some(member)
     }
 
-    /// `5`, `5-7`, `[5->-id]` or `[5-<-id]`.
-    fn add(&mut self, word: &str) -> Option<()> {
+    /// Parses one slot field: `5`, `5-7`, `[5->-id]` or `[5-<-id]`.
+    fn add(&mut self, field: &str) -> Option<()> {
         let slot = |text: &str| Slot::new(text.parse().ok()?);
-        if let Some(open) = word.strip_prefix('[').and_then(|word| word.strip_suffix(']')) {
+        if let Some(open) = field.strip_prefix('[').and_then(|field| field.strip_suffix(']')) {
             if let Some((number, to)) = open.split_once("->-") {
                 self.migrating.push((slot(number)?, to.parse().ok()?));
             } else {
@@ -64,7 +64,7 @@ impl Member {
             }
             return Some(());
         }
-        let (first, last) = word.split_once('-').unwrap_or((word, word));
+        let (first, last) = field.split_once('-').unwrap_or((field, field));
         let range = SlotRange { first: slot(first)?, last: slot(last)? };
         self.slots.extend(range.slots());
         Some(())
@@ -78,18 +78,18 @@ impl Member {
         self.has("slave")
     }
 
-    /// `master`, `slave,fail`, …: what concerns others.
+    /// The flags without `myself`, such as `master` or `slave,fail`.
     pub(super) fn role(&self) -> String {
         self.flags.iter().filter(|flag| *flag != "myself").cloned().collect::<Vec<_>>().join(",")
     }
 }
 
-/// `[0-5460],[7000]`
+/// Formats slots as `[0-5460],[7000]`.
 pub(super) fn show_ranges(slots: &SlotSet) -> String {
     ranges(slots).iter().map(|range| format!("[{range}]")).collect::<Vec<_>>().join(",")
 }
 
-/// Slots as a list for people: `5,7-9`.
+/// Formats slots as `5,7-9`.
 pub(super) fn list(slots: impl IntoIterator<Item = Slot>) -> String {
     ranges(&slots.into_iter().collect()).iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_read() {
+    fn parses_a_cluster_nodes_line() {
         let line = format!("{A} :7000@17000 myself,master - 0 0 1 connected 0-2 7 [1->-{B}] [9-<-{B}]");
         let member = parse(&line).unwrap();
         assert_eq!(member.at, Endpoint::new("here", 7000));
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_no_member() {
+    fn malformed_lines_are_rejected() {
         let good = format!("{A} h:1@2 master - 0 0 1 connected");
         assert!(parse(&good).is_some());
         for tail in ["16384", "5-99999", "x", "[5]", "[5->-x]"] {

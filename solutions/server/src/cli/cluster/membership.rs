@@ -11,7 +11,7 @@ use super::ready;
 use super::reshard::master;
 use super::view::View;
 
-/// A node that is empty joins: as a master without slots, or as a replica.
+/// Adds an empty node, as a master without slots or as a replica.
 pub(super) fn add(
     links: &mut Links,
     new: &Endpoint,
@@ -26,7 +26,7 @@ pub(super) fn add(
         (false, Some(_)) => return Err("--cluster-master-id makes sense with --cluster-slave only.".into()),
         (true, Some(id)) => Some(master(view, id).map_err(|_| format!("No such master ID {id}"))?),
         (true, None) => {
-            let chosen = needy(view).ok_or("There is no master to follow.")?;
+            let chosen = least_replicated(view).ok_or("There is no master to follow.")?;
             outln!("Automatically selected master {}", chosen.at);
             Some(chosen)
         }
@@ -48,12 +48,13 @@ pub(super) fn add(
     Ok(())
 }
 
-/// The master with the fewest replicas, the first one among equals.
-fn needy(view: &View) -> Option<&Member> {
+/// The master with the fewest replicas. The first one wins a tie.
+fn least_replicated(view: &View) -> Option<&Member> {
     view.masters().min_by_key(|master| view.replicas_of(master.id))
 }
 
-/// All masters of a cluster hold the same functions, so a new one has to get them. Not every server has functions.
+/// Copies the cluster's functions to a new master, since all masters must hold the same ones. Servers without
+/// `FUNCTION` are skipped.
 fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(), Failure> {
     console::step("Getting functions from cluster");
     let payload = match links.call(from, "FUNCTION DUMP")? {
@@ -79,13 +80,13 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
     }
     console::step(format!("Send FUNCTION RESTORE to {to}"));
     let command = vec![b"FUNCTION".to_vec(), b"RESTORE".to_vec(), payload.to_vec()];
-    match links.call_words(to, command)? {
+    match links.call_argv(to, command)? {
         Frame::Error(why) => Err(format!("{to} does not take the functions: {why}").into()),
         _ => Ok(()),
     }
 }
 
-/// A node without slots leaves: all others forget it, and it forgets them.
+/// Removes a node that has no slots: all other nodes forget it, and it is reset.
 pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Failure> {
     console::step(format!("Removing node {id} from cluster {}", view.entry));
     let id: NodeId = id.parse().map_err(|_| format!("No such node ID {id}"))?;
@@ -101,12 +102,12 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
         if other.master == Some(id) {
             let others =
                 View { members: others(view, id), entry: view.entry.clone(), unreachable: Vec::new() };
-            let new = needy(&others).ok_or("There is no other master to follow.")?;
+            let new = least_replicated(&others).ok_or("There is no other master to follow.")?;
             console::step(format!("{} as replica of {}", other.at, new.at));
             replicate(links, &other.at, new.id)?;
         }
         match links.call(&other.at, format!("CLUSTER FORGET {id}"))? {
-            // It has heard of it already, from one that was told before.
+            // This node has already forgotten it, through gossip.
             Frame::Error(why) if why.contains("Unknown node") => {}
             Frame::Error(why) => return Err(format!("{} does not forget it: {why}", other.at).into()),
             _ => {}
@@ -117,8 +118,8 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
     Ok(())
 }
 
-/// A master without slots may still hold the keys of an unfinished migration, which would leave the cluster
-/// with it. Other problems of the cluster are no obstacle: removing a node may be part of the repair.
+/// Fails if a master without slots still has keys or open slots from an unfinished migration: they would be
+/// lost. Other cluster problems are allowed, because removing a node may be part of the repair.
 fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<(), Failure> {
     let is_target = view.members.iter().flat_map(|member| &member.migrating).any(|(_, to)| *to == leaving.id);
     let (at, entry) = (&leaving.at, &view.entry);

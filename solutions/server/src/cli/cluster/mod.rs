@@ -1,24 +1,24 @@
-//! `ha-cli --cluster …`: looks after a cluster.
+//! `ha-cli --cluster …`: the cluster manager.
 //!
-//! What is decided here is decided by chapter 8: which slots move ([`plan`]), what a transfer does next
-//! ([`transfer`]), what an open slot needs ([`fix`](node::layers::redirection::fix)). This is the part that talks to
-//! the nodes, and to the user. It writes what `redis-cli --cluster` writes, as far as scripts and people look for it.
+//! The code of chapter 8 makes the decisions: which slots move ([`plan`]), the next step of a migration
+//! ([`transfer`]), and how to repair an open slot ([`fix`](node::layers::redirection::fix)). This module does
+//! the I/O. Its output matches `redis-cli --cluster` wherever scripts and users rely on it.
 //!
 //! # Differences from Redis
 //!
-//! - Slots are moved sixteen at a time, not one after the other; each of them in the same order of steps.
-//! - A node's id may be shortened wherever one is named, if it is clear which one is meant.
-//! - Before it changes a cluster, it waits up to ten seconds until the nodes agree and all masters serve.
-//!   After moving slots it waits again. With `redis-cli` a second command may come too early.
+//! - It migrates sixteen slots concurrently. Each slot goes through the same steps in the same order.
+//! - A node ID may be shortened to a unique prefix.
+//! - Before it changes a cluster, and after it has moved slots, it waits up to ten seconds until the nodes
+//!   agree and all masters are serving. With `redis-cli`, a second command may come too early.
 //! - It moves and counts the keys of all databases, which a Valkey 9 cluster may have. It refuses to begin if
 //!   the target lacks one of them.
 //! - `del-node` refuses a master that still has keys or open slots.
-//! - It warns about a `--cluster-…` option that has no effect on the command, and refuses
-//!   `--cluster-simulate` where the cluster would be changed all the same.
-//! - Keys that are on both sides of a slot are compared by `DUMP` before one of them is overwritten; `redis-cli`
-//!   compares digests, which a server shows only if `DEBUG` is allowed.
+//! - It warns about a `--cluster-…` option that has no effect on the command, and rejects
+//!   `--cluster-simulate` for commands that would change the cluster anyway.
+//! - A key that exists on both source and target is compared with `DUMP` before it is overwritten.
+//!   `redis-cli` compares digests, which requires `DEBUG` to be enabled.
 //! - A list of slots is written as ranges.
-//! - `import` and `backup` are missing.
+//! - `import` and `backup` are not supported.
 //!
 //! [`plan`]: node::layers::redirection::plan
 //! [`transfer`]: node::layers::redirection::transfer
@@ -49,12 +49,12 @@ pub(super) use args::ClusterArgs;
 use args::{Moving, Task};
 use call::Which;
 use console::Failure;
-use links::{Links, Words};
+use links::{Links, Argv};
 use view::View;
 
-/// Runs one of the cluster's commands. False if it did not succeed; the user has been told why.
+/// Runs a cluster command. On failure, prints the error and returns false.
 pub(super) fn run(mut args: ClusterArgs) -> bool {
-    if args.login.settle().warn {
+    if args.login.resolve().warn {
         super::warn_about_password();
     }
     if args.askpass {
@@ -75,7 +75,7 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         Task::Fix(options) => options.moving,
         Task::Reshard(options) => options.moving,
         Task::Rebalance(options) => options.moving,
-        // No keys are moved: only the time for an answer counts.
+        // These commands move no keys, so only the reply timeout matters.
         _ => Moving { timeout: 10_000, ..Moving::default() },
     };
     let links = &mut Links::new(args.login, moving, args.connect_timeout);
@@ -88,8 +88,8 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             let view = View::load(links, &entry.endpoint()?)?;
             check::info(links, &view);
             let health = check::check(links, &view, false);
-            let doubled = several_owners && !check::several_owners(&view).is_empty();
-            if health.is_good() && !doubled { Ok(()) } else { Err(Failure::Reported) }
+            let contested = several_owners && !check::several_owners(&view).is_empty();
+            if health.is_good() && !contested { Ok(()) } else { Err(Failure::Reported) }
         }
         Task::Info { entry } => {
             let view = View::load(links, &entry.endpoint()?)?;
@@ -108,8 +108,8 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             membership::remove(links, &view, &id)
         }
         Task::Call { entry, command, masters, replicas, stdin_is_last, stdin_tag } => {
-            let mut command: Words = command.into_iter().map(OsString::into_encoded_bytes).collect();
-            super::words_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)?;
+            let mut command: Argv = command.into_iter().map(OsString::into_encoded_bytes).collect();
+            super::arg_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)?;
             let which = match (masters, replicas) {
                 (true, _) => Which::Masters,
                 (false, true) => Which::Replicas,

@@ -1,11 +1,10 @@
-//! Moving slots: many transfers of chapter 8 at once.
+//! Migrates slots by running many transfers (chapter 8) concurrently.
 //!
-//! Each transfer is a machine with one order at a time, so the order of its steps is kept whatever happens to the
-//! others. What makes it fast is that the orders of all transfers that are under way go out together: a node gets
-//! all of its own in one piece, and writes its `nodes.conf` once for all of them.
+//! Each transfer is a state machine with one command in flight, so its steps stay in order. The commands of
+//! all active transfers are pipelined: a node receives them in one batch, and writes `nodes.conf` only once.
 //!
-//! Two nodes must never migrate to each other at the same time: `MIGRATE` blocks the node that sends until the
-//! other one has answered. A plan cannot do that, since in it a node either gives or takes.
+//! Two nodes must never migrate to each other at the same time, because `MIGRATE` blocks the source until the
+//! target replies. In a plan, each node is only a source or only a target, so this cannot happen.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
@@ -18,41 +17,40 @@ use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 
 use super::console::{self, Failure};
 use super::keys::{self, KeyMove};
-use super::links::{Links, Words, unreachable_text, words};
+use super::links::{Links, Argv, unreachable_text, argv};
 use super::view::View;
 use crate::clock::pause;
 
-/// How many transfers are under way at once. More are hardly faster, and other clients of the source would have
-/// to wait longer while it works through its pile.
-const TOGETHER: usize = 16;
+/// Concurrent transfers. A higher number is hardly faster, and delays the source's other clients longer.
+const MAX_CONCURRENT: usize = 16;
 
-/// So many times in a row a node may fail to answer.
+/// How many consecutive attempts a node may leave unanswered.
 const ATTEMPTS: u32 = 5;
 
-/// What has been moved.
+/// Totals of a migration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Moved {
     pub(super) slots: usize,
     pub(super) keys: usize,
 }
 
-/// A transfer under way.
+/// An active transfer.
 struct Running {
     transfer: Transfer<NodeId>,
-    /// How many times in a row there was no answer.
+    /// Consecutive attempts without a reply.
     failures: u32,
-    /// What was wrong last.
+    /// The last error message.
     why: String,
 }
 
-/// Carries a plan out. It ends at the first slot that cannot be moved, after those that are under way.
-pub(super) fn carry_out(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
+/// Executes a plan. If a slot cannot be moved, finishes the active transfers and fails.
+pub(super) fn execute_plan(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
     let mut by_route: BTreeMap<(NodeId, NodeId), Vec<Slot>> = BTreeMap::new();
     for step in plan {
         by_route.entry((step.from, step.to)).or_default().push(step.slot);
     }
     for ((from, to), slots) in by_route {
-        keys::check_target(links, view.place(from), view.place(to), &slots)?;
+        keys::check_target(links, view.address(from), view.address(to), &slots)?;
     }
     let bar = console::bar(plan.len());
     let result = Mover { links, view, bar: &bar, moved: Moved::default() }.run(plan);
@@ -73,7 +71,7 @@ impl Mover<'_> {
         let mut running: Vec<Running> = Vec::new();
         let mut stuck: Vec<(Slot, String)> = Vec::new();
         loop {
-            while running.len() < TOGETHER && stuck.is_empty() {
+            while running.len() < MAX_CONCURRENT && stuck.is_empty() {
                 let Some(step) = waiting.pop_front() else { break };
                 running.push(self.start(step));
             }
@@ -100,7 +98,7 @@ impl Mover<'_> {
                 }
             }
             if slow {
-                // It may be busy, or just be starting again.
+                // The node may be busy or restarting.
                 pause(Duration::from_millis(500));
             }
             running = keep;
@@ -117,36 +115,36 @@ impl Mover<'_> {
         }
     }
 
-    /// One order of each transfer.
+    /// Sends the next command of each transfer.
     fn send(&mut self, running: &[Running]) -> Vec<(Told, String)> {
-        let orders: Vec<(Endpoint, Words)> = running
+        let orders: Vec<(Endpoint, Argv)> = running
             .iter()
             .map(|one| {
                 let order = one.transfer.order().expect("a transfer that is done is not kept");
-                let words = self.command(one.transfer.slot, &order);
-                (self.view.place(at(&order)).clone(), words)
+                let argv = self.command(one.transfer.slot, &order);
+                (self.view.address(at(&order)).clone(), argv)
             })
             .collect();
-        let places: Vec<Endpoint> = orders.iter().map(|(place, _)| place.clone()).collect();
+        let addresses: Vec<Endpoint> = orders.iter().map(|(address, _)| address.clone()).collect();
         let replies = self.links.round(orders);
-        let outcome = |(reply, place): (std::io::Result<Frame>, &Endpoint)| match reply {
-            // A node that becomes a replica sends those away who wait for it: then it has to be asked again.
+        let outcome = |(reply, address): (std::io::Result<Frame>, &Endpoint)| match reply {
+            // A node that becomes a replica unblocks its waiting clients. Retry the command.
             Ok(Frame::Error(text)) if text.starts_with("UNBLOCKED") => {
-                (Told::Lost, format!("{place} says: {text}"))
+                (Told::Lost, format!("{address} says: {text}"))
             }
-            Ok(Frame::Error(text)) => (Told::error(&text), format!("{place} says: {text}")),
+            Ok(Frame::Error(text)) => (Told::error(&text), format!("{address} says: {text}")),
             Ok(Frame::Array(keys)) => {
                 (Told::Keys(keys.into_iter().filter_map(bytes).collect()), String::new())
             }
             Ok(_) => (Told::Ok, String::new()),
-            Err(error) => (Told::Lost, unreachable_text(place, &error)),
+            Err(error) => (Told::Lost, unreachable_text(address, &error)),
         };
-        replies.into_iter().zip(&places).map(outcome).collect()
+        replies.into_iter().zip(&addresses).map(outcome).collect()
     }
 
-    /// A transfer hands its slot over when database 0 has no key of it left. So the keys of the other
-    /// databases move now, or else the transfer is told of an error. No new ones can appear: the source
-    /// redirects to the target already.
+    /// A transfer reassigns its slot once database 0 has no keys left in it, so the keys of other databases
+    /// must move now. If that fails, the transfer gets an error. No new keys can appear, because the source
+    /// already redirects to the target.
     fn move_other_databases(&mut self, running: &[Running], replies: &mut [(Told, String)]) {
         let mut databases = BTreeMap::new();
         for (one, reply) in running.iter().zip(replies) {
@@ -159,19 +157,19 @@ impl Mover<'_> {
         }
     }
 
-    /// `databases`: those of each source that has been asked in this round.
+    /// `databases` caches the non-empty databases of each source for this round.
     fn move_rest(
         &mut self,
         transfer: &Transfer<NodeId>,
         databases: &mut BTreeMap<NodeId, BTreeMap<u32, u64>>,
     ) -> Result<(), Failure> {
-        let (from, to) = (self.view.place(transfer.source), self.view.place(transfer.target));
+        let (from, to) = (self.view.address(transfer.source), self.view.address(transfer.target));
         let databases = match databases.entry(transfer.source) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(unknown) => unknown.insert(keys::databases(self.links, from)?),
         };
         for &db in databases.keys().filter(|db| **db != 0) {
-            // Until the slot is handed over, clients use the source's copy of a key.
+            // Overwrite: until the slot is reassigned, clients use the source's copy of a key.
             self.moved.keys += KeyMove { slot: transfer.slot, db, from, to }.run(self.links, true)?;
         }
         Ok(())
@@ -191,15 +189,15 @@ impl Mover<'_> {
         progress
     }
 
-    fn command(&self, slot: Slot, order: &Order<NodeId>) -> Words {
+    fn command(&self, slot: Slot, order: &Order<NodeId>) -> Argv {
         match order {
-            Order::Importing { from, .. } => words(format!("CLUSTER SETSLOT {slot} IMPORTING {from}")),
-            Order::Migrating { to, .. } => words(format!("CLUSTER SETSLOT {slot} MIGRATING {to}")),
-            Order::List { .. } => words(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.links.moving.keys)),
+            Order::Importing { from, .. } => argv(format!("CLUSTER SETSLOT {slot} IMPORTING {from}")),
+            Order::Migrating { to, .. } => argv(format!("CLUSTER SETSLOT {slot} MIGRATING {to}")),
+            Order::List { .. } => argv(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.links.moving.keys)),
             Order::Send { to, keys, replace, .. } => {
-                keys::migrate(self.links, self.view.place(*to), 0, keys, *replace)
+                keys::migrate(self.links, self.view.address(*to), 0, keys, *replace)
             }
-            Order::Node { owner, .. } => words(format!("CLUSTER SETSLOT {slot} NODE {owner}")),
+            Order::Node { owner, .. } => argv(format!("CLUSTER SETSLOT {slot} NODE {owner}")),
         }
     }
 

@@ -11,7 +11,7 @@ use clap::{Arg, Command, CommandFactory};
 use super::super::args::ClientArgs;
 use super::args::ClusterArgs;
 
-/// Options of `redis-cli` and `valkey-cli` that `ha-cli` has in no mode, and that `--cluster` can do without.
+/// Options of `redis-cli` and `valkey-cli` that `ha-cli` lacks, and that `--cluster` can safely ignore.
 const IGNORED_FLAGS: [&str; 8] = [
     "--verbose",
     "-4",
@@ -32,8 +32,7 @@ pub(in crate::cli) struct Sorted {
     pub(in crate::cli) ignored: Vec<String>,
 }
 
-/// `None` if this is no `--cluster` command line: the option is missing, or is an argument of a client's
-/// command.
+/// Returns `None` if `--cluster` is missing, or is an argument of a Redis command.
 pub(in crate::cli) fn sort(args: &[OsString]) -> Option<Sorted> {
     if !args.iter().any(|arg| arg == "--cluster") {
         return None;
@@ -48,55 +47,55 @@ pub(in crate::cli) fn sort(args: &[OsString]) -> Option<Sorted> {
         defined.map(|arg| arg.get_action().takes_values()).or(ignored)
     };
     let mut options: Vec<(&str, Option<&OsStr>)> = Vec::new();
-    // What clap has to judge: unknown options, and forms such as `--name=value`.
+    // Left for clap to check: unknown options, and forms such as `--name=value`.
     let mut others: Vec<OsString> = Vec::new();
-    let mut words: Vec<OsString> = Vec::new();
+    let mut positional: Vec<OsString> = Vec::new();
     let mut is_cluster = false;
     let mut rest = args.iter().peekable();
     while let Some(arg) = rest.next() {
         let name = arg.to_str().unwrap_or_default();
-        // Behind `call host:port COMMAND`, `-2` is a number and not an option.
-        let in_command = words.len() > 2 && words[0] == "call";
+        // After `call host:port COMMAND`, `-2` is a number and not an option.
+        let in_command = positional.len() > 2 && positional[0] == "call";
         let is_option = name.starts_with('-') && !(in_command && name.parse::<i64>().is_ok());
         match takes_value(name).filter(|_| is_option) {
             _ if name == "--cluster" && !is_cluster => is_cluster = true,
-            _ if name == "--" && is_cluster => words.extend(rest.by_ref().cloned()),
+            _ if name == "--" && is_cluster => positional.extend(rest.by_ref().cloned()),
             Some(_) if name == "--help" => others.push(arg.clone()),
             Some(false) => options.push((name, None)),
             Some(true) => {
                 options.push((name, rest.next().map(OsString::as_os_str)));
-                let is_weight = |word: &&OsString| {
-                    let word = word.to_string_lossy();
-                    name == "--cluster-weight" && word.contains('=') && !word.starts_with('-')
+                let is_weight = |value: &&OsString| {
+                    let value = value.to_string_lossy();
+                    name == "--cluster-weight" && value.contains('=') && !value.starts_with('-')
                 };
                 while let Some(weight) = rest.next_if(is_weight) {
                     options.push((name, Some(weight)));
                 }
             }
             None if is_option && name != "--" && !in_command => others.push(arg.clone()),
-            None if is_cluster => words.push(arg.clone()),
+            None if is_cluster => positional.push(arg.clone()),
             None => return None,
         }
     }
-    is_cluster.then(|| arrange(&cluster, &options, others, words))
+    is_cluster.then(|| arrange(&cluster, &options, others, positional))
 }
 
 fn arrange(
     cluster: &Command,
     options: &[(&str, Option<&OsStr>)],
     others: Vec<OsString>,
-    words: Vec<OsString>,
+    positional: Vec<OsString>,
 ) -> Sorted {
-    let mut words = words.into_iter();
-    let mut sorted = Sorted { args: words.next().into_iter().collect(), ignored: Vec::new() };
+    let mut positional = positional.into_iter();
+    let mut sorted = Sorted { args: positional.next().into_iter().collect(), ignored: Vec::new() };
     let Some(task) = sorted.args.first().and_then(|name| cluster.find_subcommand(name)) else {
-        // `help`, or a mistake that clap explains.
-        sorted.args.extend(words.chain(others));
+        // This is `help`, or an unknown subcommand that clap will report.
+        sorted.args.extend(positional.chain(others));
         return sorted;
     };
     for &(name, value) in options {
-        // A user who asks for a simulation must not get the real thing: clap refuses the option where it has
-        // no effect.
+        // Never drop `--cluster-simulate` silently, or the cluster would really be changed. clap rejects it
+        // where it is not supported.
         let is_vital = name == "--cluster-simulate" && !["check", "info"].contains(&task.get_name());
         if is_vital || find(cluster, name).or_else(|| find(task, name)).is_some() {
             let mut option = OsString::from(name);
@@ -106,11 +105,11 @@ fn arrange(
             sorted.ignored.push(name.to_owned());
         }
     }
-    sorted.args.extend(others.into_iter().chain(["--".into()]).chain(words));
+    sorted.args.extend(others.into_iter().chain(["--".into()]).chain(positional));
     sorted
 }
 
-/// The option with this name, `-p` or `--pass`.
+/// Finds an option by its short or long name, such as `-p` or `--pass`.
 fn find<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
     command.get_arguments().find(|arg| {
         let mut longs = arg.get_long().into_iter().chain(arg.get_all_aliases().unwrap_or_default());
@@ -129,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn options_are_taken_in_any_position() {
+    fn options_are_accepted_in_any_position() {
         for (line, expected) in [
             ("-c --raw -n 0 --cluster check h:1 --verbose -3", "check -- h:1"),
             (
@@ -156,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_still_refused() {
+    fn invalid_options_are_still_rejected() {
         for line in
             ["check h:1 --nosuch", "reshard h:1 --cluster-simulate", "reshard h:1 --cluster-slots", "nosuch"]
         {

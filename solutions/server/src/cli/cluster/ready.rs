@@ -1,8 +1,8 @@
-//! Is a cluster ready to be changed?
+//! Checks that a cluster is ready to be changed.
 //!
-//! Shortly after an earlier command it may not be. Gossip needs a moment, and a master that has just joined
-//! answers `CLUSTERDOWN` for about two seconds. A migration that began then would stop half way, and leave
-//! its slots open.
+//! Shortly after an earlier command it may not be: gossip takes time, and a master that has just joined
+//! replies `CLUSTERDOWN` for about two seconds. A migration started then would fail halfway and leave slots
+//! open.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::cli::field;
 /// How long the nodes may take to agree, before and after a change.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Loads the view of a cluster, after waiting a while for what time alone repairs.
+/// Loads the view of a cluster, after waiting up to [`TIMEOUT`] for it to converge.
 pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure> {
     let view = View::load(links, entry)?;
     // With uncovered slots a cluster stays down, however long we wait.
@@ -31,8 +31,8 @@ pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure>
     View::load(links, entry)
 }
 
-/// Checks the cluster, and refuses to go on unless it is in order and all masters serve. `quiet`: without the
-/// list of nodes. `before` names what the user wants to do.
+/// Fails unless the cluster passes the check and all masters are serving. `quiet` omits the list of nodes.
+/// `before` names the operation in the error message.
 pub(super) fn require(links: &mut Links, view: &View, quiet: bool, before: &str) -> Result<(), Failure> {
     if check::check(links, view, quiet).is_good() {
         let Some(obstacle) = obstacle(links, view) else { return Ok(()) };
@@ -42,7 +42,7 @@ pub(super) fn require(links: &mut Links, view: &View, quiet: bool, before: &str)
     Err(Failure::Reported)
 }
 
-/// Describes the first master that does not serve, or that does not know all other masters.
+/// Describes the first master that is not serving, or that does not know all other masters.
 fn obstacle(links: &mut Links, view: &View) -> Option<String> {
     view.masters().find_map(|master| {
         let at = &master.at;

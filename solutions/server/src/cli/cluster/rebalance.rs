@@ -1,4 +1,4 @@
-//! `rebalance`: each master gets its part of the slots, according to its weight.
+//! `rebalance`: distributes the slots over the masters by weight.
 
 use clap::Args;
 use core_types::NodeId;
@@ -66,8 +66,8 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
         outln!(
             "Moving {} slots from {} to {}",
             portion.count,
-            view.place(portion.from),
-            view.place(portion.to)
+            view.address(portion.from),
+            view.address(portion.to)
         );
     }
     if options.simulate {
@@ -77,7 +77,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
     execute(links, view, &moves(&shares, &portions))
 }
 
-/// `id=weight`
+/// Parses `id=weight`.
 fn read_weight(text: &str) -> Result<(String, f32), Failure> {
     let wrong = || format!("A weight is id=number, and the number is not below zero: {text}");
     let (id, weight) = text.split_once('=').ok_or_else(wrong)?;

@@ -1,4 +1,4 @@
-//! `reshard`: some slots of these masters to that one.
+//! `reshard`: moves slots from one or more masters to another.
 
 use clap::Args;
 use core_types::{NodeId, Slot};
@@ -9,7 +9,7 @@ use super::check;
 use super::console::{self, Failure};
 use super::links::Links;
 use super::member::{Member, list};
-use super::mover::carry_out;
+use super::mover::execute_plan;
 use super::ready;
 use super::view::View;
 
@@ -60,9 +60,9 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(),
     execute(links, view, &plan)
 }
 
-/// Moves, reports, and waits until everybody knows.
+/// Executes a plan, prints the totals, and waits until the nodes agree.
 pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<(), Failure> {
-    let moved = carry_out(links, view, plan)?;
+    let moved = execute_plan(links, view, plan)?;
     console::ok(format!(
         "{} and {} moved.",
         console::count(moved.slots, "slot"),
@@ -114,7 +114,7 @@ fn target<'a>(view: &'a View, options: &Options) -> Result<&'a Member, Failure> 
     }
 }
 
-/// A master by its id, or by the beginning of it if no other one begins so.
+/// Finds a master by its ID or a unique prefix of it.
 pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member, Failure> {
     let unknown = || format!("The specified node ({id}) is not known or not a master, please retry.");
     match view.masters_by_prefix(id)[..] {
@@ -125,15 +125,15 @@ pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member, Failure
 }
 
 fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec<&'a Member>, Failure> {
-    let words: Vec<String> = match &options.from {
+    let ids: Vec<String> = match &options.from {
         Some(from) => from.split(',').map(str::to_owned).collect(),
         None => ask_for_sources()?,
     };
     let mut sources: Vec<&Member> = Vec::new();
-    for word in &words {
+    for word in &ids {
         if word == "all" {
-            let givers = view.masters().filter(|master| master.id != target.id && !master.slots.is_empty());
-            return Ok(givers.collect());
+            let owners = view.masters().filter(|master| master.id != target.id && !master.slots.is_empty());
+            return Ok(owners.collect());
         }
         let source = master(view, word)?;
         if source.id == target.id {
@@ -150,13 +150,13 @@ fn ask_for_sources() -> Result<Vec<String>, Failure> {
     outln!("Please enter all the source node IDs.");
     outln!("  Type 'all' to use all the nodes as source nodes for the hash slots.");
     outln!("  Type 'done' once you entered all the source nodes IDs.");
-    let mut words = Vec::new();
+    let mut ids = Vec::new();
     loop {
-        match console::ask(format!("Source node #{}:", words.len() + 1)).ok_or(Failure::Reported)?.as_str() {
-            "done" => return Ok(words),
+        match console::ask(format!("Source node #{}:", ids.len() + 1)).ok_or(Failure::Reported)?.as_str() {
+            "done" => return Ok(ids),
             "all" => return Ok(vec!["all".into()]),
             "" => {}
-            word => words.push(word.to_owned()),
+            word => ids.push(word.to_owned()),
         }
     }
 }

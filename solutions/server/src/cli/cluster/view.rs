@@ -4,7 +4,7 @@ use std::time::Duration;
 use core_types::{Endpoint, Frame, NodeId, SlotSet};
 
 use super::console::{self, Failure};
-use super::links::{Links, words};
+use super::links::{Links, argv};
 use super::member::Member;
 use crate::clock::pause;
 
@@ -12,21 +12,21 @@ use crate::clock::pause;
 pub(super) struct View {
     /// The node that the user named.
     pub(super) entry: Endpoint,
-    /// All that answer, the named one first. Each one's slots and marks are those that it claims itself.
+    /// The reachable nodes, starting with the entry node. Each has the slots that it claims itself.
     pub(super) members: Vec<Member>,
-    /// Masters that the named node knows and that do not answer.
+    /// Masters that the entry node knows, but that are unreachable.
     pub(super) unreachable: Vec<Member>,
 }
 
 impl View {
-    /// Asks the node for the others, and each of those for itself, also if it is believed to be down. Who does not answer
-    /// is told about, and a replica whose master is not among those who do.
+    /// Gets the node list from `entry`, then queries each node directly, even if it is flagged as failed.
+    /// Reports unreachable nodes, and replicas whose master is not among the reachable ones.
     pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure> {
         let (own, others) = ask(links, entry)?;
         let mut view = View { entry: entry.clone(), members: vec![own], unreachable: Vec::new() };
         for other in others {
-            let nowhere = ["noaddr", "handshake"].iter().any(|flag| other.has(flag));
-            let answer = if nowhere { None } else { Some(ask(links, &other.at)) };
+            let has_no_address = ["noaddr", "handshake"].iter().any(|flag| other.has(flag));
+            let answer = if has_no_address { None } else { Some(ask(links, &other.at)) };
             match answer {
                 Some(Ok((itself, _))) => view.members.push(itself),
                 not_there => {
@@ -48,7 +48,7 @@ impl View {
         Ok(view)
     }
 
-    /// What a node says of itself.
+    /// Returns a node's own line of `CLUSTER NODES`.
     pub(super) fn load_own(links: &mut Links, node: &Endpoint) -> Result<Member, Failure> {
         ask(links, node).map(|(own, _)| own)
     }
@@ -68,15 +68,15 @@ impl View {
         self.members.iter().find(|member| member.id == id)
     }
 
-    /// Where a node is that belongs to the view.
+    /// The address of a node.
     ///
     /// # Panics
-    /// If it does not.
-    pub(super) fn place(&self, id: NodeId) -> &Endpoint {
+    /// If the node is not in the view.
+    pub(super) fn address(&self, id: NodeId) -> &Endpoint {
         &self.find(id).expect("plans name only nodes of the view").at
     }
 
-    /// The masters whose id begins with this text.
+    /// The masters whose ID starts with `prefix`.
     pub(super) fn masters_by_prefix(&self, prefix: &str) -> Vec<&Member> {
         let prefix = prefix.to_ascii_lowercase();
         self.masters().filter(|master| master.id.as_str().starts_with(&prefix)).collect()
@@ -86,12 +86,12 @@ impl View {
         self.members.iter().filter(|member| member.master == Some(id)).count()
     }
 
-    /// The other masters: all but these two.
+    /// All masters except these two.
     pub(super) fn masters_but(&self, one: NodeId, other: NodeId) -> Vec<NodeId> {
         self.masters().map(|master| master.id).filter(|&id| id != one && id != other).collect()
     }
 
-    /// The slots that somebody claims.
+    /// The slots that at least one node claims.
     pub(super) fn covered(&self) -> SlotSet {
         self.members.iter().flat_map(|member| member.slots.iter()).collect()
     }
@@ -101,13 +101,13 @@ impl View {
         agree(links, &self.members.iter().map(|member| member.at.clone()).collect::<Vec<_>>())
     }
 
-    /// Gives gossip a moment: waits until all nodes agree. False if they do not do so in time.
+    /// Waits until all nodes agree. Returns false on timeout.
     pub(super) fn wait_for_agreement(&self, links: &mut Links, timeout: Duration) -> bool {
         wait_until(timeout, || self.agrees(links))
     }
 }
 
-/// Polls a condition. False if it does not come true in time.
+/// Polls a condition. Returns false on timeout.
 pub(super) fn wait_until(timeout: Duration, mut holds: impl FnMut() -> bool) -> bool {
     let step = Duration::from_millis(100);
     for _ in 0..timeout.as_millis() / step.as_millis() {
@@ -121,17 +121,17 @@ pub(super) fn wait_until(timeout: Duration, mut holds: impl FnMut() -> bool) -> 
 
 /// True if all of these nodes assign every slot to the same node.
 pub(super) fn agree(links: &mut Links, nodes: &[Endpoint]) -> bool {
-    let question = nodes.iter().map(|at| (at.clone(), words("CLUSTER NODES"))).collect();
-    let mut opinions = BTreeSet::new();
-    for (reply, at) in links.round(question).into_iter().zip(nodes) {
+    let commands = nodes.iter().map(|at| (at.clone(), argv("CLUSTER NODES"))).collect();
+    let mut slot_maps = BTreeSet::new();
+    for (reply, at) in links.round(commands).into_iter().zip(nodes) {
         let Ok(Frame::Bulk(text) | Frame::Verbatim(_, text)) = reply else { return false };
-        opinions.insert(opinion(&String::from_utf8_lossy(&text), at));
+        slot_maps.insert(slot_map(&String::from_utf8_lossy(&text), at));
     }
-    opinions.len() <= 1
+    slot_maps.len() <= 1
 }
 
-/// Whose every slot is, in one text.
-fn opinion(nodes: &str, asked: &Endpoint) -> Vec<String> {
+/// One node's slot assignments, in a canonical form for comparison.
+fn slot_map(nodes: &str, asked: &Endpoint) -> Vec<String> {
     let members = nodes.lines().filter_map(|line| Member::parse(line, asked));
     let owners = members.filter(|member| !member.slots.is_empty());
     let mut lines: Vec<String> =
@@ -140,7 +140,7 @@ fn opinion(nodes: &str, asked: &Endpoint) -> Vec<String> {
     lines
 }
 
-/// What a node says of itself, and whom else it knows.
+/// Runs `CLUSTER NODES`. Returns the node's own line and the other lines.
 fn ask(links: &mut Links, at: &Endpoint) -> Result<(Member, Vec<Member>), Failure> {
     let text = match links.call(at, "CLUSTER NODES")? {
         Frame::Error(why) if why.contains("cluster support disabled") => {

@@ -3,7 +3,7 @@ use core_types::{Frame, format_double};
 use super::people::quote;
 use super::separated;
 
-/// Values separated by commas, on one line; collections inside are laid flat.
+/// Formats a reply as one line of comma-separated values. Nested collections are flattened.
 pub(in crate::cli) fn csv(reply: &Frame) -> Vec<u8> {
     let mut out = Vec::new();
     write(reply, &mut out);

@@ -3,8 +3,8 @@ use core_types::{Frame, format_double};
 use super::people::quote;
 use super::separated;
 
-/// JSON on one line. `ascii`: strings are quoted as for people first, so that any bytes can be told apart;
-/// else bytes beyond ASCII stand as they are.
+/// Formats a reply as one line of JSON. With `ascii`, strings are escaped by [`quote`] first, so that any
+/// bytes can be represented. Otherwise non-ASCII bytes are written unchanged.
 pub(in crate::cli) fn json(reply: &Frame, ascii: bool) -> Vec<u8> {
     let mut out = Vec::new();
     write(reply, ascii, &mut out);
@@ -41,7 +41,7 @@ fn write(reply: &Frame, ascii: bool, out: &mut Vec<u8>) {
     }
 }
 
-/// JSON knows only strings as names.
+/// Writes an object key, which JSON requires to be a string.
 fn name(key: &Frame, ascii: bool, out: &mut Vec<u8>) {
     match key {
         Frame::Error(_) | Frame::Simple(_) | Frame::Bulk(_) | Frame::Verbatim(..) => write(key, ascii, out),
@@ -55,8 +55,8 @@ fn name(key: &Frame, ascii: bool, out: &mut Vec<u8>) {
 
 fn string(bytes: &[u8], ascii: bool, out: &mut Vec<u8>) {
     if ascii {
-        // Quoted for people first, and what came out of that as JSON. (redis-cli 7.0 forgets to escape the
-        // quotes inside, and what it prints is no JSON then.)
+        // Escape twice: with `quote`, then as JSON. (redis-cli 7.0 does not escape the inner quotes, so its
+        // output is invalid JSON.)
         let mut quoted = Vec::new();
         quote(bytes, &mut quoted);
         return string(&quoted[1..quoted.len() - 1], false, out);

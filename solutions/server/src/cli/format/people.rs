@@ -1,6 +1,6 @@
 use core_types::{Frame, format_double};
 
-/// For people: types are shown, strings are quoted, lists are numbered and indented.
+/// Formats a reply for a terminal: types are shown, strings are quoted, lists are numbered and indented.
 pub(in crate::cli) fn for_people(reply: &Frame) -> Vec<u8> {
     let mut out = Vec::new();
     pretty(reply, "", &mut out);
@@ -30,7 +30,7 @@ fn pretty(reply: &Frame, prefix: &str, out: &mut Vec<u8>) {
             for (index, (key, value)) in pairs.iter().enumerate() {
                 start_entry(index, width, '#', prefix, out);
                 pretty(key, &inner, out);
-                // The value goes on where the key's line ended.
+                // The value continues on the key's line.
                 out.pop();
                 out.extend_from_slice(b" => ");
                 pretty(value, &inner, out);
@@ -50,13 +50,13 @@ fn pretty_list(values: &[Frame], empty: &str, mark: char, prefix: &str, out: &mu
     }
 }
 
-/// How wide the largest index is, and what the lines of nested values start with.
+/// Returns the width of the largest index, and the prefix for the lines of nested values.
 fn indent(count: usize, prefix: &str) -> (usize, String) {
     let width = count.to_string().len();
     (width, format!("{prefix}{}", " ".repeat(width + 2)))
 }
 
-/// The first entry stands on the line of its parent's index, so it gets no prefix.
+/// Writes an entry's index. The first entry shares the line of its parent's index, so it gets no prefix.
 fn start_entry(index: usize, width: usize, mark: char, prefix: &str, out: &mut Vec<u8>) {
     let prefix = if index == 0 { "" } else { prefix };
     out.extend_from_slice(format!("{prefix}{:>width$}{mark} ", index + 1).as_bytes());
@@ -67,7 +67,7 @@ pub(super) fn line(out: &mut Vec<u8>, text: &[u8]) {
     out.push(b'\n');
 }
 
-/// In double quotes, with everything that is not printable ASCII escaped (`sdscatrepr` in Redis).
+/// Writes bytes in double quotes, escaping all but printable ASCII (`sdscatrepr` in Redis).
 pub(in crate::cli) fn quote(bytes: &[u8], out: &mut Vec<u8>) {
     out.push(b'"');
     for &byte in bytes {

@@ -3,8 +3,8 @@ use core_types::{Frame, format_double};
 use super::people::line;
 use super::separated;
 
-/// For programs: nothing but the values, with `between` between two of them.
-pub(in crate::cli) fn for_programs(reply: &Frame, between: &[u8]) -> Vec<u8> {
+/// Formats a reply for `--raw`: only the values, separated by `between`.
+pub(in crate::cli) fn raw(reply: &Frame, between: &[u8]) -> Vec<u8> {
     let mut out = Vec::new();
     plain(reply, between, &mut out);
     out

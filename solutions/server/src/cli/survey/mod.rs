@@ -1,15 +1,14 @@
-//! Looking at a running server as an operator does: which keys are big (`--bigkeys`, `--memkeys`), which are hot
-//! (`--hotkeys`), what it does just now (`--stat`) and how fast it answers (`--latency`).
+//! Tools that inspect a running server: big keys (`--bigkeys`, `--memkeys`), hot keys (`--hotkeys`), activity
+//! (`--stat`) and latency (`--latency`).
 //!
-//! Everything here is `redis-cli`'s, with its output, and asks the server for nothing that a real Redis does not have.
-//! What costs the server something is spread: keys are walked with `SCAN`, a batch at a time, and `-i` pauses between
-//! batches.
+//! They print what `redis-cli` prints, and use only commands that Redis has. To limit the load on the server,
+//! keys are read in `SCAN` batches, and `-i` adds pauses.
 //!
 //! # Differences from Redis
 //!
-//! - `--hotkeys` needs an LFU policy, which counts accesses in eight bits, by chance, and forgets. `--hotkeys-for` counts each
-//!   access for so many seconds, by listening (`MONITOR`). That is exact, and it costs the server while it lasts.
-//! - Kinds of values are listed in a fixed order.
+//! - `--hotkeys` needs an LFU policy, whose counters are approximate. `--hotkeys-for` counts every access for
+//!   some seconds with `MONITOR`. That is exact, but slows the server down while it runs.
+//! - Value types are listed in a fixed order.
 //! - `--latency` into a pipe ends after one interval, as `redis-cli --raw --latency` does.
 
 mod hot;
@@ -65,18 +64,18 @@ pub(super) struct Survey {
     pub(super) tally: bool,
 }
 
-/// How to look.
+/// Options shared by the inspection tools.
 #[derive(Clone, Debug)]
 pub(super) struct SurveyOptions {
-    /// Keys that match.
+    /// Only keys that match this pattern are scanned.
     pub(super) pattern: Option<String>,
-    /// Seconds between lines, or between a hundred batches of keys; zero if nobody said.
+    /// Seconds between lines, or between every hundred batches of keys. Zero if `-i` was not given.
     pub(super) interval: f64,
-    /// Standard output is a terminal: a line can be written anew.
+    /// Standard output is a terminal, so a line can be redrawn.
     pub(super) on_terminal: bool,
 }
 
-/// Looks, and prints what there is. False if it did not work; the user has been told.
+/// Runs the selected tool. On failure, prints the error and returns false.
 pub(super) fn run(mut client: Client, survey: &Survey, options: &SurveyOptions) -> bool {
     let ended = match *survey {
         Survey { scan: true, .. } => walk::print_keys(&mut client, options),
@@ -92,7 +91,7 @@ pub(super) fn run(mut client: Client, survey: &Survey, options: &SurveyOptions) 
     ended.inspect_err(|why| eprintln!("Error: {why}")).is_ok()
 }
 
-/// One question and its answer. An error reply is an error.
+/// Sends one command. An error reply becomes an `Err`.
 fn ask<A: AsRef<[u8]>>(client: &mut Client, command: &[A]) -> Result<Frame, String> {
     match client.call(command).map_err(|error| reason(&error))? {
         Frame::Error(why) => Err(why),
@@ -100,14 +99,14 @@ fn ask<A: AsRef<[u8]>>(client: &mut Client, command: &[A]) -> Result<Frame, Stri
     }
 }
 
-/// Many questions at once, and their answers; error replies are among them.
+/// Pipelines commands and returns all replies, including error replies.
 fn ask_all(client: &mut Client, commands: &[Vec<&[u8]>]) -> Result<Vec<Frame>, String> {
     commands.iter().for_each(|command| client.queue(command));
     client.flush().map_err(|error| reason(&error))?;
     commands.iter().map(|_| client.next_reply().map_err(|error| reason(&error))).collect()
 }
 
-/// `INFO`, or a part of it, as a text.
+/// Returns the text of `INFO`, or of the given sections.
 fn info(client: &mut Client, part: &[&str]) -> Result<String, String> {
     let command: Vec<&str> = std::iter::once("INFO").chain(part.iter().copied()).collect();
     let reply = ask(client, &command)?;
@@ -119,14 +118,14 @@ fn number(info: &str, name: &str) -> u64 {
     field(info, name).and_then(|text| text.trim().parse().ok()).unwrap_or(0)
 }
 
-/// A key as it is shown: quoted, and what cannot be printed escaped.
+/// Quotes and escapes a key for display.
 fn shown(key: &[u8]) -> String {
     let mut out = Vec::new();
     quote(key, &mut out);
     String::from_utf8_lossy(&out).into_owned()
 }
 
-/// Prints without a line break, at once. False if nobody reads any more.
+/// Prints and flushes, without a line break. Returns false if the pipe is closed.
 fn put(text: &str) -> bool {
     let mut out = std::io::stdout().lock();
     out.write_all(text.as_bytes()).and_then(|()| out.flush()).is_ok()

@@ -1,8 +1,8 @@
-//! `--hotkeys-for`: every access counted, for some seconds.
+//! `--hotkeys-for`: counts every key access for some seconds.
 //!
-//! `MONITOR` shows each command with its arguments. Which of them are keys the server tells itself: the table of `COMMAND`
-//! has their places. A few commands (`ZUNIONSTORE`, `EVAL`) say in an argument how many keys they have; of those only the
-//! keys in a fixed place count, and how many such commands there were is told.
+//! `MONITOR` shows each command with its arguments, and `COMMAND` gives the positions of the keys. A few
+//! commands (`ZUNIONSTORE`, `EVAL`) have a variable number of keys. Only their keys at fixed positions are
+//! counted, and the summary reports how many such commands there were.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,15 +16,15 @@ use crate::cli::stream::is_timeout;
 use crate::clock::{instant, seconds};
 use crate::reason;
 
-/// So many keys are listed.
+/// How many keys are listed.
 const LISTED: usize = 16;
 
-/// Other keys than so many are not kept apart: what is hot is seen early and often.
-const KEPT: usize = 1_000_000;
+/// The limit on distinct keys. Later keys are ignored, since a hot key shows up early.
+const MAX_KEYS: usize = 1_000_000;
 
-/// Where the keys of a command are among its words; negative counts from the end.
+/// The positions of a command's keys among its arguments. Negative values count from the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Places {
+struct KeyPositions {
     first: i64,
     last: i64,
     step: i64,
@@ -37,7 +37,7 @@ struct Count {
     commands: u64,
     /// Commands without a key.
     keyless: u64,
-    /// Commands that may have more keys than the table tells.
+    /// Commands that may have more keys than the table lists.
     unclear: u64,
     by_key: BTreeMap<Vec<u8>, u64>,
 }
@@ -57,8 +57,8 @@ pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
         if left.is_zero() {
             break;
         }
-        let patience = left.clamp(Duration::from_millis(1), Duration::from_secs(1));
-        client.stream().set_read_timeout(Some(patience)).map_err(|error| reason(&error))?;
+        let timeout = left.clamp(Duration::from_millis(1), Duration::from_secs(1));
+        client.stream().set_read_timeout(Some(timeout)).map_err(|error| reason(&error))?;
         match client.next_reply() {
             Ok(Frame::Simple(line)) => count.add(&line, &table),
             Ok(_) => {}
@@ -66,12 +66,12 @@ pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
             Err(error) => return Err(reason(&error)),
         }
     }
-    count.sum_up();
+    count.print_summary();
     Ok(())
 }
 
-/// Names of commands, and where their keys are.
-fn command_table(client: &mut Client) -> Result<BTreeMap<Vec<u8>, Places>, String> {
+/// Fetches the key positions of all commands.
+fn command_table(client: &mut Client) -> Result<BTreeMap<Vec<u8>, KeyPositions>, String> {
     let Frame::Array(commands) = ask(client, &["COMMAND"])? else {
         return Err("COMMAND was not answered with a list".into());
     };
@@ -84,62 +84,62 @@ fn command_table(client: &mut Client) -> Result<BTreeMap<Vec<u8>, Places>, Strin
         };
         let movable = matches!(parts.get(2), Some(Frame::Array(flags) | Frame::Set(flags))
             if flags.iter().any(|flag| flag.as_bytes() == Some(b"movablekeys")));
-        Some((name, Places { first: number(3)?, last: number(4)?, step: number(5)?, movable }))
+        Some((name, KeyPositions { first: number(3)?, last: number(4)?, step: number(5)?, movable }))
     };
     Ok(commands.into_iter().filter_map(row).collect())
 }
 
 impl Count {
-    /// `1699.5 [0 127.0.0.1:50000] "get" "k"`
-    fn add(&mut self, line: &str, table: &BTreeMap<Vec<u8>, Places>) {
+    /// Counts one line of `MONITOR`, such as `1699.5 [0 127.0.0.1:50000] "get" "k"`.
+    fn add(&mut self, line: &str, table: &BTreeMap<Vec<u8>, KeyPositions>) {
         let Some((_, command)) = line.split_once("] ") else { return };
-        let Ok(words) = split_inline(command.as_bytes()) else { return };
-        let words = words.as_args();
-        let Some(name) = words.iter().next().map(<[u8]>::to_ascii_lowercase) else { return };
+        let Ok(args) = split_inline(command.as_bytes()) else { return };
+        let args = args.as_args();
+        let Some(name) = args.iter().next().map(<[u8]>::to_ascii_lowercase) else { return };
         self.commands += 1;
-        let words: Vec<&[u8]> = words.iter().collect();
-        let Some(places) = table.get(&name) else {
+        let args: Vec<&[u8]> = args.iter().collect();
+        let Some(positions) = table.get(&name) else {
             self.unclear += 1;
             return;
         };
-        let keys = keys_of(&words, *places);
-        self.unclear += u64::from(places.movable);
-        self.keyless += u64::from(keys.is_empty() && !places.movable);
+        let keys = keys_of(&args, *positions);
+        self.unclear += u64::from(positions.movable);
+        self.keyless += u64::from(keys.is_empty() && !positions.movable);
         for key in keys {
-            let room = self.by_key.len() < KEPT;
+            let has_space = self.by_key.len() < MAX_KEYS;
             match self.by_key.get_mut(key) {
                 Some(count) => *count += 1,
-                None if room => drop(self.by_key.insert(key.to_vec(), 1)),
+                None if has_space => drop(self.by_key.insert(key.to_vec(), 1)),
                 None => {}
             }
         }
     }
 
-    fn sum_up(&self) {
+    fn print_summary(&self) {
         outln!("-------- summary -------\n");
         outln!("Counted {} commands, {} of them without a key.", self.commands, self.keyless);
         if self.unclear > 0 {
             outln!("{} commands may have had more keys than were counted.", self.unclear);
         }
-        let in_all: u64 = self.by_key.values().sum();
+        let total: u64 = self.by_key.values().sum();
         let mut hottest: Vec<(&Vec<u8>, &u64)> = self.by_key.iter().collect();
         hottest.sort_by(|one, other| other.1.cmp(one.1).then(one.0.cmp(other.0)));
         for (key, count) in hottest.into_iter().take(LISTED) {
-            let share = 100.0 * *count as f64 / in_all.max(1) as f64;
+            let share = 100.0 * *count as f64 / total.max(1) as f64;
             outln!("hot key used {count} times ({share:05.2}% of accesses)\tkeyname: {}", shown(key));
         }
     }
 }
 
-/// The keys among the words of a command.
-fn keys_of<'a>(words: &[&'a [u8]], places: Places) -> Vec<&'a [u8]> {
-    let Places { first, last, step, .. } = places;
-    let last = if last < 0 { words.len() as i64 + last } else { last };
+/// Selects the keys from a command's arguments.
+fn keys_of<'a>(args: &[&'a [u8]], positions: KeyPositions) -> Vec<&'a [u8]> {
+    let KeyPositions { first, last, step, .. } = positions;
+    let last = if last < 0 { args.len() as i64 + last } else { last };
     if first <= 0 || step <= 0 || last < first {
         return Vec::new();
     }
-    let places = (first..=last).step_by(step.unsigned_abs() as usize);
-    places.filter_map(|place| words.get(usize::try_from(place).ok()?).copied()).collect()
+    let positions = (first..=last).step_by(step.unsigned_abs() as usize);
+    positions.filter_map(|index| args.get(usize::try_from(index).ok()?).copied()).collect()
 }
 
 #[cfg(test)]
@@ -147,9 +147,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_stand_where_the_table_says() {
-        let words: Vec<&[u8]> = vec![b"mset", b"a", b"1", b"b", b"2"];
-        let keys = |first, last, step| keys_of(&words, Places { first, last, step, movable: false });
+    fn keys_are_selected_by_their_positions() {
+        let args: Vec<&[u8]> = vec![b"mset", b"a", b"1", b"b", b"2"];
+        let keys = |first, last, step| keys_of(&args, KeyPositions { first, last, step, movable: false });
         assert_eq!(keys(1, -1, 2), [b"a", b"b"]);
         assert_eq!(keys(1, 1, 1), [b"a"]);
         assert_eq!(keys(1, 9, 1).len(), 4, "a place that is not there is no key");
@@ -157,9 +157,9 @@ mod tests {
     }
 
     #[test]
-    fn a_line_of_monitor_is_read_with_its_quotes() {
+    fn quoted_keys_in_monitor_lines_are_unescaped() {
         let table =
-            BTreeMap::from([(b"get".to_vec(), Places { first: 1, last: 1, step: 1, movable: false })]);
+            BTreeMap::from([(b"get".to_vec(), KeyPositions { first: 1, last: 1, step: 1, movable: false })]);
         let mut count = Count::default();
         count.add(r#"1.5 [0 127.0.0.1:5] "GET" "a \"b\"\x00""#, &table);
         count.add(r#"1.6 [0 [::1]:5] "get" "a \"b\"\x00""#, &table);

@@ -9,16 +9,16 @@ use super::walk::{Walk, size};
 use super::{SurveyOptions, ask_all, shown};
 use crate::cli::client::Client;
 
-/// What makes a key big.
+/// How the size of a key is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum By {
-    /// What it holds: bytes of a string, elements of everything else.
+    /// Bytes for a string, and the number of elements for other types.
     Elements,
-    /// The memory it takes, as the server tells it from so many of its elements.
+    /// `MEMORY USAGE`, estimated from `samples` elements.
     Memory { samples: Option<u64> },
 }
 
-/// A type of value: its name, the command that tells its size, and what that counts.
+/// A value type: its name, the command that returns its size, and the unit of that size.
 struct Type {
     name: &'static str,
     command: &'static str,
@@ -34,7 +34,7 @@ const TYPES: [Type; 6] = [
     Type { name: "zset", command: "ZCARD", unit: "members" },
 ];
 
-/// What was found of one type.
+/// Statistics of one type.
 #[derive(Default)]
 struct Tally {
     keys: u64,
@@ -43,7 +43,7 @@ struct Tally {
     key: Option<Bytes>,
 }
 
-/// Everything that was found.
+/// Statistics of all types.
 #[derive(Default)]
 struct Tallies {
     by_type: BTreeMap<String, Tally>,
@@ -51,26 +51,26 @@ struct Tallies {
     key_bytes: u64,
 }
 
-/// How many keys were looked at between two lines that say how far it is.
+/// The number of keys between two progress lines.
 const PROGRESS: u64 = 1_000_000;
 
 pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> Result<(), String> {
     outln!("\n# Scanning the entire keyspace to find biggest keys as well as");
     outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
     outln!("# per 100 SCAN commands (not usually needed).\n");
-    let in_all = size(client)?;
+    let total_keys = size(client)?;
     let mut walk = Walk::new(options);
     let mut found = Tallies::default();
     while let Some(keys) = walk.next_batch(client)? {
-        found.measure(client, &keys, by, in_all)?;
+        found.measure(client, &keys, by, total_keys)?;
     }
-    found.sum_up(by);
+    found.print_summary(by);
     Ok(())
 }
 
 impl By {
-    /// What to ask about a key of this type. `None` if only its type can be told.
-    fn question<'a>(self, kind: &str, key: &'a [u8], samples: &'a [u8]) -> Option<Vec<&'a [u8]>> {
+    /// The command that measures a key of this type. `None` if the type is unknown.
+    fn query<'a>(self, kind: &str, key: &'a [u8], samples: &'a [u8]) -> Option<Vec<&'a [u8]>> {
         match self {
             By::Elements => Some(vec![known(kind)?.command.as_bytes(), key]),
             By::Memory { samples: None } => Some(vec![b"MEMORY", b"USAGE", key]),
@@ -91,32 +91,32 @@ fn known(kind: &str) -> Option<&'static Type> {
 }
 
 impl Tallies {
-    fn measure(&mut self, client: &mut Client, keys: &[Bytes], by: By, in_all: u64) -> Result<(), String> {
-        let questions: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"TYPE"[..], key]).collect();
-        let kinds: Vec<String> = ask_all(client, &questions)?.iter().map(text).collect();
+    fn measure(&mut self, client: &mut Client, keys: &[Bytes], by: By, total_keys: u64) -> Result<(), String> {
+        let queries: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"TYPE"[..], key]).collect();
+        let kinds: Vec<String> = ask_all(client, &queries)?.iter().map(text).collect();
         let samples = match by {
             By::Memory { samples: Some(count) } => count.to_string(),
             _ => String::new(),
         };
-        let percent = 100.0 * self.keys as f64 / in_all.max(1) as f64;
-        let (mut asked, mut questions) = (Vec::new(), Vec::new());
-        // A key that has gone in the meantime has no type.
+        let percent = 100.0 * self.keys as f64 / total_keys.max(1) as f64;
+        let (mut asked, mut queries) = (Vec::new(), Vec::new());
+        // A key that was deleted after the scan has the type `none`.
         for (key, kind) in keys.iter().zip(&kinds).filter(|(_, kind)| *kind != "none") {
-            match by.question(kind, key, samples.as_bytes()) {
-                Some(question) => {
+            match by.query(kind, key, samples.as_bytes()) {
+                Some(query) => {
                     asked.push((key, kind));
-                    questions.push(question);
+                    queries.push(query);
                 }
                 None => self.add(key, kind, Some(0), by, percent),
             }
         }
-        for ((key, kind), reply) in asked.into_iter().zip(ask_all(client, &questions)?) {
+        for ((key, kind), reply) in asked.into_iter().zip(ask_all(client, &queries)?) {
             self.add(key, kind, size_of(&reply), by, percent);
         }
         Ok(())
     }
 
-    /// `size`: none if the key has gone, or become something else, since its type was told.
+    /// `size` is `None` if the key was deleted or changed its type after `TYPE`.
     fn add(&mut self, key: &Bytes, kind: &str, size: Option<u64>, by: By, percent: f64) {
         let Some(size) = size else { return };
         let tally = self.by_type.entry(kind.to_string()).or_default();
@@ -134,7 +134,7 @@ impl Tallies {
         }
     }
 
-    fn sum_up(&self, by: By) {
+    fn print_summary(&self, by: By) {
         outln!("\n-------- summary -------\n");
         outln!("Sampled {} keys in the keyspace!", self.keys);
         outln!(
@@ -160,7 +160,7 @@ impl Tallies {
         }
     }
 
-    /// What was found, known types first.
+    /// The statistics by type, known types first.
     fn in_order(&self) -> impl Iterator<Item = (&str, &Tally)> {
         let known_ones = TYPES.iter().filter_map(|kind| Some((kind.name, self.by_type.get(kind.name)?)));
         let others = self.by_type.iter().filter(|(kind, _)| known(kind).is_none());

@@ -1,10 +1,10 @@
-//! `--stat`: what the server does, a line each interval.
+//! `--stat`: prints one line of server statistics per interval.
 
 use super::{SurveyOptions, field, info, number, put};
 use crate::cli::client::Client;
 use crate::clock::{pause, seconds};
 
-/// The head comes again after so many lines.
+/// The header is repeated after this many lines.
 const LINES: u64 = 20;
 
 pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
@@ -22,7 +22,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), St
         let text = format!(
             "{:<11}{:<9}{:<8}{:<8}{:<20}{:<12}{}\n",
             keys(&info),
-            people(number(&info, "used_memory")),
+            human_bytes(number(&info, "used_memory")),
             number(&info, "connected_clients"),
             number(&info, "blocked_clients"),
             format!("{requests} (+{more})"),
@@ -37,7 +37,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), St
     Ok(())
 }
 
-/// Keys in all databases: `db0:keys=3,expires=0,…`.
+/// Sums the keys of all databases, from lines such as `db0:keys=3,expires=0,…`.
 fn keys(info: &str) -> u64 {
     let in_database = |line: &str| {
         let (name, rest) = line.split_once(":keys=")?;
@@ -47,7 +47,7 @@ fn keys(info: &str) -> u64 {
     info.lines().filter_map(in_database).sum()
 }
 
-fn people(bytes: u64) -> String {
+fn human_bytes(bytes: u64) -> String {
     const UNITS: [(u64, &str); 3] = [(1 << 30, "G"), (1 << 20, "M"), (1 << 10, "K")];
     match UNITS.iter().find(|(size, _)| bytes >= *size) {
         Some((size, unit)) => format!("{:.2}{unit}", bytes as f64 / *size as f64),
@@ -55,10 +55,10 @@ fn people(bytes: u64) -> String {
     }
 }
 
-/// What the server writes beside its work.
+/// The `child` column: which background saves are running.
 fn child(info: &str) -> &'static str {
-    let does = |name: &str| field(info, name).is_some_and(|value| value.trim() == "1");
-    let (save, rewrite) = (does("rdb_bgsave_in_progress"), does("aof_rewrite_in_progress"));
+    let is_set = |name: &str| field(info, name).is_some_and(|value| value.trim() == "1");
+    let (save, rewrite) = (is_set("rdb_bgsave_in_progress"), is_set("aof_rewrite_in_progress"));
     match (save, rewrite) {
         (false, false) => "",
         (true, false) => "SAVE",
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_is_told_in_the_unit_that_fits() {
-        assert_eq!([512, 1536, 3 << 20, 5 << 30].map(people), ["512B", "1.50K", "3.00M", "5.00G"]);
+    fn memory_is_formatted_with_a_suitable_unit() {
+        assert_eq!([512, 1536, 3 << 20, 5 << 30].map(human_bytes), ["512B", "1.50K", "3.00M", "5.00G"]);
     }
 }

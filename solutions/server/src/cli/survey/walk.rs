@@ -1,4 +1,4 @@
-//! Walking all keys without holding the server up.
+//! Iterates over all keys without blocking the server.
 
 use bytes::Bytes;
 use core_types::Frame;
@@ -10,7 +10,7 @@ use crate::clock::{pause, seconds};
 /// Batches between two pauses.
 const BATCHES: u64 = 100;
 
-/// A walk over the key space by `SCAN`: every key that is there from beginning to end comes at least once.
+/// A `SCAN` iteration. Every key that exists from start to end is returned at least once.
 pub(super) struct Walk<'a> {
     options: &'a SurveyOptions,
     cursor: Bytes,
@@ -22,7 +22,7 @@ impl<'a> Walk<'a> {
         Walk { options, cursor: Bytes::from_static(b"0"), batches: 0 }
     }
 
-    /// The next keys, perhaps none; `None` if that was all.
+    /// The next batch of keys, which may be empty. `None` when the scan is complete.
     pub(super) fn next_batch(&mut self, client: &mut Client) -> Result<Option<Vec<Bytes>>, String> {
         if self.batches > 0 && self.cursor == "0" {
             return Ok(None);
@@ -52,7 +52,7 @@ fn read(reply: Frame) -> Option<(Bytes, Vec<Bytes>)> {
     Some((cursor, keys.collect::<Option<_>>()?))
 }
 
-/// How many keys there are, to know how far a walk is.
+/// The number of keys, for reporting progress.
 pub(super) fn size(client: &mut Client) -> Result<u64, String> {
     match ask(client, &["DBSIZE"])? {
         Frame::Integer(count) => Ok(count.unsigned_abs()),
@@ -60,7 +60,7 @@ pub(super) fn size(client: &mut Client) -> Result<u64, String> {
     }
 }
 
-/// `--scan`: a key a line.
+/// `--scan`: prints one key per line.
 pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
     let mut walk = Walk::new(options);
     while let Some(keys) = walk.next_batch(client)? {

@@ -8,7 +8,7 @@ use core_types::Endpoint;
 
 use super::router::Outcome;
 
-/// What became of a number that was not acknowledged.
+/// The outcome of a write that was not acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Status {
     Refused,
@@ -16,20 +16,19 @@ enum Status {
     Unanswered,
 }
 
-/// Every number that was written, and the reply to it. Only the exceptions are kept one by one, so that an hour of
-/// writing takes no memory.
+/// The outcome of every write. Only failed writes are stored individually, so a long run needs little memory.
 #[derive(Debug)]
 pub(super) struct Ledger {
     lists: Vec<String>,
-    /// How many numbers were handed out. The `n`th goes to list `n` modulo their count.
+    /// The next number to write. Number `n` goes to list `n % lists.len()`.
     next: u64,
     exceptions: BTreeMap<u64, Status>,
     began: Instant,
     last_done: Instant,
     /// The longest time between two acknowledgements, and when it ended.
     gap: (Duration, Duration),
-    /// What is wrong at the moment, as it was told.
-    trouble: Option<String>,
+    /// The current error message, if writes are failing.
+    error: Option<String>,
 }
 
 impl Ledger {
@@ -41,7 +40,7 @@ impl Ledger {
             began: now,
             last_done: now,
             gap: (Duration::ZERO, Duration::ZERO),
-            trouble: None,
+            error: None,
         }
     }
 
@@ -55,41 +54,41 @@ impl Ledger {
         (self.lists[(self.next % count) as usize].clone(), self.next)
     }
 
-    /// What was said of the number that [`next`](Book::next) gave. Returns a line for the user if something else is wrong
-    /// than before, or nothing any more.
+    /// Records the outcome for the number from [`next`](Ledger::next). Returns a line to print if the error
+    /// has changed, or if writes succeed again.
     pub(super) fn enter(&mut self, outcome: Outcome, now: Instant) -> Option<String> {
         let number = self.next;
         self.next += 1;
         let at = now - self.began;
-        let (status, words) = match outcome {
+        let (status, message) = match outcome {
             Outcome::Reply(_) => {
                 let gap = now - self.last_done;
                 self.last_done = now;
                 if gap > self.gap.0 {
                     self.gap = (gap, at);
                 }
-                let was_wrong = self.trouble.take().is_some();
+                let was_wrong = self.error.take().is_some();
                 return was_wrong
                     .then(|| format!("{} acknowledged again, after {}", seconds(at), seconds(gap)));
             }
-            Outcome::Refused(words) => (Status::Refused, format!("refused: {words}")),
-            Outcome::Unsent(words) => (Status::Unsent, format!("not sent: {words}")),
-            Outcome::Nothing(words) => (Status::Unanswered, format!("no answer: {words}")),
+            Outcome::Refused(message) => (Status::Refused, format!("refused: {message}")),
+            Outcome::Unsent(message) => (Status::Unsent, format!("not sent: {message}")),
+            Outcome::Unanswered(message) => (Status::Unanswered, format!("no answer: {message}")),
         };
         self.exceptions.insert(number, status);
-        let is_new = self.trouble.as_ref() != Some(&words);
-        let line = is_new.then(|| format!("{} {words}", seconds(at)));
-        self.trouble = Some(words);
+        let is_new = self.error.as_ref() != Some(&message);
+        let line = is_new.then(|| format!("{} {message}", seconds(at)));
+        self.error = Some(message);
         line
     }
 
-    /// The line of `--json` for the write that is entered next.
+    /// The `--json` line for a write. Call this before `enter`.
     pub(super) fn json(&self, outcome: &Outcome, server: &Endpoint, sent: Instant, done: Instant) -> String {
         let outcome = match outcome {
             Outcome::Reply(_) => "acknowledged",
             Outcome::Refused(_) => "refused",
             Outcome::Unsent(_) => "unsent",
-            Outcome::Nothing(_) => "unanswered",
+            Outcome::Unanswered(_) => "unanswered",
         };
         let [sent, done] = [sent, done].map(|time| (time - self.began).as_millis());
         let (number, Endpoint { host, port }) = (self.next, server);
@@ -98,7 +97,7 @@ impl Ledger {
         )
     }
 
-    /// The balance, before anything was found.
+    /// Starts a comparison with the lists.
     pub(super) fn balance(&self) -> Balance<'_> {
         let is_found = vec![false; self.next as usize];
         Balance {
@@ -108,7 +107,7 @@ impl Ledger {
             done: 0,
             unanswered: 0,
             unexpected: 0,
-            disorder: 0,
+            misordered: 0,
         }
     }
 
@@ -125,7 +124,7 @@ fn seconds(time: Duration) -> String {
     format!("{:.3} s", time.as_secs_f64())
 }
 
-/// The replies beside what the lists hold.
+/// Compares the replies with the contents of the lists.
 #[derive(Debug)]
 pub(super) struct Balance<'a> {
     ledger: &'a Ledger,
@@ -133,18 +132,18 @@ pub(super) struct Balance<'a> {
     last: BTreeMap<String, u64>,
     /// For each number, whether it was found.
     is_found: Vec<bool>,
-    /// Acknowledged ones that were found.
+    /// Acknowledged numbers that were found.
     done: u64,
-    /// Unanswered ones that were found.
+    /// Unanswered numbers that were found.
     unanswered: u64,
     /// Numbers in the lists whose write was refused, or never sent.
     unexpected: u64,
-    /// What is there twice, or behind a later one.
-    disorder: u64,
+    /// Numbers that are duplicated or out of order.
+    misordered: u64,
 }
 
 impl Balance<'_> {
-    /// The next element of a list.
+    /// Records the next element of a list.
     pub(super) fn found(&mut self, list: &str, element: &[u8]) {
         let number = std::str::from_utf8(element).ok().and_then(|text| text.parse::<u64>().ok());
         let Some(number) = number.filter(|number| *number < self.ledger.next) else {
@@ -152,7 +151,7 @@ impl Balance<'_> {
             return;
         };
         if self.last.get(list).is_some_and(|last| *last >= number) {
-            self.disorder += 1;
+            self.misordered += 1;
             return;
         }
         self.last.insert(list.to_owned(), number);
@@ -165,8 +164,8 @@ impl Balance<'_> {
     }
 
     /// True if the lists agree with every reply.
-    pub(super) fn is_even(&self) -> bool {
-        self.done == self.ledger.acknowledged() && self.unexpected + self.disorder == 0
+    pub(super) fn is_consistent(&self) -> bool {
+        self.done == self.ledger.acknowledged() && self.unexpected + self.misordered == 0
     }
 
     /// The last line of `--json`.
@@ -175,7 +174,7 @@ impl Balance<'_> {
             |number: &u64| !self.is_found[*number as usize] && !self.ledger.exceptions.contains_key(number);
         let lost: Vec<String> =
             (0..self.ledger.next).filter(is_lost).map(|number| number.to_string()).collect();
-        let (lost, unexpected, misordered) = (lost.join(","), self.unexpected, self.disorder);
+        let (lost, unexpected, misordered) = (lost.join(","), self.unexpected, self.misordered);
         format!(r#"{{"lost":[{lost}],"unexpected":{unexpected},"misordered":{misordered}}}"#)
     }
 
@@ -193,9 +192,9 @@ impl Balance<'_> {
         line("not sent", ledger.count(Status::Unsent).to_string());
         line("without an answer", format!("{unanswered}, of which {} are there", self.unanswered));
         line("there", self.done.to_string());
-        if self.unexpected + self.disorder > 0 {
+        if self.unexpected + self.misordered > 0 {
             line("there, and no right", self.unexpected.to_string());
-            line("twice, or disorder", self.disorder.to_string());
+            line("twice, or disorder", self.misordered.to_string());
         }
         line("lost", (acknowledged - self.done).to_string());
         text.trim_end().to_owned()
@@ -217,7 +216,7 @@ mod tests {
                 "ok" => Outcome::Reply(Frame::Integer(1)),
                 "refused" => Outcome::Refused("READONLY".into()),
                 "unsent" => Outcome::Unsent("no connection".into()),
-                _ => Outcome::Nothing("closed".into()),
+                _ => Outcome::Unanswered("closed".into()),
             };
             ledger.enter(outcome, start + Duration::from_millis(100 * index as u64));
         }
@@ -228,11 +227,11 @@ mod tests {
         let mut balance = ledger.balance();
         a.iter().for_each(|element| balance.found("a", element.as_bytes()));
         b.iter().for_each(|element| balance.found("b", element.as_bytes()));
-        (balance.is_even(), balance.report(0).lines().last().unwrap_or_default().to_owned())
+        (balance.is_consistent(), balance.report(0).lines().last().unwrap_or_default().to_owned())
     }
 
     #[test]
-    fn what_was_acknowledged_must_be_there_and_what_was_refused_must_not() {
+    fn acknowledged_writes_must_be_present_and_refused_ones_absent() {
         let ledger = ledger(&["ok", "ok", "refused", "nothing", "unsent", "ok"]);
         let lost = |count: u32| format!("{:<20}{count}", "lost");
         assert_eq!(balance(&ledger, &["0"], &["1", "5"]), (true, lost(0)));
@@ -254,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn trouble_is_told_once_and_so_is_its_end() {
+    fn an_error_and_the_recovery_are_each_reported_once() {
         let start = Instant::now();
         let mut ledger = Ledger::new(vec!["a".into()], start);
         let at = |millis| start + Duration::from_millis(millis);

@@ -1,4 +1,4 @@
-//! How a command gets to the server that takes it.
+//! Routes each command to the right server: directly, by slot, or through sentinels.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -7,7 +7,7 @@ use std::time::Duration;
 use core_types::{Endpoint, Frame, Slot};
 use node::layers::redirection::{Answer, Cache, Next, Topology, read_error};
 
-use super::REST;
+use super::RETRY_DELAY;
 use crate::cli::client::Client;
 use crate::cli::settings::Settings;
 use crate::cli::stream;
@@ -15,32 +15,32 @@ use crate::clock::pause;
 use crate::reason;
 
 /// How long to wait for a connection.
-const TO_CONNECT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long to wait for an answer. Whoever has been paused answers late, and answers.
-const TO_ANSWER: Duration = Duration::from_secs(30);
+/// How long to wait for a reply. It is long because a paused server still replies after it resumes.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What came of a command.
+/// The outcome of a command.
 #[derive(Debug)]
 pub(super) enum Outcome {
-    /// It was carried out.
+    /// The command was executed.
     Reply(Frame),
     /// The server answered with an error.
     Refused(String),
-    /// It was not sent.
+    /// The command was not sent.
     Unsent(String),
-    /// It was sent, and no answer came.
-    Nothing(String),
+    /// The command was sent, but no reply arrived.
+    Unanswered(String),
 }
 
-/// Who knows where the right server is.
+/// How the right server is found.
 #[derive(Debug)]
 enum Discovery {
-    /// It is this one.
-    Nobody,
-    /// The cluster's nodes.
+    /// Always use the initial server.
+    Fixed,
+    /// Use the cluster's slot table.
     Cluster(Cache),
-    /// Sentinels, for the master of this name.
+    /// Ask the sentinels for the master with this name.
     Sentinels { name: String, known: Vec<Endpoint> },
 }
 
@@ -52,8 +52,8 @@ pub(super) struct Router {
     here: Endpoint,
     clients: BTreeMap<Endpoint, Client>,
     redirections: u64,
-    /// How often a cluster has made it wait. Each time another node is asked first for the slots: a node that is cut off
-    /// would give its outdated table for ever.
+    /// How many times a request had to wait. It rotates the node that is asked first for the slot table,
+    /// because a partitioned node would return its stale table forever.
     waits: usize,
 }
 
@@ -63,12 +63,12 @@ impl Router {
         let discovery = match sentinel {
             Some(name) => Discovery::Sentinels { name, known: vec![here.clone()] },
             None if settings.cluster_mode => Discovery::Cluster(Cache::new([here.clone()])),
-            None => Discovery::Nobody,
+            None => Discovery::Fixed,
         };
         Router { settings, discovery, here, clients: BTreeMap::new(), redirections: 0, waits: 0 }
     }
 
-    /// How often it was sent elsewhere.
+    /// The number of redirections so far.
     pub(super) fn redirections(&self) -> u64 {
         self.redirections
     }
@@ -78,10 +78,10 @@ impl Router {
         &self.here
     }
 
-    /// Sends a command to where it belongs, once: a command that may have been carried out is never sent again.
+    /// Routes a command. A command that may have been executed is never sent again.
     pub(super) fn call(&mut self, command: &[&str], slot: Option<Slot>) -> Outcome {
-        match std::mem::replace(&mut self.discovery, Discovery::Nobody) {
-            Discovery::Nobody => self.call_here(command),
+        match std::mem::replace(&mut self.discovery, Discovery::Fixed) {
+            Discovery::Fixed => self.call_here(command),
             Discovery::Cluster(mut cache) => {
                 let outcome = self.call_by_slot(&mut cache, command, slot);
                 self.discovery = Discovery::Cluster(cache);
@@ -103,7 +103,7 @@ impl Router {
         }
     }
 
-    /// Follows the cluster's redirections, as chapter 8 has it.
+    /// Follows the cluster's redirections (chapter 8).
     fn call_by_slot(&mut self, cache: &mut Cache, command: &[&str], slot: Option<Slot>) -> Outcome {
         self.refresh(cache);
         let Some(mut request) = cache.send(slot) else { return Outcome::Unsent("no node is known".into()) };
@@ -113,7 +113,7 @@ impl Router {
             let answer = match &outcome {
                 Outcome::Reply(Frame::Error(why)) => read_error(why, &request.to),
                 Outcome::Unsent(_) => Answer::Broken,
-                Outcome::Nothing(_) => {
+                Outcome::Unanswered(_) => {
                     cache.stale = true;
                     return outcome;
                 }
@@ -123,7 +123,7 @@ impl Router {
             match (cache.answered(&mut request, &answer), outcome) {
                 (Next::Send, _) => {}
                 (Next::Wait, _) => {
-                    pause(REST);
+                    pause(RETRY_DELAY);
                     self.waits += 1;
                     self.refresh(cache);
                 }
@@ -133,33 +133,33 @@ impl Router {
         }
     }
 
-    /// Asks one of those that are connected for the table of all slots, if there is reason to.
+    /// If the slot table is stale, fetches it from the first known node that has one.
     fn refresh(&mut self, cache: &mut Cache) {
         if !cache.stale {
             return;
         }
         let mut places: Vec<Endpoint> = cache.places.clone();
         places.rotate_left(self.waits % cache.places.len().max(1));
-        for place in places {
-            let Outcome::Reply(table) = self.exchange(&place, &["CLUSTER", "SLOTS"], false) else { continue };
-            if let Some(topology) = Topology::from_slots(&table, &place)
+        for address in places {
+            let Outcome::Reply(table) = self.exchange(&address, &["CLUSTER", "SLOTS"], false) else { continue };
+            if let Some(topology) = Topology::from_slots(&table, &address)
                 && !topology.shards.is_empty()
             {
                 cache.learn(&topology);
-                self.clients.retain(|place, _| cache.places.contains(place));
+                self.clients.retain(|address, _| cache.places.contains(address));
                 return;
             }
         }
     }
 
-    /// Asks the sentinels whenever there is no connection, and ends the connection whenever something is refused: the server
-    /// may be a master no more.
+    /// Asks the sentinels for the master whenever there is no connection. Disconnects after any failure,
+    /// because the server may no longer be the master.
     fn call_by_name(&mut self, name: &str, known: &mut Vec<Endpoint>, command: &[&str]) -> Outcome {
         if !self.clients.contains_key(&self.here) {
             match self.master(name, known) {
                 Ok(master) => self.here = master,
                 Err(why) => {
-                    // Whoever was asked is not whom to write to.
+                    // Drop the connections to the sentinels, so that the next call asks again.
                     self.clients.clear();
                     return Outcome::Unsent(why);
                 }
@@ -172,16 +172,16 @@ impl Router {
         outcome
     }
 
-    /// The master that the first sentinel names that can be reached, if it calls itself one.
+    /// Gets the master's address from the first sentinel that knows it, and verifies it with `ROLE`.
     fn master(&mut self, name: &str, known: &mut Vec<Endpoint>) -> Result<Endpoint, String> {
         let mut why = String::from("no sentinel is known");
         for (index, sentinel) in known.clone().into_iter().enumerate() {
             let asked = self.ask(&sentinel, &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name]);
             let master = match asked {
-                Ok(Frame::Array(place)) => endpoint(place.first(), place.get(1)),
+                Ok(Frame::Array(address)) => endpoint(address.first(), address.get(1)),
                 Ok(_) => None,
-                Err(words) => {
-                    why = words;
+                Err(error) => {
+                    why = error;
                     continue;
                 }
             };
@@ -189,16 +189,16 @@ impl Router {
                 why = format!("{sentinel} knows no master {name}");
                 continue;
             };
-            // Those who can be reached come first the next time, with all whom this one knows.
+            // Next time, start with this sentinel. Also add the sentinels that it knows.
             if let Ok(Frame::Array(others)) = self.ask(&sentinel, &["SENTINEL", "SENTINELS", name]) {
                 let others =
                     others.iter().filter_map(|other| endpoint(field(other, "ip"), field(other, "port")));
                 known.rotate_left(index);
                 known.extend(others);
                 let mut seen = Vec::new();
-                known.retain(|place| {
-                    !seen.contains(place) && {
-                        seen.push(place.clone());
+                known.retain(|address| {
+                    !seen.contains(address) && {
+                        seen.push(address.clone());
                         true
                     }
                 });
@@ -211,37 +211,37 @@ impl Router {
         Err(why)
     }
 
-    fn ask(&mut self, place: &Endpoint, command: &[&str]) -> Result<Frame, String> {
-        match self.exchange(place, command, false) {
+    fn ask(&mut self, address: &Endpoint, command: &[&str]) -> Result<Frame, String> {
+        match self.exchange(address, command, false) {
             Outcome::Reply(Frame::Error(why))
             | Outcome::Refused(why)
             | Outcome::Unsent(why)
-            | Outcome::Nothing(why) => Err(why),
+            | Outcome::Unanswered(why) => Err(why),
             Outcome::Reply(reply) => Ok(reply),
         }
     }
 
-    /// One command to one server, and what it says; an error is a reply here.
-    fn exchange(&mut self, place: &Endpoint, command: &[&str], asking: bool) -> Outcome {
-        let mut client = match self.clients.remove(place).map_or_else(|| self.connect(place), Ok) {
+    /// Sends one command to one server. An error reply is returned as `Outcome::Reply`.
+    fn exchange(&mut self, address: &Endpoint, command: &[&str], asking: bool) -> Outcome {
+        let mut client = match self.clients.remove(address).map_or_else(|| self.connect(address), Ok) {
             Ok(client) => client,
-            Err(error) => return Outcome::Unsent(format!("{place}: {}", reason(&error))),
+            Err(error) => return Outcome::Unsent(format!("{address}: {}", reason(&error))),
         };
         match client.send_asking(command, asking).and_then(|()| client.next_reply()) {
             Ok(reply) => {
-                self.clients.insert(place.clone(), client);
+                self.clients.insert(address.clone(), client);
                 Outcome::Reply(reply)
             }
-            Err(error) => Outcome::Nothing(format!("{place}: {}", reason(&error))),
+            Err(error) => Outcome::Unanswered(format!("{address}: {}", reason(&error))),
         }
     }
 
-    fn connect(&self, place: &Endpoint) -> io::Result<Client> {
+    fn connect(&self, address: &Endpoint) -> io::Result<Client> {
         let stream = match &self.settings.socket {
-            Some(path) if *path == place.host => stream::unix(path)?,
-            _ => stream::tcp(&place.host, place.port, Some(TO_CONNECT))?,
+            Some(path) if *path == address.host => stream::unix(path)?,
+            _ => stream::tcp(&address.host, address.port, Some(CONNECT_TIMEOUT))?,
         };
-        stream.set_read_timeout(Some(TO_ANSWER))?;
+        stream.set_read_timeout(Some(REPLY_TIMEOUT))?;
         let mut client = Client::new(stream);
         match client.log_in(self.settings.user.as_deref(), self.settings.password.as_deref())? {
             Frame::Error(why) => Err(io::Error::other(why)),
@@ -250,7 +250,7 @@ impl Router {
     }
 }
 
-/// An address from the parts of a reply.
+/// Builds an address from two fields of a reply.
 fn endpoint(host: Option<&Frame>, port: Option<&Frame>) -> Option<Endpoint> {
     let text = |frame: &Frame| String::from_utf8(frame.as_bytes()?.to_vec()).ok();
     Some(Endpoint::new(text(host?)?, text(port?)?.parse().ok()?))
