@@ -68,8 +68,7 @@ fn run_client(mut args: ClientArgs) -> bool {
     if resolved.warn {
         warn_about_password();
     }
-    let mut command: Vec<Vec<u8>> =
-        args.command.iter().map(|arg| arg.as_encoded_bytes().to_vec()).collect();
+    let mut command: Vec<Vec<u8>> = args.command.iter().map(|arg| arg.as_encoded_bytes().to_vec()).collect();
     if let Err(why) = arg_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command) {
         eprintln!("{why}");
         return false;

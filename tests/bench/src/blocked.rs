@@ -1,5 +1,5 @@
-//! The CPU time that many blocked clients cost a server: to block them, to serve another client meanwhile, and to
-//! wake them. Needs a file descriptor for each client (`ulimit -n`).
+//! The server's CPU time for many blocked clients: blocking them, serving another client meanwhile, and
+//! waking them. Each client needs a file descriptor.
 
 use clap::Args;
 use system::{Client, Kind, Server, wait, words};

@@ -1,4 +1,4 @@
-//! Clusters of three masters: what they serve together, and how many slots move in a second.
+//! Clusters of three masters: total throughput, and slots migrated per second.
 
 use std::fmt::Write;
 
@@ -25,7 +25,7 @@ pub(crate) struct Options {
     slots: u32,
 }
 
-/// Both comparisons.
+/// Runs both comparisons.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let clusters = KINDS.map(|kind| Cluster::masters(&[kind; 3], &[]));
     let served = serve(options, &clusters)?;
@@ -53,7 +53,7 @@ fn serve(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String> {
     Ok(report::table(&rows, &how, "redis"))
 }
 
-/// Slots go from the first master to the second and back, by either program, in either cluster.
+/// Moves slots from the first master to the second and back, with each CLI in each cluster.
 fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String> {
     let redis_cli = redis_tool("redis-cli").ok_or("redis-cli is not installed")?;
     let mut text = format!(
@@ -69,8 +69,8 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
                 for (from, to) in [(0, 1), (1, 0)] {
                     let reshard = cluster.reshard(from, to, options.slots);
                     let begin = now();
-                    let (output, well) = try_manage(program, &reshard);
-                    if !well {
+                    let (output, succeeded) = try_manage(program, &reshard);
+                    if !succeeded {
                         return Err(format!("{} fails:\n{output}", program.display()));
                     }
                     found.push(f64::from(options.slots) / begin.elapsed().as_secs_f64());
@@ -85,19 +85,19 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
     Ok(text + "\nRatios above 1.00 are in favour of ha-cli.")
 }
 
-/// As many keys as wished, each where it belongs.
+/// Writes `keys` keys, each to the master that owns its slot.
 fn fill(cluster: &Cluster, keys: u64) {
     let count = cluster.servers.len();
-    let names = || (0..keys).map(|number| load::each("key:", number, 12));
+    let names = || (0..keys).map(|number| load::numbered("key:", number, 12));
     for (index, server) in cluster.servers.iter().enumerate() {
         let _ = server.run("FLUSHALL");
-        // The shares that `--cluster create` gives: of equal size, rounded at their ends.
+        // The slot ranges that `--cluster create` assigns: equal in size, with rounded boundaries.
         let share = f64::from(Slot::COUNT) / count as f64;
-        let lives_here = |name: &Vec<u8>| {
+        let is_owned = |name: &Vec<u8>| {
             let slot = f64::from(key_slot(name).number());
             slot > (share * index as f64 - 1.0).round() && slot <= (share * (index + 1) as f64 - 1.0).round()
         };
         let set = |name| vec![b"SET".to_vec(), name, vec![b'x'; 32]];
-        load::run(server, names().filter(lives_here).map(set));
+        load::run(server, names().filter(is_owned).map(set));
     }
 }

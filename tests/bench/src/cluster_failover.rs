@@ -1,9 +1,9 @@
-//! A failover in a cluster as a client sees it: from the death of a master (`kill -9`) to the first write that somebody
-//! takes for one of its slots. Our nodes beside Redis's, with the same settings.
+//! Cluster failover time as a client sees it: from `kill -9` of a master to the first successful write to one
+//! of its slots. Our nodes and Redis use the same settings.
 //!
-//! In each round a new cluster is started: three masters, with a replica each. When everybody knows everybody, and the
-//! replicas have their copies, the first master is killed. The client then asks one survivor after the other to take the
-//! write, and goes where it is sent, until it succeeds.
+//! Each round starts a new cluster of three masters with one replica each. Once it has converged and the
+//! replicas are in sync, the first master is killed. The client then tries the write on each surviving node
+//! and follows redirections, until it succeeds.
 
 use clap::Args;
 use core_types::Frame;
@@ -19,7 +19,7 @@ pub(crate) struct Options {
     /// Rounds, each with a cluster of either kind.
     #[arg(long, default_value_t = 10)]
     rounds: usize,
-    /// How long a node must be silent to be suspected (`cluster-node-timeout`), in milliseconds.
+    /// `cluster-node-timeout`, in milliseconds.
     #[arg(long, default_value_t = 2000)]
     node_timeout: u64,
 }
@@ -34,7 +34,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))
 }
 
-/// One failover, in milliseconds.
+/// Measures one failover, in milliseconds.
 fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let timeout = options.node_timeout.to_string();
     let kinds = [kind; MASTERS];
@@ -47,7 +47,7 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let survivors: Vec<u16> = cluster.servers[1..].iter().map(Server::port).collect();
     let killed = wait::now();
     cluster.servers[0].kill();
-    let written = wait::find_within(wait::PATIENCE, || {
+    let written = wait::find_within(wait::TIMEOUT, || {
         survivors.iter().any(|port| write(*port, &key, dead)).then(|| killed.elapsed())
     });
     let written = written.ok_or_else(|| {
@@ -57,7 +57,7 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     Ok(written.as_secs_f64() * 1000.0)
 }
 
-/// True if it takes the write, or whom it names does.
+/// True if the node accepts the write, or the node that it redirects to does.
 fn write(port: u16, key: &str, dead: u16) -> bool {
     match set(port, key) {
         Some(Frame::Simple(text)) => text == "OK",
@@ -69,7 +69,7 @@ fn write(port: u16, key: &str, dead: u16) -> bool {
     }
 }
 
-/// `None`: nobody answers.
+/// Returns `None` if there is no reply.
 fn set(port: u16, key: &str) -> Option<Frame> {
     ask(port, &format!("SET {key} 1"))
 }

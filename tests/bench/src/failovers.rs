@@ -1,4 +1,4 @@
-//! What measurements of failovers share: both kinds in turn, and a table of how long each took.
+//! The rounds and the result table of both failover benchmarks.
 
 use std::fmt::Write;
 
@@ -7,8 +7,8 @@ use system::Kind;
 use crate::measure::{KINDS, in_turn, median};
 use crate::report;
 
-/// Lets `fail_over` measure both kinds in each round; it returns milliseconds. What comes out is the table, below what `settings`
-/// says.
+/// Calls `fail_over`, which returns milliseconds, for both kinds of server in each round. Returns the table,
+/// with `settings` in its title.
 pub(crate) fn compare(
     rounds: usize,
     settings: &str,

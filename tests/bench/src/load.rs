@@ -1,10 +1,10 @@
-//! Writing much to a server, in pipelines.
+//! Pipelined bulk writes.
 
 use core_types::Frame;
 use system::Server;
 
 /// Commands in one pipeline.
-const AT_ONCE: usize = 1000;
+const PIPELINE: usize = 1000;
 
 /// Runs commands.
 ///
@@ -13,7 +13,7 @@ const AT_ONCE: usize = 1000;
 pub(crate) fn run(server: &Server, mut commands: impl Iterator<Item = Vec<Vec<u8>>>) {
     let mut client = server.client();
     loop {
-        let part: Vec<_> = commands.by_ref().take(AT_ONCE).collect();
+        let part: Vec<_> = commands.by_ref().take(PIPELINE).collect();
         if part.is_empty() {
             return;
         }
@@ -23,25 +23,25 @@ pub(crate) fn run(server: &Server, mut commands: impl Iterator<Item = Vec<Vec<u8
     }
 }
 
-/// A name with a number of so many digits.
-pub(crate) fn each(prefix: &str, number: u64, digits: usize) -> Vec<u8> {
+/// A name with a zero-padded number.
+pub(crate) fn numbered(prefix: &str, number: u64, digits: usize) -> Vec<u8> {
     format!("{prefix}{number:0digits$}").into_bytes()
 }
 
-/// `count` keys of 16 bytes, each a string of 32.
+/// Writes `count` 16-byte keys with 32-byte string values.
 pub(crate) fn strings(server: &Server, count: u64) {
-    let set = |number| vec![b"SET".to_vec(), each("key:", number, 12), each("value:", number, 26)];
+    let set = |number| vec![b"SET".to_vec(), numbered("key:", number, 12), numbered("value:", number, 26)];
     run(server, (0..count).map(set));
 }
 
-/// `count` hashes of ten small fields.
+/// Writes `count` hashes of ten small fields.
 pub(crate) fn hashes(server: &Server, count: u64) {
     let set = |number| {
-        let mut words = vec![b"HSET".to_vec(), each("hash:", number, 11)];
+        let mut args = vec![b"HSET".to_vec(), numbered("hash:", number, 11)];
         for field in 0..10 {
-            words.extend([each("field", field, 2), each("value:", number * 10 + field, 7)]);
+            args.extend([numbered("field", field, 2), numbered("value:", number * 10 + field, 7)]);
         }
-        words
+        args
     };
     run(server, (0..count).map(set));
 }

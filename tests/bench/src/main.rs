@@ -1,25 +1,24 @@
 //! Side-by-side measurements against `redis-server`.
 //!
-//! - `cargo run --release -p bench` runs tests of `redis-benchmark` against one server and then the other
-//!   ([`throughput`]). `-t all` takes all those that `redis-benchmark` runs when it is not told.
-//! - `… -- pressure` writes keys faster than they can be kept, to servers and to a replica with little memory
-//!   ([`pressure`]).
-//! - `… -- memory` compares what data sets take in memory ([`memory`]).
-//! - `… -- sync` compares full synchronisations, and how long a master keeps a client waiting meanwhile
-//!   ([`sync`]).
+//! - `cargo run --release -p bench` runs `redis-benchmark` against each server ([`throughput`]). `-t all`
+//!   selects all of its default tests.
+//! - `… -- pressure` compares expiry and eviction under a constant write load ([`pressure`]).
+//! - `… -- memory` compares the memory usage of data sets ([`memory`]).
+//! - `… -- sync` compares the duration of a full sync, and the master's latency during it ([`sync`]).
 //! - `… -- pauses` compares the longest pause during a snapshot of one large value ([`pauses`]).
 //! - `… -- blocked` compares the CPU time for 10,000 blocked clients ([`blocked`]).
-//! - `… -- sync-parts` takes full synchronisations apart, for the book ([`parts`]).
+//! - `… -- sync-parts` times the phases of a full sync, for the book ([`parts`]).
 //! - `… -- replicas` compares masters that feed 1, 2 and 4 replicas ([`replicas`]).
-//! - `… -- replication-memory` compares what a master needs for one replica that does not read, and for ten
+//! - `… -- replication-memory` compares a master's memory with one and ten stalled replicas
 //!   ([`replication_memory`]).
 //! - `… -- sentinel-failover` compares how long a client waits when a master dies ([`sentinel_failover`]).
 //! - `… -- cluster` compares clusters of three masters, and how fast slots move ([`cluster`]).
-//! - `… -- cluster-failover` compares how long a client waits when a master of a cluster dies ([`cluster_failover`]).
+//! - `… -- cluster-failover` compares how long a client waits when a master of a cluster dies
+//!   ([`cluster_failover`]).
 //! - `… -- proxy` compares `ha-proxy` with Twemproxy in front of the same three servers ([`proxies`]).
 //!
-//! Each is done several times in turn, so that whatever else the machine does meets both alike, and the
-//! medians are shown. Everything that was started has ended when a command returns.
+//! The two sides alternate over several rounds, so that other load on the machine affects both alike, and
+//! medians are shown. Each command stops all processes that it has started.
 
 mod blocked;
 mod cluster;
@@ -51,13 +50,13 @@ use system::redis_tool;
 #[group(skip)]
 struct Options {
     #[command(subcommand)]
-    what: Option<What>,
+    benchmark: Option<Benchmark>,
     #[command(flatten)]
     throughput: throughput::Options,
 }
 
 #[derive(Subcommand, Debug)]
-enum What {
+enum Benchmark {
     /// The resident memory of a million strings, and of many small hashes.
     Memory(memory::Options),
     /// Keys that expire as fast as they are written, and a replica with a tenth of its master's memory.
@@ -68,7 +67,7 @@ enum What {
     Pauses(pauses::Options),
     /// The CPU time for 10,000 clients that are blocked in BLPOP, WAIT and their relatives.
     Blocked(blocked::Options),
-    /// What each part of a full synchronisation takes.
+    /// The duration of each phase of a full synchronisation.
     SyncParts(parts::Options),
     /// The throughput of a master with some replicas: all of them ours, or all Redis.
     Replicas(replicas::Options),
@@ -95,20 +94,20 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     }
-    let result = match &options.what {
+    let result = match &options.benchmark {
         None => throughput::run(&options.throughput),
-        Some(What::Memory(options)) => memory::run(options),
-        Some(What::Pressure(options)) => pressure::run(options),
-        Some(What::Sync(options)) => sync::run(options),
-        Some(What::Pauses(options)) => pauses::run(options),
-        Some(What::Blocked(options)) => blocked::run(options),
-        Some(What::SyncParts(options)) => parts::run(options),
-        Some(What::Replicas(options)) => replicas::run(options),
-        Some(What::ReplicationMemory(options)) => replication_memory::run(options),
-        Some(What::SentinelFailover(options)) => sentinel_failover::run(options),
-        Some(What::Cluster(options)) => cluster::run(options),
-        Some(What::ClusterFailover(options)) => cluster_failover::run(options),
-        Some(What::Proxy(options)) => proxies::run(options),
+        Some(Benchmark::Memory(options)) => memory::run(options),
+        Some(Benchmark::Pressure(options)) => pressure::run(options),
+        Some(Benchmark::Sync(options)) => sync::run(options),
+        Some(Benchmark::Pauses(options)) => pauses::run(options),
+        Some(Benchmark::Blocked(options)) => blocked::run(options),
+        Some(Benchmark::SyncParts(options)) => parts::run(options),
+        Some(Benchmark::Replicas(options)) => replicas::run(options),
+        Some(Benchmark::ReplicationMemory(options)) => replication_memory::run(options),
+        Some(Benchmark::SentinelFailover(options)) => sentinel_failover::run(options),
+        Some(Benchmark::Cluster(options)) => cluster::run(options),
+        Some(Benchmark::ClusterFailover(options)) => cluster_failover::run(options),
+        Some(Benchmark::Proxy(options)) => proxies::run(options),
     };
     match result {
         Ok(table) => {

@@ -3,14 +3,14 @@ use std::process::Command;
 use clap::Args;
 use system::{Kind, redis_tool};
 
-/// Who is compared, in the order of all tables.
+/// The servers being compared, in the order of all tables.
 pub(crate) const KINDS: [Kind; 2] = [Kind::Redis, Kind::Ours];
 
 /// One run of one test against one server, or the median of several.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Measurement {
     pub(crate) requests_per_second: f64,
-    /// Microseconds of the server's CPU time for one request, where the system tells.
+    /// Microseconds of the server's CPU time per request, if the system reports it.
     pub(crate) cpu_micros: Option<f64>,
 }
 
@@ -27,7 +27,7 @@ impl Measurement {
 
 /// What to run, and how often.
 pub(crate) struct Plan {
-    /// For redis-benchmark.
+    /// Arguments for redis-benchmark.
     flags: String,
     pub(crate) requests: u64,
 }
@@ -35,14 +35,14 @@ pub(crate) struct Plan {
 // The options of all measurements with redis-benchmark.
 #[derive(Args, Debug)]
 pub(crate) struct Traffic {
-    /// Numbers of commands to send at once.
+    /// Pipeline depths.
     #[arg(short = 'P', long, value_delimiter = ',', default_value = "1,16")]
     pub(crate) pipelines: Vec<u32>,
     /// Connections.
     #[arg(short = 'c', long, default_value_t = 50)]
     pub(crate) clients: u32,
-    /// Requests in one round without pipelining; five times as many with, and ten times at a single server. Commands with long
-    /// replies or many keys get fewer.
+    /// Requests per round without pipelining. Pipelined rounds get five times as many (ten for a single
+    /// server), and commands with long replies or many keys get fewer.
     #[arg(short = 'n', long, default_value_t = 100_000)]
     requests: u64,
     /// Rounds. The medians are shown.
@@ -56,14 +56,14 @@ impl Traffic {
         if pipeline > 1 { self.requests * factor } else { self.requests }
     }
 
-    /// One round, with these further words for redis-benchmark.
-    pub(crate) fn plan(&self, pipeline: u32, requests: u64, words: &str) -> Plan {
-        Plan { flags: format!("-P {pipeline} -c {} -n {requests} {words}", self.clients), requests }
+    /// Plans one round, with extra arguments for redis-benchmark.
+    pub(crate) fn plan(&self, pipeline: u32, requests: u64, args: &str) -> Plan {
+        Plan { flags: format!("-P {pipeline} -c {} -n {requests} {args}", self.clients), requests }
     }
 }
 
-/// Measures both sides in each round, each of them first in every other one: the first turn of a round may meet a machine that is
-/// still busy with the last one.
+/// Measures both sides in each round. They alternate in going first, because the first run of a round may
+/// find the machine still busy with the previous one.
 pub(crate) fn in_turn<S: Copy, T>(
     rounds: usize,
     sides: [S; 2],
@@ -78,14 +78,14 @@ pub(crate) fn in_turn<S: Copy, T>(
     Ok(found)
 }
 
-/// Of one value of each run, the one in the middle; zero of none.
+/// The median of `value` over all runs, or zero if there are none.
 pub(crate) fn median<T>(runs: &[T], value: impl Fn(&T) -> f64) -> f64 {
     let mut values: Vec<f64> = runs.iter().map(value).collect();
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
-/// Runs redis-benchmark once, with whatever listens on `port`. The CPU time is that of the processes `pids`, all together.
+/// Runs redis-benchmark once against `port`. The CPU time is the sum over the processes `pids`.
 pub(crate) fn measure(port: u16, pids: &[u32], plan: &Plan) -> Result<Measurement, String> {
     let cpu_time = || pids.iter().map(|&pid| cpu_time_nanos(pid)).sum::<Option<u64>>();
     let before = cpu_time();
@@ -98,7 +98,7 @@ pub(crate) fn measure(port: u16, pids: &[u32], plan: &Plan) -> Result<Measuremen
     })
 }
 
-/// Runs redis-benchmark once and returns how many requests it made in a second.
+/// Runs redis-benchmark once and returns the requests per second.
 pub(crate) fn run(port: u16, plan: &Plan) -> Result<f64, String> {
     let tool = redis_tool("redis-benchmark").ok_or("redis-benchmark is not installed")?;
     let output = Command::new(tool)

@@ -1,8 +1,8 @@
-//! The resident memory of a server that holds a known data set, as the system counts it: with the allocator's
-//! waste, the tables' spare room, and what the server takes when it is empty.
+//! The resident memory of a server with a known data set. It includes fragmentation, spare capacity of hash
+//! tables, and the memory of an empty server.
 //!
-//! Looked at twice: at once, and a moment later, because an allocator gives memory back to the system with
-//! some delay (what a table left behind when it grew is the largest part), and only while it has work.
+//! It is sampled at once and again after a delay. An allocator returns freed memory (mostly old hash tables)
+//! to the OS only after some time, and only while it is in use.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -26,8 +26,8 @@ pub(crate) struct Options {
     rounds: usize,
 }
 
-/// How long "later" is: longer than the allocator's delay of a second.
-const MOMENT: Duration = Duration::from_millis(2500);
+/// The time before the second sample. It is longer than the allocator's purge delay of one second.
+const DELAY: Duration = Duration::from_millis(2500);
 
 type Load = fn(&Server, u64);
 
@@ -62,7 +62,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     Ok(text + "\nRatios below 1.00 are in favour of ha-server.")
 }
 
-/// Lets a moment pass with hardly anything to do.
+/// Keeps the allocator lightly in use for [`DELAY`].
 fn idle(server: &Server) {
     let mut client = server.client();
     let never = || {
@@ -70,5 +70,5 @@ fn idle(server: &Server) {
         client.run("DEL scratch");
         None::<()>
     };
-    let _ = wait::find_within(MOMENT, never);
+    let _ = wait::find_within(DELAY, never);
 }

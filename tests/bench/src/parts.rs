@@ -1,7 +1,7 @@
-//! A full synchronisation, taken apart: what each part of it takes at the replica, by the times in its log.
+//! The duration of each phase of a full sync, from the timestamps in the replica's log.
 //!
-//! The replica holds as many keys as the master before it is told to follow, so that there is something to drop.
-//! Redis receives, drops its old data, and loads; ours loads what it receives beside its old data, and swaps.
+//! The replica starts with as many keys as the master, so that it has data to flush. Redis receives, flushes,
+//! and then loads. Our replica loads the snapshot next to its old data while receiving it, and then swaps.
 
 use std::fs;
 use std::path::PathBuf;
@@ -23,23 +23,23 @@ pub(crate) struct Options {
     /// Write the table for the book here: `book/src/traces/measured/NAME.json`.
     #[arg(long, requires_all = ["machine", "date"])]
     json: Option<PathBuf>,
-    /// What the book shall say of the machine.
+    /// A description of the machine, for the book.
     #[arg(long)]
     machine: Option<String>,
-    /// What day it is, for the book.
+    /// The date, for the book.
     #[arg(long)]
     date: Option<String>,
 }
 
-/// Milliseconds, in the order in which the parts follow each other:
+/// The phases of a full sync, in milliseconds:
 ///
 /// 1. asking: until the first byte of the snapshot;
-/// 2. transfer: the snapshot is made, sent and received; ours is loaded meanwhile;
-/// 3. flush: the old data are dropped, or put aside;
-/// 4. load: what was received is loaded, as far as it has not been already.
+/// 2. transfer: the snapshot is made, sent and received (our replica also loads it);
+/// 3. flush: the old data is deleted or swapped out;
+/// 4. load: the rest of the snapshot is loaded.
 type Parts = [f64; 4];
 
-/// Takes some synchronisations apart and returns the table.
+/// Measures several full syncs and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let mut rows = Vec::new();
     for &keys in &options.keys {
@@ -80,7 +80,7 @@ fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts, String> {
     };
     let asked = at("Connecting to MASTER")?;
     let begun = at("receiving ")?;
-    // Ours reads a snapshot while it arrives, and drops nothing before it is complete.
+    // Our replica loads the snapshot as it arrives, and deletes nothing before it is complete.
     let (flushing, loading) = match kind {
         Kind::Redis => (at("Flushing old data")?, at("Loading DB in memory")?),
         _ => (at("Swapping active DB")?, at("Swapping active DB")?),
@@ -98,7 +98,7 @@ fn time_of(line: &str) -> Option<f64> {
     Some(((hours * 60.0 + minutes) * 60.0 + seconds) * 1000.0)
 }
 
-/// The file that the book's press reads for `{{#table measured/NAME}}`.
+/// The file that the book reads for `{{#table measured/NAME}}`.
 fn json(options: &Options, rows: &[(u64, &str, Parts)], machine: &str, date: &str) -> String {
     let rows: Vec<String> = rows
         .iter()

@@ -1,6 +1,7 @@
-//! The longest pause that a snapshot of one large value causes, for a client that keeps writing to that value.
+//! The longest pause that a snapshot of one large value causes, for a client that keeps writing to that
+//! value.
 //!
-//! As in [`pressure`](crate::pressure), the time that a process waits for a processor does not count.
+//! As in [`pressure`](crate::pressure), time spent waiting for a CPU is subtracted.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::scope;
@@ -8,7 +9,7 @@ use std::thread::scope;
 use clap::{Args, ValueEnum};
 use system::{Server, wait};
 
-use crate::load::{self, each};
+use crate::load::{self, numbered};
 use crate::measure::{KINDS, in_turn, median};
 use crate::pressure::slowest_reply;
 use crate::report;
@@ -38,22 +39,22 @@ enum Type {
 impl Type {
     /// The command that adds element `number`, or changes it.
     fn write(self, number: u64) -> Vec<Vec<u8>> {
-        let (member, digits) = (each("member:", number, 9), |number| each("", number, 1));
+        let (member, digits) = (numbered("member:", number, 9), |number| numbered("", number, 1));
         let (name, arguments) = match self {
             Type::Zset => ("ZINCRBY", vec![digits(number), member]),
             Type::Hash => ("HINCRBY", vec![member, digits(number)]),
             Type::Set => ("SADD", vec![member]),
             Type::List => ("RPUSH", vec![member]),
-            Type::String => ("SETRANGE", vec![digits(100 * number), each("", number, 100)]),
+            Type::String => ("SETRANGE", vec![digits(100 * number), numbered("", number, 100)]),
         };
         [name.into(), "large".into()].into_iter().chain(arguments).collect()
     }
 }
 
 /// Makes a server take a snapshot, and waits for its end.
-type Occasion = fn(&Server);
+type Trigger = fn(&Server);
 
-const OCCASIONS: [(&str, Occasion); 4] = [
+const TRIGGERS: [(&str, Trigger); 4] = [
     ("BGSAVE", |server| in_background(server, "BGSAVE", "rdb_bgsave_in_progress")),
     ("BGREWRITEAOF", |server| in_background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")),
     ("diskless full sync", |server| full_sync(server, "yes")),
@@ -71,7 +72,7 @@ fn full_sync(master: &Server, diskless: &str) {
     Server::start_replica(master.kind(), master, &[]);
 }
 
-/// Measures each type on each occasion, and returns the table.
+/// Measures each type with each kind of snapshot, and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let mut rows = Vec::new();
     for &kind in &options.types {
@@ -79,14 +80,14 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
         for server in &servers {
             load::run(server, (0..options.members).map(|number| kind.write(number)));
         }
-        for (name, occasion) in OCCASIONS {
+        for (name, trigger) in TRIGGERS {
             let found = in_turn(options.rounds, servers.each_ref(), |server| {
                 // A prime stride spreads the writes over the whole value.
                 let write = |count| kind.write(count * 7919 % options.members);
                 let done = AtomicBool::new(false);
                 scope(|scope| {
                     let probe = scope.spawn(|| slowest_reply(server, &done, write));
-                    let snapshot = scope.spawn(|| occasion(server)).join();
+                    let snapshot = scope.spawn(|| trigger(server)).join();
                     done.store(true, Ordering::Relaxed);
                     snapshot.and(probe.join()).map_err(|_| format!("{name} failed:\n{}", server.log()))
                 })

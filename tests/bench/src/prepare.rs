@@ -1,14 +1,14 @@
-//! What a test of `redis-benchmark` finds: without it, pops would only meet keys that do not exist.
+//! Prepares the data for a test of `redis-benchmark`. Without it, pops would only hit missing keys.
 
 use system::Server;
 
-use crate::load::{each, run};
+use crate::load::{numbered, run};
 
 /// Elements in one command that fills a collection.
-const AT_ONCE: u64 = 100;
+const BATCH_SIZE: u64 = 100;
 
-/// Empties the collection that a test fills, and fills the one that it reads or empties, so that every one of
-/// the `requests` meets an element. Tests without a collection keep what earlier rounds have left.
+/// Empties the collection that a test fills, or fills the one that it reads or pops, so that all `requests`
+/// find an element. Other tests keep the data of earlier rounds.
 pub(crate) fn prepare(server: &Server, test: &str, requests: u64, keys: u64, size: usize) {
     let (command, key, count) = match test {
         "lpush" | "rpush" => ("RPUSH", "mylist", 0),
@@ -23,22 +23,22 @@ pub(crate) fn prepare(server: &Server, test: &str, requests: u64, keys: u64, siz
         _ => return,
     };
     run(server, std::iter::once(vec![b"DEL".to_vec(), key.into()]));
-    let fill = (0..count).step_by(AT_ONCE as usize).map(|first| {
-        let mut words = vec![command.as_bytes().to_vec(), key.as_bytes().to_vec()];
-        for number in first..(first + AT_ONCE).min(count) {
+    let fill = (0..count).step_by(BATCH_SIZE as usize).map(|first| {
+        let mut args = vec![command.as_bytes().to_vec(), key.as_bytes().to_vec()];
+        for number in first..(first + BATCH_SIZE).min(count) {
             match command {
-                "RPUSH" => words.push(vec![b'x'; size]),
-                "ZADD" => words.extend([number.to_string().into(), each("element:", number, 12)]),
-                _ => words.push(each("element:", number, 12)),
+                "RPUSH" => args.push(vec![b'x'; size]),
+                "ZADD" => args.extend([number.to_string().into(), numbered("element:", number, 12)]),
+                _ => args.push(numbered("element:", number, 12)),
             }
         }
-        words
+        args
     });
     run(server, fill);
 }
 
-/// The key as `redis-benchmark` names it; without `-r` it leaves its pattern as it is.
+/// A `SET` with the key names of `redis-benchmark`. Without `-r`, it uses the placeholder literally.
 fn set(number: u64, keys: u64, size: usize) -> Vec<Vec<u8>> {
-    let key = if keys == 0 { b"key:__rand_int__".to_vec() } else { each("key:", number, 12) };
+    let key = if keys == 0 { b"key:__rand_int__".to_vec() } else { numbered("key:", number, 12) };
     vec![b"SET".to_vec(), key, vec![b'x'; size]]
 }

@@ -1,8 +1,8 @@
-//! Work that piles up, on both servers at the same time: keys that live for a second and are written all the time, and a
-//! replica with a tenth of its master's memory.
+//! Expiry and eviction under load, on both servers at the same time: constant writes of keys with a TTL of
+//! one second, and a replica with a tenth of its master's memory.
 //!
-//! On a busy machine a reply may also be late because a process waits for a processor. The system counts that time; it is
-//! taken off here, for the server and for the client that asks.
+//! On a busy machine a reply may also be late because a process is waiting for a CPU. That time is
+//! subtracted, for both the server and the probing client.
 
 use std::fmt::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,7 +22,7 @@ pub(crate) struct Options {
     /// Keys written in a second. Each lives for a second.
     #[arg(long, default_value_t = 40_000)]
     rate: u64,
-    /// For how long.
+    /// The duration of each measurement.
     #[arg(long, default_value_t = 60)]
     seconds: u64,
     /// Mebibytes for the master with the replica; the replica has a tenth.
@@ -30,30 +30,30 @@ pub(crate) struct Options {
     master_memory: u64,
 }
 
-/// Between two pieces of writes, and between two questions of the client that looks for pauses.
+/// The pause between two batches of writes, and between two latency probes.
 const PAUSE: Duration = Duration::from_millis(1);
-/// Between two looks at the number of keys, or at the memory.
-const LOOK: Duration = Duration::from_millis(100);
+/// The interval at which the key count or the memory is sampled.
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What was seen of one server.
+/// The measurements of one server.
 #[derive(Default)]
-struct Seen {
-    /// Keys, or bytes, at each look.
+struct Stats {
+    /// Samples of the key count, or of the memory in bytes.
     size: Vec<f64>,
     /// The slowest reply, in milliseconds.
     slowest: f64,
     /// Seconds of processor time.
     cpu: f64,
-    /// Thousands of keys that were written in a second.
+    /// Thousands of keys written per second.
     written: f64,
 }
 
-impl Seen {
-    fn most(&self) -> f64 {
+impl Stats {
+    fn max(&self) -> f64 {
         self.size.iter().copied().fold(0.0, f64::max)
     }
 
-    fn usual(&self) -> f64 {
+    fn median(&self) -> f64 {
         median(&self.size, |size| *size)
     }
 }
@@ -61,15 +61,15 @@ impl Seen {
 /// Puts both servers under pressure and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let servers = KINDS.map(|kind| Server::start(kind, &[]));
-    let expiring = at_once(servers.each_ref(), |server| options.expire(server))?;
+    let expiring = concurrently(servers.each_ref(), |server| options.expire(server))?;
     drop(servers);
     let trees = KINDS.map(|kind| options.small_replica(kind));
-    let replicas = at_once(trees.each_ref(), |(master, replica)| options.overflow(master, replica))?;
+    let replicas = concurrently(trees.each_ref(), |(master, replica)| options.overflow(master, replica))?;
     Ok(options.table(&expiring, &replicas))
 }
 
-/// Does the same with both, at the same time.
-fn at_once<T: Sync>(both: [&T; 2], act: impl Fn(&T) -> Seen + Sync) -> Result<[Seen; 2], String> {
+/// Runs `act` on both sides concurrently.
+fn concurrently<T: Sync>(both: [&T; 2], act: impl Fn(&T) -> Stats + Sync) -> Result<[Stats; 2], String> {
     scope(|scope| {
         let running = both.map(|one| scope.spawn(|| act(one)));
         let [redis, ours] =
@@ -79,12 +79,12 @@ fn at_once<T: Sync>(both: [&T; 2], act: impl Fn(&T) -> Seen + Sync) -> Result<[S
 }
 
 impl Options {
-    /// Writes keys that live for a second, and looks how many there are.
-    fn expire(&self, server: &Server) -> Seen {
-        let mut look = server.client();
+    /// Writes keys with a TTL of one second, and samples the key count.
+    fn expire(&self, server: &Server) -> Stats {
+        let mut sample = server.client();
         let warm = Duration::from_secs(2);
         self.watch(server, server, &["PX", "1000"], 3, |begun| {
-            let Frame::Integer(keys) = look.run("DBSIZE") else { return None };
+            let Frame::Integer(keys) = sample.run("DBSIZE") else { return None };
             (begun > warm).then_some(keys as f64)
         })
     }
@@ -98,45 +98,45 @@ impl Options {
         (master, replica)
     }
 
-    /// Fills a master, and looks how much memory its replica uses.
-    fn overflow(&self, master: &Server, replica: &Server) -> Seen {
-        let mut look = replica.client();
-        self.watch(master, replica, &[], 200, |_| look.info("used_memory").parse().ok())
+    /// Fills a master, and samples the memory usage of its replica.
+    fn overflow(&self, master: &Server, replica: &Server) -> Stats {
+        let mut sample = replica.client();
+        self.watch(master, replica, &[], 200, |_| sample.info("used_memory").parse().ok())
     }
 
-    /// Writes to one server and watches another, or the same.
+    /// Writes to `written` and measures `watched`, which may be the same server.
     fn watch(
         &self,
         written: &Server,
         watched: &Server,
         options: &[&str],
         size: usize,
-        mut look: impl FnMut(Duration) -> Option<f64> + Send,
-    ) -> Seen {
+        mut sample: impl FnMut(Duration) -> Option<f64> + Send,
+    ) -> Stats {
         let done = AtomicBool::new(false);
         let cpu = || cpu_time_nanos(watched.pid()).unwrap_or_default() as f64 / 1e9;
         let before = cpu();
         let begun = now();
         scope(|scope| {
             let probing = scope.spawn(|| slowest_reply(watched, &done, |_| words("GET nothing")));
-            let looking = scope.spawn(|| {
+            let sampling = scope.spawn(|| {
                 let mut size = Vec::new();
                 while !done.load(Ordering::Relaxed) {
-                    size.extend(look(begun.elapsed()));
-                    park_timeout(LOOK);
+                    size.extend(sample(begun.elapsed()));
+                    park_timeout(SAMPLE_INTERVAL);
                 }
                 size
             });
             let written = self.write(written, options, size);
             done.store(true, Ordering::Relaxed);
-            let size = looking.join().expect("the server answers");
+            let size = sampling.join().expect("the server answers");
             let slowest = probing.join().expect("the server answers");
-            Seen { size, slowest, cpu: cpu() - before, written }
+            Stats { size, slowest, cpu: cpu() - before, written }
         })
     }
 
-    /// Writes at the wanted rate. If this falls behind, it catches up as long as there is time. Returns how many thousand
-    /// keys it has written in a second.
+    /// Writes at the configured rate, and catches up after a delay. Returns the achieved rate in thousands of
+    /// keys per second.
     fn write(&self, server: &Server, options: &[&str], size: usize) -> f64 {
         const OK: &[u8] = b"+OK\r\n";
         let mut client = server.client();
@@ -144,19 +144,19 @@ impl Options {
         let mut written = 0;
         while begun.elapsed() < end {
             let due = (self.rate as f64 * begun.elapsed().as_secs_f64()) as u64;
-            // A piece is small enough for one read of either server.
-            let piece = written..due.min(written + 400);
+            // A batch is small enough for a single read by either server.
+            let batch = written..due.min(written + 400);
             let value = "x".repeat(size);
             let mut bytes = Vec::new();
-            for key in piece.clone() {
+            for key in batch.clone() {
                 let name = format!("key:{key:012}");
                 let words = ["SET", &name, &value].into_iter().chain(options.iter().copied());
                 bytes.extend(format!("*{}\r\n", 3 + options.len()).into_bytes());
                 words.for_each(|word| bytes.extend(format!("${}\r\n{word}\r\n", word.len()).into_bytes()));
             }
-            written = piece.end;
+            written = batch.end;
             client.send(&bytes).expect("the server reads");
-            let replies = client.read_exactly(piece.count() * OK.len());
+            let replies = client.read_exactly(batch.count() * OK.len());
             assert!(replies.chunks(OK.len()).all(|reply| reply == OK), "a write was refused");
             if written == due {
                 park_timeout(PAUSE);
@@ -165,28 +165,30 @@ impl Options {
         written as f64 / begun.elapsed().as_secs_f64() / 1e3
     }
 
-    fn table(&self, expiring: &[Seen; 2], replicas: &[Seen; 2]) -> String {
+    fn table(&self, expiring: &[Stats; 2], replicas: &[Stats; 2]) -> String {
         let mut text = format!("{} keys a second, for {} seconds\n\n", self.rate, self.seconds);
         let mut rows = Vec::new();
-        let mut line =
-            |what, seen: &[Seen; 2], value: fn(&Seen) -> f64| rows.push((what, seen.each_ref().map(value)));
-        line("keys that live for 1 s: thousands/s", expiring, |seen| seen.written);
-        line("… thousands in memory", expiring, |seen| seen.usual() / 1e3);
-        line("… at most", expiring, |seen| seen.most() / 1e3);
-        line("… slowest reply, ms", expiring, |seen| seen.slowest);
-        line("… seconds of CPU time", expiring, |seen| seen.cpu);
-        line("replica of a larger master: thousands/s", replicas, |seen| seen.written);
-        line("… MiB in use", replicas, |seen| seen.usual() / 1048576.0);
-        line("… at most", replicas, |seen| seen.most() / 1048576.0);
-        line("… slowest reply, ms", replicas, |seen| seen.slowest);
-        line("… seconds of CPU time", replicas, |seen| seen.cpu);
+        let mut line = |what, stats: &[Stats; 2], value: fn(&Stats) -> f64| {
+            rows.push((what, stats.each_ref().map(value)))
+        };
+        line("keys that live for 1 s: thousands/s", expiring, |stats| stats.written);
+        line("… thousands in memory", expiring, |stats| stats.median() / 1e3);
+        line("… at most", expiring, |stats| stats.max() / 1e3);
+        line("… slowest reply, ms", expiring, |stats| stats.slowest);
+        line("… seconds of CPU time", expiring, |stats| stats.cpu);
+        line("replica of a larger master: thousands/s", replicas, |stats| stats.written);
+        line("… MiB in use", replicas, |stats| stats.median() / 1048576.0);
+        line("… at most", replicas, |stats| stats.max() / 1048576.0);
+        line("… slowest reply, ms", replicas, |stats| stats.slowest);
+        line("… seconds of CPU time", replicas, |stats| stats.cpu);
         text += &report::pairs(&rows, 1);
         let _ = write!(text, "\nThe replicas may use {:.1} MiB each.", self.master_memory as f64 / 10.0);
         text
     }
 }
 
-/// Sends one numbered command after the other. How long the slowest reply took, in milliseconds, less what both sides waited for a processor.
+/// Sends numbered commands until `done` is set. Returns the highest latency in milliseconds, minus the time
+/// that either side waited for a CPU.
 pub(crate) fn slowest_reply(
     server: &Server,
     done: &AtomicBool,
@@ -208,7 +210,7 @@ pub(crate) fn slowest_reply(
     slowest.as_secs_f64() * 1000.0
 }
 
-/// How long a thread was ready to run and did not, in nanoseconds. Zero where the system does not tell.
+/// How long a thread has waited for a CPU, in nanoseconds. Zero if the system does not report it.
 fn waited_nanos(path: &str) -> u64 {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     text.split(' ').nth(1).and_then(|nanos| nanos.parse().ok()).unwrap_or_default()

@@ -10,12 +10,12 @@ use crate::report::{self, Row};
 pub(crate) struct Options {
     #[command(flatten)]
     traffic: Traffic,
-    /// The servers behind are real ones, not ours.
+    /// Use redis-server, not ha-server, behind the proxies.
     #[arg(long)]
     with_redis: bool,
 }
 
-/// What is asked: a name, the command, its words for one key, and for how many keys.
+/// Each test: its name, the command, the arguments for one key, and the number of keys.
 const TESTS: [(&str, &str, &str, usize); 4] = [
     ("get", "GET", " key:__rand_int__", 1),
     ("set", "SET", " key:__rand_int__ xxx", 1),
@@ -35,12 +35,12 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     let ours = Proxy::start(ProxyKind::Ours, &[], &ports);
     let mut rows = Vec::new();
     for &pipeline in &options.traffic.pipelines {
-        for (test, command, words, keys) in TESTS {
+        for (test, command, args, keys) in TESTS {
             let requests = options.traffic.requests(pipeline, 5) / if keys > 1 { 5 } else { 1 };
             let plan = options.traffic.plan(
                 pipeline,
                 requests,
-                &format!("-r 100000 {command}{}", words.repeat(keys)),
+                &format!("-r 100000 {command}{}", args.repeat(keys)),
             );
             let found = in_turn(options.traffic.rounds, [&twemproxy, &ours], |proxy| {
                 measure(proxy.port(), &[proxy.pid()], &plan)

@@ -1,7 +1,7 @@
-//! Writes to a master that feeds replicas: how many a second, and the CPU time that one costs the master and
-//! all its replicas. Our master has our replicas, Redis's has Redis's.
+//! Write throughput of a master with replicas, and the CPU time per write on the master and on its replicas.
+//! Each master has replicas of its own kind.
 //!
-//! The CPU time is counted until the last replica has the last write, so that nothing is left for later.
+//! CPU time is counted until the last replica has applied the last write.
 
 use std::fmt::Write;
 
@@ -34,7 +34,7 @@ struct Star {
     replicas: Vec<Server>,
 }
 
-/// What one round gave, or the medians of several.
+/// The result of one round, or the medians of several.
 #[derive(Clone, Copy)]
 struct Round {
     requests_per_second: f64,
@@ -45,7 +45,7 @@ struct Round {
 
 impl Star {
     fn start(kind: Kind, replicas: usize) -> Star {
-        // A replica that falls behind for a moment stays: how far it is behind is not what is compared.
+        // Never disconnect a lagging replica: lag is not what is being compared.
         let flags = ["--client-output-buffer-limit", "replica 0 0 0"];
         let master = Server::start(kind, &flags);
         Star { replicas: (0..replicas).map(|_| Server::start_replica(kind, &master, &[])).collect(), master }
@@ -68,7 +68,7 @@ impl Star {
     }
 }
 
-/// Measures stars of every size and returns the table.
+/// Measures each number of replicas and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let mut text = format!(
         "{}: {} clients, values of {} bytes, {} keys, medians of {} rounds\n\n",
@@ -79,8 +79,8 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     for &replicas in &options.replicas {
         let stars = KINDS.map(|kind| Star::start(kind, replicas));
         for &pipeline in &options.traffic.pipelines {
-            let words = format!("-t {} -d {} -r {}", options.test, options.size, options.keys.max(1));
-            let plan = options.traffic.plan(pipeline, options.traffic.requests(pipeline, 5), &words);
+            let args = format!("-t {} -d {} -r {}", options.test, options.size, options.keys.max(1));
+            let plan = options.traffic.plan(pipeline, options.traffic.requests(pipeline, 5), &args);
             let found = in_turn(options.traffic.rounds, stars.each_ref(), |star| star.measure(&plan))?;
             let [redis, ours] = found.map(|rounds| medians(&rounds));
             eprintln!(

@@ -1,8 +1,7 @@
-//! The resident memory of a master whose replicas do not read: what waits for one of them, and for ten.
+//! The resident memory of a master with pending output for one stalled replica, and for ten.
 //!
-//! The replicas are connections that take their snapshot and then nothing more. The same few keys are
-//! overwritten, so that the data set stays as small as it was and all that grows is what waits. With it, the
-//! CPU time of the master for one such write.
+//! The replicas are connections that read their snapshot and then stop reading. The same few keys are
+//! overwritten, so only the pending output grows. The master's CPU time per write is measured too.
 
 use std::fmt::Write;
 
@@ -17,7 +16,7 @@ pub(crate) struct Options {
     /// Numbers of replicas.
     #[arg(long, value_delimiter = ',', default_value = "0,1,10")]
     replicas: Vec<u16>,
-    /// MiB to write while they do not read.
+    /// MiB to write while the replicas are stalled.
     #[arg(long, default_value_t = 128)]
     stream: u64,
     /// Bytes in a value.
@@ -28,9 +27,9 @@ pub(crate) struct Options {
     rounds: usize,
 }
 
-/// What one master showed.
-struct Seen {
-    /// MiB, with nothing written yet and with everything waiting.
+/// The measurements of one master.
+struct Stats {
+    /// Resident MiB before and after the writes.
     before: f64,
     after: f64,
     /// Microseconds of CPU time for one write.
@@ -45,24 +44,24 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     );
     text += "| replicas | redis: MiB before | after | grown | ours: MiB before | after | grown | ours / redis, after | redis µs CPU | ours µs CPU |\n";
     text += "|---------:|------------------:|------:|------:|-----------------:|------:|------:|--------------------:|-------------:|------------:|\n";
-    // For each number of replicas: Redis's memory in the end, and ours.
+    // The final memory of Redis and of our master, for each number of replicas.
     let mut ends: Vec<(u16, [f64; 2])> = Vec::new();
     for &replicas in &options.replicas {
         let found = in_turn(options.rounds, KINDS, |kind| measure(options, kind, replicas))?;
-        let [redis, ours] = found.map(|runs| Seen {
-            before: median(&runs, |seen| seen.before),
-            after: median(&runs, |seen| seen.after),
-            micros: median(&runs, |seen| seen.micros),
+        let [redis, ours] = found.map(|runs| Stats {
+            before: median(&runs, |stats| stats.before),
+            after: median(&runs, |stats| stats.after),
+            micros: median(&runs, |stats| stats.micros),
         });
         eprintln!("{replicas} replicas: {:.1} MiB, redis {:.1} MiB", ours.after, redis.after);
         let _ = write!(text, "| {replicas:>8} ");
-        for (seen, wide) in [(&redis, 17), (&ours, 16)] {
+        for (stats, wide) in [(&redis, 17), (&ours, 16)] {
             let _ = write!(
                 text,
                 "| {:>wide$.1} | {:>5.1} | {:>5.1} ",
-                seen.before,
-                seen.after,
-                seen.after - seen.before
+                stats.before,
+                stats.after,
+                stats.after - stats.before
             );
         }
         let ratio = ours.after / redis.after;
@@ -70,18 +69,20 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
         ends.push((replicas, [redis.after, ours.after]));
     }
     let mut with_replicas = ends.iter().filter(|(replicas, _)| *replicas > 0);
-    if let (Some((few, least)), Some((many, most))) = (with_replicas.next(), with_replicas.next_back()) {
+    if let (Some((few, with_few)), Some((many, with_many))) =
+        (with_replicas.next(), with_replicas.next_back())
+    {
         let _ = write!(
             text,
             "\nWith {many} replicas as with {few}, times: redis {:.2}, ours {:.2}.",
-            most[0] / least[0],
-            most[1] / least[1]
+            with_many[0] / with_few[0],
+            with_many[1] / with_few[1]
         );
     }
     Ok(text + "\nA replica costs memory by itself too: its connection has buffers for what it sends.")
 }
 
-fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Seen, String> {
+fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Stats, String> {
     let master = Server::start(kind, &["--client-output-buffer-limit", "replica 0 0 0"]);
     let connections: Vec<_> = (1..=replicas).map(|port| raw_replica(&master, port)).collect();
 
@@ -91,7 +92,7 @@ fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Seen, String>
     let value = vec![b'x'; options.size];
     load::run(
         &master,
-        (0..count).map(|nth| vec![b"SET".to_vec(), load::each("key:", nth % 100, 12), value.clone()]),
+        (0..count).map(|nth| vec![b"SET".to_vec(), load::numbered("key:", nth % 100, 12), value.clone()]),
     );
     let (after, cpu_after) = (resident(master.pid())?, cpu()?);
     let attached = master.info("connected_slaves");
@@ -99,5 +100,5 @@ fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Seen, String>
         return Err(format!("{attached} of {replicas} replicas are still attached:\n{}", master.log()));
     }
     drop(connections);
-    Ok(Seen { before, after, micros: (cpu_after - cpu_before) as f64 / 1000.0 / count as f64 })
+    Ok(Stats { before, after, micros: (cpu_after - cpu_before) as f64 / 1000.0 / count as f64 })
 }

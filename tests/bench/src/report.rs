@@ -11,7 +11,7 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    /// The medians of both sides' rounds. It prints a short line, since the rest still runs.
+    /// Takes the medians of both sides, and prints a progress line.
     pub(crate) fn new(test: &str, pipeline: u32, found: [Vec<Measurement>; 2]) -> Row {
         let [redis, ours] = found.map(|runs| Measurement::median(&runs));
         let row = Row { test: test.to_owned(), pipeline, redis, ours };
@@ -19,20 +19,20 @@ impl Row {
         row
     }
 
-    /// Ours by Redis's; above 1 we are faster.
+    /// Our throughput divided by Redis's. Above 1, ours is faster.
     fn speed(&self) -> f64 {
         self.ours.requests_per_second / self.redis.requests_per_second
     }
 
-    /// Redis's by ours; above 1 we need less.
-    fn thrift(&self) -> Option<f64> {
+    /// Redis's CPU time divided by ours. Above 1, ours needs less.
+    fn cpu_ratio(&self) -> Option<f64> {
         Some(self.redis.cpu_micros? / self.ours.cpu_micros?)
     }
 }
 
-/// All rows, aligned, in Markdown. `other` is who is measured beside ours, in five letters.
-pub(crate) fn table(rows: &[Row], how: &str, other: &str) -> String {
-    let mut text = format!("{how}\n\n");
+/// Formats the rows as a Markdown table. `other` names the other server in five characters.
+pub(crate) fn table(rows: &[Row], title: &str, other: &str) -> String {
+    let mut text = format!("{title}\n\n");
     text += &format!(
         "| test       |  -P | {other} req/s |  ours req/s | ratio | {other} µs CPU | ours µs CPU | ratio |\n"
     );
@@ -49,13 +49,13 @@ pub(crate) fn table(rows: &[Row], how: &str, other: &str) -> String {
             row.speed(),
             micros(row.redis.cpu_micros),
             micros(row.ours.cpu_micros),
-            micros(row.thrift()),
+            micros(row.cpu_ratio()),
         );
     }
     text + "\nRatios above 1.00 are in favour of ours."
 }
 
-/// Values of Redis and of ours with their ratio, with so many digits after the point, aligned, in Markdown.
+/// Formats pairs of values (Redis, ours) and their ratio as a Markdown table, with `digits` decimals.
 pub(crate) fn pairs(rows: &[(impl AsRef<str>, [f64; 2])], digits: usize) -> String {
     let width = rows.iter().map(|(what, _)| what.as_ref().chars().count()).max().unwrap_or_default();
     let mut text = format!("| {:<width$} |    redis |     ours | ratio |\n", "what");

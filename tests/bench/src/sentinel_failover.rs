@@ -1,9 +1,9 @@
-//! A failover as a client sees it: from the death of the master (`kill -9`) to the first write that somebody takes. Our
-//! nodes with our sentinels, Redis's with Redis's, with the same settings.
+//! Sentinel failover time as a client sees it: from `kill -9` of the master to the first successful write.
+//! Our nodes use our sentinels and Redis uses its own, with the same settings.
 //!
-//! In each round a new group is started: a master, two replicas and three sentinels, in Redis's own rhythm. When every
-//! sentinel knows everybody, the master is killed. The client then asks one sentinel after the other where the master is,
-//! and tries to write there, until it succeeds; that is what a Sentinel-aware client does after an error.
+//! Each round starts a master, two replicas and three sentinels with Redis's default periods. Once the
+//! sentinels have discovered all nodes, the master is killed. Like a Sentinel-aware client after an error,
+//! the client then asks each sentinel for the master and tries to write there, until it succeeds.
 
 use std::thread::park_timeout;
 use std::time::Duration;
@@ -19,15 +19,15 @@ pub(crate) struct Options {
     /// Rounds, each with a group of either kind.
     #[arg(long, default_value_t = 10)]
     rounds: usize,
-    /// How long the master must be silent to be down, in milliseconds.
+    /// `down-after-milliseconds`.
     #[arg(long, default_value_t = 1000)]
     down_after: u64,
-    /// How long a failover may take, in milliseconds. An election that nobody wins is repeated after twice that time.
+    /// `failover-timeout`, in milliseconds. An election without a winner is repeated after twice that time.
     #[arg(long, default_value_t = 10_000)]
     failover_timeout: u64,
 }
 
-/// Between two attempts of the client.
+/// The pause between two attempts of the client.
 const PAUSE: Duration = Duration::from_millis(5);
 
 /// Runs all rounds, and returns the table.
@@ -36,7 +36,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))
 }
 
-/// One failover, in milliseconds.
+/// Measures one failover, in milliseconds.
 fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let mut master = Server::start(kind, &[]);
     let _replicas = [(); 2].map(|()| Server::start_replica(kind, &master, &[]));
@@ -52,7 +52,7 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let dead = master.port();
     let killed = wait::now();
     master.kill();
-    let written = wait::find_within(wait::PATIENCE, || {
+    let written = wait::find_within(wait::TIMEOUT, || {
         let port = sentinels.iter().filter_map(Sentinel::master_port).find(|port| *port != dead);
         let written = port.is_some_and(|port| ask(port, "SET after 1") == Some(ok()));
         if !written {

@@ -1,5 +1,5 @@
-//! A full synchronisation: how long it takes from `REPLICAOF` until the replica's link is up, and how long
-//! the slowest reply of the master takes meanwhile. Our master with our replica, Redis's with Redis's.
+//! A full sync: the time from `REPLICAOF` until the link is up, and the master's highest latency meanwhile.
+//! Each master has a replica of its own kind.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{park_timeout, scope};
@@ -22,13 +22,13 @@ pub(crate) struct Options {
     rounds: usize,
 }
 
-/// Between two questions of the probing client: it is to notice a wait, not to be one.
+/// The pause between two probes, so that probing adds little load.
 const PAUSE: Duration = Duration::from_millis(1);
 
 #[derive(Clone, Copy)]
 struct Sync {
     seconds: f64,
-    /// Milliseconds.
+    /// The master's highest latency, in milliseconds.
     slowest: f64,
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     Ok(format!("{title}\n\n{}\nRatios below 1.00 are in favour of ha-server.", report::pairs(&rows, 2)))
 }
 
-/// One full synchronisation, with a client that asks the master all the time.
+/// Measures one full sync, while a client probes the master's latency.
 fn measure(master: &Server, keys: u64) -> Result<Sync, String> {
     let replica = Server::start(master.kind(), &[]);
     let mut probe = master.client();
@@ -70,10 +70,10 @@ fn measure(master: &Server, keys: u64) -> Result<Sync, String> {
         replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
         let mut client = replica.client();
         let up = || (client.info("master_link_status") == "up").then_some(());
-        let came = wait::find_within(wait::PATIENCE, up).map(|()| begun.elapsed());
-        // However it went: the other thread must end.
+        let elapsed = wait::find_within(wait::TIMEOUT, up).map(|()| begun.elapsed());
+        // Stop the probing thread even after a timeout.
         done.store(true, Ordering::Relaxed);
-        (came, probing.join())
+        (elapsed, probing.join())
     });
     let seconds = seconds.ok_or_else(|| format!("no link to the master:\n{}", replica.log()))?;
     if replica.size() != keys as i64 {

@@ -1,5 +1,5 @@
-//! Requests per second, and the server's CPU time for one request, with `redis-benchmark` as the client of
-//! both servers. Where the client is the limit, the second number still tells the servers apart.
+//! Requests per second and the server's CPU time per request, measured with `redis-benchmark`. If the client
+//! is the bottleneck, the CPU time still distinguishes the servers.
 
 use clap::Args;
 use system::{Kind, Server};
@@ -8,7 +8,7 @@ use crate::measure::{Plan, Traffic, in_turn, measure};
 use crate::prepare::prepare;
 use crate::report::{self, Row};
 
-/// What `redis-benchmark` runs when it is not told what to run.
+/// The default tests of `redis-benchmark`.
 const ALL: [&str; 19] = [
     "ping_inline",
     "ping_mbulk",
@@ -33,7 +33,7 @@ const ALL: [&str; 19] = [
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
-    /// The tests of redis-benchmark to run; `all`: those that it runs on its own.
+    /// The tests of redis-benchmark to run; `all` selects its default tests.
     #[arg(short = 't', long, value_delimiter = ',', default_value = "ping_mbulk,set,get,incr,mset")]
     tests: Vec<String>,
     #[command(flatten)]
@@ -89,7 +89,7 @@ impl Options {
         let requests = (requests / elements.map_or(1, |count| (count / 30).max(1))).max(1);
         let keys = if self.keys > 0 { format!("-r {}", self.keys) } else { String::new() };
         let command = match elements {
-            // By its name, the test would begin with as many LPUSHes, and we would count their time too.
+            // With `-t`, the test would start with as many LPUSHes, and their CPU time would be counted too.
             Some(count) => format!("LRANGE mylist 0 {}", count - 1),
             None => format!("-t {test}"),
         };

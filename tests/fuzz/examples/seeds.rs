@@ -1,5 +1,5 @@
-//! Makes the seeds anew with a real `redis-server`: `cargo run -p fuzz --example seeds`. What it does not
-//! make (past findings) stays as it is.
+//! Regenerates the seeds with a real `redis-server`: `cargo run -p fuzz --example seeds`. Other files (past
+//! findings) are left unchanged.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use core_types::{Frame, Rng, write_command};
 use system::{Client, Kind, Server, grammar, wait};
 
-/// Flags that keep collections in their large forms.
+/// Flags that disable the compact encodings.
 const LARGE: [&str; 10] = [
     "--hash-max-listpack-entries",
     "0",
@@ -36,13 +36,13 @@ fn main() {
     commands_and_replies();
 }
 
-fn keep(target: &str, name: &str, bytes: &[u8]) {
+fn save_seed(target: &str, name: &str, bytes: &[u8]) {
     let folder: PathBuf = Path::new(env!("CARGO_MANIFEST_DIR")).join("seeds").join(target);
     fs::create_dir_all(&folder).expect("the folder of the seeds");
     fs::write(folder.join(name), bytes).expect("a seed");
 }
 
-/// Something of every type and size.
+/// Writes values of every type and size.
 fn fill(client: &mut Client) {
     for command in [
         "SET text plain",
@@ -83,24 +83,24 @@ fn rdb_and_dumps(form: &str, flags: &[&str]) {
     fill(&mut client);
     client.run("SAVE");
     let file = fs::read(server.dir().join("dump.rdb")).expect("the file it has saved");
-    keep("rdb", &format!("redis-7.0-{form}.rdb"), &file);
+    save_seed("rdb", &format!("redis-7.0-{form}.rdb"), &file);
     let Frame::Array(keys) = client.run("KEYS *") else { panic!("KEYS answers with an array") };
     for key in &keys {
         let key = key.as_bytes().expect("a key");
         let Frame::Bulk(payload) = client.call(&[b"DUMP".as_slice(), key]) else { continue };
-        // The target puts the version and the checksum behind it.
+        // Strip the version and the checksum, which the fuzz target appends.
         let body = &payload[..payload.len() - 10];
-        keep("dump", &format!("redis-7.0-{form}-{}", String::from_utf8_lossy(key)), body);
+        save_seed("dump", &format!("redis-7.0-{form}-{}", String::from_utf8_lossy(key)), body);
         if key == b"text" {
-            keep("dump", "redis-7.0-with-checksum", &payload);
+            save_seed("dump", "redis-7.0-with-checksum", &payload);
         }
         if key.starts_with(b"many") || key.starts_with(b"long") || key == b"words" {
-            keep_alone(&format!("one-{form}-{}", String::from_utf8_lossy(key)), body);
+            save_as_rdb(&format!("one-{form}-{}", String::from_utf8_lossy(key)), body);
         }
     }
 }
 
-/// Forms that Redis 7.0 reads and does not write, and one of 7.2.
+/// Encodings that Redis 7.0 reads but does not write, and one from 7.2.
 fn older_forms() {
     let list = ziplist(&[b"\xf6", b"\x03two", b"\xfe\x80"]);
     let pairs = ziplist(&[b"\x03one", b"\xf2", b"\x03two", b"\x032.5"]);
@@ -117,8 +117,8 @@ fn older_forms() {
         ("set-listpack", 20, string(listpack)),
     ] {
         let value = [vec![kind], body].concat();
-        keep("dump", &format!("older-{name}"), &value);
-        keep_alone(&format!("older-{name}"), &value);
+        save_seed("dump", &format!("older-{name}"), &value);
+        save_as_rdb(&format!("older-{name}"), &value);
     }
     let library = string(b"#!lua name=a\n");
     let module_aux = b"\xf7\x81\0\0\0\0\0\0\0\x05\x02\x01\x03abcd\x04abcdefgh\x05\x01x\x00";
@@ -130,15 +130,15 @@ fn older_forms() {
         key,
         b"\xfe\x01\xfb\x01\x00\x00\xc0\x01\xc0\x02\xff",
     ];
-    keep("rdb", "opcodes.rdb", &[&file.concat(), &[0; 8][..]].concat());
+    save_seed("rdb", "opcodes.rdb", &[&file.concat(), &[0; 8][..]].concat());
 }
 
-/// What Redis 8.8 and Valkey 9 write that those before them do not, as far as it can be read.
+/// The readable additions of Redis 8.8 and Valkey 9.
 fn newer_forms() {
     let fields = string(b"\x15\0\0\0\x06\0\x81b\x02\x02\x01\x00\x01\x81a\x02\x01\x01\x00\x01\xff");
     let expiry = b"\x79\xe1\x74\xa2\xa2\x01\0\0";
     let hash = [&b"\x19"[..], expiry, &fields].concat();
-    keep("dump", "newer-hash-whose-fields-stay", &hash);
+    save_seed("dump", "newer-hash-whose-fields-stay", &hash);
     let no_import = b"\xfa\x10cluster-asm-task\x00";
     let slot = b"\xfe\x00\xfb\x02\x00\xf4\x6d\xae\x01\x00";
     let metadata = b"\xf3\x02\x01abc\x02\x07\x00\x09abc\x05\x01x\x00";
@@ -153,17 +153,17 @@ fn newer_forms() {
         &hash[1..],
         b"\xff",
     ];
-    keep("rdb", "newer-redis.rdb", &[&file.concat(), &[0; 8][..]].concat());
+    save_seed("rdb", "newer-redis.rdb", &[&file.concat(), &[0; 8][..]].concat());
     let file = b"VALKEY080\xfa\x0avalkey-ver\x059.1.0\xfe\x00\xfb\x01\x00\xfa\x09slot-info\x0715495,1\x00\x01k\x01v\xff";
-    keep("rdb", "newer-valkey.rdb", &[&file[..], &[0; 8]].concat());
+    save_seed("rdb", "newer-valkey.rdb", &[&file[..], &[0; 8]].concat());
 }
 
-/// A string of up to 63 bytes as it stands in a file.
+/// Encodes a string of up to 63 bytes for an RDB file.
 fn string(bytes: &[u8]) -> Vec<u8> {
     [&[bytes.len() as u8], bytes].concat()
 }
 
-/// A ziplist of elements that are encoded already, each less than 254 bytes.
+/// Builds a ziplist from encoded elements of less than 254 bytes each.
 fn ziplist(elements: &[&[u8]]) -> Vec<u8> {
     let (mut body, mut before, mut last) = (Vec::new(), 0, 10);
     for element in elements {
@@ -177,14 +177,14 @@ fn ziplist(elements: &[&[u8]]) -> Vec<u8> {
     [&total.to_le_bytes()[..], &last.to_le_bytes(), &count.to_le_bytes(), &body, &[0xff]].concat()
 }
 
-/// A file with nothing but this value: small, so that changes meet what matters.
-fn keep_alone(name: &str, value: &[u8]) {
+/// Saves an RDB file with only this value, so that most mutations hit the value.
+fn save_as_rdb(name: &str, value: &[u8]) {
     let (kind, body) = value.split_at(1);
     let file = [b"REDIS0010", kind, b"\x01k", body, b"\xff", &[0; 8]].concat();
-    keep("rdb", &format!("{name}.rdb"), &file);
+    save_seed("rdb", &format!("{name}.rdb"), &file);
 }
 
-/// Manifest, base and increment, with a transaction and what the grammar makes up.
+/// Saves a manifest, a base file and an increment, with a transaction and generated commands.
 fn aof(form: &str, flags: &[&str]) {
     let more = ["--appendonly", "yes", "--aof-timestamp-enabled", "yes"];
     let server = Server::start(Kind::Redis, &[flags, &more].concat());
@@ -207,26 +207,26 @@ fn aof(form: &str, flags: &[&str]) {
     let read = |end: &str| fs::read(folder.join(format!("appendonly.aof.{end}"))).expect("a part");
     let manifest = read("manifest");
     let parts = [read("2.base.rdb"), read("2.incr.aof")];
-    keep(
+    save_seed(
         "aof",
         &format!("redis-7.0-{form}"),
-        &[&manifest, &parts[0], &parts[1]].map(Vec::as_slice).join(BORDER),
+        &[&manifest, &parts[0], &parts[1]].map(Vec::as_slice).join(SEPARATOR),
     );
-    // Increments are commands, and so the same for both forms.
+    // Increments hold commands, so they are the same for both encodings.
     if flags.is_empty() {
         let few = &parts[1][..parts[1].len().min(700)];
-        keep("aof", &format!("cut-off-{form}"), few);
-        keep(
+        save_seed("aof", &format!("cut-off-{form}"), few);
+        save_seed(
             "aof",
             &format!("two-increments-{form}"),
-            &[b"", b"", few, few].map(<[u8]>::to_vec).join(BORDER),
+            &[b"", b"", few, few].map(<[u8]>::to_vec).join(SEPARATOR),
         );
     }
 }
 
-const BORDER: &[u8] = b"\n%%\n";
+const SEPARATOR: &[u8] = b"\n%%\n";
 
-/// What a client sends and what a server answers, in both protocols.
+/// Saves commands and replies in both protocols.
 fn commands_and_replies() {
     let server = Server::start(Kind::Redis, &[]);
     let mut client = server.client();
@@ -236,9 +236,9 @@ fn commands_and_replies() {
     for protocol in ["2", "3"] {
         client.run(&format!("HELLO {protocol}"));
         for (_, pattern) in grammar::PATTERNS {
-            let words = grammar::make(pattern, &mut rng);
+            let args = grammar::make(pattern, &mut rng);
             let mut bytes = BytesMut::new();
-            write_command(&mut bytes, words.iter().map(Vec::as_slice));
+            write_command(&mut bytes, args.iter().map(Vec::as_slice));
             client.send(&bytes).expect("the server reads");
             client.send(b"PING\r\n").expect("the server reads");
             let reply = client.read_until(b"+PONG\r\n");
@@ -247,9 +247,9 @@ fn commands_and_replies() {
                 replies.extend_from_slice(&reply);
             }
         }
-        keep("commands", &format!("grammar-{protocol}"), &all.split_to(all.len().min(6000)));
+        save_seed("commands", &format!("grammar-{protocol}"), &all.split_to(all.len().min(6000)));
         all.clear();
-        keep("replies", &format!("resp{protocol}"), &replies.split_to(replies.len().min(6000)));
+        save_seed("replies", &format!("resp{protocol}"), &replies.split_to(replies.len().min(6000)));
         replies.clear();
     }
     for (name, bytes) in [
@@ -259,7 +259,7 @@ fn commands_and_replies() {
         ("claims", b"*3\r\n$536870912\r\n"),
         ("many", b"*2147483647\r\n$1\r\na\r\n$1\r\nb\r\n"),
     ] {
-        keep("commands", name, bytes);
+        save_seed("commands", name, bytes);
     }
     for (name, bytes) in [
         (
@@ -272,6 +272,6 @@ fn commands_and_replies() {
         ("deep", b"*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n*1\r\n:1\r\n"),
         ("claims", b"*2147483647\r\n$2147483647\r\nabc"),
     ] {
-        keep("replies", name, bytes);
+        save_seed("replies", name, bytes);
     }
 }

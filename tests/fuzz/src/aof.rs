@@ -1,8 +1,8 @@
-//! The append-only file: its manifest, its base and its increments, as a node reads them at its start.
+//! Fuzzes the loading of an append-only file: its manifest, base and increments.
 //!
-//! An input is several files, divided by lines `%%`: the manifest and then the parts in the order in which
-//! they are asked for. If the manifest is empty, or there is nothing but one file, it names what there is: an
-//! increment that is alone, or a base and increments.
+//! An input holds several files, separated by `%%` lines: the manifest, then the parts in the order in which
+//! the node reads them. If the manifest is empty or there is only one file, a manifest is generated: for a
+//! single increment, or for a base and increments.
 
 use std::collections::BTreeMap;
 
@@ -11,57 +11,57 @@ use keyspace::Keyspace;
 use node::config::Config;
 use node::{Effect, FileEffect, FileEvent, FileId, Node};
 
-use crate::{Pieces, bounded, every_way, rdb};
+use crate::{Pieces, bounded, in_all_chunkings, rdb};
 
-/// Commands that give much for few bytes, and are meant to: they are left out, in any spelling.
-const GENEROUS: [&str; 3] = ["setrange", "setbit", "sort"];
+/// Commands that may legitimately allocate much for a short input. Inputs that contain them are skipped.
+const AMPLIFYING: [&str; 3] = ["setrange", "setbit", "sort"];
 
 /// Reads `data` as the files of an append-only file.
 ///
 /// # Panics
-/// If a promise is broken: see the crate's documentation.
+/// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
     let lower = data.to_ascii_lowercase();
-    if GENEROUS.iter().any(|name| lower.windows(name.len()).any(|window| window == name.as_bytes())) {
+    if AMPLIFYING.iter().any(|name| lower.windows(name.len()).any(|window| window == name.as_bytes())) {
         return;
     }
     let mut disk = Disk::new(data);
-    let outcome = bounded(data.len(), rdb::FACTOR, || every_way(data, |pieces| disk.start(&pieces)));
+    let outcome = bounded(data.len(), rdb::FACTOR, || in_all_chunkings(data, |pieces| disk.start(&pieces)));
     if let (None, Some((name, length))) = (outcome.exit, &outcome.truncated) {
         disk.truncate(name, *length);
-        let again = every_way(&[], |pieces| disk.start(&pieces));
+        let again = in_all_chunkings(&[], |pieces| disk.start(&pieces));
         assert_eq!((again.exit, &again.truncated), (None, &None), "it was cut off once: {:?}", again.log);
         assert_eq!(again.keyspace, outcome.keyspace, "loaded again (left), and the first time (right)");
     }
 }
 
-/// What became of a start.
+/// The result of starting a node.
 #[derive(Debug, PartialEq)]
 struct Outcome {
     exit: Option<i32>,
     log: Vec<String>,
-    /// The file that is to be cut off, and behind how many bytes.
+    /// The file that the node asked to truncate, and the new length.
     truncated: Option<(String, u64)>,
-    /// Empty if the process ends.
+    /// Empty if the node exits.
     keyspace: Keyspace,
 }
 
 struct Disk {
     manifest: Vec<u8>,
     parts: Vec<Vec<u8>>,
-    /// Which part a name stands for: parts are given out as they are asked for.
+    /// The part for each file name, assigned in the order of first use.
     names: BTreeMap<String, usize>,
 }
 
-const BORDER: &[u8] = b"\n%%\n";
+const SEPARATOR: &[u8] = b"\n%%\n";
 
 impl Disk {
     fn new(data: &[u8]) -> Disk {
         let mut parts = Vec::new();
         let mut rest = data;
-        while let Some(at) = rest.windows(BORDER.len()).position(|window| window == BORDER) {
+        while let Some(at) = rest.windows(SEPARATOR.len()).position(|window| window == SEPARATOR) {
             parts.push(rest[..at].to_vec());
-            rest = &rest[at + BORDER.len()..];
+            rest = &rest[at + SEPARATOR.len()..];
         }
         parts.push(rest.to_vec());
         let mut manifest = if parts.len() == 1 { Vec::new() } else { parts.remove(0) };
@@ -73,7 +73,7 @@ impl Disk {
                     .extend_from_slice(format!("file part.{number} seq {number} type {kind}\n").as_bytes());
             }
         }
-        // The border has taken the end of the last line.
+        // The separator has consumed the last newline.
         if manifest.last().is_some_and(|byte| *byte != b'\n') {
             manifest.push(b'\n');
         }
@@ -95,7 +95,7 @@ impl Disk {
         self.parts[part.expect("it was read")].truncate(length as usize);
     }
 
-    /// Starts a node on these files, which it gets cut as `pieces` are.
+    /// Starts a node on these files, split into chunks like `pieces`.
     fn start(&mut self, pieces: &Pieces<'_>) -> Outcome {
         let config = Config::from_text("appendonly yes\ndatabases 4").expect("a good configuration");
         let mut node = Node::with_files(config, 1, NOW);
@@ -104,7 +104,7 @@ impl Disk {
             match effect {
                 Effect::Log { text, .. } => log.push(text),
                 Effect::Exit { code } => exit = exit.or(Some(code)),
-                Effect::File(FileEffect::Read { file, name }) => self.give(&mut node, file, &name, pieces),
+                Effect::File(FileEffect::Read { file, name }) => self.feed(&mut node, file, &name, pieces),
                 Effect::File(FileEffect::Truncate { name, length }) => truncated = Some((name, length)),
                 Effect::File(FileEffect::Append { file, bytes, .. } | FileEffect::Record { file, bytes }) => {
                     node.file_event(NOW, file, FileEvent::Written(bytes.len()));
@@ -122,7 +122,7 @@ impl Disk {
         Outcome { exit, log, truncated, keyspace }
     }
 
-    fn give(&mut self, node: &mut Node, file: FileId, name: &str, pieces: &Pieces<'_>) {
+    fn feed(&mut self, node: &mut Node, file: FileId, name: &str, pieces: &Pieces<'_>) {
         let Some(bytes) = self.read(name) else {
             return node.file_event(NOW, file, FileEvent::Missing);
         };

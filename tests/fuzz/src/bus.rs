@@ -1,40 +1,39 @@
-//! What another node, or whoever connects to the bus, sends.
+//! Fuzzes the decoder of the cluster bus.
 
 use ::bus::{Arrival, BadStream, Body, Decoder, Extension, Packet, encode};
 use bytes::BytesMut;
 
-use crate::{Pieces, bounded, every_way};
+use crate::{Pieces, bounded, in_all_chunkings};
 
-/// The longest message that the targets' decoder takes.
-const MOST: u64 = 4096;
+/// The decoder's limit on packet size.
+const MAX_PACKET: u64 = 4096;
 
-/// Bytes of memory for a byte of input: a packet is kept once, and written again once.
+/// Allowed bytes of memory per input byte: a packet is stored once and re-encoded once.
 const FACTOR: usize = 64;
 
-/// Reads `data` as a connection of the bus, and as one packet. What is a packet is written again, and read again it is
-/// the same.
+/// Decodes `data` as a bus stream and as a single packet. Each valid packet must survive a round trip.
 ///
 /// # Panics
-/// If a promise is broken: see the crate's documentation.
+/// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
     bounded(data.len(), FACTOR, || {
-        let (arrivals, _) = every_way(data, decode);
+        let (arrivals, _) = in_all_chunkings(data, decode);
         for arrival in &arrivals {
             if let Arrival::Packet(bytes) = arrival
                 && let Ok(packet) = Packet::parse(bytes)
             {
-                write_again(&packet);
+                round_trip(&packet);
             }
         }
         if let Ok(packet) = Packet::parse(data) {
-            write_again(&packet);
+            round_trip(&packet);
         }
     });
 }
 
-/// Everything that arrives, and what was wrong with what follows.
+/// Returns everything that was decoded, and the error that ended decoding.
 fn decode(pieces: Pieces<'_>) -> (Vec<Arrival>, Option<BadStream>) {
-    let (mut decoder, mut arrivals) = (Decoder::new(MOST), Vec::new());
+    let (mut decoder, mut arrivals) = (Decoder::new(MAX_PACKET), Vec::new());
     for piece in pieces {
         decoder.feed(piece);
         loop {
@@ -48,12 +47,12 @@ fn decode(pieces: Pieces<'_>) -> (Vec<Arrival>, Option<BadStream>) {
     (arrivals, None)
 }
 
-fn write_again(packet: &Packet<'_>) {
+fn round_trip(packet: &Packet<'_>) {
     let mut out = BytesMut::new();
     let header = &packet.header;
     match packet.body {
         Body::Beat(beat) => {
-            // What is not understood is not sent on.
+            // Unknown extensions are not re-encoded.
             let known = beat.extensions.iter().filter(|one| !matches!(one, Extension::Other(_)));
             let extensions: Vec<Extension<'_>> = known.collect();
             encode::beat(&mut out, packet.kind, header, beat.gossip.iter(), &extensions);

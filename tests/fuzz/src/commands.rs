@@ -1,13 +1,13 @@
-//! RESP as a server reads it: commands, in arrays or inline.
+//! Fuzzes the server's RESP decoder: commands as arrays or inline.
 
 use bytes::BytesMut;
 use core_types::write_command;
 use solution_0::{CommandDecoder, Limits, ProtocolError};
 
-use crate::{Pieces, bounded, every_way};
+use crate::{Pieces, bounded, in_all_chunkings};
 
-/// Bytes of memory for a byte of input: an empty argument (`$0\r\n\r\n`) is six bytes, and becomes a span of
-/// sixteen and an owned argument here.
+/// Allowed bytes of memory per input byte: an empty argument (`$0\r\n\r\n`) is six bytes, and becomes a
+/// 16-byte span and an owned argument here.
 const FACTOR: usize = 64;
 
 type Command = Vec<Vec<u8>>;
@@ -15,20 +15,21 @@ type Command = Vec<Vec<u8>>;
 /// Limits that small inputs can reach.
 const NARROW: Limits = Limits { inline: 40, multibulk: 6, bulk: 30, authenticated: true };
 
-/// Reads `data` as what a client sent.
+/// Decodes `data` as a client's input.
 ///
 /// # Panics
-/// If a promise is broken: see the crate's documentation.
+/// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
     for limits in [Limits::DEFAULT, Limits::UNAUTHENTICATED, NARROW] {
-        let (commands, _) = bounded(data.len(), FACTOR, || every_way(data, |pieces| decode(pieces, &limits)));
+        let (commands, _) =
+            bounded(data.len(), FACTOR, || in_all_chunkings(data, |pieces| decode(pieces, &limits)));
         for command in commands.iter().filter(|command| !command.is_empty()) {
-            write_and_read(command);
+            round_trip(command);
         }
     }
 }
 
-/// Every command, and what was wrong with what follows.
+/// Returns all commands, and the error that ended decoding.
 fn decode(pieces: Pieces<'_>, limits: &Limits) -> (Vec<Command>, Option<ProtocolError>) {
     let (mut decoder, mut buffer, mut commands) = (CommandDecoder::new(), Vec::new(), Vec::new());
     for piece in pieces {
@@ -48,8 +49,8 @@ fn decode(pieces: Pieces<'_>, limits: &Limits) -> (Vec<Command>, Option<Protocol
     (commands, None)
 }
 
-/// What a client would send for this command is this command.
-fn write_and_read(command: &Command) {
+/// Checks that a command is unchanged after encoding and decoding.
+fn round_trip(command: &Command) {
     let mut bytes = BytesMut::new();
     write_command(&mut bytes, command.iter().map(Vec::as_slice));
     let mut decoder = CommandDecoder::new();

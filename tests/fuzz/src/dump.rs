@@ -1,4 +1,4 @@
-//! Payloads of `RESTORE`, as a client or a migration sends them.
+//! Fuzzes the payload of `RESTORE`.
 
 use bytes::BytesMut;
 use core_types::{Frame, Millis, write_command};
@@ -9,7 +9,7 @@ use solution_0::FrameDecoder;
 
 use crate::{bounded, rdb};
 
-/// Commands that read a value or change it, each for a type; the others answer that it is the wrong one.
+/// Commands that read or change a value. Those for other types reply `WRONGTYPE`.
 const COMMANDS: &[&str] = &[
     "TYPE key",
     "OBJECT ENCODING key",
@@ -48,13 +48,13 @@ const COMMANDS: &[&str] = &[
     "ZREMRANGEBYRANK key -1 -1",
 ];
 
-/// The version that is put behind a payload: that of Redis 8.8, which has all types of those before.
+/// The RDB version appended to a payload. It is that of Redis 8.8, which includes all older types.
 pub const VERSION: u16 = 14;
 
-/// Reads `data` as a payload, and as one whose version and checksum are still to be put behind it.
+/// Restores `data` as it is, and again with a valid version and checksum appended.
 ///
 /// # Panics
-/// If a promise is broken: see the crate's documentation.
+/// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
     check_payload(data);
     let mut payload = [data, &VERSION.to_le_bytes()].concat();
@@ -101,14 +101,14 @@ impl Session {
     }
 
     fn run(&mut self, command: &str) -> Frame {
-        let words: Vec<&[u8]> = command.split(' ').map(str::as_bytes).collect();
-        self.call(&words)
+        let args: Vec<&[u8]> = command.split(' ').map(str::as_bytes).collect();
+        self.call(&args)
     }
 
-    /// The one reply to a command.
-    fn call(&mut self, words: &[&[u8]]) -> Frame {
+    /// Runs a command, which must get exactly one reply.
+    fn call(&mut self, args: &[&[u8]]) -> Frame {
         let mut bytes = BytesMut::new();
-        write_command(&mut bytes, words.iter().copied());
+        write_command(&mut bytes, args.iter().copied());
         self.node.receive(Session::NOW, self.client, &bytes);
         let mut reply = BytesMut::from(self.node.pending(self.client));
         self.node.sent(Session::NOW, self.client, reply.len());
@@ -117,7 +117,7 @@ impl Session {
         frame.expect("a command is answered")
     }
 
-    /// What `DUMP` gives of the value, if it is still there, is taken by `RESTORE`, and is the same value.
+    /// Checks that the value, if it still exists, is unchanged after `DUMP` and `RESTORE`.
     fn restore_copy(&mut self) {
         let dumped = self.run("DUMP key");
         let Some(payload) = dumped.as_bytes() else { return };

@@ -1,38 +1,39 @@
-//! Fuzz targets: whatever bytes come from outside, they are an answer or an error.
+//! Fuzz targets: any input must lead to a result or an error, never to a panic.
 //!
-//! Each module is one target, a function `check` that takes any bytes and panics if a promise is broken:
+//! Each module is one target, with a function `check` that takes any bytes and panics if a property is
+//! violated:
 //!
-//! | target | what reads the bytes | what must hold besides |
+//! | target | input | additional property |
 //! |---|---|---|
-//! | [`commands`] | a server: RESP from a client | written again and read again, a command is the same |
-//! | [`replies`] | a client: RESP from a server | |
-//! | [`rdb`] | a node at its start, and a replica | what was loaded, saved and loaded again is the same |
-//! | [`aof`] | a node at its start: manifest, base, increments | what a crash cut off is cut off once |
-//! | [`mod@bus`] | a node of a cluster: packets of the bus | written again and read again, a packet is the same |
-//! | [`mod@dump`] | `RESTORE` | commands work on the value; dumped and restored it is the same |
+//! | [`commands`] | RESP from a client | a command survives a round trip |
+//! | [`replies`] | RESP from a server | |
+//! | [`rdb`] | a snapshot, at startup or from a master | loaded data survives saving and loading |
+//! | [`aof`] | manifest, base and increments | a torn tail is truncated only once |
+//! | [`mod@bus`] | packets of the cluster bus | a packet survives a round trip |
+//! | [`mod@dump`] | a `RESTORE` payload | commands work on the value, and it survives a round trip |
 //!
-//! For all of them: *chunks do not matter* (at once, byte by byte, in random pieces: one result), and *a
-//! length is a claim* (memory stays in proportion to what has arrived: [`bounded`]). That nothing runs for
-//! ever is for the fuzzer to watch.
+//! In all targets, the result must not depend on how the input is split into chunks, and memory must stay
+//! proportional to the bytes received, whatever lengths they declare ([`bounded`]). The fuzzer detects hangs.
 //!
 //! # How to run them
 //!
-//! `cargo test -p fuzz` sends the files in `seeds/` and a few thousand mutations of each through their
-//! target; no tool is needed. For a search that is led by what the code does with its input:
+//! `cargo test -p fuzz` runs each file in `seeds/`, and mutations of it, through its target. It needs no
+//! other tool. For coverage-guided fuzzing:
 //!
 //! ```console
 //! $ cargo install cargo-fuzz
 //! $ cd tests/fuzz
 //! $ mkdir -p corpus/rdb
-//! $ FUZZ_TARGET=rdb cargo fuzz run --fuzz-dir . --sanitizer none check corpus/rdb seeds/rdb -- -timeout=5 -max_total_time=600
+//! $ export FUZZ_TARGET=rdb
+//! $ cargo fuzz run --fuzz-dir . -s none check corpus/rdb seeds/rdb -- -timeout=5 -max_total_time=600
 //! ```
 //!
-//! `--sanitizer none` works on stable Rust: there is no unsafe code here for a sanitizer to look at. A finding
-//! is left in `artifacts/`, and `FUZZ_TARGET=rdb cargo run -p fuzz -- FILE` repeats it without any tool. Its place
-//! is then in `seeds/`, for ever.
+//! `-s none` (no sanitizer) works on stable Rust, and the parsers have no unsafe code. Findings are written
+//! to `artifacts/`, and `FUZZ_TARGET=rdb cargo run -p fuzz -- FILE` replays one. Add it to `seeds/` as a
+//! regression test.
 //!
-//! `cargo run -p fuzz --example seeds` makes the seeds anew with a real `redis-server`. Those of `bus` are the packets
-//! that the tests of the crate `bus` have captured.
+//! `cargo run -p fuzz --example seeds` regenerates the seeds with a real `redis-server`. The seeds of `bus`
+//! are packets captured by the tests of the crate `bus`.
 
 pub mod aof;
 pub mod bus;
@@ -46,7 +47,7 @@ pub mod replies;
 
 pub use memory::bounded;
 pub use mutate::mutate;
-pub use pieces::{Pieces, every_way};
+pub use pieces::{Pieces, in_all_chunkings};
 
 /// A target: its name, which is also that of its folder in `seeds/`, and its function.
 pub type Target = (&'static str, fn(&[u8]));

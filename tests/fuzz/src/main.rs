@@ -1,4 +1,5 @@
-//! Runs the target that `FUZZ_TARGET` names: under the fuzzer if `cargo fuzz` has built it, otherwise with the files that it is given.
+//! Runs the target named by `FUZZ_TARGET`: under the fuzzer if built by `cargo fuzz`, otherwise on the given
+//! files.
 
 #![cfg_attr(fuzzing, no_main)]
 
@@ -17,7 +18,7 @@ static CHECK: LazyLock<fn(&[u8])> = LazyLock::new(|| {
 #[cfg(fuzzing)]
 libfuzzer_sys::fuzz_target!(|data: &[u8]| CHECK(data));
 
-/// Ends with the panic of the first file that breaks a promise.
+/// Panics at the first file that violates a property.
 #[cfg(not(fuzzing))]
 fn main() {
     if std::env::args().len() < 2 {

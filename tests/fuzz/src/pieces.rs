@@ -3,16 +3,16 @@ use core_types::Rng;
 /// Inputs up to this length are also tried byte by byte.
 const SHORT: usize = 2048;
 
-/// Cuts bytes into pieces. The cuts follow from the bytes, so that a finding is found again.
+/// Splits bytes into chunks. The splits are derived from the bytes, so that findings are reproducible.
 #[derive(Debug)]
 pub struct Pieces<'a> {
     rest: &'a [u8],
-    /// `None`: all at once.
+    /// The random source and the longest chunk. `None` yields a single chunk.
     cuts: Option<(Rng, u64)>,
 }
 
 impl Pieces<'_> {
-    /// Other bytes, cut in the same manner.
+    /// Splits other bytes in the same way.
     pub fn of<'b>(&self, data: &'b [u8]) -> Pieces<'b> {
         Pieces { rest: data, cuts: self.cuts.clone() }
     }
@@ -35,12 +35,15 @@ impl<'a> Iterator for Pieces<'a> {
     }
 }
 
-/// Reads the same bytes at once, in small and in larger random pieces, and byte by byte if there are not too
-/// many, and compares what comes of it. Returns what came of reading them at once.
+/// Calls `read` with the data in one chunk, in small and large random chunks, and byte by byte if it is
+/// short. Returns the result for one chunk.
 ///
 /// # Panics
-/// If it makes a difference how they arrive.
-pub fn every_way<R: PartialEq + std::fmt::Debug>(data: &[u8], mut read: impl FnMut(Pieces<'_>) -> R) -> R {
+/// If the results differ.
+pub fn in_all_chunkings<R: PartialEq + std::fmt::Debug>(
+    data: &[u8],
+    mut read: impl FnMut(Pieces<'_>) -> R,
+) -> R {
     let at_once = read(Pieces { rest: data, cuts: None });
     let mut rng =
         Rng::new(data.iter().fold(7, |sum, byte| (sum ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)));

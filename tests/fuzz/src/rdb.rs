@@ -1,14 +1,14 @@
-//! RDB files, as a node reads them at its start and a replica from its master.
+//! Fuzzes the RDB loader, which runs at startup and during a full sync.
 
 use core_types::Millis;
 use keyspace::rdb::{Aux, Loader, Options, RdbError, RdbErrorKind, load, save};
 use keyspace::{Compact, Keyspace};
 
-use crate::{Pieces, bounded, every_way};
+use crate::{Pieces, bounded, in_all_chunkings};
 
-/// Bytes of memory for a byte of input. LZF makes up to 88 of one, which are copied into the value that they
-/// hold; a key with a small number takes five bytes in the file, and in a table that may just have doubled two
-/// to three hundred.
+/// Allowed bytes of memory per input byte. LZF expands one byte to at most 88, which are then copied into the
+/// value. A key with a small integer takes five bytes in the file, but 200 to 300 in a table that has just
+/// doubled.
 pub(crate) const FACTOR: usize = 512;
 
 const DATABASES: usize = 4;
@@ -16,11 +16,11 @@ const DATABASES: usize = 4;
 /// Reads `data` as an RDB file.
 ///
 /// # Panics
-/// If a promise is broken: see the crate's documentation.
+/// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
     match loaded(data) {
         Ok((keyspace, aux)) => check_loaded(&keyspace, &aux),
-        // A fuzzer does not find the right checksum; what it guards is worth a look all the same.
+        // A fuzzer cannot guess the checksum. Repair it, so that the data is checked anyway.
         Err(RdbError { position, kind: RdbErrorKind::Checksum(_, computed) }) => {
             let body = &data[..position as usize];
             let repaired = [body, &computed.to_le_bytes()].concat();
@@ -34,19 +34,19 @@ pub fn check(data: &[u8]) {
 type Loaded = Result<(Keyspace, Aux), RdbError>;
 
 fn loaded(data: &[u8]) -> Loaded {
-    bounded(data.len(), FACTOR, || every_way(data, |pieces| load_pieces(pieces, Options::default())))
+    bounded(data.len(), FACTOR, || in_all_chunkings(data, |pieces| load_pieces(pieces, Options::default())))
 }
 
 fn load_pieces(pieces: Pieces<'_>, options: Options) -> Loaded {
     let mut loader = Loader::new(DATABASES, 1, options);
     for piece in pieces {
-        // The error is kept, and comes again at the end.
+        // The loader keeps the error, and `finish` returns it.
         let _ = loader.feed(piece);
     }
     loader.finish()
 }
 
-/// What was loaded holds together, and survives being saved, whatever form the values then get.
+/// Checks the invariants of loaded data, and that it survives saving and loading in any encoding.
 fn check_loaded(keyspace: &Keyspace, aux: &Aux) {
     keyspace.check_invariants().expect("an invariant of the data set");
     let mut file = Vec::new();

@@ -1,24 +1,23 @@
-//! RESP as a client reads it: replies of both versions of the protocol.
+//! Fuzzes the client's decoder for RESP2 and RESP3 replies.
 
 use bytes::BytesMut;
 use solution_0::FrameDecoder;
 
-use crate::{Pieces, bounded, every_way};
+use crate::{Pieces, bounded, in_all_chunkings};
 
-/// Bytes of memory for a byte of input: a null (`_\r\n`) is three bytes and becomes a frame of a few words,
-/// in a vector that may just have doubled; here it is also written out.
+/// Allowed bytes of memory per input byte: a null (`_\r\n`) is three bytes and becomes a frame of a few
+/// words, in a vector that may just have doubled. It is also formatted here.
 const FACTOR: usize = 256;
 
-/// Reads `data` as what a server sent.
+/// Decodes `data` as a server's output.
 ///
 /// # Panics
-/// If a promise is broken: see the crate's documentation.
+/// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
-    bounded(data.len(), FACTOR, || every_way(data, decode));
+    bounded(data.len(), FACTOR, || in_all_chunkings(data, decode));
 }
 
-/// Every reply, as text because a double may be no number and then equals nothing, and what was wrong with
-/// what follows.
+/// Returns all replies and the final error as text, because a frame with NaN does not equal itself.
 fn decode(pieces: Pieces<'_>) -> String {
     let (mut decoder, mut buffer, mut text) = (FrameDecoder::new(), BytesMut::new(), String::new());
     for piece in pieces {

@@ -1,4 +1,4 @@
-//! The targets without a fuzzer: every seed, and what a few changes make of it.
+//! Runs the targets without a fuzzer, on every seed and on mutations of it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use fuzz::{TARGETS, mutate};
 use keyspace::Keyspace;
 use keyspace::rdb::{Options, crc64, load, restore};
 
-/// How many mutations of each seed are tried; `FUZZ_MUTATIONS` in the environment says otherwise.
+/// Mutations per seed. `FUZZ_MUTATIONS` overrides it.
 const MUTATIONS: u64 = 250;
 
 /// Larger seeds get fewer mutations.
@@ -24,7 +24,7 @@ fn seeds(target: &str) -> Vec<(PathBuf, Vec<u8>)> {
     files.into_iter().map(|file| (file.clone(), fs::read(file).expect("a readable file"))).collect()
 }
 
-/// A seed that is refused at its first byte leads nowhere. Findings may be anything.
+/// Seeds must be valid, or their mutations would be rejected at once. Findings are exempt.
 fn is_good(target: &str, bytes: &[u8]) -> bool {
     match target {
         "rdb" => load(bytes, 4, 1, Options::default()).is_ok(),
@@ -38,9 +38,9 @@ fn is_good(target: &str, bytes: &[u8]) -> bool {
     }
 }
 
-/// One test for all of them: memory is counted for the whole process.
+/// One test covers all targets, because memory is counted for the whole process.
 #[test]
-fn seeds_and_their_mutations_keep_every_promise() {
+fn seeds_and_their_mutations_pass_every_check() {
     let mutations = std::env::var("FUZZ_MUTATIONS").ok().and_then(|count| count.parse().ok());
     for (name, check) in TARGETS {
         for (file, bytes) in seeds(name) {

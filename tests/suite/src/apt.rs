@@ -1,5 +1,5 @@
-//! Debian's source package of Redis, without a change to the system: apt is called with a list of sources, a folder of
-//! package lists and a cache of its own.
+//! Fetches Debian's source package of Redis without changing the system: apt gets its own sources, package
+//! lists and cache.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -7,15 +7,15 @@ use std::process::Command;
 
 use anyhow::{Context, bail};
 
-/// Downloads the package into `dir` and unpacks it there; the path of the source tree.
+/// Downloads and unpacks the package in `dir`. Returns the path of the source tree.
 pub(crate) fn fetch(dir: &Path) -> anyhow::Result<PathBuf> {
-    let sources = sources_of_the_system()?;
+    let sources = system_sources()?;
     for part in ["sources", "lists/partial", "cache/archives/partial"] {
         std::fs::create_dir_all(dir.join("apt").join(part))?;
     }
     let apt = dir.join("apt").canonicalize()?;
     std::fs::write(apt.join("sources/redis.sources"), sources)?;
-    // What one archive lacks, another may have: `source` below says whether anything is missing.
+    // Ignore a failing archive, since another may have the package. `source` below fails if none does.
     let _ = apt_get(&apt, dir, &["update"]);
     apt_get(&apt, dir, &["--download-only", "source", "redis"])?;
     for entry in std::fs::read_dir(dir)? {
@@ -28,7 +28,7 @@ pub(crate) fn fetch(dir: &Path) -> anyhow::Result<PathBuf> {
             }
         }
     }
-    super::source::kept_in(dir).context("the package `redis` has no source tree of Redis")
+    super::source::unpacked_in(dir).context("the package `redis` has no source tree of Redis")
 }
 
 fn apt_get(apt: &Path, dir: &Path, args: &[&str]) -> anyhow::Result<()> {
@@ -42,7 +42,7 @@ fn apt_get(apt: &Path, dir: &Path, args: &[&str]) -> anyhow::Result<()> {
     for (setting, path) in own {
         command.arg("-o").arg(format!("{setting}={}", path.display()));
     }
-    // As root, apt downloads as a user who may not be allowed into this folder.
+    // As root, apt downloads as another user, who may have no access to this folder.
     if rustix::process::geteuid().is_root() {
         command.args(["-o", "APT::Sandbox::User=root"]);
     }
@@ -54,8 +54,8 @@ fn apt_get(apt: &Path, dir: &Path, args: &[&str]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Where the system takes its packages from, as places of source packages.
-fn sources_of_the_system() -> anyhow::Result<String> {
+/// The system's apt sources, converted to `deb-src` entries.
+fn system_sources() -> anyhow::Result<String> {
     let release = std::fs::read_to_string("/etc/os-release").unwrap_or_default();
     let codename = release.lines().find_map(|line| line.strip_prefix("VERSION_CODENAME="));
     let codename = codename.context("this is no system with Debian's packages")?.trim_matches('"');
@@ -72,8 +72,8 @@ fn sources_of_the_system() -> anyhow::Result<String> {
     Ok(sources)
 }
 
-/// The entries of a list for the distribution itself (not for its updates, and not for others' packages), each made one for
-/// source packages. Reads both of apt's formats.
+/// Converts the entries for the distribution itself (not its updates or third-party archives) to `deb-src`
+/// entries. Reads both of apt's formats.
 fn source_entries(text: &str, codename: &str) -> String {
     let mut entries = String::new();
     let mut add = |uris: &str, components: &str, signed_by: &str| {
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_within_the_entry_goes_with_it() {
+    fn an_inline_signing_key_is_preserved() {
         let text = "Types: deb\nURIs: http://d.example\nSuites: noble\nComponents: universe\nSigned-By:\n -----BEGIN\n .\n";
         assert!(source_entries(text, "noble").ends_with("Signed-By: \n -----BEGIN\n .\n\n"));
     }

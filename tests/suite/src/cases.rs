@@ -1,14 +1,14 @@
-//! The names of the cases in a test file, read from its source: what an entry of the list may name, and what has not been
-//! played when a file ends early.
+//! Reads the case names from a Tcl test file. They are used to validate `left-out.toml`, and to list the
+//! cases that did not run when a file ends early.
 
-/// A case's name as its file writes it: the text between the parts that are put in when it is played.
+/// A case name as a pattern: the literal parts between Tcl substitutions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CaseName {
     parts: Vec<String>,
 }
 
 impl CaseName {
-    /// Whether a case that was played, or is listed, can be this one.
+    /// Whether an actual case name matches this pattern.
     pub(crate) fn matches(&self, name: &str) -> bool {
         let [first, between @ .., last] = &self.parts[..] else { return self.parts[0] == name };
         let Some(mut rest) = name.strip_prefix(first.as_str()) else { return false };
@@ -19,7 +19,7 @@ impl CaseName {
         rest.ends_with(last.as_str())
     }
 
-    /// Whether all of the name is put in when it is played: it says nothing, then.
+    /// True if the whole name is substituted, so that it matches every case.
     pub(crate) fn is_anything(&self) -> bool {
         self.parts.iter().all(String::is_empty)
     }
@@ -36,7 +36,7 @@ pub(crate) fn named_in(source: &str) -> Vec<CaseName> {
     source.lines().filter_map(|line| name_of(line.trim_start().strip_prefix("test ")?.trim_start())).collect()
 }
 
-/// The first word of Tcl in `text`.
+/// Parses the first Tcl word of `text`.
 fn name_of(text: &str) -> Option<CaseName> {
     match text.chars().next()? {
         '{' => {
@@ -52,7 +52,7 @@ fn name_of(text: &str) -> Option<CaseName> {
     }
 }
 
-/// Splits a text up to `end` at the variables and the commands in it.
+/// Splits `text`, up to `end`, at variable and command substitutions.
 fn parts(text: &str, end: char) -> Vec<String> {
     let mut parts = vec![String::new()];
     let mut chars = text.chars().peekable();
@@ -76,7 +76,7 @@ fn parts(text: &str, end: char) -> Vec<String> {
                 if chars.next_if_eq(&'{').is_some() {
                     chars.by_ref().find(|&c| c == '}');
                 } else {
-                    // Global ones begin with `::`.
+                    // Global variables begin with `::`.
                     while chars.next_if_eq(&':').is_some() {}
                     while chars.next_if(|&c| c.is_alphanumeric() || c == '_').is_some() {}
                     if chars.next_if_eq(&'(').is_some() {
@@ -102,14 +102,14 @@ mod tests {
     }
 
     #[test]
-    fn names_in_braces_are_taken_as_they_are() {
+    fn names_in_braces_are_literal() {
         assert!(only("    test {EXPIRE - {a} $x [y]} {").matches("EXPIRE - {a} $x [y]"));
         assert!(only("test {}  {").matches(""));
         assert_eq!(named_in("# test {a} {\nproc test_b {} {\n  tests {c}"), []);
     }
 
     #[test]
-    fn what_is_put_in_may_be_anything() {
+    fn substitutions_match_any_text() {
         let name = only(r#"test "SORT $cmd: by ${how} [lindex $x [y]] \$a \[b\]!" {"#);
         assert!(name.matches("SORT BY: by hash 12 $a [b]!"));
         assert!(!name.matches("SORT BY: by hash 12 $a [b]"));

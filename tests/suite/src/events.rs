@@ -1,8 +1,8 @@
-//! What the harness tells while it plays a file: one event a line, written by `events.tcl`.
+//! Parses the events that `events.tcl` writes while a file runs, one per line.
 
-/// What became of a file's cases.
+/// The results of a file's cases.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Played {
+pub(crate) struct Results {
     /// Names of cases that passed.
     pub(crate) passed: Vec<String>,
     /// Names of cases that failed, with the reason.
@@ -11,14 +11,14 @@ pub(crate) struct Played {
     pub(crate) left_out: Vec<String>,
     /// Names of cases that Redis's harness leaves out, by their tags.
     pub(crate) skipped: Vec<String>,
-    /// What went wrong between cases.
+    /// Errors that occurred between cases.
     pub(crate) outside: Vec<String>,
 }
 
-impl Played {
+impl Results {
     /// Reads the events of a file.
-    pub(crate) fn parse(events: &str) -> Played {
-        let mut played = Played::default();
+    pub(crate) fn parse(events: &str) -> Results {
+        let mut results = Results::default();
         let mut open: Vec<String> = Vec::new();
         for line in events.lines() {
             let mut fields = line.splitn(3, '\t');
@@ -29,24 +29,24 @@ impl Played {
             }
             match event {
                 Some("begins") => open.push(name),
-                Some("passed") => played.passed.push(name),
-                Some("failed") => played.failed.push((name, why)),
-                Some("left-out") => played.left_out.push(name),
-                Some("skipped") => played.skipped.push(name),
-                Some("outside") => played.outside.push(why),
+                Some("passed") => results.passed.push(name),
+                Some("failed") => results.failed.push((name, why)),
+                Some("left-out") => results.left_out.push(name),
+                Some("skipped") => results.skipped.push(name),
+                Some("outside") => results.outside.push(why),
                 _ => {}
             }
         }
         let unended = open.into_iter().map(|name| (name, "it did not come to an end".to_owned()));
-        played.failed.extend(unended);
-        played
+        results.failed.extend(unended);
+        results
     }
 
-    /// Whether a case has come up.
-    pub(crate) fn has(&self, mut is_it: impl FnMut(&str) -> bool) -> bool {
+    /// Whether there is a result for a case whose name matches.
+    pub(crate) fn has(&self, mut matches: impl FnMut(&str) -> bool) -> bool {
         let failed = self.failed.iter().map(|(name, _)| name);
         let named = self.passed.iter().chain(&self.left_out).chain(&self.skipped).chain(failed);
-        named.into_iter().any(|name| is_it(name))
+        named.into_iter().any(|name| matches(name))
     }
 }
 
@@ -55,16 +55,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_case_is_counted_once_and_what_never_ended_has_failed() {
+    fn each_case_is_counted_once_and_unfinished_cases_fail() {
         let events = "begins\ta\t\npassed\ta\t\nleft-out\tb\t\nbegins\tc\t\nfailed\tc\t Expected 1 \n\
             outside\t\tERR unknown command\nbegins\td\t\nskipped\td\t\nbegins\te\t\n";
-        let played = Played::parse(events);
-        assert_eq!(played.passed, ["a"]);
-        assert_eq!(played.left_out, ["b"]);
-        assert_eq!(played.skipped, ["d"]);
-        assert_eq!(played.outside, ["ERR unknown command"]);
+        let results = Results::parse(events);
+        assert_eq!(results.passed, ["a"]);
+        assert_eq!(results.left_out, ["b"]);
+        assert_eq!(results.skipped, ["d"]);
+        assert_eq!(results.outside, ["ERR unknown command"]);
         let failed = [("c", "Expected 1"), ("e", "it did not come to an end")];
-        assert_eq!(played.failed, failed.map(|(name, why)| (name.to_owned(), why.to_owned())));
-        assert!(played.has(|name| name == "e") && !played.has(|name| name == "f"));
+        assert_eq!(results.failed, failed.map(|(name, why)| (name.to_owned(), why.to_owned())));
+        assert!(results.has(|name| name == "e") && !results.has(|name| name == "f"));
     }
 }

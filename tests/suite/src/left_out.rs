@@ -1,4 +1,4 @@
-//! The list of what is not played, each with its reason.
+//! The list of excluded files and cases, with reasons.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,9 @@ use serde::Deserialize;
 
 use crate::cases::CaseName;
 
-/// The list, as it stands in the tree.
 const LIST: &str = include_str!("../left-out.toml");
 
-/// What is not played.
+/// The contents of `left-out.toml`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LeftOut {
@@ -22,14 +21,14 @@ pub(crate) struct LeftOut {
 #[serde(deny_unknown_fields)]
 struct Entry {
     file: String,
-    /// `None`: all of the file.
+    /// `None` excludes the whole file.
     case: Option<String>,
     why: String,
 }
 
 impl LeftOut {
-    /// Reads the list of the tree.
-    pub(crate) fn of_the_tree() -> anyhow::Result<LeftOut> {
+    /// Parses the built-in list.
+    pub(crate) fn load() -> anyhow::Result<LeftOut> {
         LeftOut::parse(LIST).context("in tests/suite/left-out.toml")
     }
 
@@ -64,7 +63,7 @@ impl LeftOut {
         entries.filter_map(|entry| entry.case.as_deref()).collect()
     }
 
-    /// What the suite does not have: the list would say something about nothing. `cases` has the names in a file; `None`:
+    /// The entries that name no existing file or case. `cases` returns the case names of a file, or `None` if
     /// there is no such file.
     pub(crate) fn unknown(&self, mut cases: impl FnMut(&str) -> Option<Vec<CaseName>>) -> Vec<String> {
         let mut unknown = Vec::new();
@@ -100,8 +99,8 @@ mod tests {
     }
 
     #[test]
-    fn the_list_of_the_tree_is_in_order() {
-        LeftOut::of_the_tree().unwrap();
+    fn the_checked_in_list_is_valid() {
+        LeftOut::load().unwrap();
     }
 
     #[test]
@@ -124,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_out_of_order_without_reasons_or_with_repetitions_is_refused() {
+    fn unsorted_duplicate_or_unexplained_entries_are_rejected() {
         let entry = |file: &str, why: &str| format!("[[left-out]]\nfile = \"{file}\"\nwhy = \"{why}\"\n");
         assert!(refused(&(entry("b", "x") + &entry("a", "x"))).contains("sorted"));
         assert!(refused(&(entry("a", "x") + &entry("a", "x"))).contains("twice"));

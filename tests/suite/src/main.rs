@@ -1,9 +1,9 @@
-//! Redis's own test suite, played with `ha-server` in the place of `redis-server` and `redis-sentinel`.
+//! Runs Redis's own test suite with `ha-server` in place of `redis-server` and `redis-sentinel`.
 //!
-//! `cargo suite` plays all of it, `cargo suite unit/expire cluster` a file and a folder. None of Redis's code is in this
-//! repository: its tests come from a source tree that `--source` names, or from Debian's source package. A copy of them
-//! says in a file of its own what becomes of each case (`events.tcl`), and is played file by file, each with ports of its own.
-//! What is left out stands in `left-out.toml`, with reasons.
+//! `cargo suite` runs all of it; `cargo suite unit/expire cluster` runs one file and one folder. None of
+//! Redis's code is in this repository: the tests come from the source tree named by `--source`, or from
+//! Debian's source package. Each file runs in its own copy of the tests, with its own ports, and reports its
+//! results through `events.tcl`. `left-out.toml` lists the exclusions, with reasons.
 
 #![allow(clippy::disallowed_methods, reason = "it tells how long real processes take")]
 

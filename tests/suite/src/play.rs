@@ -1,4 +1,4 @@
-//! Plays one file of the suite in a copy of its tests, with our programs in the place of Redis's.
+//! Runs one file of the suite in a copy of the tests, with our programs in place of Redis's.
 
 use std::fs::File;
 use std::os::unix::fs::symlink;
@@ -13,50 +13,50 @@ use anyhow::Context;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tempfile::TempDir;
 
-use crate::events::Played;
+use crate::events::Results;
 use crate::source::Source;
 
-/// Ports for one file. Each has another one for the cluster bus, 10,000 above it; both are below those that the system
-/// gives to outgoing connections.
+/// Ports for one file. Each has a cluster bus port 10,000 above it. Both ranges are below the ephemeral
+/// ports.
 const PORTS: usize = 600;
 const FIRST_PORT: usize = 12_000;
-/// So many files can be played at a time.
+/// The largest number of files that can run concurrently.
 pub(crate) const LANES: usize = 15;
 
-/// Process groups of what is being played, and their folders.
+/// The process groups and folders of the running files.
 static GROUPS: Mutex<Vec<(Pid, PathBuf)>> = Mutex::new(Vec::new());
 
-/// How files are played.
+/// Settings for running files.
 #[derive(Debug)]
-pub(crate) struct Stage {
+pub(crate) struct Runner {
     pub(crate) source: Source,
-    /// What stands in the place of `redis-server`.
+    /// The program used as `redis-server`.
     pub(crate) server: PathBuf,
-    /// What stands in the place of `redis-cli` where it is not installed.
+    /// The program used as `redis-cli`, if that is not installed.
     pub(crate) cli: PathBuf,
     /// Where the output of each file is kept.
     pub(crate) logs: PathBuf,
-    /// A file that takes longer is ended.
-    pub(crate) patience: Duration,
-    /// The folders of the servers are kept.
+    /// A file that takes longer is killed.
+    pub(crate) timeout: Duration,
+    /// Keep the servers' folders.
     pub(crate) keep: bool,
 }
 
-/// What became of a file.
+/// The outcome of running a file.
 #[derive(Debug)]
 pub(crate) struct Outcome {
-    pub(crate) played: Played,
-    /// The file ended early, and why.
+    pub(crate) results: Results,
+    /// The reason, if the file ended early.
     pub(crate) ended: Option<String>,
-    /// Its output.
+    /// The path of the file's output.
     pub(crate) log: PathBuf,
-    /// The folders of its servers, if they are kept.
+    /// The servers' folder, if it is kept.
     pub(crate) kept: Option<PathBuf>,
 }
 
-impl Stage {
-    /// Plays a file, without the cases in `left_out` and, if `only` names some, without all others.
-    pub(crate) fn play(
+impl Runner {
+    /// Runs a file, skipping the cases in `left_out`. If `only` is not empty, runs only those cases.
+    pub(crate) fn run_file(
         &self,
         file: &str,
         lane: usize,
@@ -76,9 +76,9 @@ impl Stage {
                 command.args([&format!("tests/{group}/run.tcl"), "--dont-clean", "--single", name]);
             }
             _ => {
-                // Its own server takes a port below the first.
+                // The harness's own server uses a port below the base port.
                 let (first, ports) = ((first_port + 32).to_string(), (PORTS - 32).to_string());
-                // An error in one case is no reason not to play the others: `--durable`.
+                // `--durable` continues with the other cases after an error.
                 command.args(["tests/test_helper.tcl", "--durable", "--dont-clean", "--clients", "1"]);
                 command.args(["--baseport", &first, "--portcount", &ports, "--single", file]);
                 for case in only {
@@ -88,7 +88,7 @@ impl Stage {
         }
         command.env("HA_SUITE_EVENTS", &events).env("HA_SUITE_LEFT_OUT", left_out.join("\n"));
         command.env("HA_SUITE_PORT", first_port.to_string()).env("HA_SUITE_PORTS", PORTS.to_string());
-        // Without colours.
+        // `TERM=dumb` disables colours.
         command.env("TERM", "dumb").current_dir(dir.path()).process_group(0);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         let ended = self.run(command, dir.path())?;
@@ -96,12 +96,12 @@ impl Stage {
         let output = String::from_utf8_lossy(&std::fs::read(&log_path)?).into_owned();
         let exception =
             output.lines().find_map(|line| line.strip_prefix("[exception]: Executing test client: "));
-        let played = Played::parse(&std::fs::read_to_string(&events).unwrap_or_default());
+        let results = Results::parse(&std::fs::read_to_string(&events).unwrap_or_default());
         let kept = self.keep.then(|| dir.keep());
-        Ok(Outcome { played, ended: ended.or(exception.map(str::to_owned)), log: log_path, kept })
+        Ok(Outcome { results, ended: ended.or(exception.map(str::to_owned)), log: log_path, kept })
     }
 
-    /// Runs to the end, or until patience does. Why it ended early, if it did.
+    /// Runs a command until it exits or times out. Returns the reason if it ended early.
     fn run(&self, mut command: Command, dir: &Path) -> anyhow::Result<Option<String>> {
         let mut child = command.spawn().context("`tclsh` does not start")?;
         let group = Pid::from_child(&child);
@@ -110,22 +110,22 @@ impl Stage {
         let waiting = std::thread::spawn(move || {
             let _ = done.send(child.wait());
         });
-        let ended = match is_done.recv_timeout(self.patience) {
+        let ended = match is_done.recv_timeout(self.timeout) {
             Err(RecvTimeoutError::Timeout) => {
-                Some(format!("still running after {} s, and ended", self.patience.as_secs()))
+                Some(format!("still running after {} s, and ended", self.timeout.as_secs()))
             }
-            // Somebody else has ended it: then nobody knows of the rest of its cases.
+            // Another process killed it, so the remaining cases have no result.
             Ok(Ok(status)) => status.signal().map(|signal| format!("ended by signal {signal}")),
             Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => None,
         };
-        // Servers that a failed case has left behind, too.
+        // Also kill the servers that a failed case has left behind.
         let _ = kill_process_group(group, Signal::KILL);
         let _ = waiting.join();
         GROUPS.lock().expect("nobody panics with it").retain(|(other, _)| *other != group);
         Ok(ended)
     }
 
-    /// A copy of the tests, which tell what they do, with links to programs where they look for them.
+    /// Copies the tests, adds our event reporting, and links the programs where the tests expect them.
     fn copy(&self) -> anyhow::Result<TempDir> {
         let dir = tempfile::Builder::new().prefix("suite-").tempdir()?;
         let tests = dir.path().join("tests");
@@ -153,7 +153,7 @@ impl Stage {
     }
 }
 
-/// Ends all that is being played, and leaves nothing of it behind.
+/// Kills all running files and deletes their folders.
 pub(crate) fn end_all() {
     for (group, dir) in GROUPS.lock().expect("nobody panics with it").iter() {
         let _ = kill_process_group(*group, Signal::KILL);

@@ -1,13 +1,13 @@
-//! What is printed for each file, and at the end.
+//! The report for each file, and the totals.
 
 use std::fmt::Write as _;
 use std::time::Duration;
 
 use crate::cases::CaseName;
-use crate::events::Played;
+use crate::events::Results;
 use crate::play::Outcome;
 
-/// What became of a file, counted.
+/// Totals over all files.
 #[derive(Debug, Default)]
 pub(crate) struct Totals {
     pub(crate) files: usize,
@@ -18,17 +18,17 @@ pub(crate) struct Totals {
     pub(crate) not_played: usize,
 }
 
-/// What there is to play in a file.
+/// The cases that a file is expected to report.
 #[derive(Debug)]
 pub(crate) struct Expected<'a> {
-    /// All its cases; none if only some are asked for.
+    /// All cases of the file. Empty with `--only`.
     pub(crate) known: Vec<CaseName>,
-    /// Those that our list leaves out.
+    /// The cases that our list leaves out.
     pub(crate) left_out: Vec<&'a str>,
 }
 
 impl Totals {
-    /// Adds a file, and returns what there is to say about it.
+    /// Adds a file's results, and returns its report.
     pub(crate) fn add(
         &mut self,
         file: &str,
@@ -36,45 +36,45 @@ impl Totals {
         expected: &Expected<'_>,
         took: Duration,
     ) -> String {
-        let Outcome { played, ended, .. } = outcome;
-        // In these, each case builds on those before it: the first that fails is the last.
+        let Outcome { results, ended, .. } = outcome;
+        // In these folders each case builds on the earlier ones, so the first failure ends the file.
         let builds_up = file.starts_with("cluster/") || file.starts_with("sentinel/");
         let cut_short =
-            ended.is_some() || !played.outside.is_empty() || (builds_up && !played.failed.is_empty());
+            ended.is_some() || !results.outside.is_empty() || (builds_up && !results.failed.is_empty());
         let missing = |names: &mut dyn Iterator<Item = String>| -> Vec<String> {
-            names.filter(|name| !played.has(|other| other == name)).collect()
+            names.filter(|name| !results.has(|other| other == name)).collect()
         };
         let unreached = match expected.known.is_empty() {
             true => Vec::new(),
             false => missing(&mut expected.left_out.iter().map(|&name| name.to_owned())),
         };
         let not_played = match cut_short {
-            true => not_played(played, expected),
+            true => not_played(results, expected),
             false => Vec::new(),
         };
-        let mut between: Vec<&String> = played.outside.iter().chain(ended).collect();
-        // An error between cases counts by what it has kept from being played. Where our list leaves all of that out, it was
-        // the preparation of something that we do not have.
+        let mut between: Vec<&String> = results.outside.iter().chain(ended).collect();
+        // An error between cases matters only if it prevented a case from running. If all remaining cases are
+        // left out, it came from the setup of a feature that we do not support.
         if not_played.is_empty() && !unreached.is_empty() {
             between.clear();
         }
         let stale = if cut_short { &[][..] } else { &unreached[..] };
-        let failed = played.failed.len() + between.len() + stale.len();
-        let left_out = played.left_out.len() + unreached.len() - stale.len();
+        let failed = results.failed.len() + between.len() + stale.len();
+        let left_out = results.left_out.len() + unreached.len() - stale.len();
         self.files += 1;
-        self.passed += played.passed.len();
+        self.passed += results.passed.len();
         self.failed += failed;
         self.left_out += left_out;
         self.not_played += not_played.len();
 
-        let mut text = format!("{file:<36} {:>4} passed", played.passed.len());
+        let mut text = format!("{file:<36} {:>4} passed", results.passed.len());
         for (count, what) in [(failed, "failed"), (not_played.len(), "not played"), (left_out, "left out")] {
             if count > 0 {
                 let _ = write!(text, ", {count} {what}");
             }
         }
         let _ = write!(text, " ({} s)", took.as_secs());
-        for (name, why) in &played.failed {
+        for (name, why) in &results.failed {
             let _ = write!(text, "\n    failed: {name}\n        {}", shortened(why));
         }
         for why in between {
@@ -95,7 +95,7 @@ impl Totals {
         text
     }
 
-    /// Whether all is well.
+    /// True if no case failed and all cases ran.
     pub(crate) fn is_green(&self) -> bool {
         self.failed == 0 && self.not_played == 0
     }
@@ -115,11 +115,11 @@ impl std::fmt::Display for Totals {
     }
 }
 
-/// The cases that have not come up in a file that something has cut short, without those that our list leaves out.
-fn not_played(played: &Played, expected: &Expected<'_>) -> Vec<String> {
+/// The cases without a result in a file that ended early, except those that our list leaves out.
+fn not_played(results: &Results, expected: &Expected<'_>) -> Vec<String> {
     let is_accounted_for = |case: &CaseName| {
         case.is_anything()
-            || played.has(|name| case.matches(name))
+            || results.has(|name| case.matches(name))
             || expected.left_out.iter().any(|name| case.matches(name))
     };
     expected.known.iter().filter(|case| !is_accounted_for(case)).map(ToString::to_string).collect()
@@ -140,22 +140,22 @@ mod tests {
 
     fn add(file: &str, events: &str, left_out: &[&str]) -> (Totals, String) {
         let known = crate::cases::named_in("test {a} {\ntest {b} {\ntest \"c $x\" {");
-        let played = Played::parse(events);
-        let outcome = Outcome { played, ended: None, log: "the.log".into(), kept: None };
+        let results = Results::parse(events);
+        let outcome = Outcome { results, ended: None, log: "the.log".into(), kept: None };
         let mut totals = Totals::default();
         let text = totals.add(file, &outcome, &Expected { known, left_out: left_out.to_vec() }, TOOK);
         (totals, text)
     }
 
     #[test]
-    fn a_file_that_goes_well_is_a_line() {
+    fn a_passing_file_is_reported_on_one_line() {
         let (totals, text) = add("unit/x", "begins\ta\npassed\ta\nleft-out\tb", &["b"]);
         assert!(totals.is_green());
         assert_eq!(text, format!("{:<36}    1 passed, 1 left out (1 s)", "unit/x"));
     }
 
     #[test]
-    fn an_error_between_cases_counts_what_it_kept_from_being_played() {
+    fn an_error_between_cases_reports_the_cases_that_did_not_run() {
         let events = "begins\ta\npassed\ta\noutside\t\tERR no";
         let (totals, text) = add("unit/x", events, &["b"]);
         assert_eq!((totals.failed, totals.not_played, totals.left_out), (1, 1, 1));
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_case_on_the_list_that_never_comes_up_is_a_failure() {
+    fn an_excluded_case_that_is_never_reached_is_a_failure() {
         let (totals, text) = add("unit/x", "begins\ta\npassed\ta", &["b"]);
         assert!(!totals.is_green());
         assert!(text.contains("never came up: b"), "{text}");

@@ -1,4 +1,4 @@
-//! The command: which files are played, how many at a time, and how it ends.
+//! The command line: selects the files, runs them concurrently, and sets the exit code.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -10,43 +10,43 @@ use anyhow::{Context, bail};
 use clap::Parser;
 
 use crate::left_out::LeftOut;
-use crate::play::{self, LANES, Stage};
+use crate::play::{self, LANES, Runner};
 use crate::report::{Expected, Totals};
 use crate::source::Source;
 
-/// Plays Redis's own tests with ha-server in the place of redis-server.
+/// Runs Redis's own tests with ha-server in place of redis-server.
 #[derive(Debug, Parser)]
 #[command(name = "cargo suite")]
 struct Args {
-    /// Files or folders of them: unit/expire, unit/type, sentinel, cluster/02-failover. All, if none is named
+    /// Files or folders: unit/expire, unit/type, sentinel, cluster/02-failover (default: all)
     files: Vec<String>,
-    /// A source tree of Redis 7.0. Without it, Debian's source package is fetched once and kept in target/suite
+    /// A source tree of Redis 7.0 (default: Debian's source package, fetched once into target/suite)
     #[arg(long, value_name = "DIR")]
     source: Option<PathBuf>,
-    /// Plays with this program and not with ha-server, redis-server for example
+    /// Test this program instead of ha-server, for example redis-server
     #[arg(long, value_name = "PROGRAM")]
     server: Option<PathBuf>,
-    /// Plays only the case with this name, even if it is on the list of what is left out (can be repeated; not in sentinel/
-    /// and cluster/, where cases build on each other)
+    /// Run only this case, even if it is left out (repeatable; not in sentinel/ and cluster/, where cases
+    /// build on each other)
     #[arg(long, value_name = "CASE")]
     only: Vec<String>,
-    /// Files that are played at a time. As many as there are processors, if it is left out
+    /// Number of files to run concurrently (default: the number of processors)
     #[arg(long, short, value_name = "N")]
     jobs: Option<usize>,
-    /// Ends a file that takes longer
+    /// Timeout for one file
     #[arg(long, value_name = "SECONDS", default_value_t = 1200)]
     patience: u64,
-    /// Keeps the folders of the servers, with their logs, and says where they are
+    /// Keep the servers' folders and logs, and print their paths
     #[arg(long)]
     keep: bool,
-    /// Prints the names of the files and ends
+    /// Print the file names and exit
     #[arg(long)]
     list: bool,
 }
 
 /// Runs the command.
 pub(crate) fn main() -> ExitCode {
-    match play_all(&Args::parse()) {
+    match run_all(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -56,8 +56,8 @@ pub(crate) fn main() -> ExitCode {
     }
 }
 
-/// Whether all has passed.
-fn play_all(args: &Args) -> anyhow::Result<bool> {
+/// Returns whether everything passed.
+fn run_all(args: &Args) -> anyhow::Result<bool> {
     let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/suite");
     std::fs::create_dir_all(&target)?;
     let target = target.canonicalize()?;
@@ -69,7 +69,7 @@ fn play_all(args: &Args) -> anyhow::Result<bool> {
         }
     }
     let source = Source::find(args.source.as_deref(), &target)?;
-    let list = LeftOut::of_the_tree()?;
+    let list = LeftOut::load()?;
     let unknown = list.unknown(|file| source.cases(file));
     if !unknown.is_empty() {
         bail!("tests/suite/left-out.toml names what the suite does not have: {}", unknown.join(", "));
@@ -79,7 +79,7 @@ fn play_all(args: &Args) -> anyhow::Result<bool> {
         println!("{}", files.join("\n"));
         return Ok(true);
     }
-    let stage = Stage {
+    let runner = Runner {
         source,
         server: match &args.server {
             Some(server) => {
@@ -89,7 +89,7 @@ fn play_all(args: &Args) -> anyhow::Result<bool> {
         },
         cli: system::ha_cli(),
         logs: target.join("logs"),
-        patience: Duration::from_secs(args.patience),
+        timeout: Duration::from_secs(args.patience),
         keep: args.keep,
     };
     ctrlc::set_handler(|| {
@@ -102,10 +102,10 @@ fn play_all(args: &Args) -> anyhow::Result<bool> {
     std::thread::scope(|scope| {
         let lanes: Vec<_> = (0..jobs.clamp(1, LANES.min(files.len().max(1))))
             .map(|lane| {
-                let (next, totals, files, stage, list) = (&next, &totals, &files, &stage, &list);
+                let (next, totals, files, runner, list) = (&next, &totals, &files, &runner, &list);
                 scope.spawn(move || -> anyhow::Result<()> {
                     while let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
-                        play_one(file, lane, stage, list, &args.only, totals)?;
+                        run_one(file, lane, runner, list, &args.only, totals)?;
                     }
                     Ok(())
                 })
@@ -118,10 +118,10 @@ fn play_all(args: &Args) -> anyhow::Result<bool> {
     Ok(totals.is_green())
 }
 
-fn play_one(
+fn run_one(
     file: &str,
     lane: usize,
-    stage: &Stage,
+    runner: &Runner,
     list: &LeftOut,
     only: &[String],
     totals: &Mutex<Totals>,
@@ -134,10 +134,10 @@ fn play_one(
             return Ok(());
         }
         expected =
-            Expected { known: stage.source.cases(file).unwrap_or_default(), left_out: list.cases(file) };
+            Expected { known: runner.source.cases(file).unwrap_or_default(), left_out: list.cases(file) };
     }
     let began = std::time::Instant::now();
-    let outcome = stage.play(file, lane, &expected.left_out, only).with_context(|| file.to_owned())?;
+    let outcome = runner.run_file(file, lane, &expected.left_out, only).with_context(|| file.to_owned())?;
     let mut totals = totals.lock().expect("a lane does not panic");
     println!("{}", totals.add(file, &outcome, &expected, began.elapsed()));
     Ok(())

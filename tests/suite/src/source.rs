@@ -7,7 +7,7 @@ use anyhow::{Context, bail};
 
 use crate::{apt, cases};
 
-/// The version that behaviour is settled by.
+/// The Redis version that defines our behaviour.
 const VERSION: &str = "7.0.";
 
 /// A source tree of Redis.
@@ -17,14 +17,14 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// The tree that is named, or the one that an earlier call has fetched into `kept`, or Debian's.
-    pub(crate) fn find(named: Option<&Path>, kept: &Path) -> anyhow::Result<Source> {
-        let root = match (named, kept_in(kept)) {
+    /// Uses the `named` tree, or one fetched earlier into `cache`, or else fetches Debian's.
+    pub(crate) fn find(named: Option<&Path>, cache: &Path) -> anyhow::Result<Source> {
+        let root = match (named, unpacked_in(cache)) {
             (Some(root), _) => root.to_owned(),
             (None, Some(root)) => root,
             (None, None) => {
-                println!("Fetching Debian's source package of Redis into {} …", kept.display());
-                apt::fetch(kept).context(
+                println!("Fetching Debian's source package of Redis into {} …", cache.display());
+                apt::fetch(cache).context(
                     "There is no source tree of Redis. Get one of version 7.0 and name it: `--source DIR`",
                 )?
             }
@@ -43,7 +43,7 @@ impl Source {
         self.root.join("tests")
     }
 
-    /// The names of all files: those that Redis's own commands play.
+    /// The names of all test files that Redis's own scripts run.
     pub(crate) fn files(&self) -> anyhow::Result<Vec<String>> {
         let mut files = Vec::new();
         for group in ["cluster", "sentinel"] {
@@ -75,7 +75,7 @@ impl Source {
         let text = std::fs::read_to_string(&path).ok()?;
         let (mut names, mut seen) = (Vec::new(), BTreeSet::new());
         for line in text.lines().filter(|line| seen.insert(*line)) {
-            // Paths in these lines begin in the folder in which the harness starts its servers.
+            // These paths are relative to the folder in which the harness starts its servers.
             if let Some(included) = line.strip_prefix("source \"../tests/")
                 && let Some(folder) = path.parent()
             {
@@ -88,8 +88,8 @@ impl Source {
     }
 }
 
-/// The tree that was unpacked in a folder.
-pub(crate) fn kept_in(dir: &Path) -> Option<PathBuf> {
+/// Finds an unpacked source tree in a folder.
+pub(crate) fn unpacked_in(dir: &Path) -> Option<PathBuf> {
     let mut paths: Vec<PathBuf> =
         std::fs::read_dir(dir).ok()?.filter_map(|entry| Some(entry.ok()?.path())).collect();
     paths.sort();

@@ -1,13 +1,13 @@
-//! Says, among the results of `cargo test`, what it has not run; and fails if that is not true.
+//! Prints a reminder that `cargo test` skips the system tests, and fails if it does not skip them.
 
 fn main() {
     let manifest = include_str!("../../../Cargo.toml");
     let (members, rest) =
         manifest.split_once("default-members").expect("some rooms are not tested by default");
     let default = rest.split(']').next().unwrap_or_default();
-    let room = "\"tests/system\"";
-    assert!(members.contains(room) && !default.contains(room), "cargo test has run package system");
-    // A run of chosen tests has its own reasons.
+    let member = "\"tests/system\"";
+    assert!(members.contains(member) && !default.contains(member), "cargo test has run package system");
+    // A filtered run needs no reminder.
     if std::env::args().len() == 1 {
         println!();
         println!(

@@ -119,7 +119,9 @@ fn read(router: &mut Router, command: &[&str]) -> Result<Frame, String> {
     for _ in 0..ATTEMPTS {
         match router.call(command, Some(key_slot(command[1].as_bytes()))) {
             Outcome::Reply(reply) => return Ok(reply),
-            Outcome::Refused(message) | Outcome::Unsent(message) | Outcome::Unanswered(message) => why = message,
+            Outcome::Refused(message) | Outcome::Unsent(message) | Outcome::Unanswered(message) => {
+                why = message
+            }
         }
         pause(RETRY_DELAY);
     }

@@ -4,7 +4,7 @@ use core_types::Frame;
 
 use super::super::format::raw;
 use super::console::{self, Failure};
-use super::links::{Links, Argv, argv};
+use super::links::{Argv, Links, argv};
 use super::view::View;
 
 /// Which nodes a command is for.

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use core_types::{Endpoint, Frame, Slot};
 
 use super::console::{self, Failure};
-use super::links::{Links, Argv, argv};
+use super::links::{Argv, Links, argv};
 
 /// How many keys a node has in each database that is not empty.
 pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>, Failure> {
@@ -111,8 +111,7 @@ impl KeyMove<'_> {
     /// `ASKING`, which is harmless on the owner.
     fn are_equal(self, links: &mut Links, keys: &[Bytes]) -> Result<bool, Failure> {
         let mut dump = |at: &Endpoint| {
-            let commands =
-                keys.iter().flat_map(|key| [argv("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);
+            let commands = keys.iter().flat_map(|key| [argv("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);
             Ok::<_, Failure>(links.call_in(at, self.db, commands.collect())?.into_iter().skip(1).step_by(2))
         };
         Ok(dump(self.from)?.zip(dump(self.to)?).all(|pair| match pair {

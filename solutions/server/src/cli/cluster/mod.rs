@@ -49,7 +49,7 @@ pub(super) use args::ClusterArgs;
 use args::{Moving, Task};
 use call::Which;
 use console::Failure;
-use links::{Links, Argv};
+use links::{Argv, Links};
 use view::View;
 
 /// Runs a cluster command. On failure, prints the error and returns false.

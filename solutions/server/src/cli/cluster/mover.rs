@@ -17,7 +17,7 @@ use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 
 use super::console::{self, Failure};
 use super::keys::{self, KeyMove};
-use super::links::{Links, Argv, unreachable_text, argv};
+use super::links::{Argv, Links, argv, unreachable_text};
 use super::view::View;
 use crate::clock::pause;
 

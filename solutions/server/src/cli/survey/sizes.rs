@@ -91,7 +91,13 @@ fn known(kind: &str) -> Option<&'static Type> {
 }
 
 impl Tallies {
-    fn measure(&mut self, client: &mut Client, keys: &[Bytes], by: By, total_keys: u64) -> Result<(), String> {
+    fn measure(
+        &mut self,
+        client: &mut Client,
+        keys: &[Bytes],
+        by: By,
+        total_keys: u64,
+    ) -> Result<(), String> {
         let queries: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"TYPE"[..], key]).collect();
         let kinds: Vec<String> = ask_all(client, &queries)?.iter().map(text).collect();
         let samples = match by {

@@ -141,7 +141,9 @@ impl Router {
         let mut places: Vec<Endpoint> = cache.places.clone();
         places.rotate_left(self.waits % cache.places.len().max(1));
         for address in places {
-            let Outcome::Reply(table) = self.exchange(&address, &["CLUSTER", "SLOTS"], false) else { continue };
+            let Outcome::Reply(table) = self.exchange(&address, &["CLUSTER", "SLOTS"], false) else {
+                continue;
+            };
             if let Some(topology) = Topology::from_slots(&table, &address)
                 && !topology.shards.is_empty()
             {
