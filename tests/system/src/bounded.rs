@@ -1,4 +1,4 @@
-//! Ends that come in time, or are made: of programs that a test waits for, and of threads that go on until they are told.
+//! Waits for programs and threads with a timeout, so that no test hangs.
 
 use std::io::Read;
 use std::path::Path;
@@ -9,24 +9,24 @@ use std::time::Duration;
 
 use crate::wait;
 
-/// How long a program may run. As generous as [`wait::PATIENCE`], for programs that move thousands of keys.
-const PROGRAM: Duration = Duration::from_secs(300);
+/// How long a program may run. It is generous, for programs that move thousands of keys.
+const PROGRAM_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Runs a program to its end, with what it prints on both outputs.
+/// Runs a program and captures both outputs.
 ///
 /// # Panics
-/// If it does not end; it is killed then, and what it has printed is told.
+/// On timeout. The program is killed, and its output is shown.
 pub fn output(command: &mut Command) -> Output {
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     end_of(command.spawn().expect("it runs"))
 }
 
-/// Runs a program without input: what it printed, on both outputs, and whether it succeeded.
+/// Runs a program without input. Returns both outputs as one text, and whether it succeeded.
 pub fn run(program: &Path, args: &[&str]) -> (String, bool) {
     printed(&output(Command::new(program).args(args).stdin(Stdio::null())))
 }
 
-/// What a program has printed, on both outputs, and whether it succeeded.
+/// Returns both outputs as one text, and whether the program succeeded.
 pub fn printed(output: &Output) -> (String, bool) {
     let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
     (text.into_owned(), output.status.success())
@@ -42,45 +42,45 @@ pub fn signal(pid: u32, signal: &str) {
     assert!(output(Command::new("kill").args([signal, &pid.to_string()])).status.success(), "kill {signal}");
 }
 
-/// Waits until a program ends, with what it prints on those outputs that are pipes. Its input ends now.
+/// Closes a program's input, waits for it to exit, and captures its piped outputs.
 ///
 /// # Panics
 /// As [`output`].
 pub fn end_of(mut child: Child) -> Output {
     drop(child.stdin.take());
     let outputs = (child.stdout.take().map(read_all), child.stderr.take().map(read_all));
-    let status = wait::find_within(PROGRAM, || child.try_wait().expect("it is ours"));
+    let status = wait::find_within(PROGRAM_TIMEOUT, || child.try_wait().expect("it is ours"));
     if status.is_none() {
         let _ = child.kill();
         let _ = child.wait();
     }
-    // Both pipes have ended with it.
+    // The program has exited, so both pipes are closed.
     let read = |thread: Option<JoinHandle<Vec<u8>>>| thread.map(join).unwrap_or_default();
     let (stdout, stderr) = (read(outputs.0), read(outputs.1));
     let Some(status) = status else {
         let [stdout, stderr] = [&stdout, &stderr].map(|text| String::from_utf8_lossy(text));
-        panic!("a program runs for more than {PROGRAM:?}; so far it said:\n{stdout}\n{stderr}");
+        panic!("a program runs for more than {PROGRAM_TIMEOUT:?}; so far it said:\n{stdout}\n{stderr}");
     };
     Output { status, stdout, stderr }
 }
 
-/// Waits until a program ends whose output nobody wants, or is read elsewhere.
+/// Waits for a program to exit, without reading its output.
 ///
 /// # Panics
-/// If it does not; it is killed then.
+/// On timeout. The program is killed.
 pub fn status_of(child: &mut Child) -> ExitStatus {
-    let status = wait::find_within(wait::PATIENCE, || child.try_wait().expect("it is ours"));
+    let status = wait::find_within(wait::TIMEOUT, || child.try_wait().expect("it is ours"));
     status.unwrap_or_else(|| {
         let _ = child.kill();
         let _ = child.wait();
-        panic!("a program that was to end is still there after {:?}", wait::PATIENCE)
+        panic!("a program that was to end is still there after {:?}", wait::TIMEOUT)
     })
 }
 
-/// Waits until a thread ends, and goes on with its panic if it has panicked.
+/// Joins a thread, and propagates its panic.
 ///
 /// # Panics
-/// If it does not end.
+/// On timeout.
 pub fn join<T>(thread: JoinHandle<T>) -> T {
     wait::until("a thread to end", || thread.is_finished());
     thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
@@ -89,14 +89,14 @@ pub fn join<T>(thread: JoinHandle<T>) -> T {
 fn read_all(mut pipe: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
     std::thread::spawn(move || {
         let mut bytes = Vec::new();
-        // What was read up to an error is all there is.
+        // After an error, keep the bytes read so far.
         let _ = pipe.read_to_end(&mut bytes);
         bytes
     })
 }
 
-/// Tells others to stop when it is dropped, however that comes about: a scope waits for its threads also when the test
-/// has failed in the middle of it, and without this for ever.
+/// Sets a stop flag when dropped. Without it, a scope would wait forever for its threads after a test has
+/// panicked.
 #[derive(Debug)]
 pub struct StopAtEnd<'a>(pub &'a AtomicBool);
 
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_program_says_more_than_a_pipe_holds() {
+    fn output_larger_than_a_pipe_buffer_is_captured() {
         let all = output(Command::new("sh").args(["-c", "head -c 1000000 /dev/zero; echo no >&2; exit 3"]));
         assert_eq!(
             (all.stdout.len(), &all.stderr[..], all.status.code()),
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn others_are_told_to_stop_when_a_test_fails() {
+    fn threads_are_stopped_when_a_test_panics() {
         let stop = AtomicBool::new(false);
         let failed = std::panic::catch_unwind(|| {
             std::thread::scope(|scope| {

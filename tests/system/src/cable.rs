@@ -1,13 +1,10 @@
-//! A cable between a replica and its master that a test can cut and pinch.
+//! A TCP proxy between a replica and its master, which a test can cut or stall.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 
-/// Forwards every connection to its port to a server of this machine, in both directions.
-///
-/// A replica that is told to follow the cable's port follows the server behind it. It goes on until it is
-/// dropped.
+/// Forwards every connection on its port to a local server, until it is dropped.
 #[derive(Debug)]
 pub struct Cable {
     port: u16,
@@ -25,23 +22,23 @@ struct State {
     condition: Condition,
     /// The two ends of each connection that is forwarded.
     ends: Vec<TcpStream>,
-    /// How many connections came and found the server.
+    /// How many connections have been forwarded.
     forwarded: usize,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Condition {
     Whole,
-    /// Connections stay, and nothing comes through, not even that the other side has hung up.
+    /// Connections stay open, but nothing is forwarded, not even a close.
     Pinched,
-    /// Connections end, new ones are hung up on.
+    /// All connections are closed, including new ones.
     Cut,
-    /// The cable is gone.
+    /// The cable has been dropped.
     Removed,
 }
 
 impl Cable {
-    /// A cable that ends at `port`.
+    /// Creates a cable to the server on `port`.
     ///
     /// # Panics
     /// If this machine has no free port.
@@ -62,7 +59,7 @@ impl Cable {
         Cable { port: here, shared }
     }
 
-    /// Where it begins.
+    /// The port that the cable listens on.
     pub fn port(&self) -> u16 {
         self.port
     }
@@ -72,26 +69,26 @@ impl Cable {
         self.shared.state().forwarded
     }
 
-    /// Ends all connections and lets no new one through.
+    /// Closes all connections, and rejects new ones.
     pub fn cut(&self) {
-        self.shared.become_(Condition::Cut);
+        self.shared.set_condition(Condition::Cut);
     }
 
-    /// Keeps the connections, and everything that is sent on them, to itself.
+    /// Keeps the connections open, but holds back all data.
     pub fn pinch(&self) {
-        self.shared.become_(Condition::Pinched);
+        self.shared.set_condition(Condition::Pinched);
     }
 
-    /// Makes it whole again. What was held back by [`pinch`](Cable::pinch) comes through.
+    /// Resumes forwarding, including the data held back by [`pinch`](Cable::pinch).
     pub fn repair(&self) {
-        self.shared.become_(Condition::Whole);
+        self.shared.set_condition(Condition::Whole);
     }
 }
 
 impl Drop for Cable {
     fn drop(&mut self) {
-        self.shared.become_(Condition::Removed);
-        // Wakes the thread that accepts, so that it sees.
+        self.shared.set_condition(Condition::Removed);
+        // Wake the accepting thread so that it exits.
         let _ = TcpStream::connect(("127.0.0.1", self.port));
     }
 }
@@ -101,7 +98,7 @@ impl Shared {
         self.state.lock().expect("no thread panics while it holds this")
     }
 
-    fn become_(&self, condition: Condition) {
+    fn set_condition(&self, condition: Condition) {
         let mut state = self.state();
         state.condition = condition;
         if matches!(condition, Condition::Cut | Condition::Removed) {
@@ -112,7 +109,7 @@ impl Shared {
         self.changed.notify_all();
     }
 
-    /// Connects a new connection through, unless the cable is cut or nobody is there.
+    /// Forwards a new connection, unless the cable is cut or the server is down.
     fn forward(self: &Arc<Shared>, near: TcpStream, port: u16) -> Option<()> {
         let far = TcpStream::connect(("127.0.0.1", port)).ok()?;
         for stream in [&near, &far] {
@@ -130,7 +127,7 @@ impl Shared {
             let shared = Arc::clone(self);
             std::thread::spawn(move || {
                 let _ = shared.pump(&from, &to);
-                // One end hung up: so does the other.
+                // When one end closes, close the other too.
                 let _ = from.shutdown(Shutdown::Both);
                 let _ = to.shutdown(Shutdown::Both);
             });
@@ -139,9 +136,9 @@ impl Shared {
     }
 
     fn pump(&self, mut from: &TcpStream, mut to: &TcpStream) -> std::io::Result<()> {
-        let mut piece = [0; 16 * 1024];
+        let mut chunk = [0; 16 * 1024];
         loop {
-            let count = from.read(&mut piece)?;
+            let count = from.read(&mut chunk)?;
             let mut state = self.state();
             while state.condition == Condition::Pinched {
                 state = self.changed.wait(state).expect("no thread panics while it holds this");
@@ -151,7 +148,7 @@ impl Shared {
                 return Ok(());
             }
             // After a cut both ends are shut down, and this fails.
-            to.write_all(&piece[..count])?;
+            to.write_all(&chunk[..count])?;
         }
     }
 }
@@ -162,7 +159,7 @@ mod tests {
     use crate::{Client, Kind, Server};
 
     #[test]
-    fn it_is_cut_pinched_and_mended() {
+    fn a_cable_can_be_stalled_cut_and_repaired() {
         let server = Server::start(Kind::Ours, &[]);
         let cable = Cable::to(server.port());
         let mut client = Client::connect(cable.port()).expect("it listens");

@@ -9,22 +9,22 @@ use solution_0::FrameDecoder;
 use crate::reply::{info_field, ok, text_of};
 use crate::wait::Deadline;
 
-/// Sends one command to a port of this machine, on a connection of its own. `None`: nobody answers.
+/// Sends one command to a local port on a new connection. Returns `None` if there is no reply.
 pub fn ask(port: u16, command: &str) -> Option<Frame> {
     Client::connect(port).ok()?.try_call(&words(command)).ok()
 }
 
-/// True if a program on this port has loaded its files and answers, be it with an error.
+/// True if the program on this port has finished loading and replies, even with an error.
 pub(crate) fn serves(port: u16) -> bool {
     ask(port, "PING").is_some_and(|reply| !matches!(reply, Frame::Error(text) if text.starts_with("LOADING")))
 }
 
-/// The words of a command, split at spaces.
+/// Splits a command at spaces.
 pub fn words(command: &str) -> Vec<Vec<u8>> {
     command.split(' ').map(|word| word.as_bytes().to_vec()).collect()
 }
 
-/// A client that can also send nonsense, and show the very bytes of an answer.
+/// A test client that can also send malformed input, and return the raw bytes of a reply.
 #[derive(Debug)]
 pub struct Client {
     stream: TcpStream,
@@ -33,22 +33,22 @@ pub struct Client {
 }
 
 impl Client {
-    /// How long to wait for bytes before the test counts as stuck.
-    const PATIENCE: Duration = Duration::from_secs(60);
+    /// The timeout of one read or write.
+    const TIMEOUT: Duration = Duration::from_secs(60);
 
-    /// How long bytes may come without an end to them.
-    const END: Duration = Duration::from_secs(300);
+    /// The timeout of a whole reply, even while bytes keep arriving.
+    const REPLY_TIMEOUT: Duration = Duration::from_secs(300);
 
     /// Connects to a server of this machine.
     pub fn connect(port: u16) -> io::Result<Client> {
         Client::over(TcpStream::connect(("127.0.0.1", port))?)
     }
 
-    /// Talks over a connection that is there already, for example one that the test has accepted.
+    /// Uses an existing connection, such as one that the test has accepted.
     pub fn over(stream: TcpStream) -> io::Result<Client> {
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(Client::PATIENCE))?;
-        stream.set_write_timeout(Some(Client::PATIENCE))?;
+        stream.set_read_timeout(Some(Client::TIMEOUT))?;
+        stream.set_write_timeout(Some(Client::TIMEOUT))?;
         Ok(Client { stream, decoder: FrameDecoder::new(), received: BytesMut::new() })
     }
 
@@ -65,7 +65,7 @@ impl Client {
         self.try_call(command).expect("the server answers")
     }
 
-    /// The same with words split at blanks.
+    /// Like `call`, for a command that is split at spaces.
     pub fn run(&mut self, command: &str) -> Frame {
         self.call(&words(command))
     }
@@ -88,7 +88,7 @@ impl Client {
         }
     }
 
-    /// Sets a key to any bytes; the reply.
+    /// Sets a key to any bytes, and returns the reply.
     pub fn set(&mut self, key: &str, value: &[u8]) -> Frame {
         self.call(&[b"SET".as_slice(), key.as_bytes(), value])
     }
@@ -99,14 +99,14 @@ impl Client {
         self.next_reply()
     }
 
-    /// Sends a command, and leaves its reply for later.
+    /// Sends a command without waiting for its reply.
     pub fn send_command<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<()> {
         let mut bytes = BytesMut::new();
         write_command(&mut bytes, command.iter().map(AsRef::as_ref));
         self.send(&bytes)
     }
 
-    /// Sends lines of words at once, then reads all their replies.
+    /// Like `pipeline`, for commands that are split at spaces.
     pub fn run_all(&mut self, commands: impl IntoIterator<Item = String>) -> Vec<Frame> {
         self.pipeline(&commands.into_iter().map(|command| words(&command)).collect::<Vec<_>>())
     }
@@ -114,7 +114,7 @@ impl Client {
     /// Sends many commands at once, then reads all their replies.
     pub fn pipeline(&mut self, commands: &[Vec<Vec<u8>>]) -> Vec<Frame> {
         let mut replies = Vec::with_capacity(commands.len());
-        // In parts, so that neither side's buffers fill up while nobody reads.
+        // Send in batches, so that the socket buffers cannot fill up in both directions.
         for part in commands.chunks(500) {
             let mut bytes = BytesMut::new();
             part.iter().for_each(|command| write_command(&mut bytes, command.iter().map(Vec::as_slice)));
@@ -131,7 +131,7 @@ impl Client {
 
     /// Waits for the next reply.
     pub fn next_reply(&mut self) -> io::Result<Frame> {
-        let deadline = Deadline::after(Client::END);
+        let deadline = Deadline::after(Client::REPLY_TIMEOUT);
         loop {
             deadline.check("a reply");
             let frame = self.decoder.decode(&mut self.received);
@@ -144,10 +144,10 @@ impl Client {
         }
     }
 
-    /// The bytes of the next reply. `<closed>` stands for the connection's end, and `<no reply…` for a long silence.
+    /// The bytes of the next reply. Returns `<closed>` at EOF, and `<no reply…` on timeout.
     ///
     /// # Panics
-    /// If what comes is no RESP.
+    /// If the input is not RESP.
     pub fn next_bytes(&mut self) -> Vec<u8> {
         loop {
             self.drop_newlines();
@@ -166,13 +166,13 @@ impl Client {
         }
     }
 
-    /// While a snapshot is made or loaded, master and replica send each other bare newlines: how many, is a matter of time.
+    /// Skips the bare newlines that master and replica send as keepalives during a full sync.
     fn drop_newlines(&mut self) {
         let count = self.received.iter().take_while(|byte| **byte == b'\n').count();
         let _ = self.received.split_to(count);
     }
 
-    /// The next command that a server sends to the test, with spaces between its words. `None`: the connection has ended.
+    /// The next command that a server sends to the test, joined with spaces. `None` at EOF.
     pub fn next_command(&mut self) -> Option<String> {
         let command = FrameDecoder::new().decode(&mut BytesMut::from(&self.next_bytes()[..])).ok()??;
         let Frame::Array(words) = command else { return None };
@@ -181,7 +181,7 @@ impl Client {
 
     /// All bytes up to and including `end`, or up to the connection's end.
     pub fn read_until(&mut self, end: &[u8]) -> Vec<u8> {
-        let deadline = Deadline::after(Client::END);
+        let deadline = Deadline::after(Client::REPLY_TIMEOUT);
         loop {
             deadline.check("bytes before those that are waited for");
             let found = self.received.windows(end.len()).position(|window| window == end);
@@ -197,8 +197,8 @@ impl Client {
         }
     }
 
-    /// The next line with its end, as a replica reads it: a master that has to wait, or to prepare a snapshot, sends bare
-    /// newlines as signs of life, and how many of them come first is a matter of time.
+    /// The next line with its CRLF. Skips the bare newlines that a master sends as keepalives before a
+    /// snapshot.
     pub fn read_line(&mut self) -> Vec<u8> {
         let line = self.read_until(b"\r\n");
         let begin = line.iter().position(|byte| *byte != b'\n').unwrap_or(line.len());
@@ -213,7 +213,7 @@ impl Client {
 
     /// All bytes up to the connection's end.
     pub fn read_to_end(&mut self) -> Vec<u8> {
-        let deadline = Deadline::after(Client::END);
+        let deadline = Deadline::after(Client::REPLY_TIMEOUT);
         loop {
             deadline.check("bytes before the connection's end");
             match self.read_more() {
@@ -225,12 +225,11 @@ impl Client {
         }
     }
 
-    /// True if nothing arrives for a moment. It can be wrong in one direction only: a late answer looks
-    /// like none.
+    /// True if nothing arrives for 200 ms. A late reply therefore counts as silence.
     pub fn is_silent(&mut self) -> bool {
         self.stream.set_read_timeout(Some(Duration::from_millis(200))).expect("a timeout can be set");
         let read = self.read_more();
-        self.stream.set_read_timeout(Some(Client::PATIENCE)).expect("a timeout can be set");
+        self.stream.set_read_timeout(Some(Client::TIMEOUT)).expect("a timeout can be set");
         read.is_err_and(|error| matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut))
     }
 
@@ -245,14 +244,14 @@ impl Client {
     }
 
     fn read_more(&mut self) -> io::Result<usize> {
-        let mut piece = [0; 64 * 1024];
-        let count = self.stream.read(&mut piece)?;
-        self.received.extend_from_slice(&piece[..count]);
+        let mut chunk = [0; 64 * 1024];
+        let count = self.stream.read(&mut chunk)?;
+        self.received.extend_from_slice(&chunk[..count]);
         Ok(count)
     }
 }
 
-/// A server that closes with unread bytes in its buffer resets the connection: an end like any other.
+/// A server that closes a socket with unread input resets the connection. That counts as EOF.
 fn is_reset(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe)
 }

@@ -8,22 +8,22 @@ use solution_6::key_slot;
 use crate::bounded::run;
 use crate::{Kind, Server, ask, ha_cli, redis_tool, wait};
 
-/// The name of a list in the slots of the `index`th of three masters.
+/// The name of a list whose slot belongs to master `index` of three.
 pub fn list_of(index: usize) -> String {
     let first = [100, 5600, 11_100][index];
     let owned = |name: &String| (first..first + 5000).contains(&key_slot(name.as_bytes()).number());
     (0..).map(|number| format!("log:{number}")).find(owned).expect("a name")
 }
 
-/// Runs `--cluster` of `ha-cli` or its like with these words, and with yes to all questions: what it printed, and whether it succeeded.
+/// Runs `program --cluster <line> --cluster-yes`. Returns its output and whether it succeeded.
 pub fn try_manage(program: &Path, line: &str) -> (String, bool) {
     run(program, &format!("--cluster {line} --cluster-yes").split(' ').collect::<Vec<_>>())
 }
 
-/// The same where it must succeed.
+/// Like [`try_manage`], but panics on failure.
 pub fn manage(program: &Path, line: &str) -> String {
-    let (text, well) = try_manage(program, line);
-    assert!(well, "`{} --cluster {line}` fails:\n{text}", program.display());
+    let (text, succeeded) = try_manage(program, line);
+    assert!(succeeded, "`{} --cluster {line}` fails:\n{text}", program.display());
     text
 }
 
@@ -40,19 +40,20 @@ impl Cluster {
         Cluster { servers: kinds.iter().map(|kind| Server::start_member(*kind, flags)).collect() }
     }
 
-    /// Starts a server of each kind, with `flags`, and makes masters of all of them, with even shares of the slots.
+    /// Starts a server of each kind, with `flags`, and makes masters of all of them, with even shares of the
+    /// slots.
     ///
     /// # Panics
     /// If that does not succeed.
     pub fn masters(kinds: &[Kind], flags: &[&str]) -> Cluster {
         let cluster = Cluster::apart(kinds, flags);
-        manage(&ha_cli(), &format!("create {}", cluster.places()));
+        manage(&ha_cli(), &format!("create {}", cluster.addresses()));
         cluster.wait_until_up();
         cluster
     }
 
-    /// The same, and then a replica of each kind in `replicas`: the first follows the first master, and so on, round
-    /// and round. Servers are numbered in this order.
+    /// Like [`Cluster::masters`], then adds a replica of each kind in `replicas`. They are assigned to the
+    /// masters round-robin, and follow them in `servers`.
     ///
     /// # Panics
     /// If that does not succeed.
@@ -76,13 +77,13 @@ impl Cluster {
     }
 
     /// `127.0.0.1:port` of a server.
-    pub fn place(&self, index: usize) -> String {
+    pub fn address(&self, index: usize) -> String {
         format!("127.0.0.1:{}", self.servers[index].port())
     }
 
-    /// The places of all servers, with spaces between them.
-    pub fn places(&self) -> String {
-        (0..self.servers.len()).map(|index| self.place(index)).collect::<Vec<_>>().join(" ")
+    /// The addresses of all servers, separated by spaces.
+    pub fn addresses(&self) -> String {
+        (0..self.servers.len()).map(|index| self.address(index)).collect::<Vec<_>>().join(" ")
     }
 
     /// The node id of a server.
@@ -90,7 +91,7 @@ impl Cluster {
         self.servers[index].member_id()
     }
 
-    /// Waits until every server serves, and knows all others.
+    /// Waits until every server reports `cluster_state:ok` and knows all others.
     pub fn wait_until_up(&self) {
         let size = self.servers.len().to_string();
         let is_up = |server: &Server| {
@@ -99,7 +100,7 @@ impl Cluster {
         wait::until("all nodes to be up", || self.servers.iter().all(is_up));
     }
 
-    /// Waits until each server that the test has not killed says of server `about` what `holds` wants.
+    /// Waits until `holds` is true of server `about` in the view of every server that has not been killed.
     pub fn wait_until_all_report(&self, about: usize, holds: impl Fn(&NodeLine) -> bool) {
         let port = self.servers[about].port();
         wait::for_success(&format!("all to agree about server {about}"), || {
@@ -109,7 +110,7 @@ impl Cluster {
         });
     }
 
-    /// Waits until all tell the same of all: tools that look at one node after the other demand that.
+    /// Waits until all servers have the same view, which tools that query each node require.
     pub fn wait_until_agreed(&self) {
         wait::until("all to tell the same", || {
             let views: Vec<_> = self.servers.iter().map(nodes).collect();
@@ -117,19 +118,19 @@ impl Cluster {
         });
     }
 
-    /// The words for `--cluster` that move so many slots from one server to another.
+    /// The `--cluster` arguments that move `slots` slots from one server to another.
     pub fn reshard(&self, from: usize, to: usize, slots: u32) -> String {
-        let (place, from, to) = (self.place(0), self.id(from), self.id(to));
-        format!("reshard {place} --cluster-from {from} --cluster-to {to} --cluster-slots {slots}")
+        let (address, from, to) = (self.address(0), self.id(from), self.id(to));
+        format!("reshard {address} --cluster-from {from} --cluster-to {to} --cluster-slots {slots}")
     }
 
-    /// Waits until `ha-cli`, and `redis-cli` where it is installed, find nothing wrong: gossip may take a moment.
+    /// Waits until `--cluster check` passes with `ha-cli`, and with `redis-cli` if it is installed.
     pub fn check(&self) {
         for program in [Some(ha_cli()), redis_tool("redis-cli")].into_iter().flatten() {
             wait::for_success("a cluster in order", || {
-                let (text, well) = try_manage(&program, &format!("check {}", self.place(0)));
+                let (text, succeeded) = try_manage(&program, &format!("check {}", self.address(0)));
                 let agreed = text.contains("All nodes agree") && text.contains("All 16384 slots covered");
-                (well && agreed && !text.contains("[WARNING]")).then_some(()).ok_or(text)
+                (succeeded && agreed && !text.contains("[WARNING]")).then_some(()).ok_or(text)
             });
         }
     }
@@ -138,30 +139,30 @@ impl Cluster {
 /// One line of `CLUSTER NODES`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeLine {
-    /// Its id.
+    /// The node ID.
     pub id: String,
-    /// Its port for clients.
+    /// The client port.
     pub port: u16,
     /// `master`, `slave`, `fail` and so on, without `myself`.
     pub flags: Vec<String>,
-    /// Whom it follows.
+    /// The ID of its master.
     pub master: Option<String>,
     /// Its configuration epoch, or its master's.
     pub epoch: u64,
-    /// The connection to it stands.
+    /// The link to the node is up.
     pub connected: bool,
     /// Ranges of slots, as they are shown.
     pub slots: Vec<String>,
 }
 
 impl NodeLine {
-    /// Is it called that?
+    /// Whether the node has this flag.
     pub fn is(&self, flag: &str) -> bool {
         self.flags.iter().any(|own| own == flag)
     }
 }
 
-/// What a server says of everybody, by id; empty if it does not answer.
+/// A server's `CLUSTER NODES`, sorted by ID. Empty if the server does not reply.
 pub fn nodes(server: &Server) -> Vec<NodeLine> {
     let Some(Frame::Bulk(text)) = ask(server.port(), "CLUSTER NODES") else { return Vec::new() };
     let text = String::from_utf8_lossy(&text).into_owned();
@@ -170,14 +171,14 @@ pub fn nodes(server: &Server) -> Vec<NodeLine> {
     nodes
 }
 
-/// What a server says of one member; `None` if it does not answer, or does not know it.
+/// A server's line about one member. `None` if the server does not reply or does not know the member.
 pub fn as_seen_by(server: &Server, member: &Server) -> Option<NodeLine> {
     nodes(server).into_iter().find(|node| node.port == member.port())
 }
 
 fn node_line(line: &str) -> Option<NodeLine> {
-    let words: Vec<&str> = line.split(' ').collect();
-    let [id, address, flags, master, _, _, epoch, link, slots @ ..] = words.as_slice() else { return None };
+    let fields: Vec<&str> = line.split(' ').collect();
+    let [id, address, flags, master, _, _, epoch, link, slots @ ..] = fields.as_slice() else { return None };
     let port = address.split(['@', ',']).next()?.rsplit(':').next()?;
     Some(NodeLine {
         id: (*id).to_owned(),

@@ -7,7 +7,7 @@
 //! - `b<` reads one more reply, or message, that `b` must get; `b<3` three.
 //! - `a~> TIME` reads a reply and does not compare it.
 //! - `a$` reads the end of the connection.
-//! - `{id:b}` in a command stands for what `CLIENT ID` says on `b`, `{addr:b}` for `b`'s own address.
+//! - `{id:b}` in a command stands for the `CLIENT ID` of `b`, and `{addr:b}` for its address.
 //! - `#` begins a comment.
 //!
 //! Words are split and quoted as in an inline command.
@@ -21,10 +21,10 @@ use solution_0::split_inline;
 use crate::topology::together;
 use crate::{Client, Kind, both, wait};
 
-/// Does the same with ours and, where it is installed, with real Redis, and returns what was seen with ours.
+/// Runs `see` with our server and, if it is installed, with Redis. Returns our result.
 ///
 /// # Panics
-/// If that differs from what was seen with Redis.
+/// If the results differ.
 pub fn alike<T: PartialEq + Debug + Send>(see: impl Fn(Kind) -> Vec<T> + Sync) -> Vec<T> {
     let mut seen = together(both(), |kind| see(*kind));
     let ours = seen.remove(0);
@@ -43,10 +43,11 @@ pub fn assert_alike<T: PartialEq + Debug>(what: &str, ours: &[T], real: &[T]) {
     assert!(differences.is_empty(), "{what}:{differences}");
 }
 
-/// Waits until the server on the port `there` has read all that was sent from `here`. Where no reply says so, that alone puts a
-/// command before what another connection sends next: on a busy machine the kernel may bring the later one first.
+/// Waits until the server on port `there` has read everything sent from port `here`. Without a reply, only
+/// this orders a command before the next one on another connection: a busy kernel may deliver the later one
+/// first.
 ///
-/// Linux tells how much waits at both ends. Elsewhere nothing is waited for.
+/// Only Linux exposes the socket queues. On other systems this does not wait.
 fn wait_until_read(here: u16, there: u16) {
     wait::until("a server that reads what was sent", || {
         let Ok(table) = std::fs::read_to_string("/proc/net/tcp") else { return true };
@@ -55,14 +56,14 @@ fn wait_until_read(here: u16, there: u16) {
     });
 }
 
-/// Bytes that wait at one end of a connection: sent and not confirmed, received and not read.
+/// The queues of one TCP socket: bytes sent but not acknowledged, and received but not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Queues {
     sent: u32,
     received: u32,
 }
 
-/// What Linux's table of TCP connections (`/proc/net/tcp`) says of the end at port `from` of the connection to `to`.
+/// Finds the socket from port `from` to port `to` in `/proc/net/tcp`.
 fn queues(table: &str, from: u16, to: u16) -> Option<Queues> {
     table.lines().skip(1).find_map(|line| {
         let mut words = line.split_ascii_whitespace().skip(1);
@@ -80,7 +81,7 @@ fn queues(table: &str, from: u16, to: u16) -> Option<Queues> {
 #[derive(Debug)]
 struct Side {
     port: u16,
-    /// By name, with what `CLIENT ID` has said.
+    /// Each connection and its `CLIENT ID`, by name.
     clients: BTreeMap<String, (Client, String)>,
 }
 
@@ -94,7 +95,7 @@ impl Side {
         })
     }
 
-    /// Puts in what differs from server to server.
+    /// Substitutes the `{id:…}` and `{addr:…}` placeholders.
     fn fill_in(&mut self, line: &str) -> String {
         let mut filled = line.to_owned();
         while let Some((before, (kind, (name, after)))) = filled
@@ -119,7 +120,7 @@ impl Side {
         let (client, _) = self.client(step.connection);
         if !line.is_empty() {
             let words = split_inline(line.as_bytes()).expect("balanced quotes");
-            // A server that has hung up shows that when we read.
+            // If the server has closed the connection, the next read shows it.
             let _ = client.send_command(&words.as_args().iter().collect::<Vec<_>>());
         }
         if step.replies == 0 {
@@ -156,13 +157,13 @@ fn parse(line: &str) -> Option<Step<'_>> {
 /// Runs a script on the servers with these ports, ours and a real one.
 ///
 /// # Panics
-/// With every step whose replies differ; or if a line is no step.
+/// If any replies differ, or if a line is not a valid step.
 pub fn play(ours: u16, real: u16, script: &str) {
     play_masked([ours, real], [script, script], |_, reply| mask_monitor(reply));
 }
 
-/// The same with a script for each of them, of as many lines, and with a mask: what it makes of the replies to both
-/// is compared. It is told whose reply it is: 0, ours, or 1, the real one's.
+/// Like [`play`], with one script of equal length for each server. Replies are passed through `mask` before
+/// they are compared. Its first argument is 0 for our server and 1 for Redis.
 pub fn play_masked(ports: [u16; 2], scripts: [&str; 2], mask: impl Fn(usize, Vec<u8>) -> Vec<u8>) {
     let mut sides = ports.map(|port| Side { port, clients: BTreeMap::new() });
     let mut found = String::new();
@@ -196,7 +197,7 @@ pub fn play_masked(ports: [u16; 2], scripts: [&str; 2], mask: impl Fn(usize, Vec
     assert!(found.is_empty(), "\n{found}");
 }
 
-/// A line of `MONITOR` begins with the time, and names the client's address.
+/// Removes the time and the client's address from a line of `MONITOR`.
 fn mask_monitor(reply: Vec<u8>) -> Vec<u8> {
     let bracket = |byte: u8| reply.iter().position(|other| *other == byte);
     match (bracket(b'['), bracket(b']')) {
@@ -215,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_end_of_a_connection_is_found_in_linuxs_table() {
+    fn socket_queues_are_parsed_from_proc_net_tcp() {
         // Port 7000 listens (0A), 40000 is connected to it (01) and has sent 27 bytes that were not read yet.
         let table = "\
   sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
@@ -229,14 +230,14 @@ mod tests {
     }
 
     #[test]
-    fn what_was_sent_is_waited_for_until_it_is_read() {
+    fn wait_until_read_returns_once_the_peer_has_read() {
         let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
         let port = listener.local_addr().expect("it is bound").port();
         let mut client = Client::connect(port).expect("it listens");
         let (mut server, _) = listener.accept().expect("it has connected");
         client.send_command(&["PING"]).expect("it is sent");
         let here = client.local_port();
-        // It arrives, and nobody reads it.
+        // Wait until the bytes have arrived, unread.
         wait::find("what was sent", || {
             let Ok(table) = std::fs::read_to_string("/proc/net/tcp") else { return Some(()) };
             queues(&table, port, here).filter(|queues| queues.received == 14).map(drop)

@@ -10,13 +10,13 @@ use crate::{Client, Server, wait, words};
 /// The databases that are written to.
 const DATABASES: [usize; 4] = [0, 1, 7, 15];
 
-/// Everything a server holds, by database and key. Bytes that are no text are escaped.
+/// All data of a server, by database and key. Binary keys are escaped.
 pub type Contents = BTreeMap<(usize, String), Content>;
 
 /// A value as clients see it.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Content {
-    /// What `TYPE` says.
+    /// The reply to `TYPE`.
     pub kind: String,
     /// When it expires, in milliseconds since 1970; -1: never.
     pub expires: i64,
@@ -24,8 +24,8 @@ pub struct Content {
     parts: Vec<String>,
 }
 
-/// Writes `count` string keys, a third of them with an expiry far away, in several databases, and a
-/// few changes to keys that exist already. The same `seed` writes the same.
+/// Writes `count` string keys to several databases, a third of them with a long TTL, and modifies some of
+/// them. The commands depend only on `seed`.
 pub fn write(client: &mut Client, seed: u64, count: usize) {
     let mut rng = Rng::new(seed);
     let per_database = count / DATABASES.len();
@@ -58,7 +58,7 @@ pub fn write(client: &mut Client, seed: u64, count: usize) {
     }
 }
 
-/// Short and long, numbers, text that compresses well, bytes that do not, nothing at all.
+/// A random value: empty, an integer, compressible text, or random bytes.
 fn value(rng: &mut Rng) -> Vec<u8> {
     match rng.below(6) {
         0 => Vec::new(),
@@ -75,7 +75,7 @@ pub fn read(server: &Server) -> Contents {
     let mut client = server.client();
     let mut contents = Contents::new();
     for db in 0..16 {
-        // A node of a cluster has only the first.
+        // A cluster node has only database 0.
         if client.run(&format!("SELECT {db}")) != ok() && db > 0 {
             break;
         }
@@ -93,7 +93,7 @@ pub fn read(server: &Server) -> Contents {
         for (nth, (kind, value)) in kinds.into_iter().zip(client.pipeline(&reads)).enumerate() {
             let Frame::Integer(expires) = times[nth] else { panic!("no time: {:?}", times[nth]) };
             let parts = parts(&kind, &value);
-            // It may have expired since we saw it.
+            // The key may have expired after the scan.
             if !parts.is_empty() {
                 contents.insert((db, show_bytes(&keys[nth])), Content { kind, expires, parts });
             }
@@ -135,7 +135,7 @@ fn shown(reply: &Frame) -> String {
 fn scan(client: &mut Client) -> Vec<Vec<u8>> {
     let mut keys = std::collections::BTreeSet::new();
     let mut cursor = b"0".to_vec();
-    let deadline = wait::Deadline::after(wait::PATIENCE);
+    let deadline = wait::Deadline::after(wait::TIMEOUT);
     loop {
         deadline.check("cursors of SCAN");
         let reply = client.call(&[b"SCAN".as_slice(), &cursor, b"COUNT", b"1000"]);
@@ -166,8 +166,8 @@ pub fn assert_equal(left: &Contents, right: &Contents) {
     panic!("{text}");
 }
 
-/// Gives `master` twice `count` keys, half of them while `attach` starts a replica: writes go on from before the replica's first
-/// word until after its link is up.
+/// Writes `count` keys to `master`, and `count` more while `attach` starts a replica, so that writes overlap
+/// the full sync.
 pub fn write_around(master: &Server, count: usize, attach: impl FnOnce() -> Server) -> Server {
     write(&mut master.client(), 1, count);
     std::thread::scope(|scope| {
@@ -176,7 +176,8 @@ pub fn write_around(master: &Server, count: usize, attach: impl FnOnce() -> Serv
     })
 }
 
-/// Waits until a replica has caught up, and compares its contents with its master's, which has at least so many keys.
+/// Waits until a replica has caught up, and checks that it equals its master, which must have at least `keys`
+/// keys.
 pub fn assert_copy(master: &Server, replica: &Server, keys: usize) {
     replica.wait_for_offset_of(master);
     let contents = read(master);

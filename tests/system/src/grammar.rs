@@ -1,7 +1,7 @@
-//! Commands made up at random, from one pattern for each form of a command.
+//! Generates random commands from patterns, one for each form of a command.
 //!
-//! A pattern is words. `{…}` stands for something drawn, `(a|b)` for one of several words, `+` in front
-//! of a word for one to three of it, and what stands between `[` and `]` may be left out.
+//! In a pattern, `{…}` is a random value, `(a|b)` is a choice, a leading `+` repeats a word one to three
+//! times, and words between `[` and `]` are optional.
 
 use core_types::Rng;
 
@@ -10,9 +10,9 @@ use core_types::Rng;
 pub enum Compare {
     /// Byte for byte.
     Exactly,
-    /// Its elements in any order: they have none.
+    /// The elements may be in any order.
     Sorted,
-    /// Not at all: it is drawn, or depends on the very moment.
+    /// Not compared: the reply is random or depends on the time.
     Nothing,
 }
 
@@ -135,7 +135,7 @@ pub const PATTERNS: &[(Compare, &str)] = &[
     (Exactly, "BZMPOP 0.001 2 {z} {z} (MIN|MAX) [ COUNT {i} ]"),
     (Exactly, "(SORT|SORT_RO) {k} [ LIMIT {i} {i} ] [ (ASC|DESC) ] ALPHA"),
     (Exactly, "(SORT|SORT_RO) {l} [ LIMIT {i} {i} ] [ (ASC|DESC) ]"),
-    // Where weights are equal, or missing, the order is nobody's.
+    // With equal or missing weights, the order is unspecified.
     (Sorted, "SORT {l} BY s* GET # ALPHA"),
     (Exactly, "SORT {l} GET # GET s* ALPHA"),
     (Exactly, "SORT {l} ALPHA STORE {l}"),
@@ -165,10 +165,10 @@ pub const PATTERNS: &[(Compare, &str)] = &[
     (Exactly, "(GET|LLEN|HLEN|SCARD|ZCARD|STRLEN|TYPE|INCR|LPOP) {k} [ {k} ]"),
 ];
 
-/// A command that fits `pattern`.
+/// Generates a command from `pattern`.
 pub fn make(pattern: &str, rng: &mut Rng) -> Vec<Vec<u8>> {
     let mut words = Vec::new();
-    // How many brackets deep we are in something that is left out.
+    // The nesting depth inside an omitted optional part.
     let mut skipped = 0;
     for word in pattern.split(' ') {
         match word {
@@ -193,12 +193,12 @@ fn draw(word: &str, rng: &mut Rng) -> Vec<u8> {
     let pick = |rng: &mut Rng, words: &[&str]| (*rng.pick(words).expect("words")).to_owned();
     let text = match word {
         "{s}" | "{l}" | "{h}" | "{t}" | "{z}" => {
-            // Now and then a key of another type.
-            let letter =
+            // Sometimes use a key of the wrong type.
+            let prefix =
                 if rng.chance(6) { pick(rng, &["s", "l", "h", "t", "z"]) } else { word[1..2].into() };
-            format!("{letter}{}", rng.below(4))
+            format!("{prefix}{}", rng.below(4))
         }
-        // Sorted sets with one score: only there ranges of members mean something.
+        // Sorted sets whose scores are all equal. Lexicographic ranges are defined only for those.
         "{y}" => format!("y{}", rng.below(2)),
         "{k}" => format!("{}{}", pick(rng, &["s", "l", "h", "t", "z"]), rng.below(4)),
         "{v}" => match rng.below(6) {
@@ -224,7 +224,7 @@ fn draw(word: &str, rng: &mut Rng) -> Vec<u8> {
         "{sc}" => (rng.below(20) as i64 - 5).to_string(),
         "{min}" => pick(rng, &["-inf", "+inf", "0", "(0", "3", "(3", "7.5", "10", "x", "(inf"]),
         "{lex}" => pick(rng, &["-", "+", "[m1", "(m1", "[m5", "(m5", "[", "x", "[3"]),
-        // So long that no key expires while the test runs, in any unit.
+        // These are so large, in any unit, that no key expires during the test.
         "{ttl}" => pick(rng, &["9999999999999", "8888888888888", "7777777777777"]),
         other => other.to_owned(),
     };

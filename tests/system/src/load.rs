@@ -1,4 +1,4 @@
-//! Writing to a server: all the time, beside a test, or until its stream has grown by so much.
+//! Write loads: continuous in the background, or until the replication stream has grown by a given size.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -11,25 +11,25 @@ use crate::grammar::{PATTERNS, make};
 use crate::reply::ok;
 use crate::{Server, bounded, wait, words};
 
-/// Commands in one go.
-const AT_ONCE: usize = 20;
+/// Commands in one batch.
+const BATCH_SIZE: usize = 20;
 
-/// Between two goes: the test has other work to do on this machine.
+/// The pause between two batches, which leaves CPU time for the test.
 const PAUSE: Duration = Duration::from_millis(4);
 
 /// A thread that writes all types of values to a server until it is told to stop.
 #[derive(Debug)]
 pub struct Load {
     stop: Arc<AtomicBool>,
-    goes: Arc<AtomicU64>,
+    batches: Arc<AtomicU64>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Load {
-    /// Begins to write. The same `seed` writes the same commands.
+    /// Starts writing. The commands depend only on `seed`.
     pub fn start(server: &Server, seed: u64) -> Load {
-        let (stop, goes) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-        let (mut client, flag, counter) = (server.client(), Arc::clone(&stop), Arc::clone(&goes));
+        let (stop, batches) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
+        let (mut client, flag, counter) = (server.client(), Arc::clone(&stop), Arc::clone(&batches));
         let thread = std::thread::spawn(move || {
             let mut rng = Rng::new(seed);
             while !flag.load(Ordering::Relaxed) {
@@ -42,19 +42,19 @@ impl Load {
                 std::thread::park_timeout(PAUSE);
             }
         });
-        Load { stop, goes, thread: Some(thread) }
+        Load { stop, batches, thread: Some(thread) }
     }
 
-    /// Waits until more was written: whatever was broken a moment ago, writes have gone on since.
+    /// Waits until twenty more batches have been written.
     pub fn wait_for_more(&self) {
-        let before = self.goes.load(Ordering::Relaxed);
-        wait::until("the load to go on", || self.goes.load(Ordering::Relaxed) > before + 20);
+        let before = self.batches.load(Ordering::Relaxed);
+        wait::until("the load to go on", || self.batches.load(Ordering::Relaxed) > before + 20);
     }
 
-    /// Ends the writing.
+    /// Stops writing.
     ///
     /// # Panics
-    /// If it ended before, because the server did.
+    /// If the writer has failed, for example because the server exited.
     pub fn stop(mut self) {
         self.stop.store(true, Ordering::Relaxed);
         let thread = self.thread.take().expect("it ends once");
@@ -75,10 +75,10 @@ fn commands(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
     if transaction {
         list.push(words("MULTI"));
     }
-    while list.len() < AT_ONCE {
+    while list.len() < BATCH_SIZE {
         let (_, pattern) = rng.pick(PATTERNS).expect("there are patterns");
-        // One that blocks holds up all behind it. What a range of members is where scores differ, Redis leaves
-        // open: a master and a replica that keep the set in different ways remove different members.
+        // A blocking command would stall the batch. `ZREMRANGEBYLEX` is unspecified if scores differ, so a
+        // master and a replica with different encodings would remove different members.
         let left_out = pattern.contains("0.001") || pattern.contains("ZREMRANGEBYLEX");
         if !left_out {
             list.push(make(pattern, rng));
@@ -91,13 +91,13 @@ fn commands(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
     list
 }
 
-/// Writes until the server's stream is longer by at least `bytes`.
+/// Writes until the server's replication offset has grown by at least `bytes`.
 pub fn grow(server: &Server, bytes: u64) {
     let mut client = server.client();
     let end = client.number("master_repl_offset") + bytes;
-    let piece = vec![b"SET".to_vec(), b"growing".to_vec(), vec![b'g'; 4000]];
-    let part = vec![piece; 100];
-    let deadline = wait::Deadline::after(wait::PATIENCE);
+    let command = vec![b"SET".to_vec(), b"growing".to_vec(), vec![b'g'; 4000]];
+    let part = vec![command; 100];
+    let deadline = wait::Deadline::after(wait::TIMEOUT);
     while client.number("master_repl_offset") < end {
         deadline.check("writes that do not get into the stream");
         for reply in client.pipeline(&part) {

@@ -1,4 +1,4 @@
-//! What a test asks a server that is a node of a cluster.
+//! Test helpers for a server in cluster mode.
 
 use std::collections::BTreeMap;
 
@@ -6,20 +6,20 @@ use crate::reply::info_field;
 use crate::{Kind, Server, free_port, wait};
 
 impl Server {
-    /// Starts a node of a cluster that knows nobody yet. `flags` win over those that it gets anyway.
+    /// Starts a cluster node that knows no other nodes. `flags` override the defaults.
     pub fn start_member(kind: Kind, flags: &[&str]) -> Server {
-        // Not the usual port of the bus, which could be another test's, or some connection's.
+        // The default bus port could be in use by another test or connection.
         let bus = free_port().to_string();
         let own = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--cluster-port", &bus];
         Server::start(kind, &[&own[..], flags].concat())
     }
 
-    /// Its id in the cluster.
+    /// The node ID.
     pub fn member_id(&self) -> String {
         self.text("CLUSTER MYID")
     }
 
-    /// Where other nodes connect to it.
+    /// The port of the cluster bus.
     pub fn bus_port(&self) -> u16 {
         let text = self.text("CLUSTER NODES");
         let own = text.lines().find(|line| line.contains("myself")).expect("it knows itself");
@@ -32,14 +32,13 @@ impl Server {
         self.ok(&format!("CLUSTER MEET 127.0.0.1 {} {}", other.port(), other.bus_port()));
     }
 
-    /// What it says of everybody, by id: address, flags, master, epoch, link and slots, but for times and who is meant
-    /// by `myself`.
+    /// `CLUSTER NODES` by ID, without the timestamps and the `myself` flag.
     pub fn cluster_view(&self) -> BTreeMap<String, String> {
         let text = self.text("CLUSTER NODES");
         let lines = text.lines().map(|line| {
-            let words: Vec<&str> = line.split(' ').collect();
-            let flags = words[2].replace("myself,", "");
-            (words[0].to_string(), [&[words[1], &flags, words[3]], &words[6..]].concat().join(" "))
+            let fields: Vec<&str> = line.split(' ').collect();
+            let flags = fields[2].replace("myself,", "");
+            (fields[0].to_string(), [&[fields[1], &flags, fields[3]], &fields[6..]].concat().join(" "))
         });
         lines.collect()
     }

@@ -1,4 +1,4 @@
-//! A node of a cluster that is no node: a test that speaks on the bus, and says what it likes.
+//! A fake cluster node, through which a test sends arbitrary packets on the bus.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -9,57 +9,57 @@ use core_types::{Epoch, NodeId, Offset};
 
 use crate::{Server, wait};
 
-/// Nobody's slots.
+/// An empty slot bitmap.
 pub const NO_SLOTS: Bitmap = [0; 2048];
 
 /// One of a node's peers, played by the test.
 #[derive(Debug)]
 pub struct FakePeer {
-    /// Its name.
+    /// The node ID.
     pub id: NodeId,
     listener: TcpListener,
-    /// By which the node talks to it.
-    called: Option<TcpStream>,
+    /// The link that the node opened to this peer.
+    inbound: Option<TcpStream>,
     node_port: u16,
-    /// By which it talks to the node.
-    talks: TcpStream,
+    /// The link that this peer opened to the node.
+    outbound: TcpStream,
 }
 
 impl FakePeer {
-    /// A stranger: it is connected, and nobody knows it.
+    /// Connects to the bus as an unknown sender.
     ///
     /// # Panics
-    /// If the node does not take connections, as also below.
+    /// If the node does not accept the connection.
     pub fn without_meeting(node: &Server, id: NodeId) -> FakePeer {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let node_port = node.bus_port();
-        FakePeer { id, listener, called: None, node_port, talks: connect(node_port) }
+        FakePeer { id, listener, inbound: None, node_port, outbound: connect(node_port) }
     }
 
-    /// A member: the node has met it, and knows its name. Its port for clients is one below that of its bus.
+    /// Joins the node's cluster through `CLUSTER MEET`. The peer's client port is one below its bus port.
     pub fn member(node: &Server, id: NodeId) -> FakePeer {
         let mut peer = FakePeer::without_meeting(node, id);
         let (port, bus_port) = peer.ports();
         node.ok(&format!("CLUSTER MEET 127.0.0.1 {port} {bus_port}"));
         peer.listener.set_nonblocking(true).expect("an option that is always there");
-        let (mut called, _) = wait::find("the node to call", || peer.listener.accept().ok());
-        called.set_nonblocking(false).expect("an option that is always there");
-        called.set_read_timeout(Some(wait::PATIENCE)).expect("a timeout");
-        let greeting = read_packet(&mut called).expect("a first word");
+        let (mut inbound, _) = wait::find("the node to call", || peer.listener.accept().ok());
+        inbound.set_nonblocking(false).expect("an option that is always there");
+        inbound.set_read_timeout(Some(wait::TIMEOUT)).expect("a timeout");
+        let greeting = read_packet(&mut inbound).expect("a first word");
         assert_eq!(greeting[12..14], [0, Kind::Meet as u8], "it asks to be taken in");
         let pong = peer.packet(|header, out| encode::beat(out, Kind::Pong, header, [], &[]));
-        called.write_all(&pong).expect("the node listens");
-        peer.called = Some(called);
+        inbound.write_all(&pong).expect("the node listens");
+        peer.inbound = Some(inbound);
         let id = peer.id.to_string();
         wait::until("the handshake", || {
             node.cluster_view().get(&id).is_some_and(|line| line.contains(" connected"))
         });
-        // From now on it speaks as a member.
+        // Identify the outbound link as that of a member.
         assert!(peer.settle());
         peer
     }
 
-    /// Where clients, and where nodes would find it.
+    /// The client port and the bus port.
     pub fn ports(&self) -> (u16, u16) {
         let bus_port = self.listener.local_addr().expect("its address").port();
         (bus_port - 1, bus_port)
@@ -85,57 +85,57 @@ impl FakePeer {
         }
     }
 
-    /// A packet with that header.
+    /// Builds a packet with that header.
     pub fn packet(&self, build: impl FnOnce(&Header<'_>, &mut BytesMut)) -> Vec<u8> {
         let mut out = BytesMut::new();
         build(&self.header(&NO_SLOTS), &mut out);
         out.to_vec()
     }
 
-    /// Says something. Whether the node still listens shows later.
-    pub fn say(&mut self, bytes: &[u8]) {
-        // Whoever hangs up may do so while we are still talking.
-        let _ = self.talks.write_all(bytes);
+    /// Sends bytes. [`FakePeer::settle`] shows whether the node has closed the link.
+    pub fn send(&mut self, bytes: &[u8]) {
+        // The node may close the link in the middle of the write.
+        let _ = self.outbound.write_all(bytes);
     }
 
-    /// Pings, and waits for the answer: then everything that was said before has been heard. False if the node has hung
-    /// up; then there is a new connection.
+    /// Sends a PING and waits for the PONG, so that all earlier packets have been processed. If the node has
+    /// closed the link, reconnects and returns false.
     pub fn settle(&mut self) -> bool {
         let ping = self.packet(|header, out| encode::beat(out, Kind::Ping, header, [], &[]));
-        self.say(&ping);
-        let deadline = wait::Deadline::after(wait::PATIENCE);
+        self.send(&ping);
+        let deadline = wait::Deadline::after(wait::TIMEOUT);
         let answered = loop {
             deadline.check("packets before the answer to a ping");
-            match read_packet(&mut self.talks) {
+            match read_packet(&mut self.outbound) {
                 Ok(packet) if packet[12..14] == [0, Kind::Pong as u8] => break true,
                 Ok(_) => {}
                 Err(_) => break false,
             }
         };
         if !answered {
-            self.talks = connect(self.node_port);
+            self.outbound = connect(self.node_port);
         }
         answered
     }
 
-    /// Says no more, and waits until the node has closed the connection, too: then it has heard everything.
+    /// Closes the link, and waits until the node has processed everything and closed it too.
     pub fn end(mut self) {
-        let _ = self.talks.shutdown(Shutdown::Write);
-        let _ = self.talks.read_to_end(&mut Vec::new());
+        let _ = self.outbound.shutdown(Shutdown::Write);
+        let _ = self.outbound.read_to_end(&mut Vec::new());
     }
 
-    /// Says one packet, and waits until the node has heard it. Nobody else may talk to the node meanwhile.
+    /// Sends one packet, and waits until the node has counted it. No other peer may send meanwhile.
     pub fn deliver(&mut self, node: &Server, packet: &[u8]) {
         let received = || node.cluster_info("cluster_stats_messages_received");
         let before = received();
-        self.say(packet);
+        self.send(packet);
         wait::until("a packet to be heard", || packet.is_empty() || received() != before);
     }
 }
 
 fn connect(bus_port: u16) -> TcpStream {
     let stream = TcpStream::connect(("127.0.0.1", bus_port)).expect("the bus port");
-    stream.set_read_timeout(Some(wait::PATIENCE)).expect("a timeout");
+    stream.set_read_timeout(Some(wait::TIMEOUT)).expect("a timeout");
     stream
 }
 

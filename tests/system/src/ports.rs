@@ -1,17 +1,18 @@
-//! Ports for servers, of which no two tests get the same, even if they run in different processes.
+//! Allocates server ports that are unique across tests and test processes.
 //!
-//! A port that is merely free will not do: a test may have killed its server, and its replicas still call there. So a process
-//! reserves ports in blocks. It holds the UDP port with a block's first number, which the system releases when the process ends.
+//! A free port is not enough: a test may have killed its server while replicas still connect to that port. So
+//! each process reserves blocks of ports by binding the block's first number as a UDP port, which the system
+//! releases at exit.
 
 use std::net::{TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::Mutex;
 
-/// Below the ports that the system hands out to clients, so that no connection takes one a moment later.
+/// Below the ephemeral range, so that no outgoing connection can take one of them.
 const PORTS: Range<u16> = 12_000..32_000;
 const BLOCK: u16 = 100;
 
-/// A port of this machine that nobody listens on, and that no other running test has been given.
+/// A free local port that no other running test has been given.
 pub fn free_port() -> u16 {
     static RESERVED: Mutex<Reserved> = Mutex::new(Reserved::new());
     RESERVED.lock().expect("ports have not run out").take()
@@ -38,13 +39,13 @@ impl Reserved {
 
     fn reserve_block(&mut self) {
         let mut blocks: Vec<u16> = PORTS.step_by(BLOCK.into()).collect();
-        // Each process starts elsewhere: connections of the one before it may still linger.
+        // Each process starts at a different block, because connections of an earlier one may linger.
         let start = std::process::id() as usize % blocks.len();
         blocks.rotate_left(start);
         let lock = |first| Some((first, UdpSocket::bind(("127.0.0.1", first)).ok()?));
         let (first, lock) = blocks.into_iter().find_map(lock).expect("a block of ports is free");
         self.locks.push(lock);
-        // Tests mask ports in replies, where round numbers stand for other things, too.
+        // Skip round numbers: tests mask ports in replies, where such numbers also have other meanings.
         self.unused = first + 1..first + BLOCK;
     }
 }

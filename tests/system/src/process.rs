@@ -8,7 +8,8 @@ use tempfile::TempDir;
 use crate::client::serves;
 use crate::wait;
 
-/// A program that listens on a port. It ends when this is dropped, and shows its log if the test has failed.
+/// A program that listens on a port. Dropping it kills the program, and prints its log if the test has
+/// failed.
 #[derive(Debug)]
 pub(crate) struct Process {
     pub(crate) port: u16,
@@ -19,22 +20,22 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Starts a program that was told to use this port and this folder.
+    /// Starts a program that is configured with this port and this folder.
     pub(crate) fn spawn(command: Command, port: u16, dir: TempDir) -> Process {
         Process { port, child: spawn(command, &dir), dir, killed: false }
     }
 
-    /// Kills it, and starts another in its place.
+    /// Kills the program, and starts `command` in its place.
     pub(crate) fn respawn(&mut self, command: Command) {
         self.kill();
         self.child = spawn(command, &self.dir);
         self.killed = false;
     }
 
-    /// Waits until it serves.
+    /// Waits until the program serves requests.
     ///
     /// # Errors
-    /// If it ends instead.
+    /// If it exits instead.
     pub(crate) fn wait_for_answer(&mut self) -> Result<(), ExitStatus> {
         wait::find("the start of a program", || match self.status() {
             Some(status) => Some(Err(status)),
@@ -42,7 +43,7 @@ impl Process {
         })
     }
 
-    /// How it has ended; `None` while it runs.
+    /// The exit status, or `None` while the program runs.
     pub(crate) fn status(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().expect("it is our child")
     }
@@ -71,7 +72,7 @@ fn spawn(mut command: Command, dir: &TempDir) -> Child {
     #[cfg(unix)]
     allow_many_files();
     let log = File::options().create(true).append(true).open(dir.path().join("log")).expect("a log file");
-    // The pipe ends with the tests, however they end, and our programs end with it.
+    // The pipe closes when the test process ends in any way, and our programs then exit.
     command.env("HA_EXIT_WITH_PARENT", "1").stdin(Stdio::piped());
     command.stdout(log.try_clone().expect("a second handle")).stderr(log);
     command.spawn().expect("the program runs")

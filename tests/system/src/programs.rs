@@ -20,14 +20,14 @@ pub(crate) fn ours(name: &str) -> PathBuf {
     dir.join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
-/// Builds our programs where the program that runs right now was built, and asks cargo which folder has them: below the target
-/// folder there may be one for the platform (`--target`, `CARGO_BUILD_TARGET`).
+/// Builds our programs with the current program's target directory and profile. Cargo reports their folder,
+/// which may include a platform (`--target`, `CARGO_BUILD_TARGET`).
 fn build() -> PathBuf {
     let me = std::env::current_exe().expect("a running program has a path");
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args(["build", "--quiet", "--package", "server", "--bins"]);
     cargo.arg("--message-format=json-render-diagnostics");
-    // `--target-dir` is told to no child of cargo. The file lies at the top of a target folder.
+    // Cargo does not pass `--target-dir` to child processes. This file marks the top of a target directory.
     if let Some(target_dir) = me.ancestors().find(|dir| dir.join(".rustc_info.json").is_file()) {
         cargo.arg("--target-dir").arg(target_dir);
     }
@@ -35,8 +35,8 @@ fn build() -> PathBuf {
     if profile_dir.is_some_and(|dir| dir.ends_with("release")) {
         cargo.arg("--release");
     }
-    // Cargo tells the folder of the package that it runs. The one that this was compiled in may be that of another copy,
-    // if a target directory was copied along.
+    // Prefer the package folder at run time. The compile-time one is wrong if the target directory was copied
+    // from another checkout.
     let package = std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
     cargo.current_dir(package.as_deref().unwrap_or(Path::new(env!("CARGO_MANIFEST_DIR"))));
     let output = cargo.stderr(Stdio::inherit()).output().expect("cargo runs");
@@ -55,7 +55,8 @@ pub(crate) fn new_redis_server() -> Option<PathBuf> {
     std::env::var_os("HA_NEW_REDIS_SERVER").map(PathBuf::from)
 }
 
-/// The path of `valkey-server`, if there is one: the environment variable `HA_VALKEY_SERVER` names it, or it is on `PATH`.
+/// The path of `valkey-server`, if there is one: the environment variable `HA_VALKEY_SERVER` names it, or it
+/// is on `PATH`.
 pub(crate) fn valkey_server() -> Option<PathBuf> {
     match std::env::var_os("HA_VALKEY_SERVER") {
         Some(path) => Some(PathBuf::from(path)),
@@ -63,8 +64,8 @@ pub(crate) fn valkey_server() -> Option<PathBuf> {
     }
 }
 
-/// The kinds of servers newer than Redis 7.0 that are installed. A test is skipped by name for each that is not, whatever
-/// `HA_REQUIRE_REDIS` says, since some systems that have a package of Redis have none of these.
+/// The installed kinds of server that are newer than Redis 7.0. Missing ones are reported as skipped even
+/// with `HA_REQUIRE_REDIS`, since many systems do not package them.
 pub fn newer_or_skip() -> Vec<Kind> {
     let found = [
         (Kind::NewRedis, new_redis_server(), "a redis-server newer than 7.0 (HA_NEW_REDIS_SERVER)"),
@@ -85,7 +86,8 @@ pub fn redis_tool(name: &str) -> Option<PathBuf> {
     std::env::split_paths(&path).map(|dir| dir.join(name)).find(|path| path.is_file())
 }
 
-/// The same for a test that cannot do without. `None`: the test is to return.
+/// Like [`redis_tool`], but reports the test as skipped if the program is missing. The test should then
+/// return.
 ///
 /// # Panics
 /// If the program is missing and `HA_REQUIRE_REDIS=1` is set.
@@ -99,7 +101,7 @@ pub fn redis_tool_or_skip(name: &str) -> Option<PathBuf> {
     found
 }
 
-/// Says that the running test is skipped for want of something, past the test harness, which would keep it to itself.
+/// Reports the running test as skipped. It writes to standard error directly, to bypass output capturing.
 pub fn skipped(missing: &str) {
     // The harness names each test's thread after the test.
     let thread = std::thread::current();

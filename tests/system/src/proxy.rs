@@ -4,7 +4,7 @@ use std::process::Command;
 use crate::process::Process;
 use crate::{Client, free_port, programs, redis_tool};
 
-/// Whose proxy it is.
+/// The proxy implementation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ProxyKind {
     /// `ha-proxy`.
@@ -13,13 +13,13 @@ pub enum ProxyKind {
     Twemproxy,
 }
 
-/// A proxy in front of some servers. It ends when this is dropped.
+/// A proxy in front of some servers. Dropping it kills the process.
 #[derive(Debug)]
 pub struct Proxy(Process);
 
 impl Proxy {
-    /// Starts a proxy with one pool on a free port and waits until it answers. Both kinds read the same file; `settings`
-    /// are keys and values of the pool; each server has weight 1 and its address as its name.
+    /// Starts a proxy with one pool on a free port and waits until it answers. Both kinds read the same file;
+    /// `settings` are keys and values of the pool; each server has weight 1 and its address as its name.
     ///
     /// # Panics
     /// If it does not answer; with its log.
@@ -27,7 +27,7 @@ impl Proxy {
         Proxy::start_with(kind, settings, servers, |command| command)
     }
 
-    /// The same with a hard limit on open files.
+    /// Starts `ha-proxy` with a hard limit on open files.
     pub fn start_with_file_limit(limit: usize, servers: &[u16]) -> Proxy {
         Proxy::start_with(ProxyKind::Ours, &[], servers, |proxy| {
             let mut shell = Command::new("sh");

@@ -1,12 +1,12 @@
-//! A replica of the test's own making, which does and says what the test wants.
+//! A fake replica: a plain connection that the test controls.
 
 use crate::{Client, Server, wait};
 
-/// Attaches a replica that says it listens on `port`, passes by its snapshot, and is online. What it is sent
-/// from now on is for the test to read, or to leave unread.
+/// Attaches a replica that announces `port`, skips its snapshot, and waits until it is online. The test may
+/// then read the replication stream, or leave it unread.
 ///
 /// # Panics
-/// If the master does not take it.
+/// If the master refuses the replica.
 pub fn raw_replica(master: &Server, port: u16) -> Client {
     let mut replica = master.client();
     for (line, answer) in
@@ -25,10 +25,10 @@ pub fn raw_replica(master: &Server, port: u16) -> Client {
     replica
 }
 
-/// Reads a snapshot that is sent with its length in front, and returns it.
+/// Reads and returns a length-prefixed snapshot.
 ///
 /// # Panics
-/// If something else comes.
+/// If something else arrives.
 pub fn skip_snapshot(replica: &mut Client) -> Vec<u8> {
     let head = String::from_utf8_lossy(&replica.read_line()).trim().to_owned();
     let length = head.strip_prefix('$').and_then(|length| length.parse().ok());

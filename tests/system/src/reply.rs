@@ -1,4 +1,4 @@
-//! Replies that tests expect, and what is in those that they get.
+//! Helpers that build expected replies and take actual ones apart.
 
 use core_types::Frame;
 
@@ -20,7 +20,7 @@ pub fn error(text: &str) -> Frame {
 /// The text of a reply.
 ///
 /// # Panics
-/// If it is no string.
+/// If it is not a string.
 pub fn text_of(reply: &Frame) -> String {
     String::from_utf8_lossy(reply.as_bytes().unwrap_or_else(|| panic!("no text: {reply:?}"))).into_owned()
 }
@@ -28,7 +28,7 @@ pub fn text_of(reply: &Frame) -> String {
 /// The elements of a reply.
 ///
 /// # Panics
-/// If it is no array.
+/// If it is not an array.
 pub fn elements(reply: &Frame) -> &[Frame] {
     let Frame::Array(elements) = reply else { panic!("no list: {reply:?}") };
     elements

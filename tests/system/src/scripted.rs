@@ -1,4 +1,4 @@
-//! A master that follows a script: it says what the test wants, right or wrong.
+//! A fake master that sends scripted replies, valid or not.
 
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::Client;
 
-/// What to answer to one line that a replica sent. A command arrives as its words, in one string.
+/// The bytes to send in reply to one command.
 pub type Answer = Vec<u8>;
 
-/// Listens on a port of its own and plays the same script for every connection.
+/// Listens on its own port, and runs the same script for every connection.
 #[derive(Debug)]
 pub struct ScriptedMaster {
     port: u16,
@@ -17,13 +17,13 @@ pub struct ScriptedMaster {
 }
 
 impl ScriptedMaster {
-    /// `script` gets each command (its name and arguments, separated by blanks) and returns the bytes
-    /// to answer; `None` hangs up. It goes on serving until the test's process ends.
+    /// `script` gets each command, joined with spaces, and returns the reply, or `None` to close the
+    /// connection. The master runs until the test process ends.
     pub fn start(script: impl Fn(&str) -> Option<Answer> + Send + Sync + 'static) -> ScriptedMaster {
         ScriptedMaster::start_and_hang_up(script, "never")
     }
 
-    /// The same, but hangs up after its answer to a command that starts with `last`.
+    /// Like `start`, but closes the connection after replying to a command that starts with `last`.
     pub fn start_and_hang_up(
         script: impl Fn(&str) -> Option<Answer> + Send + Sync + 'static,
         last: &'static str,
@@ -53,8 +53,8 @@ impl ScriptedMaster {
         self.attempts.load(Ordering::SeqCst)
     }
 
-    /// The answers of a well-behaved master up to `PSYNC`, which is answered by `psync`.
-    pub fn polite(command: &str, psync: &[u8]) -> Option<Answer> {
+    /// The replies of a correct master to the handshake. `psync` is the reply to `PSYNC`.
+    pub fn handshake(command: &str, psync: &[u8]) -> Option<Answer> {
         let answer: &[u8] = match command.split(' ').next().unwrap_or_default() {
             "PING" => b"+PONG\r\n",
             "REPLCONF" if command.contains("ACK") => b"",

@@ -13,39 +13,40 @@ const FILE: &str = "sentinel.conf";
 /// The name under which the tests' sentinels watch their master.
 pub const WATCHED: &str = "watched";
 
-/// A sentinel process with a file of its own. It ends when this is dropped.
+/// A sentinel process with its own configuration file. Dropping it kills the process.
 #[derive(Debug)]
 pub struct Sentinel {
     kind: Kind,
     process: Process,
 }
 
-/// What came of the start of a sentinel that does not start.
+/// The result of a sentinel that failed to start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Refusal {
     /// The process's exit code.
     pub code: Option<i32>,
-    /// What it printed, its name and version masked.
+    /// The error message, without the program's name and version.
     pub text: String,
 }
 
 impl Sentinel {
-    /// Starts a sentinel that watches the master on this port, and waits until it answers. Its rhythm is several
-    /// times as fast as usual, so that a test need not wait for long. (`PING` no faster than that: a replica whose
-    /// `INFO` is older than five of its periods is not promoted, and in a failover `INFO` comes once a second. For the
-    /// same reason hellos are not faster either: four of their periods are the patience of those who do not lead with a
-    /// replica that calls itself a master, and the leader may take that second to see that its own order was obeyed.)
+    /// Starts a sentinel that monitors the master on this port, with shortened periods so that tests run
+    /// faster.
+    ///
+    /// The periods cannot be much shorter. A replica is not promoted if its `INFO` is older than five ping
+    /// periods, and during a failover `INFO` arrives once a second. Other sentinels tolerate a replica that
+    /// reports itself as master for only four hello periods, and the leader may need that second to see the
+    /// promotion.
     ///
     /// # Panics
     /// If it does not answer.
     pub fn start(kind: Kind, master: u16, quorum: usize) -> Sentinel {
         let sentinel = Sentinel::with_lines(kind, &watching(master, quorum));
-        sentinel.hurry();
+        sentinel.shorten_periods();
         sentinel
     }
 
-    /// Starts a sentinel with these lines in its file, behind that of its port, and waits until it answers. Its rhythm
-    /// is the usual one.
+    /// Starts a sentinel with these configuration lines and the default periods, and waits until it replies.
     ///
     /// # Panics
     /// If it does not start.
@@ -53,10 +54,10 @@ impl Sentinel {
         Sentinel::try_with_lines(kind, lines).expect("the sentinel takes its file")
     }
 
-    /// The same, or how it refuses the file.
+    /// Like `with_lines`, but returns the error if the sentinel rejects the file.
     ///
     /// # Panics
-    /// If it neither answers nor ends.
+    /// If it neither replies nor exits.
     pub fn try_with_lines(kind: Kind, lines: &str) -> Result<Sentinel, Refusal> {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let port = free_port();
@@ -68,11 +69,11 @@ impl Sentinel {
         }
     }
 
-    /// Makes its rhythm several times as fast as usual: see [`Sentinel::start`].
+    /// Shortens the sentinel's periods: see [`Sentinel::start`].
     ///
     /// # Panics
     /// If it refuses.
-    pub fn hurry(&self) {
+    pub fn shorten_periods(&self) {
         self.ok("SENTINEL DEBUG ping-period 300 info-period 300 ask-period 100 publish-period 600");
     }
 
@@ -81,7 +82,7 @@ impl Sentinel {
         self.process.port
     }
 
-    /// Whose it is.
+    /// The implementation.
     pub fn kind(&self) -> Kind {
         self.kind
     }
@@ -101,7 +102,7 @@ impl Sentinel {
         self.client().ok(command);
     }
 
-    /// The port of the master, as it believes.
+    /// The port that this sentinel reports for the master.
     pub fn master_port(&self) -> Option<u16> {
         match self.run(&format!("SENTINEL GET-MASTER-ADDR-BY-NAME {WATCHED}")) {
             Frame::Array(parts) => std::str::from_utf8(parts.get(1)?.as_bytes()?).ok()?.parse().ok(),
@@ -109,12 +110,12 @@ impl Sentinel {
         }
     }
 
-    /// One field of what it knows of its master.
+    /// One field of `SENTINEL MASTER`.
     pub fn master_field(&self, name: &str) -> String {
         text_of(pair_value(&self.run(&format!("SENTINEL MASTER {WATCHED}")), name))
     }
 
-    /// One field of what it knows of each replica, or of each other sentinel, in order.
+    /// One field of each entry of `SENTINEL REPLICAS` or `SENTINEL SENTINELS`, sorted.
     pub fn fields_of(&self, which: &str, name: &str) -> Vec<String> {
         let list = self.run(&format!("SENTINEL {which} {WATCHED}"));
         let mut values: Vec<String> =
@@ -123,7 +124,8 @@ impl Sentinel {
         values
     }
 
-    /// Waits until it knows so many other sentinels and so many replicas, reaches them all, and has each replica's `INFO`.
+    /// Waits until the sentinel has discovered and reached this many other sentinels and replicas, and has
+    /// each replica's `INFO`.
     pub fn wait_until_it_knows(&self, others: usize, replicas: usize) {
         wait::until(&format!("{others} other sentinels and {replicas} replicas to be known"), || {
             self.master_field("flags") == "master"
@@ -133,7 +135,7 @@ impl Sentinel {
         });
     }
 
-    /// Waits until it names the server on this port as the master.
+    /// Waits until the sentinel reports the server on this port as the master.
     pub fn wait_until_it_names(&self, master: u16) {
         wait::until(&format!("a sentinel to name {master}"), || self.master_port() == Some(master));
     }
@@ -143,15 +145,15 @@ impl Sentinel {
         self.process.log()
     }
 
-    /// The file in which it keeps its state.
+    /// The contents of its configuration file.
     pub fn file(&self) -> String {
         std::fs::read_to_string(self.process.dir.path().join(FILE)).unwrap_or_default()
     }
 
-    /// Asks it to end, by a command or by a signal as `kill` takes it, and waits for its exit code.
+    /// Stops the sentinel with a command or a signal such as `-TERM`, and returns its exit code.
     ///
     /// # Panics
-    /// If it goes on.
+    /// If it keeps running.
     pub fn end(&mut self, how: &str) -> Option<i32> {
         if how.starts_with('-') {
             bounded::signal(self.process.child.id(), how);
@@ -161,14 +163,13 @@ impl Sentinel {
         bounded::status_of(&mut self.process.child).code()
     }
 
-    /// Ends it without warning.
+    /// Kills the process.
     pub fn kill(&mut self) {
         self.process.kill();
     }
 }
 
-/// The lines of a file by which the tests' sentinels watch the master on this port. Its time to answer is long enough for a
-/// machine that is busy.
+/// The configuration lines that monitor the master on this port. The timeouts allow for a busy machine.
 pub fn watching(master: u16, quorum: usize) -> String {
     format!(
         "sentinel monitor {WATCHED} 127.0.0.1 {master} {quorum}\n\
@@ -176,7 +177,7 @@ pub fn watching(master: u16, quorum: usize) -> String {
     )
 }
 
-/// What it printed when it refused its file, without lines of the log and without its name.
+/// Extracts the configuration error from a sentinel's output.
 fn refusal_in(log: &str) -> String {
     let Some((_, text)) = log.split_once("*** FATAL CONFIG FILE ERROR (") else { return log.to_owned() };
     text.split_once(") ***\n").map_or(text, |(_, text)| text).to_owned()

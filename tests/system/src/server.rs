@@ -7,14 +7,14 @@ use crate::process::Process;
 use crate::reply::info_field;
 use crate::{Client, ask, bounded, free_port, programs, wait};
 
-/// Whose server it is.
+/// The server implementation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
     /// `ha-server`.
     Ours,
     /// `redis-server`.
     Redis,
-    /// A `redis-server` of today, newer than the one that behaviour is settled by.
+    /// A `redis-server` newer than 7.0.
     NewRedis,
     /// `valkey-server`, which is newer, too.
     Valkey,
@@ -36,19 +36,19 @@ impl Kind {
     }
 }
 
-/// A server process with a directory of its own. It ends when this is dropped.
+/// A server process with its own directory. Dropping it kills the process.
 #[derive(Debug)]
 pub struct Server {
     kind: Kind,
     flags: Vec<String>,
-    /// What a shell does before it becomes the server.
+    /// Shell commands that run before the server is executed.
     prelude: Option<String>,
     process: Process,
 }
 
 impl Server {
-    /// Starts a server on a free port and waits until it serves. Flags of ours come first (port, directory, no persistence, no
-    /// delay before a snapshot, `DEBUG` allowed), so that `flags` win.
+    /// Starts a server on a free port and waits until it serves. `flags` override the defaults: port,
+    /// directory, no persistence, no diskless sync delay, and `DEBUG` enabled.
     ///
     /// # Panics
     /// If it does not answer; with its log.
@@ -56,8 +56,8 @@ impl Server {
         Server::launch(kind, None, flags).started()
     }
 
-    /// The same through a shell, which runs `prelude` first. This server ignores the signal for files that have reached their
-    /// limit, and sees an error instead, as on a disk that is full.
+    /// Like `start`, through a shell that runs `prelude` first. The server ignores SIGXFSZ, so a file size
+    /// limit causes a write error, as a full disk does.
     pub fn start_in_shell(kind: Kind, prelude: &str, flags: &[&str]) -> Server {
         Server::launch(kind, Some(prelude), flags).started()
     }
@@ -81,11 +81,11 @@ impl Server {
     fn started(mut self) -> Server {
         for _ in 0..5 {
             if self.answers() {
-                // One that wants a password does not tell a client that it is still loading.
+                // A server with a password replies `NOAUTH` even while it is loading.
                 self.wait_for_log("Ready to accept connections");
                 return self;
             }
-            // A port that was free a moment ago may be taken now: then try another.
+            // Another process may have taken the port meanwhile. Try another one.
             assert!(self.log().contains("Address already in use"), "the server does not start");
             self.process.port = free_port();
             self.relaunch();
@@ -93,19 +93,20 @@ impl Server {
         panic!("no free port");
     }
 
-    /// True once it answers, false once it has ended.
+    /// Waits until the server replies (true) or exits (false).
     fn answers(&mut self) -> bool {
         wait::find("the server's start", || {
             if self.process.wait_for_answer().is_err() {
                 return Some(false);
             }
-            // Another server may have been faster at this port; ours then ends in a moment. One that wants a password tells no id.
+            // Check the PID, in case another server took this port first. A server with a password does not
+            // reveal it.
             let pid = info_field(&ask(self.port(), "INFO server")?, "process_id");
             (pid.is_empty() || pid == self.pid().to_string()).then_some(true)
         })
     }
 
-    /// Whose it is.
+    /// The implementation.
     pub fn kind(&self) -> Kind {
         self.kind
     }
@@ -115,7 +116,7 @@ impl Server {
         self.process.port
     }
 
-    /// Its port as a word for a command.
+    /// Its port as a string.
     pub fn port_text(&self) -> String {
         self.port().to_string()
     }
@@ -175,8 +176,8 @@ impl Server {
         wait::until(&format!("`{text}` in the log"), || self.log().contains(text));
     }
 
-    /// Waits until a field of `INFO` has this value. A sentinel that changes a server's role sends its clients away, so each
-    /// question has a connection of its own, and may go without an answer.
+    /// Waits until an `INFO` field has this value. Each poll uses a new connection and may fail, because a
+    /// sentinel disconnects clients when it changes a server's role.
     pub fn wait_for_info(&self, field: &str, value: &str) {
         wait::until(&format!("{field}:{value} at port {}", self.port()), || {
             ask(self.port(), "INFO").is_some_and(|info| info_field(&info, field) == value)
@@ -194,8 +195,7 @@ impl Server {
         self.wait_for_link();
     }
 
-    /// Waits until everything that `master` has said up to now is applied here, and the other way round:
-    /// until the offsets are equal and stay so while they are compared.
+    /// Waits until this replica's offset equals that of `master`, and the master's has not changed meanwhile.
     pub fn wait_for_offset_of(&self, master: &Server) {
         self.wait_for_link();
         let (mut mine, mut other) = (self.client(), master.client());
@@ -210,16 +210,16 @@ impl Server {
         self.process.status().is_none()
     }
 
-    /// Waits until the process has ended by itself.
-    pub fn wait_for_its_end(&mut self) -> ExitStatus {
+    /// Waits until the process exits.
+    pub fn wait_for_exit(&mut self) -> ExitStatus {
         bounded::status_of(&mut self.process.child)
     }
 
-    /// Ends it by `SHUTDOWN` with this option.
+    /// Stops the server with `SHUTDOWN` and this option.
     pub fn shut_down(&mut self, option: &str) {
-        // The answer is the end of the connection.
+        // There is no reply: the connection closes.
         ask(self.port(), &format!("SHUTDOWN {option}"));
-        self.wait_for_its_end();
+        self.wait_for_exit();
     }
 
     /// Kills it without warning, as a crash would.
@@ -232,7 +232,7 @@ impl Server {
         self.process.killed
     }
 
-    /// From now on no file of it may grow beyond so many bytes; `None`: as long as there is room. See [`Server::start_in_shell`].
+    /// Limits the size of the server's files. `None` removes the limit. See [`Server::start_in_shell`].
     #[cfg(target_os = "linux")]
     pub fn limit_files(&self, bytes: Option<u64>) {
         use rustix::process::{Pid, Resource, Rlimit, prlimit};
@@ -248,7 +248,7 @@ impl Server {
         self.restart();
     }
 
-    /// Starts it again on another port, and with more flags, which win.
+    /// Restarts the server on another port, with additional flags that override the old ones.
     pub fn restart_at(&mut self, port: u16, flags: &[&str]) {
         self.process.port = port;
         self.flags.extend(flags.iter().map(|flag| (*flag).to_owned()));
@@ -261,7 +261,7 @@ impl Server {
         assert!(self.answers(), "the server does not start again");
     }
 
-    /// The same without waiting for it.
+    /// Like `restart`, without waiting for the server.
     pub fn relaunch(&mut self) {
         let command = command(self.kind, self.prelude.as_deref(), self.port(), self.dir(), &self.flags);
         self.process.respawn(command);

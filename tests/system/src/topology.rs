@@ -1,4 +1,4 @@
-//! What tests of several servers share: who follows whom, when all is equal, which way it came about.
+//! Helpers for tests with several servers: linking replicas, waiting for convergence, and counting syncs.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -6,12 +6,10 @@ use core_types::Frame;
 
 use crate::{Cable, Client, Kind, Server, data, has_redis, newer_or_skip, wait};
 
-/// Flags for servers whose offsets are compared: nothing gets into the stream just because time goes by, and no link is given up
-/// for its silence.
+/// Flags for servers whose offsets are compared: no periodic pings in the stream, and no link timeouts.
 pub const QUIET: [&str; 4] = ["--repl-ping-replica-period", "3600", "--repl-timeout", "7200"];
 
-/// How many synchronisations a master has done: full ones, partial ones, and partial ones it was asked for
-/// and could not do.
+/// A master's counts of full syncs, accepted partial syncs, and refused partial syncs.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Syncs {
     /// `sync_full`
@@ -23,7 +21,7 @@ pub struct Syncs {
 }
 
 impl Syncs {
-    /// As `server` counts them.
+    /// Reads the counters from `INFO`.
     pub fn of(server: &Server) -> Syncs {
         let mut client = server.client();
         let [full, partial, refused] =
@@ -32,15 +30,15 @@ impl Syncs {
     }
 }
 
-/// Tells `replica` to follow what listens on `port`.
+/// Makes `replica` replicate the server on `port`.
 ///
 /// # Panics
-/// If it does not say `OK`.
+/// If the reply is not `OK`.
 pub fn follow(replica: &Server, port: u16) {
     replica.ok(&format!("REPLICAOF 127.0.0.1 {port}"));
 }
 
-/// The same over a new cable; waits until the link is up.
+/// Makes `replica` replicate `master` through a new cable, and waits until the link is up.
 pub fn follow_by_cable(replica: &Server, master: &Server) -> Cable {
     let cable = Cable::to(master.port());
     follow(replica, cable.port());
@@ -48,66 +46,65 @@ pub fn follow_by_cable(replica: &Server, master: &Server) -> Cable {
     cable
 }
 
-/// Cuts a replica's cable and waits until the replica knows.
+/// Cuts a replica's cable, and waits until the replica reports the link as down.
 pub fn cut_off(replica: &Server, cable: &Cable) {
     cable.cut();
     replica.wait_for_info("master_link_status", "down");
 }
 
-/// What one server holds, and how far it is.
+/// A server's replication ID, offset and data digest.
 #[derive(Clone, PartialEq, Debug)]
-struct Standing {
-    history: String,
+struct ReplState {
+    replid: String,
     offset: String,
     digest: Frame,
 }
 
-fn standing(client: &mut Client) -> Standing {
-    Standing {
-        history: client.info("master_replid"),
+fn repl_state(client: &mut Client) -> ReplState {
+    ReplState {
+        replid: client.info("master_replid"),
         offset: client.info("master_repl_offset"),
         digest: client.run("DEBUG DIGEST"),
     }
 }
 
-/// True if a master counts all replicas that are attached to it as online: only then do they take part in
-/// `WAIT`, and in a failover.
+/// True if all of a master's replicas are online. Only then do they count for `WAIT` and for a failover.
 pub fn all_online(master: &mut Client) -> bool {
     (0..master.number("connected_slaves"))
         .all(|index| master.info(&format!("slave{index}")).contains("state=online"))
 }
 
-/// Waits until all these servers have equal data at equal offsets of the same history, nothing being written,
-/// and their replicas are online.
+/// Waits until these servers have the same replication ID, offset and data, and their replicas are online.
+/// There must be no writes meanwhile.
 ///
 /// # Panics
-/// With a line for each server, if that does not come about.
+/// On timeout, after printing each server's state.
 pub fn settle(servers: &[&Server]) {
     let mut clients: Vec<Client> = servers.iter().map(|server| server.client()).collect();
     let mut last = Vec::new();
-    let settled = wait::poll(wait::PATIENCE, wait::LONG_PAUSE, || {
-        last = clients.iter_mut().map(standing).collect();
-        let equal = last.iter().all(|standing| *standing == last[0]);
-        // A replica says all this also while its link is down.
+    let settled = wait::poll(wait::TIMEOUT, wait::LONG_PAUSE, || {
+        last = clients.iter_mut().map(repl_state).collect();
+        let equal = last.iter().all(|repl_state| *repl_state == last[0]);
+        // The states may also be equal while a link is down.
         let linked = clients.iter_mut().all(|client| client.info("master_link_status") != "down");
         (equal && linked && clients.iter_mut().all(all_online)).then_some(())
     });
     if settled.is_none() {
-        for (server, standing) in servers.iter().zip(&last) {
+        for (server, repl_state) in servers.iter().zip(&last) {
             let link = server.info("master_link_status");
-            eprintln!("{:?} {} link {link:?}: {standing:?}", server.kind(), server.port());
+            eprintln!("{:?} {} link {link:?}: {repl_state:?}", server.kind(), server.port());
         }
-        // If keys differ, this names them.
+        // Report the keys that differ, if any.
         servers.iter().for_each(|server| data::assert_equal(&data::read(servers[0]), &data::read(server)));
         panic!("the servers do not become equal");
     }
 }
 
-/// Runs a scenario with each combination of master and replica that has one of ours in it, all at the same
-/// time. Without Redis only that of ours with ours is run, and the name of the test is printed as skipped.
+/// Runs a scenario concurrently for each pair of master and replica kinds that includes ours. Without Redis,
+/// it runs only with our servers, and the test is reported as skipped.
 ///
 /// # Panics
-/// If one of them does; with who was who.
+/// If a scenario panics. The failing pair is printed.
 pub fn each_pair(scenario: impl Fn(Kind, Kind) + Sync) {
     let mut pairs = vec![(Kind::Ours, Kind::Ours)];
     if has_redis() {
@@ -120,15 +117,15 @@ pub fn each_pair(scenario: impl Fn(Kind, Kind) + Sync) {
 /// [`newer_or_skip`](crate::newer_or_skip).
 ///
 /// # Panics
-/// If one of them does; with which.
+/// If a scenario panics. The failing kind is printed.
 pub fn each_newer(scenario: impl Fn(Kind) + Sync) {
     together(newer_or_skip(), |newer| scenario(*newer));
 }
 
-/// Runs a scenario for each of these at the same time.
+/// Runs a scenario for all cases concurrently.
 ///
 /// # Panics
-/// If one of them does; with which.
+/// If a scenario panics. The failing case is printed.
 pub fn together<T: std::fmt::Debug + Send, R: Send>(
     cases: impl IntoIterator<Item = T>,
     scenario: impl Fn(&T) -> R + Sync,
@@ -136,7 +133,7 @@ pub fn together<T: std::fmt::Debug + Send, R: Send>(
     let scenario = &scenario;
     std::thread::scope(|scope| {
         let run = |case: T| {
-            // A thread's name tells which test skips something.
+            // Keep the test's thread name, which `skipped` prints.
             let name = std::thread::current().name().unwrap_or_default().to_owned();
             let run = move || {
                 catch_unwind(AssertUnwindSafe(|| scenario(&case)))

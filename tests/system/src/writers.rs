@@ -1,7 +1,7 @@
-//! Clients that write numbers, and the account of them.
+//! Clients that write numbers and record the outcome of each write.
 //!
-//! Each client has a list of its own and appends 0, 1, 2, … to it, every number at most once. So what it was told and
-//! what is there at the end can be compared number by number: nothing lost, nothing doubled, nothing out of order.
+//! Each client appends 0, 1, 2, … to its own list, and never retries a number. Comparing its record with the
+//! final list reveals lost, duplicated and reordered writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -11,52 +11,52 @@ use std::time::Duration;
 use crate::bounded::StopAtEnd;
 use crate::wait;
 
-/// Between two writes of one client: the servers have other work to do on this machine.
+/// The pause between two writes of one client, which leaves CPU time for the servers.
 const PAUSE: Duration = Duration::from_millis(3);
 
-/// What a client was told of a write.
+/// The outcome of a write, as the client sees it.
 #[derive(Debug)]
 pub enum Outcome {
-    /// It is done.
+    /// The write was acknowledged.
     Done,
-    /// The server answered with an error: it is not done.
+    /// The server replied with an error, so the write was not executed.
     Refused(String),
-    /// There was no connection to send it by: it is not done.
+    /// There was no connection, so the write was not sent.
     Unsent(String),
-    /// No answer: nobody knows.
-    Nothing(String),
+    /// No reply arrived, so the write may or may not have been executed.
+    Unanswered(String),
 }
 
-/// What one client has been told.
+/// The outcomes of one client's writes.
 #[derive(Debug, Default)]
 pub struct Account {
-    /// The numbers that are done, in order.
+    /// The acknowledged numbers, in order.
     pub done: Vec<u64>,
-    /// Those of which nobody knows.
+    /// The numbers that got no reply.
     pub unanswered: BTreeSet<u64>,
-    /// Everything that was not `OK`, by what was said instead.
-    pub trouble: BTreeMap<String, usize>,
-    /// The longest time between two writes that were done.
+    /// The number of failed writes, by error message.
+    pub errors: BTreeMap<String, usize>,
+    /// The longest time between two acknowledged writes.
     pub gap: Duration,
 }
 
 impl Account {
-    /// The numbers that were done and are not there.
-    pub fn lost(&self, there: &[u64]) -> Vec<u64> {
-        let found: BTreeSet<&u64> = there.iter().collect();
+    /// The acknowledged numbers that are missing from `stored`.
+    pub fn lost(&self, stored: &[u64]) -> Vec<u64> {
+        let found: BTreeSet<&u64> = stored.iter().collect();
         self.done.iter().copied().filter(|number| !found.contains(number)).collect()
     }
 
-    /// Compares it with what is there.
+    /// Checks the record against the stored list.
     ///
     /// # Panics
-    /// If a write that was done is not there, or twice, or behind a later one; or one that was refused is there.
-    pub fn settle(&self, there: &[u64]) {
-        let found: BTreeSet<u64> = there.iter().copied().collect();
-        let lost = self.lost(there);
+    /// If an acknowledged write is missing, duplicated or out of order, or if a refused write is present.
+    pub fn settle(&self, stored: &[u64]) {
+        let found: BTreeSet<u64> = stored.iter().copied().collect();
+        let lost = self.lost(stored);
         assert!(lost.is_empty(), "{} of {} are lost: {lost:?}", lost.len(), self.done.len());
-        assert!(there.is_sorted(), "out of order");
-        assert_eq!(found.len(), there.len(), "some are there twice");
+        assert!(stored.is_sorted(), "out of order");
+        assert_eq!(found.len(), stored.len(), "some are there twice");
         let done: BTreeSet<u64> = self.done.iter().copied().collect();
         let unexpected: Vec<&u64> = found
             .iter()
@@ -66,31 +66,31 @@ impl Account {
     }
 
     fn enter(&mut self, number: u64, outcome: Outcome) {
-        let words = match outcome {
+        let message = match outcome {
             Outcome::Done => return self.done.push(number),
-            Outcome::Refused(words) => format!("refused: {words}"),
-            Outcome::Unsent(words) => format!("not sent: {words}"),
-            Outcome::Nothing(words) => {
+            Outcome::Refused(message) => format!("refused: {message}"),
+            Outcome::Unsent(message) => format!("not sent: {message}"),
+            Outcome::Unanswered(message) => {
                 self.unanswered.insert(number);
-                format!("no answer: {words}")
+                format!("no answer: {message}")
             }
         };
-        *self.trouble.entry(words).or_default() += 1;
+        *self.errors.entry(message).or_default() += 1;
     }
 }
 
-/// Clients at work.
+/// The running clients.
 #[derive(Debug, Default)]
 pub struct Writers {
     stop: AtomicBool,
-    /// How often clients were told to connect anew.
+    /// How many times the clients were told to reconnect.
     generation: AtomicU64,
     accounts: Vec<Mutex<Account>>,
 }
 
 impl Writers {
-    /// Runs `act` while clients write; `clients` make one write each when they are called, with the number to write and
-    /// the generation of the connections to use.
+    /// Runs `act` while the clients write. Each call of a client makes one write. It gets the number, and the
+    /// connection generation.
     pub fn during<C: FnMut(u64, u64) -> Outcome + Send>(
         clients: Vec<C>,
         act: impl FnOnce(&Writers),
@@ -128,40 +128,40 @@ impl Writers {
         }
     }
 
-    /// Clients connect anew before their next write.
-    pub fn connect_anew(&self) {
+    /// Makes the clients reconnect before their next write.
+    pub fn reconnect(&self) {
         self.generation.fetch_add(1, Ordering::Relaxed);
         self.wait_for_more();
     }
 
-    /// How many writes of one client are done.
+    /// The number of acknowledged writes of one client.
     pub fn count(&self, index: usize) -> usize {
         self.accounts[index].lock().expect("no client panics").done.len()
     }
 
-    /// Waits until each client has had some more writes done: whatever was changed a moment ago, writes go on.
+    /// Waits until each client has had twenty more writes acknowledged.
     pub fn wait_for_more(&self) {
         for (index, account) in self.accounts.iter().enumerate() {
             let enough = self.count(index) + 20;
             wait::for_success("more writes", || {
                 let account = account.lock().expect("no client panics");
-                (account.done.len() >= enough).then_some(()).ok_or_else(|| format!("{:?}", account.trouble))
+                (account.done.len() >= enough).then_some(()).ok_or_else(|| format!("{:?}", account.errors))
             });
         }
     }
 }
 
-/// The figures of a run.
+/// Summarises a run in one line.
 pub fn figures(accounts: &[Account]) -> String {
     let done: usize = accounts.iter().map(|account| account.done.len()).sum();
     let gap = accounts.iter().map(|account| account.gap).max().unwrap_or_default();
     let unanswered: usize = accounts.iter().map(|account| account.unanswered.len()).sum();
-    let mut trouble = BTreeMap::<&str, usize>::new();
-    for (words, count) in accounts.iter().flat_map(|account| &account.trouble) {
-        *trouble.entry(words).or_default() += count;
+    let mut errors = BTreeMap::<&str, usize>::new();
+    for (message, count) in accounts.iter().flat_map(|account| &account.errors) {
+        *errors.entry(message).or_default() += count;
     }
     format!(
-        "{done} writes done, none lost, longest gap {} ms, {unanswered} without an answer, {trouble:?}",
+        "{done} writes done, none lost, longest gap {} ms, {unanswered} without an answer, {errors:?}",
         gap.as_millis()
     )
 }

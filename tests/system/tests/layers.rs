@@ -1,11 +1,11 @@
 //! The learner's layers inside the real node.
 //!
-//! This needs a server built from an untouched lab, which is no part of a usual build. `.ci/run` makes one
-//! (`cargo build -p server --features lab-1`) and names its directory in `HA_UNWRITTEN_DIR`. With all
-//! layers taken from solved labs, some other tests of this crate are run once more, by `HA_BIN_DIR`.
+//! This needs a server built from an untouched lab. `.ci/run` builds one
+//! (`cargo build -p server --features lab-1`) and passes its directory in `HA_UNWRITTEN_DIR`. It also reruns
+//! some other tests of this crate, through `HA_BIN_DIR`, with all layers taken from solved labs.
 //!
-//! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and `HA_WORKBOOK` the
-//! program behind `cargo workbook`.
+//! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and
+//! `HA_WORKBOOK` the program behind `cargo workbook`.
 
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ fn an_unwritten_exercise_ends_the_node_with_one_line_that_names_it() {
     let port = free_port();
     let program = dir.join(format!("ha-server{}", std::env::consts::EXE_SUFFIX));
     let child = bounded::spawn(Command::new(program).args(["--port", &port.to_string()]));
-    // What needs no exercise works as ever; the first command on data asks what to do with expired keys.
+    // Startup needs no exercise. The first data command does, to handle expired keys.
     wait::for_answer(port);
     ask(port, "SET k v");
 
@@ -32,7 +32,7 @@ fn an_unwritten_exercise_ends_the_node_with_one_line_that_names_it() {
 }
 
 #[test]
-fn the_reference_stands_in_and_the_log_tells_which_decisions_were_the_learners() {
+fn the_reference_fills_in_and_the_log_credits_the_learners_code() {
     let (Some(tree), Some(workbook)) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK")) else { return };
     let bench = Bench { tree: &tree, workbook: &workbook };
     let output = bench.run("cluster up --shape sentinel --mine 5");
@@ -56,7 +56,7 @@ fn the_reference_stands_in_and_the_log_tells_which_decisions_were_the_learners()
     let status = bench.run("cluster status");
     assert!(status.contains("5.1 ×") && !status.contains("5.4 ×"), "{status}");
 
-    // The same in one command, which also ends what it starts.
+    // `drill` does the same in one command, and stops the nodes that it starts.
     bench.run("cluster down");
     let drill = bench.run("drill 5");
     for part in [
@@ -84,7 +84,7 @@ fn a_drill_leaves_no_node_after(signal: &str, bench: &Bench<'_>) {
     wait::until("the end of all nodes", || listening() == 0 && !plan.exists());
 }
 
-/// The path in this variable. Without it the test that needs it is skipped, and says so.
+/// The path in this environment variable. If it is not set, the test is reported as skipped.
 fn named(variable: &str) -> Option<PathBuf> {
     let path = std::env::var_os(variable).map(PathBuf::from);
     if path.is_none() {
@@ -93,19 +93,19 @@ fn named(variable: &str) -> Option<PathBuf> {
     path
 }
 
-/// `cargo workbook` in a repository. Its nodes end with it.
+/// Runs `cargo workbook` in a repository. Dropping it stops the nodes.
 struct Bench<'a> {
     tree: &'a Path,
     workbook: &'a Path,
 }
 
 impl Bench<'_> {
-    fn run(&self, words: &str) -> String {
-        // Without a limit of its own: the first call builds the nodes.
-        let output = Command::new(self.workbook).args(words.split(' ')).current_dir(self.tree).output();
+    fn run(&self, args: &str) -> String {
+        // No timeout, because the first call builds the nodes.
+        let output = Command::new(self.workbook).args(args.split(' ')).current_dir(self.tree).output();
         let output = output.expect("it runs");
         let [printed, errors] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
-        assert!(output.status.success(), "{words}:\n{printed}\n{errors}");
+        assert!(output.status.success(), "{args}:\n{printed}\n{errors}");
         printed.into_owned()
     }
 }

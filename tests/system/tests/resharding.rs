@@ -1,7 +1,7 @@
-//! Slots move away and back while clients write and read: nobody gets an error, no key is lost or doubled.
+//! Slots move away and back under load. No client gets an error, and no key is lost or duplicated.
 //!
-//! The clients are redis-rs's, which follow redirections themselves. `HA_RESHARD_SLOTS` sets how many slots move (100
-//! if it is not set), and `HA_RESHARD_KEYS` how many keys they hold (1,500).
+//! The clients are redis-rs's, which follow redirections themselves. `HA_RESHARD_SLOTS` sets how many slots
+//! move (100 if it is not set), and `HA_RESHARD_KEYS` how many keys they hold (1,500).
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,15 +12,15 @@ use solution_6::key_slot;
 use system::bounded::StopAtEnd;
 use system::cluster::{manage, try_manage};
 use system::reply::{bulk, ok};
-use system::wait::PATIENCE;
+use system::wait::TIMEOUT;
 use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, setting, with_redis};
 
 use Kind::{Ours, Redis};
 
-/// Clients that write meanwhile.
+/// The number of writing clients.
 const WRITERS: usize = 2;
 
-/// Keys of the lowest slots: a reshard takes the lowest slots of its source first, and the source has them from 0 on.
+/// Keys in the lowest slots, which a reshard from the first master moves first.
 fn keys_below(slots: u32, count: u32) -> Vec<String> {
     let names = (0..).map(|number| format!("key:{number}"));
     let below = names.filter(|name| u32::from(key_slot(name.as_bytes()).number()) < slots);
@@ -28,13 +28,13 @@ fn keys_below(slots: u32, count: u32) -> Vec<String> {
 }
 
 fn connect(cluster: &Cluster) -> ClusterConnection {
-    let places: Vec<String> =
-        (0..cluster.servers.len()).map(|index| format!("redis://{}", cluster.place(index))).collect();
-    let patient = ClusterClient::builder(places).connection_timeout(PATIENCE).response_timeout(PATIENCE);
-    patient.build().expect("addresses").get_connection().expect("a cluster")
+    let urls: Vec<String> =
+        (0..cluster.servers.len()).map(|index| format!("redis://{}", cluster.address(index))).collect();
+    let builder = ClusterClient::builder(urls).connection_timeout(TIMEOUT).response_timeout(TIMEOUT);
+    builder.build().expect("addresses").get_connection().expect("a cluster")
 }
 
-/// Writes and reads back its own keys until `stop`; what each of them holds at the end, and how many writes that was.
+/// Writes and reads back `keys` until `stop` is set. Returns their last values and the number of writes.
 fn write(cluster: &Cluster, keys: &[String], seed: u64, stop: &AtomicBool) -> (BTreeMap<String, u64>, u64) {
     let mut client = connect(cluster);
     let mut rng = Rng::new(seed);
@@ -47,7 +47,7 @@ fn write(cluster: &Cluster, keys: &[String], seed: u64, stop: &AtomicBool) -> (B
         let read: u64 = redis::cmd("GET").arg(key).query(&mut client).expect("a read succeeds");
         assert_eq!(read, writes, "{key}");
         last.insert(key.clone(), writes);
-        // Two keys of one slot, so that a command may meet one of them moved and one not (TRYAGAIN).
+        // Use two keys of one slot, so that a command may find only one of them migrated (TRYAGAIN).
         let (one, two) = (format!("{{{key}}}one"), format!("{{{key}}}two"));
         redis::cmd("MSET").arg(&one).arg(writes).arg(&two).arg(writes).exec(&mut client).expect("two writes");
         let read: (u64, u64) = redis::cmd("MGET").arg(&one).arg(&two).query(&mut client).expect("two reads");
@@ -91,7 +91,7 @@ fn slots_move_away_and_back(kinds: [Kind; 3]) {
 }
 
 #[test]
-fn slots_move_between_ours() {
+fn slots_move_between_our_nodes() {
     slots_move_away_and_back([Ours, Ours, Ours]);
 }
 
@@ -105,9 +105,9 @@ fn slots_move_from_redis_to_ours_and_back() {
     with_redis(|| slots_move_away_and_back([Redis, Ours, Redis]));
 }
 
-/// With a password that every node wants, by either program, and between either kind of node.
+/// All nodes require a password. Both CLIs move slots between both kinds of node.
 #[test]
-fn slots_move_between_nodes_that_want_a_password() {
+fn slots_move_between_nodes_that_require_a_password() {
     let Some(redis_cli) = redis_tool_or_skip("redis-cli") else {
         return;
     };
@@ -132,15 +132,15 @@ fn slots_move_between_nodes_that_want_a_password() {
     for program in [&ha_cli(), &redis_cli] {
         for (from, to) in [(0, 1), (1, 0)] {
             for (password, succeeds) in [("wrong", false), ("secret", true)] {
-                let (output, well) = try_manage(program, &format!("{} -a {password}", reshards[from]));
-                assert_eq!(well, succeeds, "{} with {password}:\n{output}", program.display());
+                let (output, succeeded) = try_manage(program, &format!("{} -a {password}", reshards[from]));
+                assert_eq!(succeeded, succeeds, "{} with {password}:\n{output}", program.display());
             }
             assert_eq!(size(&mut clients[to]), all);
             assert_eq!(size(&mut clients[from]), Frame::Integer(0));
         }
     }
-    // The same by hand: a password, a user's password, wrong ones. (Without any it would succeed: connections are kept,
-    // and with them who we are.)
+    // Try `MIGRATE` directly, with right and wrong credentials. (Without any it would succeed, because the
+    // cached connection is already authenticated.)
     let port = cluster.servers[1].port_text();
     let key = keys[0].as_str();
     let importing = format!("CLUSTER SETSLOT {} IMPORTING {}", key_slot(key.as_bytes()).number(), first_id);

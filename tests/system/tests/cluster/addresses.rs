@@ -1,5 +1,4 @@
-//! Where a node is, and what it is called: announced to the others, changed while it runs, changed by a restart; in
-//! clusters of ours and of Redis.
+//! A node's announced address and hostname, changed at run time or by a restart, in mixed clusters.
 
 use core_types::Frame;
 use system::compare::alike;
@@ -7,29 +6,29 @@ use system::{Cluster, Server, both, free_port, wait};
 
 use crate::mixtures;
 
-/// What a server says of another's place: `ip:port@bus-port,name`.
-fn place(server: &Server, of: &str) -> String {
+/// A node's address in a server's view: `ip:port@bus-port,hostname`.
+fn address(server: &Server, of: &str) -> String {
     let view = server.cluster_view();
     view.get(of).and_then(|line| line.split(' ').next()).unwrap_or_default().to_string()
 }
 
-fn wait_for_place(cluster: &Cluster, of: &str, expected: &str) {
+fn wait_for_address(cluster: &Cluster, of: &str, expected: &str) {
     wait::until(&format!("all to find {of} at {expected}"), || {
-        cluster.servers.iter().all(|server| place(server, of) == expected)
+        cluster.servers.iter().all(|server| address(server, of) == expected)
     });
 }
 
-/// The first node announces something else than what it is; all the others tell so, and clients are sent there.
+/// The first node announces a different address. All nodes show it, and redirect clients to it.
 #[test]
-fn what_a_node_announces_is_shown_by_all() {
+fn all_nodes_show_an_announced_address() {
     for kinds in mixtures() {
-        // Two addresses of this machine, so that the node can be reached at both.
+        // Bind two loopback addresses, so that the node is reachable at both.
         let cluster = Cluster::masters(&kinds, &["--bind", "127.0.0.1", "127.0.0.2"]);
         let (first, id) = (&cluster.servers[0], cluster.id(0));
         let (port, bus_port) = (first.port(), first.bus_port());
 
         first.configure("cluster-announce-hostname", "one.example.org");
-        wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port},one.example.org"));
+        wait_for_address(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port},one.example.org"));
         for server in &cluster.servers[1..] {
             server.ok("CONFIG SET cluster-preferred-endpoint-type hostname");
             assert_eq!(server.run("GET {b}1"), Frame::Error(format!("MOVED 3300 one.example.org:{port}")));
@@ -38,30 +37,31 @@ fn what_a_node_announces_is_shown_by_all() {
             server.ok("CONFIG SET cluster-preferred-endpoint-type ip");
         }
         first.configure("cluster-announce-hostname", "");
-        wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
+        wait_for_address(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
 
         first.configure("cluster-announce-port", "7777");
-        wait_for_place(&cluster, &id, &format!("127.0.0.1:7777@{bus_port}"));
+        wait_for_address(&cluster, &id, &format!("127.0.0.1:7777@{bus_port}"));
         first.configure("cluster-announce-port", "0");
-        wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
+        wait_for_address(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
 
         first.configure("cluster-announce-ip", "127.0.0.2");
-        wait_for_place(&cluster, &id, &format!("127.0.0.2:{port}@{bus_port}"));
+        wait_for_address(&cluster, &id, &format!("127.0.0.2:{port}@{bus_port}"));
         assert_eq!(cluster.servers[1].run("GET {b}1"), Frame::Error(format!("MOVED 3300 127.0.0.2:{port}")));
         cluster.wait_until_up();
-        // Without an announced address it is where its packets come from.
+        // Without an announced IP, peers use the source address of its packets.
         first.configure("cluster-announce-ip", "");
         wait::until("its own address again", || {
             cluster.servers[1..]
                 .iter()
-                .all(|server| place(server, &id) == format!("127.0.0.1:{port}@{bus_port}"))
+                .all(|server| address(server, &id) == format!("127.0.0.1:{port}@{bus_port}"))
         });
     }
 }
 
-/// A node is started again elsewhere, with the same file: the others follow it, and so does its replica.
+/// A node restarts on other ports with the same `nodes.conf`. The other nodes and its replica reconnect to
+/// it.
 #[test]
-fn a_node_that_moves_is_found_again() {
+fn a_node_that_restarts_on_another_port_rejoins() {
     for kinds in mixtures() {
         let mut cluster =
             Cluster::with_replicas(&kinds, &[kinds[1]], &["--cluster-replica-no-failover", "yes"]);
@@ -71,7 +71,7 @@ fn a_node_that_moves_is_found_again() {
         let (port, bus_port) = (free_port(), free_port());
         cluster.servers[0].restart_at(port, &["--cluster-port", &bus_port.to_string()]);
         assert_eq!(cluster.id(0), id);
-        wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
+        wait_for_address(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
         cluster.wait_until_up();
         cluster.servers[0].ok("SET {b}2 after");
         cluster.servers[3].wait_for_offset_of(&cluster.servers[0]);
@@ -79,9 +79,9 @@ fn a_node_that_moves_is_found_again() {
     }
 }
 
-/// What a node says of itself at once, beside what a real one says.
+/// Compares a node's own `CLUSTER NODES` line with Redis's after each setting.
 #[test]
-fn a_node_shows_what_it_announces_as_redis_does() {
+fn a_node_shows_its_own_announced_address_as_redis_does() {
     alike(|kind| {
         let server = Server::start_member(kind, &[]);
         let (id, port, bus_port) = (server.member_id(), server.port(), server.bus_port());
@@ -121,7 +121,7 @@ fn each_endpoint_type_is_shown_as_redis_does() {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let (owner, asked) = (&cluster.servers[0], &cluster.servers[1]);
         let (id, port) = (cluster.id(0), owner.port_text());
-        // The part of a reply that is about the owner.
+        // Extracts the owner's entry from a reply.
         let about_owner = |command| {
             let Frame::Array(entries) = asked.run(command) else { panic!("{command} is an array") };
             entries
@@ -133,7 +133,7 @@ fn each_endpoint_type_is_shown_as_redis_does() {
         let mut seen = Vec::new();
         for hostname in ["", "one.example.org"] {
             owner.configure("cluster-announce-hostname", hostname);
-            wait::until("the hostname to be known", || place(asked, &id).ends_with(hostname));
+            wait::until("the hostname to be known", || address(asked, &id).ends_with(hostname));
             for endpoint_type in ["ip", "hostname", "unknown-endpoint"] {
                 asked.configure("cluster-preferred-endpoint-type", endpoint_type);
                 let redirection = format!("{:?}", asked.run("GET {b}1"));
@@ -145,25 +145,24 @@ fn each_endpoint_type_is_shown_as_redis_does() {
     });
 }
 
-/// What `INFO` says of the bus.
 #[test]
-fn the_bus_is_in_info() {
+fn info_reports_bus_statistics() {
     for kind in both() {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let server = &cluster.servers[0];
-        // One to each other, and one from it.
+        // One inbound and one outbound link for each of the two peers.
         server.wait_for_info("cluster_connections", "4");
         assert!(server.client().number("mem_cluster_links") > 0, "buffers take memory");
         for field in ["cluster_stats_messages_ping_sent", "cluster_stats_messages_pong_received"] {
             wait::until(field, || !server.cluster_info(field).is_empty());
         }
-        let total = |way: &str| -> u64 {
+        let total = |direction: &str| -> u64 {
             let text = server.text("CLUSTER INFO");
-            let ends = format!("_{way}:");
+            let ends = format!("_{direction}:");
             let counts = text.lines().filter(|line| line.contains(&ends));
             let number = |line: &str| line.rsplit(':').next().and_then(|n| n.parse::<u64>().ok());
             let (sums, parts): (Vec<&str>, Vec<&str>) =
-                counts.partition(|line| line.starts_with(&format!("cluster_stats_messages_{way}:")));
+                counts.partition(|line| line.starts_with(&format!("cluster_stats_messages_{direction}:")));
             let parts: u64 = parts.into_iter().filter_map(number).sum();
             assert_eq!(sums.into_iter().find_map(number), Some(parts), "{text}");
             parts

@@ -1,5 +1,5 @@
-//! Nodes of ours and of Redis in one cluster, on real sockets: they meet, tell the same of one another, and follow each
-//! other's data; and what is no packet, or comes from a stranger, is taken as Redis takes it.
+//! Mixed clusters on real sockets: the nodes meet, converge and replicate. Malformed packets and packets from
+//! unknown senders are handled as in Redis.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -12,27 +12,28 @@ use system::{Cluster, FakePeer, Kind, Server, both, bounded, free_port, has_redi
 
 use Kind::{Ours, Redis};
 
-/// Waits until all tell the same of so many members, all connected and well, and whatever `also` wants.
+/// Waits until all members have the same view, in which all are connected and healthy, and `also` holds.
 fn agree(members: &[Server], also: impl Fn(&BTreeMap<String, String>) -> bool) -> BTreeMap<String, String> {
     wait::find("all to tell the same", || {
         let views: Vec<_> = members.iter().map(Server::cluster_view).collect();
-        let well = |line: &String| {
+        let is_connected = |line: &String| {
             line.ends_with("connected") && !line.contains("disconnected") || line.contains(" connected ")
         };
-        let fine = |line: &String| well(line) && !line.contains("fail") && !line.contains("handshake");
+        let fine =
+            |line: &String| is_connected(line) && !line.contains("fail") && !line.contains("handshake");
         let settled = views[0].len() == members.len() && views[0].values().all(fine);
         (settled && views.iter().all(|view| *view == views[0]) && also(&views[0])).then(|| views[0].clone())
     })
 }
 
-/// Six nodes: the first three become masters, each other one a replica of the master beside it.
-fn life_of_a_cluster(kinds: [Kind; 6]) {
+/// Forms a cluster of six nodes. The first three become masters, and the others their replicas.
+fn form_cluster(kinds: [Kind; 6]) {
     let cluster = Cluster::apart(&kinds, &[]);
     let members = &cluster.servers;
     for other in &members[1..] {
         members[0].meet(other);
     }
-    // Everybody finds everybody, and no two masters keep one epoch.
+    // All nodes discover each other, and every master gets a unique epoch.
     agree(members, |view| {
         let epochs = view.values().filter_map(|line| line.split(' ').nth(3));
         epochs.collect::<BTreeSet<_>>().len() == members.len()
@@ -54,7 +55,7 @@ fn life_of_a_cluster(kinds: [Kind; 6]) {
         member.wait_for_state("ok");
     }
 
-    // Whatever is written at the masters arrives at their replicas.
+    // Writes to the masters reach their replicas.
     for number in 0..300 {
         let key = format!("key:{number}");
         let slot = solution_6::key_slot(key.as_bytes()).number();
@@ -71,26 +72,26 @@ fn life_of_a_cluster(kinds: [Kind; 6]) {
 
 #[test]
 fn six_of_ours_become_a_cluster() {
-    life_of_a_cluster([Ours; 6]);
+    form_cluster([Ours; 6]);
 }
 
 #[test]
-fn masters_of_ours_and_replicas_of_redis_and_the_other_way_round() {
+fn masters_and_replicas_of_different_kinds_form_a_cluster() {
     if has_redis() {
-        life_of_a_cluster([Ours, Ours, Ours, Redis, Redis, Redis]);
-        life_of_a_cluster([Redis, Redis, Redis, Ours, Ours, Ours]);
+        form_cluster([Ours, Ours, Ours, Redis, Redis, Redis]);
+        form_cluster([Redis, Redis, Redis, Ours, Ours, Ours]);
     }
 }
 
 #[test]
-fn ours_and_redis_in_turn() {
+fn alternating_kinds_of_node_form_a_cluster() {
     if has_redis() {
-        life_of_a_cluster([Ours, Redis, Ours, Redis, Ours, Redis]);
-        life_of_a_cluster([Redis, Ours, Redis, Ours, Redis, Ours]);
+        form_cluster([Ours, Redis, Ours, Redis, Ours, Redis]);
+        form_cluster([Redis, Ours, Redis, Ours, Redis, Ours]);
     }
 }
 
-/// Somebody whom no node knows.
+/// The header of a sender that no node knows.
 fn unknown_sender(slots: &Bitmap) -> Header<'_> {
     Header {
         sender: NodeId::random(&mut Rng::new(1)),
@@ -114,7 +115,8 @@ fn gossip_about<'a>(id: NodeId) -> Gossip<'a> {
     Gossip { id, ping_sent: 0, pong_received: 9, ip: "127.0.0.1", port: 2, bus_port: 2, flags, plain_port: 0 }
 }
 
-/// What bytes do to a node: does it go on listening, and what does it count?
+/// Sends bytes to a node's bus port. Returns whether the link stays open, and the changes of its message
+/// counters.
 fn effect(member: &Server, bytes: &[u8]) -> (bool, BTreeMap<String, i64>) {
     let counts = || -> BTreeMap<String, i64> {
         let info = member.text("CLUSTER INFO");
@@ -124,7 +126,7 @@ fn effect(member: &Server, bytes: &[u8]) -> (bool, BTreeMap<String, i64>) {
     };
     let before = counts();
     let mut peer = FakePeer::without_meeting(member, unknown_sender(&NO_SLOTS).sender);
-    peer.say(bytes);
+    peer.send(bytes);
     let answered = peer.settle();
     peer.end();
     let change = counts().into_iter().map(|(name, count)| {
@@ -135,7 +137,7 @@ fn effect(member: &Server, bytes: &[u8]) -> (bool, BTreeMap<String, i64>) {
 }
 
 #[test]
-fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
+fn bad_packets_and_unknown_senders_are_handled_as_in_redis() {
     let slots = [0xff; 2048];
     let header = unknown_sender(&slots);
     let id = NodeId::random(&mut Rng::new(2));
@@ -144,7 +146,7 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
         make(&mut out);
         out.to_vec()
     };
-    let spoiled = |make: &dyn Fn(&mut BytesMut), changes: &[(usize, u8)]| {
+    let corrupted = |make: &dyn Fn(&mut BytesMut), changes: &[(usize, u8)]| {
         let mut bytes = build(make);
         changes.iter().for_each(|(at, byte)| bytes[*at] = *byte);
         bytes
@@ -165,28 +167,28 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
     let cases: Vec<(&str, Vec<u8>)> = vec![
         ("nothing", Vec::new()),
         ("a client's command", b"PING\r\n*1\r\n$4\r\nPING\r\n".to_vec()),
-        ("a length of nothing", spoiled(&ping, &[(6, 0), (7, 0)])),
-        ("a length below that of a header", spoiled(&ping, &[(7, 0xcf)])),
-        ("another version", spoiled(&ping, &[(9, 2)])),
-        ("an unknown kind", spoiled(&ping, &[(12, 1), (13, 77)])),
-        ("a packet of modules", spoiled(&ping, &[(13, 9)])),
-        ("a count of what is not there", spoiled(&ping, &[(15, 5)])),
-        ("a count of less than is there", spoiled(&gossip, &[(15, 0)])),
-        ("the greatest count", spoiled(&gossip, &[(14, 255), (15, 255)])),
-        ("extensions that nobody announces", spoiled(&hostname, &[(2253, 0)])),
-        ("more extensions than there are", spoiled(&hostname, &[(2215, 9)])),
-        ("an extension of seven bytes", spoiled(&hostname, &[(body + 3, 7)])),
-        ("an extension that is too long", spoiled(&hostname, &[(body + 2, 200)])),
-        ("an extension of another kind", spoiled(&hostname, &[(body + 5, 200)])),
-        ("a FAIL that is too short", spoiled(&ping, &[(13, 3)])),
+        ("a length of nothing", corrupted(&ping, &[(6, 0), (7, 0)])),
+        ("a length below that of a header", corrupted(&ping, &[(7, 0xcf)])),
+        ("another version", corrupted(&ping, &[(9, 2)])),
+        ("an unknown kind", corrupted(&ping, &[(12, 1), (13, 77)])),
+        ("a packet of modules", corrupted(&ping, &[(13, 9)])),
+        ("a count of what is not there", corrupted(&ping, &[(15, 5)])),
+        ("a count of less than is there", corrupted(&gossip, &[(15, 0)])),
+        ("the greatest count", corrupted(&gossip, &[(14, 255), (15, 255)])),
+        ("extensions that nobody announces", corrupted(&hostname, &[(2253, 0)])),
+        ("more extensions than there are", corrupted(&hostname, &[(2215, 9)])),
+        ("an extension of seven bytes", corrupted(&hostname, &[(body + 3, 7)])),
+        ("an extension that is too long", corrupted(&hostname, &[(body + 2, 200)])),
+        ("an extension of another kind", corrupted(&hostname, &[(body + 5, 200)])),
+        ("a FAIL that is too short", corrupted(&ping, &[(13, 3)])),
         ("a FAIL", build(&fail)),
         ("an UPDATE", build(&update)),
-        ("an UPDATE that is a FAIL", spoiled(&fail, &[(13, 7)])),
+        ("an UPDATE that is a FAIL", corrupted(&fail, &[(13, 7)])),
         ("a message", build(&publish)),
-        ("a message whose length is wrong", spoiled(&publish, &[(body + 7, 6)])),
-        ("a message of four gigabytes", spoiled(&publish, &[(body + 4, 255)])),
+        ("a message whose length is wrong", corrupted(&publish, &[(body + 7, 6)])),
+        ("a message of four gigabytes", corrupted(&publish, &[(body + 4, 255)])),
         ("a request for a vote", build(&vote)),
-        ("a request for a vote with a tail", spoiled(&fail, &[(13, 5)])),
+        ("a request for a vote with a tail", corrupted(&fail, &[(13, 5)])),
         ("a request to stand still", build(&start_failover)),
         ("news of somebody", build(&gossip)),
         ("two good pings", [build(&ping), build(&ping)].concat()),
@@ -210,40 +212,40 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
 }
 
 #[test]
-fn two_nodes_never_share_one_file() {
+fn two_nodes_cannot_share_nodes_conf() {
     for kind in both() {
         let mut first = Server::start_member(kind, &[]);
         let (port, bus_port) = (free_port().to_string(), free_port().to_string());
         let path = first.dir().to_string_lossy().into_owned();
-        let said = ended(kind, &["--port", &port, "--cluster-port", &bus_port, "--dir", &path]);
-        assert!(said.contains("nodes.conf is already used by a different Redis Cluster node"), "{said}");
-        // The first one does not care, and has the file to itself again after a restart.
+        let output = failed_start(kind, &["--port", &port, "--cluster-port", &bus_port, "--dir", &path]);
+        assert!(output.contains("nodes.conf is already used by a different Redis Cluster node"), "{output}");
+        // The first node is unaffected, and can lock the file again after a restart.
         let id = first.member_id();
         first.restart();
         assert_eq!(first.member_id(), id);
     }
 }
 
-/// Starts a node of a cluster that ends by itself at once; what it says.
-fn ended(kind: Kind, flags: &[&str]) -> String {
+/// Starts a cluster node that must fail at startup, and returns its output.
+fn failed_start(kind: Kind, flags: &[&str]) -> String {
     let usual = ["--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", ""];
-    let ended = bounded::output(Command::new(kind.program()).args(usual).args(flags));
-    let said = String::from_utf8_lossy(&ended.stdout).into_owned();
-    assert_eq!(ended.status.code(), Some(1), "{said}");
-    said
+    let failed_start = bounded::output(Command::new(kind.program()).args(usual).args(flags));
+    let output = String::from_utf8_lossy(&failed_start.stdout).into_owned();
+    assert_eq!(failed_start.status.code(), Some(1), "{output}");
+    output
 }
 
 #[test]
-fn a_port_that_is_taken_ends_the_start_as_with_redis() {
+fn a_bus_port_in_use_aborts_startup_as_in_redis() {
     for kind in both() {
         let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let bus_port = taken.local_addr().expect("its address").port().to_string();
         let dir = tempfile::tempdir().expect("a directory");
         let (port, path) = (free_port().to_string(), dir.path().to_string_lossy());
-        let said = ended(kind, &["--port", &port, "--cluster-port", &bus_port, "--dir", &path]);
+        let output = failed_start(kind, &["--port", &port, "--cluster-port", &bus_port, "--dir", &path]);
         assert!(
-            said.contains(&format!("Failed listening on port {bus_port} (cluster), aborting.")),
-            "{said}"
+            output.contains(&format!("Failed listening on port {bus_port} (cluster), aborting.")),
+            "{output}"
         );
     }
 }

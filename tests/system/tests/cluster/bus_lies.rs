@@ -1,9 +1,10 @@
-//! A hostile peer says the same to a node of ours and to a real one: what it says must have the same effect on both.
+//! A hostile peer sends the same packets to our node and to a Redis node. They must have the same effect on
+//! both.
 //!
-//! The peer is a member of the cluster (an operator has let it in), and so is a bystander that the lies are about. After
-//! each lie all three tell what they believe. What is not compared here, since ours differs with intent (see the
-//! module `cluster::bus` of the crate `node`): ids and addresses that are none, flags that nobody can have, whoever uses a
-//! node's own name, members that a newer node has been made to forget, and a second forced request soon after a vote.
+//! The peer (the liar) is a cluster member, and so is a bystander that the packets are about. The nodes'
+//! views are compared after each packet. Deliberate differences (see `cluster::bus` in the crate `node`) are
+//! not compared: invalid IDs, addresses and flags, senders that use the node's own ID, members that a newer
+//! node has forgotten, and a second forced vote request soon after a vote.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,9 +15,9 @@ use core_types::{Epoch, NodeId};
 use system::peer::NO_SLOTS;
 use system::{FakePeer, Kind, Server, has_redis};
 
-/// Its name is the greatest: in a collision of epochs a real node yields to it.
+/// The liar has the greatest ID, so a real node always bumps its own epoch in a collision with it.
 const LIAR: &str = "ffffffffffffffffffffffffffffffffffffffff";
-/// And never to this one.
+/// The bystander has the smallest ID, so a real node never does.
 const BYSTANDER: &str = "0000000000000000000000000000000000000001";
 const THIRD: &str = "00000000000000000000000000000000000000aa";
 const UNKNOWN: &str = "00000000000000000000000000000000000000bb";
@@ -31,13 +32,13 @@ fn bits(slots: Range<usize>) -> Bitmap {
     bits
 }
 
-/// A node, and the two that it takes for others.
+/// A real node and its two fake peers.
 struct Setup {
     node: Server,
     me: NodeId,
     liar: FakePeer,
     bystander: FakePeer,
-    /// Connections on which only one thing was said.
+    /// Links that carried only one packet.
     others: Vec<FakePeer>,
 }
 
@@ -52,17 +53,17 @@ impl Setup {
         Setup { node, me, liar, bystander, others: Vec::new() }
     }
 
-    /// What the node believes, with the same names and ports on both sides.
+    /// The node's view, with IDs and ports normalised for comparison.
     fn node_state(&self) -> BTreeMap<String, String> {
-        let places = [(self.node.port(), self.node.bus_port()), self.liar.ports(), self.bystander.ports()];
+        let ports = [(self.node.port(), self.node.bus_port()), self.liar.ports(), self.bystander.ports()];
         let mut state: BTreeMap<String, String> = BTreeMap::new();
         for (name, line) in self.node.cluster_view() {
             let mut line = line.replace(self.me.as_str(), "me");
-            for ((port, bus_port), word) in places.iter().zip(["me", "liar", "bystander"]) {
-                line = line.replace(&format!(":{port}@"), &format!(":{word}@"));
-                line = line.replace(&format!("@{bus_port}"), &format!("@{word}"));
+            for ((port, bus_port), label) in ports.iter().zip(["me", "liar", "bystander"]) {
+                line = line.replace(&format!(":{port}@"), &format!(":{label}@"));
+                line = line.replace(&format!("@{bus_port}"), &format!("@{label}"));
             }
-            // Whether there is a connection is a matter of moments where nobody listens.
+            // The link state of an unreachable address depends on timing.
             let line = line.replace(" disconnected", "").replace(" connected", "");
             let name = if name == self.me.as_str() { "me".to_string() } else { name };
             let name = if line.contains("handshake") { "somebody new".to_string() } else { name };
@@ -80,7 +81,7 @@ impl Setup {
         state
     }
 
-    /// The same, and how it has voted.
+    /// Like `node_state`, plus the node's votes.
     fn node_state_and_votes(&self) -> BTreeMap<String, String> {
         let mut state = self.node_state();
         self.node.ok("CLUSTER SAVECONFIG");
@@ -92,14 +93,14 @@ impl Setup {
         state
     }
 
-    /// Says something on a connection on which nothing was said before.
+    /// Delivers a packet on a new link.
     fn deliver_on_new_link(&mut self, packet: &[u8]) {
         let mut other = FakePeer::without_meeting(&self.node, id(UNKNOWN));
         other.deliver(&self.node, packet);
         self.others.push(other);
     }
 
-    /// A heartbeat in the bystander's name.
+    /// A heartbeat with the bystander's ID as its sender.
     fn forged(&self, slots: Range<usize>, epoch: u64) -> Vec<u8> {
         let (port, bus_port) = self.bystander.ports();
         let change = |header: &mut Header<'_>| {
@@ -121,7 +122,7 @@ impl Setup {
         out.to_vec()
     }
 
-    /// A master's heartbeat with these slots, and whatever is changed.
+    /// A master's heartbeat with these slots. `change` edits the header.
     fn beat(&self, change: impl FnOnce(&mut Header<'_>), slots: Range<usize>, epoch: u64) -> Vec<u8> {
         self.heartbeat_with(change, slots, epoch, &[], &[])
     }
@@ -144,7 +145,7 @@ impl Setup {
     }
 
     /// The liar's usual heartbeat, with gossip and extensions.
-    fn telling(&self, gossip: &[Gossip<'_>], extensions: &[Extension<'_>]) -> Vec<u8> {
+    fn with_gossip(&self, gossip: &[Gossip<'_>], extensions: &[Extension<'_>]) -> Vec<u8> {
         self.heartbeat_with(|_| {}, 200..300, 7, gossip, extensions)
     }
 
@@ -171,12 +172,12 @@ fn gossip_about(about: NodeId, flags: u16) -> Gossip<'static> {
     }
 }
 
-/// What is said, in words; who says it; and the bytes.
+/// A description, and a function that builds the packet.
 type Lie = (&'static str, fn(&Setup) -> Vec<u8>);
 
 const MASTER: u16 = node_flag::MASTER;
 
-/// One after the other: what has been believed once, the next lie builds on.
+/// The packets are sent in order, and each builds on the state left by the earlier ones.
 const LIES: &[Lie] = &[
     ("nothing", |_| Vec::new()),
     ("a greater current epoch", |s| s.beat(|header| header.current_epoch = Epoch(7), 0..0, 0)),
@@ -195,16 +196,16 @@ const LIES: &[Lie] = &[
     }),
     ("it is a master again", |s| s.beat(|_| {}, 200..300, 7)),
     ("the bystander fails, says gossip", |s| {
-        s.telling(&[gossip_about(id(BYSTANDER), MASTER | node_flag::MAYBE_FAIL)], &[])
+        s.with_gossip(&[gossip_about(id(BYSTANDER), MASTER | node_flag::MAYBE_FAIL)], &[])
     }),
-    ("the bystander is well again", |s| s.telling(&[gossip_about(id(BYSTANDER), MASTER)], &[])),
-    ("the node itself fails", |s| s.telling(&[gossip_about(s.me, MASTER | node_flag::FAIL)], &[])),
-    ("the liar itself fails", |s| s.telling(&[gossip_about(id(LIAR), MASTER | node_flag::FAIL)], &[])),
+    ("the bystander is well again", |s| s.with_gossip(&[gossip_about(id(BYSTANDER), MASTER)], &[])),
+    ("the node itself fails", |s| s.with_gossip(&[gossip_about(s.me, MASTER | node_flag::FAIL)], &[])),
+    ("the liar itself fails", |s| s.with_gossip(&[gossip_about(id(LIAR), MASTER | node_flag::FAIL)], &[])),
     ("somebody without an address", |s| {
-        s.telling(&[gossip_about(id(UNKNOWN), MASTER | node_flag::NO_ADDRESS)], &[])
+        s.with_gossip(&[gossip_about(id(UNKNOWN), MASTER | node_flag::NO_ADDRESS)], &[])
     }),
-    ("somebody new", |s| s.telling(&[gossip_about(id(THIRD), MASTER)], &[])),
-    ("the same a thousand times", |s| s.telling(&vec![gossip_about(id(THIRD), MASTER); 1000], &[])),
+    ("somebody new", |s| s.with_gossip(&[gossip_about(id(THIRD), MASTER)], &[])),
+    ("the same a thousand times", |s| s.with_gossip(&vec![gossip_about(id(THIRD), MASTER); 1000], &[])),
     ("FAIL about somebody unknown", |s| s.fail(id(UNKNOWN))),
     ("FAIL about the node itself", |s| s.fail(s.me)),
     ("FAIL about the liar", |s| s.fail(id(LIAR))),
@@ -217,15 +218,15 @@ const LIES: &[Lie] = &[
     ("UPDATE about the node itself, new", |s| s.update(s.me, 0..16384, 21)),
     ("another port", |s| s.beat(|header| header.port = 4, 200..300, 7)),
     ("the old port", |s| s.beat(|_| {}, 200..300, 7)),
-    ("a name", |s| s.telling(&[], &[Extension::Hostname("liar.example.org")])),
-    ("no name", |s| s.telling(&[], &[])),
+    ("a name", |s| s.with_gossip(&[], &[Extension::Hostname("liar.example.org")])),
+    ("no name", |s| s.with_gossip(&[], &[])),
     ("what only newer nodes know", |s| {
         let more = [
             Extension::HumanName("a name"),
             Extension::Hostname("new.example.org"),
             Extension::ShardId(id(UNKNOWN)),
         ];
-        s.telling(&[], &more)
+        s.with_gossip(&[], &more)
     }),
     ("it does not want to be a master", |s| {
         s.beat(|header| header.flags |= node_flag::NO_FAILOVER, 200..300, 7)
@@ -254,7 +255,7 @@ const LIES: &[Lie] = &[
 ];
 
 #[test]
-fn a_members_lies_have_the_effect_that_they_have_on_redis() {
+fn false_claims_of_a_member_have_the_same_effect_as_in_redis() {
     if !has_redis() {
         return;
     }
@@ -270,10 +271,10 @@ fn a_members_lies_have_the_effect_that_they_have_on_redis() {
     }
 }
 
-/// What is done, in words, and how.
+/// A description, and the action.
 type Action = (&'static str, fn(&mut Setup));
 
-/// One after the other, as above.
+/// These also run in order.
 const FORGERIES: &[Action] = &[
     ("a name that nobody has", |s| {
         s.deliver_on_new_link(&s.beat(|header| header.sender = id(UNKNOWN), 300..310, 9));
@@ -283,7 +284,7 @@ const FORGERIES: &[Action] = &[
         s.deliver_on_new_link(&s.forged(200..250, 7));
     }),
     ("the bystander itself, from where it always spoke", |s| {
-        // It has been hung up on: whoever spoke last has its name.
+        // The node has closed this link: an ID belongs to the link that used it last.
         s.bystander.settle();
     }),
     ("the liar is the bystander's replica", |s| {
@@ -300,7 +301,7 @@ const FORGERIES: &[Action] = &[
 ];
 
 #[test]
-fn forged_names_and_votes_by_force_have_the_effect_that_they_have_on_redis() {
+fn forged_ids_and_forced_votes_have_the_same_effect_as_in_redis() {
     if !has_redis() {
         return;
     }

@@ -1,12 +1,12 @@
-//! Who gets a slot when the claims for it come in an unlucky order: in Redis as here.
+//! Slot ownership when claims arrive in an unlucky order, in Redis and in our nodes.
 
 use system::cluster::as_seen_by;
 use system::{Cluster, both, wait};
 
-/// A slot's owner names it no more, and a master with a smaller epoch does. A third node, which heard of neither from an
-/// operator, follows the claim; it would name the wrong owner for ever if only the greater epoch counted.
+/// The owner stops claiming a slot, and a master with a smaller epoch claims it. A third node must accept
+/// that claim. If only the greater epoch counted, it would keep the wrong owner forever.
 #[test]
-fn a_slot_that_its_owner_names_no_more_goes_to_whoever_claims_it() {
+fn a_released_slot_can_be_claimed_with_a_smaller_epoch() {
     for kind in both() {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let servers = &cluster.servers;

@@ -1,7 +1,7 @@
-//! One node of a cluster beside a real one: what it refuses, what it serves, how it says so.
+//! Compares the replies of a single cluster node with those of Redis.
 //!
-//! What has no counterpart is not compared: ids, the order of keys in a slot, `HELP`. `MIGRATE` inside a transaction is
-//! refused by ours alone.
+//! Node IDs, the order of keys in a slot, and `HELP` are not compared. Only our node refuses `MIGRATE` in a
+//! transaction.
 
 use core_types::Frame;
 use system::compare::play;
@@ -17,13 +17,13 @@ fn pair() -> Option<(Server, Server)> {
 }
 
 #[test]
-fn an_empty_node_says_what_redis_says() {
+fn an_empty_node_replies_as_redis_does() {
     let Some((ours, real)) = pair() else { return };
     play(ours.port(), real.port(), include_str!("../../scripts/cluster_empty.txt"));
 }
 
 #[test]
-fn a_node_with_all_slots_says_what_redis_says() {
+fn a_node_with_all_slots_replies_as_redis_does() {
     let Some((ours, real)) = pair() else { return };
     for server in [&ours, &real] {
         server.ok("CLUSTER ADDSLOTSRANGE 0 16383");
@@ -34,7 +34,7 @@ fn a_node_with_all_slots_says_what_redis_says() {
 }
 
 #[test]
-fn keys_travel_between_ours_and_redis_in_both_directions() {
+fn keys_migrate_to_and_from_redis() {
     let Some((ours, real)) = pair() else { return };
     for server in [&ours, &real] {
         server.run("CLUSTER ADDSLOTSRANGE 0 16383");
@@ -70,7 +70,7 @@ fn keys_travel_between_ours_and_redis_in_both_directions() {
 }
 
 #[test]
-fn a_nodes_file_of_redis_is_ours_and_the_other_way_round() {
+fn nodes_conf_is_interchangeable_with_redis() {
     let Some((mut ours, mut real)) = pair() else {
         return;
     };
@@ -81,7 +81,7 @@ fn a_nodes_file_of_redis_is_ours_and_the_other_way_round() {
     }
     let file = |server: &Server| server.dir().join("nodes.conf");
     let text = |server: &Server| std::fs::read_to_string(file(server)).expect("nodes.conf");
-    // Ports are each server's own; everything else must be taken as it is.
+    // The ports differ between the servers. Everything else must be identical.
     let tail = |text: &str| {
         let line = text.lines().find(|line| line.contains("myself")).expect("its own line").to_string();
         line.split(' ').skip(2).map(str::to_string).collect::<Vec<_>>().join(" ")
@@ -103,9 +103,9 @@ fn a_nodes_file_of_redis_is_ours_and_the_other_way_round() {
     }
 }
 
-/// What was answered with OK outlives the process.
+/// A slot assignment is durable once it has been acknowledged.
 #[test]
-fn slots_that_were_given_are_still_there_after_a_crash() {
+fn assigned_slots_survive_a_crash() {
     for kind in both() {
         let mut server = start(kind);
         for round in 0..4 {
@@ -118,14 +118,13 @@ fn slots_that_were_given_are_still_there_after_a_crash() {
     }
 }
 
-/// The connections of the bus are nobody's clients.
 #[test]
-fn the_bus_is_not_among_the_clients() {
+fn bus_links_are_not_listed_as_clients() {
     for kind in both() {
         let servers = Cluster::apart(&[kind; 2], &[]).servers;
         servers[0].meet(&servers[1]);
         let mut client = servers[0].client();
-        // The test's earlier connections may still be on their way out.
+        // The test's earlier connections may still be closing.
         wait::until("two links, and one client", || {
             elements(&client.run("CLUSTER LINKS")).len() == 2
                 && client.text("CLIENT LIST").lines().count() == 1

@@ -1,7 +1,7 @@
-//! Nodes of ours and of Redis find out together that one of them is dead, and that it is back: whoever counts the
-//! majority first tells the others, and is believed by both kinds.
+//! Failure detection in mixed clusters. The first node that sees a majority broadcasts FAIL, and both kinds
+//! of node accept it. They also clear the flag when the node returns.
 //!
-//! No replica may stand for election here (`cluster-replica-no-failover`): this is about the diagnosis, not the cure.
+//! Failover is disabled (`cluster-replica-no-failover`), so that only detection is tested.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use Kind::{Ours, Redis};
 
 const FLAGS: [&str; 4] = ["--cluster-node-timeout", "3000", "--cluster-replica-no-failover", "yes"];
 
-/// Kills these of three masters and three replicas in turn, and starts each again.
-fn deaths_and_returns(masters: [Kind; 3], replicas: [Kind; 3], deaths: &[usize]) {
+/// In a cluster of three masters and three replicas, kills and restarts each node of `deaths` in turn.
+fn kill_and_restart(masters: [Kind; 3], replicas: [Kind; 3], deaths: &[usize]) {
     let mut cluster = Cluster::with_replicas(&masters, &replicas, &FLAGS);
     for &dead in deaths {
         let id = cluster.id(dead);
@@ -24,7 +24,7 @@ fn deaths_and_returns(masters: [Kind; 3], replicas: [Kind; 3], deaths: &[usize])
         cluster.servers[dead].kill();
         cluster.wait_until_all_report(dead, |node| node.flags == [role, "fail", "nofailover"]);
         survivors.iter().for_each(|index| cluster.servers[*index].wait_for_state(state));
-        // Everybody knows how it knows.
+        // Each survivor logs why it flagged the node.
         let marked = format!("Marking node {id} as failing (quorum reached).");
         let about = format!("about {id}");
         for index in &survivors {
@@ -51,26 +51,26 @@ fn deaths_and_returns(masters: [Kind; 3], replicas: [Kind; 3], deaths: &[usize])
 }
 
 #[test]
-fn six_of_ours_agree_on_each_death_and_each_return() {
-    deaths_and_returns([Ours; 3], [Ours; 3], &[0, 4]);
+fn our_nodes_agree_on_each_failure_and_recovery() {
+    kill_and_restart([Ours; 3], [Ours; 3], &[0, 4]);
 }
 
 #[test]
-fn ours_and_redis_in_turn_agree_on_each_death_and_each_return() {
-    with_redis(|| deaths_and_returns([Ours, Redis, Ours], [Redis, Ours, Redis], &[0, 1, 4]));
+fn mixed_nodes_agree_on_each_failure_and_recovery() {
+    with_redis(|| kill_and_restart([Ours, Redis, Ours], [Redis, Ours, Redis], &[0, 1, 4]));
 }
 
 #[test]
 fn masters_of_one_kind_and_replicas_of_the_other_agree() {
     if has_redis() {
-        deaths_and_returns([Ours; 3], [Redis; 3], &[0]);
-        deaths_and_returns([Redis; 3], [Ours; 3], &[0]);
+        kill_and_restart([Ours; 3], [Redis; 3], &[0]);
+        kill_and_restart([Redis; 3], [Ours; 3], &[0]);
     }
 }
 
-/// A replica that would itself be patient for a minute has no doubt of its own: only the word of the masters can make
-/// it call somebody failed.
-fn the_word_alone(masters: Kind, listener: Kind) {
+/// A replica with a node timeout of one minute suspects no node itself. Only a FAIL message from a master can
+/// make it set the flag.
+fn fail_message_alone(masters: Kind, listener: Kind) {
     let mut cluster = Cluster::with_replicas(&[masters; 3], &[listener], &FLAGS);
     cluster.servers[3].configure("cluster-node-timeout", "60000");
     let id = cluster.id(2);
@@ -84,20 +84,20 @@ fn the_word_alone(masters: Kind, listener: Kind) {
 }
 
 #[test]
-fn the_word_of_ours_is_enough_for_redis_and_the_other_way_round() {
+fn fail_messages_are_accepted_across_implementations() {
     if has_redis() {
-        the_word_alone(Ours, Redis);
-        the_word_alone(Redis, Ours);
+        fail_message_alone(Ours, Redis);
+        fail_message_alone(Redis, Ours);
     }
 }
 
-/// One of three masters is left: it has doubts about both others, and nobody to agree with.
+/// One of three masters survives. It flags both others as PFAIL, but has no majority for FAIL.
 #[test]
-fn a_master_that_is_left_alone_stops_and_declares_nobody_dead() {
+fn a_lone_master_stops_serving_and_flags_no_node_as_fail() {
     for kind in both() {
         let mut cluster = Cluster::masters(&[kind; 3], &FLAGS[..2]);
         let ids = [0, 1, 2].map(|index| cluster.id(index));
-        // Both at once: otherwise the two that are left agree on the first.
+        // Kill both at once, or the two survivors would agree on the first.
         cluster.servers[1..].iter_mut().for_each(Server::kill);
         for dead in [1, 2] {
             cluster.wait_until_all_report(dead, |node| node.flags == ["master", "fail?"]);
@@ -110,7 +110,7 @@ fn a_master_that_is_left_alone_stops_and_declares_nobody_dead() {
             let reports = cluster.servers[0].run(&format!("CLUSTER COUNT-FAILURE-REPORTS {id}"));
             assert_eq!(reports, Frame::Integer(0));
         }
-        // They come back, and it waits before it serves again.
+        // After they return, the master waits before it serves again.
         for index in [1, 2] {
             cluster.servers[index].restart();
         }
@@ -127,11 +127,11 @@ fn a_replica_that_loads_a_snapshot_is_not_suspected() {
     }
     let cluster = Cluster::with_replicas(&[Ours; 3], &[Redis], &FLAGS);
     let replica = &cluster.servers[3];
-    // The tag's slot is the second master's.
+    // This hash tag belongs to the second master.
     for number in 0..800 {
         cluster.servers[1].ok(&format!("SET {{key:test:2}}{number} value"));
     }
-    // 800 keys take ten seconds.
+    // With this delay, loading 800 keys takes ten seconds.
     let slow = "CONFIG SET key-load-delay 12500 loading-process-events-interval-bytes 1024";
     replica.ok(slow);
     replica.ok(&format!("CLUSTER REPLICATE {}", cluster.id(1)));
@@ -141,8 +141,8 @@ fn a_replica_that_loads_a_snapshot_is_not_suspected() {
     let end = wait::find_within(two_timeouts, || {
         let views: Vec<_> =
             cluster.servers[..3].iter().filter_map(|server| as_seen_by(server, replica)).collect();
-        let well = views.len() == 3 && views.iter().all(|node| node.flags == ["slave", "nofailover"]);
-        (!loads() || !well).then_some(views)
+        let healthy = views.len() == 3 && views.iter().all(|node| node.flags == ["slave", "nofailover"]);
+        (!loads() || !healthy).then_some(views)
     });
     assert_eq!(end, None, "it still loads, and nobody suspects it");
 }

@@ -1,4 +1,4 @@
-//! Clusters of ours, of Redis, and of both. Slots that move under load have a test program of their own, `resharding`.
+//! Clusters of our nodes, of Redis, and of both. Resharding under load is in the test program `resharding`.
 
 mod addresses;
 mod bus;
@@ -14,7 +14,7 @@ mod routing;
 
 use system::{Kind, has_redis};
 
-/// Three masters of both kinds, mixed in both ways; without Redis, three of ours.
+/// Two mixed sets of three masters. Without Redis, one set of our own nodes.
 fn mixtures() -> Vec<[Kind; 3]> {
     use Kind::{Ours, Redis};
     if has_redis() { vec![[Ours, Redis, Ours], [Redis, Ours, Redis]] } else { vec![[Ours; 3]] }

@@ -1,4 +1,4 @@
-//! Meetings that come to nothing, and a name that two have: as Redis takes them.
+//! Failed handshakes, duplicate node IDs and conflicting slot claims, compared with Redis.
 
 use std::cmp::Ordering;
 use std::io::Write;
@@ -14,16 +14,16 @@ use crate::mixtures;
 
 use Kind::Ours;
 
-/// How many members it knows that have not told their name.
+/// The number of nodes that are still in handshake.
 fn handshakes(server: &Server) -> usize {
     server.cluster_view().values().filter(|line| line.contains("handshake")).count()
 }
 
 #[test]
-fn meeting_oneself_a_dead_host_or_a_client_port_comes_to_nothing() {
+fn meeting_itself_a_dead_host_or_a_client_port_adds_no_node() {
     for kind in both() {
         let node = Server::start_member(kind, &["--cluster-node-timeout", "1000"]);
-        // Somebody who is no node at all, and talks without being asked.
+        // A server of another protocol, which sends a greeting first.
         let chatter = TcpListener::bind("127.0.0.1:0").expect("a port");
         let chatter_port = chatter.local_addr().expect("its address").port();
         let talk = std::thread::spawn(move || {
@@ -52,21 +52,21 @@ fn meeting_oneself_a_dead_host_or_a_client_port_comes_to_nothing() {
                 "{view:?}"
             );
         }
-        // Neither of the two others minds.
+        // Both servers are unaffected.
         assert_eq!(other.text("PING"), "PONG");
         assert_eq!(node.text("PING"), "PONG");
         drop(talk);
     }
 }
 
-/// A node is copied with its file: two of one name, at two places. Whoever talked last is where the name is; when the copy
-/// is gone, everybody is well again.
+/// A copy of a node starts with the same `nodes.conf`. The ID moves to the address that used it last. Once
+/// the copy is gone, the cluster recovers.
 #[test]
-fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
+fn a_cluster_recovers_once_a_duplicate_node_id_is_gone() {
     for kinds in mixtures() {
         let mut cluster = Cluster::masters(&kinds, &["--cluster-node-timeout", "3000"]);
-        let (id, place) = (cluster.id(0), cluster.servers[0].cluster_view());
-        let address = place[&id].split(' ').next().unwrap_or_default().to_string();
+        let (id, view) = (cluster.id(0), cluster.servers[0].cluster_view());
+        let address = view[&id].split(' ').next().unwrap_or_default().to_string();
         let file = std::fs::read(cluster.servers[0].dir().join("nodes.conf")).expect("its file");
         let mut copy = Server::start_member(kinds[0], &["--cluster-node-timeout", "3000"]);
         copy.restart_with_file("nodes.conf", &file);
@@ -75,7 +75,7 @@ fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
         for server in &cluster.servers[1..] {
             wait::until("the name to be elsewhere", || server.cluster_view()[&id].starts_with(&moved));
         }
-        // All of them still answer, the two included.
+        // All nodes still reply, including the original and the copy.
         for server in cluster.servers.iter().chain([&copy]) {
             assert_eq!(server.text("PING"), "PONG");
         }
@@ -90,9 +90,9 @@ fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
     }
 }
 
-/// Two nodes that meet at once, twice, are one cluster of two.
+/// Two nodes that repeatedly meet each other at the same time form one cluster of two.
 #[test]
-fn meetings_that_cross_each_other_end_well() {
+fn simultaneous_meets_form_one_cluster() {
     for kind in both() {
         let [one, other] = [Ours, kind].map(|kind| Server::start_member(kind, &[]));
         for _ in 0..2 {
@@ -109,9 +109,9 @@ fn meetings_that_cross_each_other_end_well() {
     }
 }
 
-/// A member that was forgotten does not come back by itself, whatever it says.
+/// A forgotten node cannot rejoin by sending PINGs.
 #[test]
-fn who_was_forgotten_is_a_stranger() {
+fn a_forgotten_node_cannot_rejoin_by_pinging() {
     for kind in both() {
         let node = Server::start_member(kind, &[]);
         let name = "ffffffffffffffffffffffffffffffffffffffff";
@@ -119,17 +119,17 @@ fn who_was_forgotten_is_a_stranger() {
         assert_eq!(node.cluster_view().len(), 2);
         node.ok(&format!("CLUSTER FORGET {name}"));
         assert_eq!(node.cluster_view().len(), 1);
-        // Its connections are gone; a new one takes it nowhere.
+        // Its links are closed, and a new link does not make it a member again.
         wait::until("an answer on a new connection", || peer.settle());
         assert_eq!(node.cluster_view().len(), 1, "{:?}", node.cluster_view());
         peer.end();
     }
 }
 
-/// It is in slot 5.
+/// A key in slot 5.
 const KEY_OF_SLOT_5: &str = "key:720";
 
-/// Who has which slots, in the eyes of one node, who has the greater epoch, and what is in a key of the disputed slot.
+/// Describes one node's view: the slots of both nodes, and which has the greater epoch.
 fn outcome(server: &Server, ids: &[String; 2]) -> String {
     let nodes = nodes(server);
     let found = |id: &String| nodes.iter().find(|node| node.id == *id);
@@ -147,14 +147,15 @@ fn outcome(server: &Server, ids: &[String; 2]) -> String {
     format!("{} | {}{epochs}", role(first), role(second))
 }
 
-/// Of the node with the smaller name and of the other: epochs that were set before, and slots; then the end in both nodes'
-/// eyes, and what each of them holds.
+/// The initial epochs and slots, the expected outcome, and each node's final value of the key. The node with
+/// the smaller ID comes first in each pair.
 type Case = ([u64; 2], [&'static str; 2], &'static str, [&'static str; 2]);
 
-/// Two nodes were given the same slot before they met. The greater epoch has it; if both have none, the node with the
-/// smaller name takes a new one. The other one gives the slot up, with its keys; who has nothing else left follows.
+/// Two nodes were assigned the same slot before they met. The greater epoch wins. If both epochs are zero,
+/// the node with the smaller ID bumps its own. The loser drops the slot and its keys, and becomes a replica
+/// if it has no other slots.
 #[test]
-fn one_slot_given_to_two_nodes_is_one_nodes_in_the_end() {
+fn a_slot_assigned_to_two_nodes_ends_up_with_one_owner() {
     let kinds = both();
     let pairs = kinds.iter().flat_map(|one| kinds.iter().map(|other| [*one, *other]));
     let cases: [Case; 4] = [
@@ -167,7 +168,7 @@ fn one_slot_given_to_two_nodes_is_one_nodes_in_the_end() {
         for (epochs, slots, wanted, values) in &cases {
             let flags = ["--cluster-node-timeout", "5000", "--cluster-require-full-coverage", "no"];
             let mut servers = kinds.map(|kind| Server::start_member(kind, &flags));
-            // The first has the smaller name, so they are drawn until that is so.
+            // Reset both nodes until the first has the smaller ID.
             let in_order = || {
                 servers.iter().for_each(|server| server.ok("CLUSTER RESET HARD"));
                 servers[0].member_id() < servers[1].member_id()

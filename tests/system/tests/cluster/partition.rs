@@ -1,4 +1,4 @@
-//! The partition for tests between the members of a cluster: the bus is cut together with the ports for clients.
+//! Test partitions in a cluster, which cut the bus as well as the client ports.
 
 use system::cluster::{as_seen_by, manage};
 use system::{Cluster, Kind, Server, both, ha_cli, wait};
@@ -12,14 +12,14 @@ fn wait_for_flags(server: &Server, member: &Server, flags: &str) {
     wait::until(flags, || as_seen_by(server, member).is_some_and(|node| node.flags.join(",") == flags));
 }
 
-/// One of three masters is alone. Real Redis cannot cut anything: then the node that is alone cuts for both, also the
-/// connections that the real one makes anew all the time.
+/// One of three masters is isolated. Redis has no `PARTITION` command, so the isolated node cuts both
+/// directions, including the new connections that Redis keeps opening.
 #[test]
-fn a_member_that_is_cut_off_fails_for_the_others_and_they_for_it() {
+fn both_sides_of_a_partition_flag_each_other_and_recover() {
     for kind in both() {
         let servers: Vec<Server> = [Kind::Ours, Kind::Ours, kind].map(start).into();
         let cluster = Cluster { servers };
-        manage(&ha_cli(), &format!("create {}", cluster.places()));
+        manage(&ha_cli(), &format!("create {}", cluster.addresses()));
         cluster.wait_until_up();
 
         let [alone, other, third] = &cluster.servers[..] else { panic!("three") };
@@ -34,7 +34,7 @@ fn a_member_that_is_cut_off_fails_for_the_others_and_they_for_it() {
         }
         for server in [other, third] {
             wait_for_flags(server, alone, "master,fail");
-            // A third of the slots is gone.
+            // A third of the slots has no reachable master.
             server.wait_for_state("fail");
             wait_for_flags(alone, server, "master,fail?");
         }

@@ -1,5 +1,5 @@
-//! Messages through a cluster of ours and of Redis: a channel is heard at every node, a shard channel at the nodes that
-//! serve its slot, and a listener is told when that slot goes elsewhere.
+//! Pub/Sub in a mixed cluster. A channel reaches every node, and a shard channel only the nodes that serve
+//! its slot. Shard subscribers are unsubscribed when the slot moves.
 
 use core_types::Frame;
 use system::compare::alike;
@@ -9,16 +9,16 @@ use system::{Client, Cluster, Kind, Server, both, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
-/// The names of channels in slot 3300, of the first of three masters, and 15495, of the last.
+/// Channels in slot 3300 (on the first of three masters) and slot 15495 (on the last).
 const LOW: &str = "{b}news";
 const HIGH: &str = "{a}news";
 
-fn message(word: &str, channel: &str, text: &str) -> Frame {
-    Frame::Array(vec![bulk(word), bulk(channel), bulk(text)])
+fn message(kind: &str, channel: &str, text: &str) -> Frame {
+    Frame::Array(vec![bulk(kind), bulk(channel), bulk(text)])
 }
 
-/// A client that listens to a channel.
-fn listener(server: &Server, command: &str, channel: &str) -> Client {
+/// A client that is subscribed to a channel.
+fn subscriber(server: &Server, command: &str, channel: &str) -> Client {
     let mut client = server.client();
     let answer = client.call(&[command, channel]);
     assert!(matches!(answer, Frame::Array(_)), "{answer:?}");
@@ -29,27 +29,27 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
     let cluster = Cluster::with_replicas(&masters, &replicas, &[]);
     let servers = &cluster.servers;
 
-    // Everybody hears what anybody says, once. The publisher is told of its own listeners alone.
-    let mut hearing: Vec<Client> =
-        servers.iter().map(|server| listener(server, "SUBSCRIBE", "news")).collect();
+    // Every subscriber gets every message once. `PUBLISH` counts only the local subscribers.
+    let mut subscribers: Vec<Client> =
+        servers.iter().map(|server| subscriber(server, "SUBSCRIBE", "news")).collect();
     let long = "x".repeat(300_000);
     for server in servers {
         for text in ["hello", "", long.as_str()] {
             let receivers = server.client().call(&["PUBLISH", "news", text]);
             assert_eq!(receivers, Frame::Integer(1));
-            for client in &mut hearing {
+            for client in &mut subscribers {
                 assert_eq!(client.next_reply().expect("a message"), message("message", "news", text));
             }
         }
     }
-    assert!(hearing.iter_mut().all(Client::is_silent), "each message comes once");
+    assert!(subscribers.iter_mut().all(Client::is_silent), "each message comes once");
 
-    // A shard channel: the master, and the replica of that, without being asked for READONLY.
+    // A shard channel works on the master and on its replica, without `READONLY`.
     for (channel, master) in [(LOW, 0), (HIGH, 2)] {
         let replica = 3 + master;
-        let mut hearing = [
-            listener(&servers[master], "SSUBSCRIBE", channel),
-            listener(&servers[replica], "SSUBSCRIBE", channel),
+        let mut subscribers = [
+            subscriber(&servers[master], "SSUBSCRIBE", channel),
+            subscriber(&servers[replica], "SSUBSCRIBE", channel),
         ];
         for elsewhere in (0..6).filter(|index| ![master, replica].contains(index)) {
             let refused = servers[elsewhere].run(&format!("SPUBLISH {channel} lost"));
@@ -57,12 +57,12 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
         }
         for at in [master, replica] {
             assert_eq!(servers[at].run(&format!("SPUBLISH {channel} hello")), Frame::Integer(1));
-            for client in &mut hearing {
+            for client in &mut subscribers {
                 assert_eq!(client.next_reply().expect("a message"), message("smessage", channel, "hello"));
             }
         }
-        assert!(hearing.iter_mut().all(Client::is_silent), "each message comes once");
-        // Who does not serve the slot has not been told.
+        assert!(subscribers.iter_mut().all(Client::is_silent), "each message comes once");
+        // Nodes that do not serve the slot received nothing.
         let receivers =
             |index: usize| servers[index].cluster_info("cluster_stats_messages_publishshard_received");
         assert_eq!(receivers(replica), "1");
@@ -73,43 +73,42 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
 }
 
 #[test]
-fn messages_reach_all_of_ours() {
+fn messages_reach_all_our_nodes() {
     messages_through([Ours; 3], [Ours; 3]);
 }
 
 #[test]
-fn messages_reach_ours_and_redis() {
+fn messages_reach_all_nodes_of_a_mixed_cluster() {
     if has_redis() {
         messages_through([Ours, Redis, Redis], [Redis, Ours, Ours]);
         messages_through([Redis, Ours, Ours], [Ours, Redis, Redis]);
     }
 }
 
-/// Among themselves nodes of Valkey would use light headers.
+/// Valkey nodes use light headers among themselves, but not with our nodes.
 #[test]
-fn messages_reach_ours_and_newer_ones() {
+fn messages_reach_our_nodes_and_newer_servers() {
     each_newer(|newer| {
         messages_through([Ours, newer, newer], [newer, Ours, Ours]);
     });
 }
 
-/// Whoever listens to a shard channel is told that it does not any more, at the master and at its replica, and also
-/// if it is the one that gives the slot away.
+/// Shard subscribers get `sunsubscribe` on both master and replica, even the client that removes the slot.
 #[test]
-fn a_slot_that_goes_takes_its_listeners_along() {
+fn moving_a_slot_unsubscribes_its_shard_channels() {
     for kind in both() {
         let cluster = Cluster::with_replicas(&[kind; 3], &[kind], &[]);
         let [first, second, _, replica] = &cluster.servers[..] else { panic!("four") };
         let gone = Frame::Array(vec![bulk("sunsubscribe"), bulk(LOW), Frame::Integer(0)]);
-        let mut hearing = [listener(first, "SSUBSCRIBE", LOW), listener(replica, "SSUBSCRIBE", LOW)];
-        // The slot moves, as an operator would move it.
+        let mut subscribers = [subscriber(first, "SSUBSCRIBE", LOW), subscriber(replica, "SSUBSCRIBE", LOW)];
+        // Migrate the slot manually.
         let (from, to) = (first.member_id(), second.member_id());
         second.ok(&format!("CLUSTER SETSLOT 3300 IMPORTING {from}"));
         first.ok(&format!("CLUSTER SETSLOT 3300 MIGRATING {to}"));
         for server in [second, first] {
             server.ok(&format!("CLUSTER SETSLOT 3300 NODE {to}"));
         }
-        for client in &mut hearing {
+        for client in &mut subscribers {
             assert_eq!(client.next_reply().expect("a word"), gone, "{kind:?}");
         }
         wait::until(
@@ -117,7 +116,7 @@ fn a_slot_that_goes_takes_its_listeners_along() {
             || matches!(replica.run(&format!("SPUBLISH {LOW} x")), Frame::Error(text) if text.ends_with(&second.port_text())),
         );
 
-        // Its own doing: the news come before the answer, slot by slot.
+        // For the client that removes the slot, the notifications precede the reply.
         let mut own = cluster.servers[2].client();
         own.send(b"HELLO 3\r\nSSUBSCRIBE {a}1\r\nSSUBSCRIBE {a}2\r\n").expect("it is sent");
         own.read_until(b"{a}2\r\n:2\r\n");
@@ -128,10 +127,10 @@ fn a_slot_that_goes_takes_its_listeners_along() {
     }
 }
 
-/// `cluster-allow-pubsubshard-when-down`, `cluster-allow-reads-when-down` and `cluster-require-full-coverage`, changed
-/// while the cluster is down.
+/// `cluster-allow-pubsubshard-when-down`, `cluster-allow-reads-when-down` and
+/// `cluster-require-full-coverage`, changed while the cluster is down.
 #[test]
-fn what_is_allowed_while_the_cluster_is_down_is_what_redis_allows() {
+fn a_down_cluster_allows_the_same_commands_as_redis() {
     alike(|kind| {
         let server = Server::start_member(kind, &[]);
         server.ok("CLUSTER ADDSLOTSRANGE 0 16382");
@@ -154,7 +153,7 @@ fn what_is_allowed_while_the_cluster_is_down_is_what_redis_allows() {
         server.wait_for_state("ok");
         ask(&mut client);
         client.run("CONFIG SET cluster-require-full-coverage yes");
-        // Noticed when something happens.
+        // The state is recomputed only after a change.
         client.run("CLUSTER DELSLOTS 0");
         server.wait_for_state("fail");
         ask(&mut client);

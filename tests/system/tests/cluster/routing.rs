@@ -1,16 +1,15 @@
-//! What a node of a cluster does with each command of the command table, with keys of its own, of another, and of
-//! both: the same as Redis does.
+//! Checks that a cluster node routes every command as Redis does: with local keys, remote keys, and both.
 //!
-//! Two clusters of three masters each, one of ours and one of Redis. Each command is tried in many shapes (a table of
-//! what goes before and behind the keys would have our mistakes in it). For each, `COMMAND GETKEYS` and the answer to the
-//! command itself are compared as far as routing goes: which slot, which redirection, which refusal.
+//! There is one cluster of our nodes and one of Redis. Each command is tried with many argument shapes, since
+//! a table of key positions would repeat our own mistakes. The test compares `COMMAND GETKEYS`, and the slot
+//! and the kind of redirection or error in the reply.
 
 use std::collections::BTreeSet;
 
 use core_types::Frame;
 use system::{Client, Cluster, Kind, has_redis};
 
-/// Commands that end, block or change a connection, or a server: not to be sent here. Most of them have no keys.
+/// Commands that would end, block or reconfigure the connection or the server. Most of them have no keys.
 const LEFT_OUT: [&str; 34] = [
     "acl",
     "asking",
@@ -48,31 +47,31 @@ const LEFT_OUT: [&str; 34] = [
     "wait",
 ];
 
-/// Names whose slots are known: with and without a tag, among the lowest slots and among the highest.
+/// Keys with known slots, on the first master (low) and on the last (high).
 struct Keys {
     low: [&'static str; 2],
     low_elsewhere: &'static str,
     high: [&'static str; 2],
 }
 
-/// Slot 3300 twice and 3168, of the first of three masters; 15495 twice, of the last.
+/// `low` is in slot 3300, `low_elsewhere` in 3168, and `high` in 15495.
 const KEYS: Keys = Keys { low: ["{b}1", "x{b}2"], low_elsewhere: "{f}1", high: ["{a}1", "y{a}2"] };
 
-/// How the words of a command that takes `count` more are chosen from two keys.
+/// Builds lists of `count` arguments from two keys.
 fn shapes(count: usize, one: &str, two: &str) -> Vec<Vec<String>> {
     let mut shapes = Vec::new();
-    // Keys only, alternating; a number first (numkeys), second, third; each with another number.
+    // Alternate the keys, with an optional number (numkeys) in one of the first four positions.
     for numbers_at in [None, Some(0), Some(1), Some(2), Some(3)] {
         for number in ["1", "2"] {
             if numbers_at.is_none() && number == "2" || numbers_at.is_some_and(|at| at >= count) {
                 continue;
             }
-            let words = (0..count).map(|index| match index {
+            let args = (0..count).map(|index| match index {
                 _ if numbers_at == Some(index) => number.to_owned(),
                 _ if index % 2 == 0 => one.to_owned(),
                 _ => two.to_owned(),
             });
-            shapes.push(words.collect());
+            shapes.push(args.collect());
         }
     }
     // Subcommands and options that come before keys.
@@ -90,20 +89,20 @@ fn shapes(count: usize, one: &str, two: &str) -> Vec<Vec<String>> {
             shapes.push(before.iter().copied().chain(keys).map(str::to_owned).collect());
         }
     }
-    // Options that name a key behind others.
+    // Options that take a key after other arguments.
     for behind in [&["STORE"][..], &["STOREDIST"], &["BY", "w*", "STORE"]] {
         if count >= behind.len() + 2 {
-            let mut words = vec![one.to_owned()];
-            words.extend((0..count - behind.len() - 2).map(|_| "1".to_owned()));
-            words.extend(behind.iter().map(|word| (*word).to_owned()));
-            words.push(two.to_owned());
-            shapes.push(words);
+            let mut args = vec![one.to_owned()];
+            args.extend((0..count - behind.len() - 2).map(|_| "1".to_owned()));
+            args.extend(behind.iter().map(|word| (*word).to_owned()));
+            args.push(two.to_owned());
+            shapes.push(args);
         }
     }
     shapes
 }
 
-/// The commands of Redis that ours knows, with their arity.
+/// The commands that both servers have, with their arity.
 fn table(redis: &mut Client, ours: &mut Client) -> Vec<(String, i64)> {
     let names = |client: &mut Client| -> Vec<(String, i64)> {
         let Frame::Array(list) = client.run("COMMAND") else { panic!("no table") };
@@ -125,12 +124,12 @@ fn table(redis: &mut Client, ours: &mut Client) -> Vec<(String, i64)> {
     table
 }
 
-/// What an answer says of routing, without ports: everything else is `served`, however it went.
+/// Reduces a reply to its routing outcome, without ports. Any other reply is `served`.
 fn routing(answer: &Frame) -> String {
     let Frame::Error(text) = answer else { return "served".to_owned() };
-    let mut words = text.split(' ');
-    match words.next() {
-        Some(code @ ("MOVED" | "ASK")) => format!("{code} {}", words.next().unwrap_or_default()),
+    let mut args = text.split(' ');
+    match args.next() {
+        Some(code @ ("MOVED" | "ASK")) => format!("{code} {}", args.next().unwrap_or_default()),
         Some("CROSSSLOT" | "CLUSTERDOWN" | "TRYAGAIN") => text.clone(),
         _ => "served".to_owned(),
     }
@@ -148,27 +147,27 @@ fn every_command_is_routed_as_redis_routes_it() {
     let mut differences = Vec::new();
     let (mut tried, mut routed) = (0, BTreeSet::new());
     for (name, arity) in &table {
-        let least = usize::try_from(arity.abs() - 1).expect("an arity");
-        let counts = if *arity < 0 { least..=(least + 3).max(5) } else { least..=least };
+        let min = usize::try_from(arity.abs() - 1).expect("an arity");
+        let counts = if *arity < 0 { min..=(min + 3).max(5) } else { min..=min };
         let pairs = [
             (KEYS.low[0], KEYS.low[1]),
             (KEYS.high[0], KEYS.high[1]),
             (KEYS.low[0], KEYS.low_elsewhere),
             (KEYS.low[0], KEYS.high[0]),
         ];
-        // Each with whether it may wait for its keys, which are ours: then it is enough to know which they are.
+        // Each call, and whether it may block on local keys. For those, only the keys are compared.
         let mut calls: Vec<(String, bool)> = Vec::new();
         for (count, (one, two)) in counts.flat_map(|count| pairs.map(|pair| (count, pair))) {
             let waits = name.starts_with(['b', 'x']) && [one, two] == KEYS.low;
             calls.extend(
                 shapes(count, one, two)
                     .into_iter()
-                    .map(|words| ([vec![name.clone()], words].concat().join(" "), waits)),
+                    .map(|args| ([vec![name.clone()], args].concat().join(" "), waits)),
             );
         }
-        let questions = calls.iter().map(|(command, _)| format!("COMMAND GETKEYS {command}"));
+        let getkeys = calls.iter().map(|(command, _)| format!("COMMAND GETKEYS {command}"));
         let [real_keys, our_keys] =
-            [&mut of_redis, &mut of_ours].map(|client| client.run_all(questions.clone()));
+            [&mut of_redis, &mut of_ours].map(|client| client.run_all(getkeys.clone()));
         let mut commands = Vec::new();
         for ((command, waits), (real, ours)) in calls.into_iter().zip(real_keys.iter().zip(&our_keys)) {
             if real != ours {

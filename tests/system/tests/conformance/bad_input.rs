@@ -1,23 +1,23 @@
-//! Bad input over raw sockets, byte for byte beside a real Redis.
+//! Bad input over raw sockets. Replies are compared with Redis byte for byte.
 
 use std::io::Write;
 
 use system::{Client, Kind, Sentinel, Server, bounded, redis_or_skip};
 
-/// Tells where an answer ends: the last bytes that both servers send if they keep the connection.
+/// Marks the end of the replies, if the server keeps the connection open.
 const END: &[u8] = b"$8\r\nthe end.\r\n";
 const ASK_FOR_END: &[u8] = b"*2\r\n$4\r\nECHO\r\n$8\r\nthe end.\r\n*1\r\n$4\r\nQUIT\r\n";
 
-/// What a server says to `bytes` on a fresh connection, up to its end or to the answer to an `ECHO`. Who
-/// may not use `ECHO` may still `QUIT`.
+/// Sends `bytes` on a new connection, and returns the output up to EOF or the end marker. The final `QUIT` is
+/// for clients that may not use `ECHO`.
 fn answer(server: &Server, bytes: &[u8]) -> String {
     let mut client = server.client();
-    // A server may hang up while we still talk: what it said before counts.
+    // The server may close the connection during the write. Its earlier output still counts.
     let _ = client.send(bytes).and_then(|()| client.send(ASK_FOR_END));
     String::from_utf8_lossy(&client.read_until(END)).into_owned()
 }
 
-/// Asks both, and lists the inputs that they answer differently.
+/// Sends each input to both servers, and fails with those whose replies differ.
 fn assert_same_answers(ours: &Server, real: &Server, inputs: &[&[u8]]) {
     let mut differences = String::new();
     for input in inputs {
@@ -31,7 +31,7 @@ fn assert_same_answers(ours: &Server, real: &Server, inputs: &[&[u8]]) {
 }
 
 #[test]
-fn malformed_commands_get_the_words_of_redis() {
+fn malformed_commands_get_the_same_errors_as_in_redis() {
     let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     assert_same_answers(
@@ -81,7 +81,7 @@ fn malformed_commands_get_the_words_of_redis() {
 }
 
 #[test]
-fn lines_without_end_get_the_words_of_redis() {
+fn unterminated_lines_get_the_same_errors_as_in_redis() {
     let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     for start in ["PING ", "*", "*1\r\n$"] {
@@ -96,7 +96,7 @@ fn lines_without_end_get_the_words_of_redis() {
 }
 
 #[test]
-fn unknown_commands_and_wrong_arities_get_the_words_of_redis() {
+fn unknown_commands_and_wrong_arities_get_the_same_errors_as_in_redis() {
     let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     let many = format!("NOSUCH {}\r\n", "argument ".repeat(40));
@@ -172,7 +172,7 @@ fn unknown_commands_and_wrong_arities_get_the_words_of_redis() {
 }
 
 #[test]
-fn a_client_without_its_password_gets_little() {
+fn an_unauthenticated_client_is_restricted_as_in_redis() {
     let password = ["--requirepass", "secret"];
     let Some(real) = redis_or_skip(&password) else { return };
     let ours = Server::start(Kind::Ours, &password);
@@ -201,7 +201,7 @@ fn a_client_without_its_password_gets_little() {
 }
 
 #[test]
-fn a_request_of_a_browser_is_cut_off_before_its_body() {
+fn an_http_request_is_dropped_before_its_body_runs() {
     let server = Server::start_member(Kind::Ours, &[]);
     let sentinel = Sentinel::start(Kind::Ours, server.port(), 1);
     let request = "POST / HTTP/1.1\r\nHost: localhost\r\n\r\nSET a 1\r\nPING\r\n";
@@ -217,7 +217,7 @@ fn a_request_of_a_browser_is_cut_off_before_its_body() {
 }
 
 #[test]
-fn half_a_command_and_silence_disturb_nobody() {
+fn incomplete_commands_do_not_affect_other_clients() {
     let mut ours = Server::start(Kind::Ours, &[]);
     let halves: Vec<Client> = [
         b"*2\r\n$4\r\nECHO\r\n$5".as_slice(),
@@ -240,7 +240,7 @@ fn half_a_command_and_silence_disturb_nobody() {
     for mut client in halves {
         assert!(client.is_silent());
     }
-    // A claim of half a gigabyte must not have been believed.
+    // The declared length of 500 MB must not have been allocated.
     if let Ok(status) = std::fs::read_to_string(format!("/proc/{}/status", ours.pid())) {
         let line = status.lines().find(|line| line.starts_with("VmRSS")).unwrap_or_default();
         let kilobytes: u64 =
@@ -251,11 +251,11 @@ fn half_a_command_and_silence_disturb_nobody() {
 }
 
 #[test]
-fn a_slow_reader_and_a_flood_disturb_nobody() {
+fn a_slow_reader_and_a_flood_do_not_block_other_clients() {
     let ours = Server::start(Kind::Ours, &[]);
     ours.client().set("big", &vec![b'x'; 1 << 20]);
     let mut slow = ours.client();
-    // 300 megabytes of replies that nobody reads: the server must stop reading, not grow.
+    // This requests 300 MB of replies that are not read. The server must stop reading instead of growing.
     slow.send(&b"GET big\r\n".repeat(300)).expect("the requests are small");
     std::thread::scope(|scope| {
         let flood = scope.spawn(|| {
@@ -281,9 +281,9 @@ fn a_slow_reader_and_a_flood_disturb_nobody() {
     }
 }
 
-/// Our programs' words on the command line beside those of Redis, name and version aside.
+/// Compares the errors for bad command-line options, except for the program's name and version.
 #[test]
-fn bad_configuration_gets_the_words_of_redis() {
+fn bad_configuration_gets_the_same_errors_as_in_redis() {
     let Some(redis) = system::redis_tool_or_skip("redis-server") else { return };
     let ours = Kind::Ours.program();
     let mut file = tempfile::NamedTempFile::new().expect("a file");

@@ -1,10 +1,11 @@
-//! `COMMAND DOCS`, from which `redis-cli` takes its help and its hints: the same facts as in a real Redis 7.0, for every
-//! command that exists here.
+//! Compares `COMMAND DOCS`, the source of `redis-cli`'s help and hints, with Redis 7.0 for every command that
+//! we have.
 //!
 //! # Known differences, and why
 //!
 //! - Summaries are our own sentences.
-//! - `complexity` is the formula, without the words that explain its letters, and missing where Redis has only words.
+//! - `complexity` is only the formula, without the explanation of its variables. It is missing where Redis
+//!   gives no formula.
 //! - `history` names the versions that brought new arguments, and no other changes.
 //! - `replaced_by` shows the call itself.
 //! - `SENTINEL FAILOVER` has the option `COORDINATED`, as in Valkey 9.
@@ -59,7 +60,7 @@ fn versions(history: &Frame) -> BTreeSet<String> {
     entries.iter().map(version).collect()
 }
 
-/// What is compared of a field; `None`: nothing.
+/// The comparable part of a field, if it has one.
 fn fact(field: &str, value: &Frame) -> Option<Frame> {
     match field {
         "summary" | "history" => None,

@@ -1,9 +1,9 @@
-//! What every directive is if nobody sets it, beside real Redis.
+//! Compares the default of every directive with Redis.
 //!
 //! # Differences that stay
 //!
-//! - `bind`: ours listens on this machine's own addresses only, unless it is told otherwise.
-//! - `save`: ours makes no snapshots by itself unless it is told to.
+//! - `bind`: by default, our server listens only on loopback addresses.
+//! - `save`: by default, our server takes no automatic snapshots.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,13 @@ use core_types::Frame;
 use system::reply::text_of;
 use system::{Kind, Server, redis_or_skip};
 
-/// Set by the harness or by the place where a server runs.
+/// Directives that are set by the harness or depend on the environment.
 const OWN: [&str; 7] = ["bind", "port", "dir", "save", "logfile", "pidfile", "enable-debug-command"];
 
 fn directives(server: &Server) -> BTreeMap<String, String> {
-    let Frame::Array(words) = server.run("CONFIG GET *") else { panic!("a list") };
+    let Frame::Array(fields) = server.run("CONFIG GET *") else { panic!("a list") };
 
-    words.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1]))).collect()
+    fields.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1]))).collect()
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! `maxmemory`: who goes when memory is short, and what clients and replicas hear of it. Each policy is
-//! tried on both kinds of server.
+//! `maxmemory`: which keys are evicted, and what clients and replicas see. Each policy is tested on both
+//! kinds of server.
 
 use core_types::Frame;
 use system::reply::{error, ok};
@@ -8,7 +8,8 @@ use system::{Client, Kind, Server, both, wait};
 
 const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 
-/// Keys of each group, and the size of their values. Enough for a few hundred KiB more or less not to matter.
+/// The number of keys in a group, and the size of their values. They are large enough to dwarf a few hundred
+/// KiB of overhead.
 const KEYS: usize = 200;
 const VALUE: usize = 10_000;
 
@@ -16,12 +17,12 @@ fn value() -> Vec<u8> {
     vec![b'x'; VALUE]
 }
 
-/// Draws as many samples as there are, so that the choice is as good as can be.
+/// Starts a server with the largest sample size, for the most accurate eviction.
 fn start(kind: Kind) -> Server {
     Server::start(kind, &["--maxmemory-samples", "64"])
 }
 
-/// Writes `KEYS` keys `name:0` and so on, which expire in so many seconds.
+/// Writes `KEYS` keys, starting at `name:0`, with an optional TTL in seconds.
 fn fill(client: &mut Client, name: &str, expire: Option<u64>) {
     let (value, expiry) =
         ("x".repeat(VALUE), expire.map(|seconds| format!(" EX {seconds}")).unwrap_or_default());
@@ -34,7 +35,7 @@ fn keys(name: &str) -> String {
     (0..KEYS).map(|number| format!("{name}:{number}")).collect::<Vec<_>>().join(" ")
 }
 
-/// How many keys of a group are left. `EXISTS` is no use of a key, in either server.
+/// How many keys of a group are left. `EXISTS` does not count as an access in either server.
 fn left(client: &mut Client, name: &str) -> usize {
     client.integer(&format!("EXISTS {}", keys(name))) as usize
 }
@@ -47,7 +48,7 @@ fn limit_to_now(client: &mut Client, policy: &str) -> u64 {
     limit
 }
 
-/// Writes new keys until `enough` says so. Every write must pass.
+/// Writes new keys until `enough` returns true. Every write must succeed.
 fn press(client: &mut Client, mut enough: impl FnMut(&mut Client) -> bool) {
     for number in 0..100 * KEYS {
         assert_eq!(client.set(&format!("new:{number}"), &value()), ok());
@@ -58,12 +59,12 @@ fn press(client: &mut Client, mut enough: impl FnMut(&mut Client) -> bool) {
     panic!("nothing was evicted that should have been");
 }
 
-/// Uses every key of a group. `GET` would do, but its replies would count as used memory.
+/// Accesses every key of a group. It avoids `GET`, whose replies would count as used memory.
 fn touch(client: &mut Client, name: &str) {
     assert_eq!(client.integer(&format!("TOUCH {}", keys(name))), KEYS as i64, "keys of {name} have gone");
 }
 
-/// Uses the hot keys until the cold ones have been idle for some seconds: both servers count in seconds.
+/// Accesses the hot keys until the cold ones have been idle for three seconds. The LRU clock counts seconds.
 fn let_cool_down(client: &mut Client, cold: &str, hot: &str) {
     wait::until("the cold keys are cold", || {
         touch(client, hot);
@@ -72,7 +73,7 @@ fn let_cool_down(client: &mut Client, cold: &str, hot: &str) {
 }
 
 #[test]
-fn without_eviction_writes_are_refused_and_what_frees_memory_passes() {
+fn noeviction_refuses_writes_but_allows_reads_and_deletes() {
     for kind in both() {
         let server = start(kind);
         let mut client = server.client();
@@ -86,7 +87,7 @@ fn without_eviction_writes_are_refused_and_what_frees_memory_passes() {
         assert!(matches!(client.run("GET k:0"), Frame::Bulk(_)), "{kind:?}: reading passes");
         assert_eq!(client.run("EXPIRE k:0 1000"), Frame::Integer(1), "{kind:?}");
         assert_eq!(client.run("DEL k:0"), Frame::Integer(1), "{kind:?}");
-        // In a transaction, what would need memory is refused when it is queued.
+        // In a transaction, a command that needs memory is refused when it is queued.
         client.ok("MULTI");
         assert_eq!(client.run("SET k v"), refused, "{kind:?}");
         let aborted = error("EXECABORT Transaction discarded because of previous errors.");
@@ -99,7 +100,7 @@ fn without_eviction_writes_are_refused_and_what_frees_memory_passes() {
 }
 
 #[test]
-fn allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction() {
+fn allkeys_lru_keeps_recent_keys_and_replicates_evictions() {
     for kind in both() {
         let master = start(kind);
         let replicas: Vec<Server> =
@@ -117,20 +118,20 @@ fn allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction() {
         let evicted = client.number("evicted_keys");
         assert!(evicted >= KEYS as u64 / 2, "{kind:?}: {evicted}");
         replicas.iter().for_each(|replica| replica.wait_for_offset_of(&master));
-        // Only now: what waits for a replica is in use, and not counted against the limit.
+        // Check only now: pending output for replicas is used memory, but does not count against the limit.
         assert!(
             client.number("used_memory") <= limit + 20 * VALUE as u64,
             "{kind:?}: {} of {limit}",
             client.number("used_memory")
         );
-        // Any command may evict another key, also one that asks for a digest.
+        // Lift the limit, or even `DEBUG DIGEST` could evict another key.
         client.ok("CONFIG SET maxmemory 0");
         replicas.iter().for_each(|replica| settle(&[&master, replica]));
     }
 }
 
 #[test]
-fn volatile_lru_takes_only_keys_that_expire_and_then_refuses() {
+fn volatile_lru_evicts_only_volatile_keys_and_then_refuses_writes() {
     for kind in both() {
         let server = start(kind);
         let mut client = server.client();
@@ -144,7 +145,7 @@ fn volatile_lru_takes_only_keys_that_expire_and_then_refuses() {
             left(client, "cold") < KEYS / 2
         });
         assert_eq!(left(&mut client, "hot"), KEYS, "{kind:?}: they expire sooner, and are used");
-        // All of them go if it must be, and then there is nothing left to take.
+        // Eventually all volatile keys are evicted, and then writes fail.
         let mut replies = (0..100 * KEYS).map(|number| client.set(&format!("more:{number}"), &value()));
         assert_eq!(replies.find(|reply| *reply != ok()), Some(error(OOM)), "{kind:?}");
         assert_eq!(left(&mut client, "hot") + left(&mut client, "cold"), 0, "{kind:?}");
@@ -153,17 +154,17 @@ fn volatile_lru_takes_only_keys_that_expire_and_then_refuses() {
 }
 
 #[test]
-fn lfu_policies_spare_what_is_used_often() {
+fn lfu_policies_keep_frequently_used_keys() {
     for kind in both() {
         for (policy, expire) in [("allkeys-lfu", None), ("volatile-lfu", Some(10_000))] {
             let server = start(kind);
             let mut client = server.client();
             client.ok(&format!("CONFIG SET maxmemory-policy {policy}"));
-            // No count falls because a minute has turned meanwhile.
+            // Disable the decay, which happens at each full minute.
             client.ok("CONFIG SET lfu-decay-time 0");
             fill(&mut client, "hot", expire);
             fill(&mut client, "stays", None);
-            // Each use counts by chance, and a few dozen of them always do.
+            // The counter increments are probabilistic, but fifty accesses always raise it.
             (0..50).for_each(|_| touch(&mut client, "hot"));
             if expire.is_none() {
                 (0..50).for_each(|_| touch(&mut client, "stays"));
@@ -182,7 +183,7 @@ fn lfu_policies_spare_what_is_used_often() {
 }
 
 #[test]
-fn volatile_ttl_takes_what_expires_first() {
+fn volatile_ttl_evicts_the_shortest_ttls_first() {
     for kind in both() {
         let server = start(kind);
         let mut client = server.client();
@@ -197,7 +198,7 @@ fn volatile_ttl_takes_what_expires_first() {
 }
 
 #[test]
-fn random_policies_keep_to_the_limit() {
+fn random_policies_stay_within_maxmemory() {
     for kind in both() {
         let server = start(kind);
         let mut client = server.client();

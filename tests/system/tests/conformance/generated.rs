@@ -1,6 +1,6 @@
-//! Thousands of commands made up from a seed, on `ha-server` and on a real Redis; every reply is compared, every
-//! event that is published, whether a transaction that watches a key still runs, and now and then all data. What is not compared is marked and reasoned in `system::grammar` and in
-//! `main.rs`.
+//! Runs thousands of random commands on `ha-server` and on Redis. It compares every reply, every keyspace
+//! event, the effect on `WATCH`, and periodically all data. `system::grammar` and `main.rs` explain what is
+//! not compared.
 //!
 //! `HA_SEED=…` runs one seed again, `HA_COMMANDS=…` changes how many commands there are.
 
@@ -12,19 +12,19 @@ use solution_0::FrameDecoder;
 use system::grammar::{Compare, PATTERNS, make};
 use system::{Client, Kind, Server, redis_or_skip, setting};
 
-/// A command that blocks for a millisecond is answered at the next cron tick, so these come often.
+/// A high `hz`, because a command that blocks for a millisecond times out only at the next cron tick.
 const FLAGS: [&str; 4] = ["--hz", "200", "--notify-keyspace-events", "AKEmn"];
 
-/// After so many commands all data are compared.
+/// The number of commands between two comparisons of all data.
 const BETWEEN_DIGESTS: usize = 20 * BETWEEN_EVENTS;
 
-/// After so many commands their consequences are compared.
+/// The number of commands between two comparisons of events.
 const BETWEEN_EVENTS: usize = 5;
 
 /// Connections to one server.
 struct Side {
     client: Client,
-    /// Hears of everything that happens to keys.
+    /// Subscribes to all keyspace events.
     listener: Client,
     /// Watches a key while the client's commands run.
     watcher: Client,
@@ -39,7 +39,7 @@ impl Side {
         side
     }
 
-    /// The events since the last call, and what becomes of a transaction that has watched a key.
+    /// The events since the last call, and the result of a transaction that has watched a key.
     fn consequences(&mut self) -> Vec<String> {
         self.client.run("PUBLISH end end");
         let mut events = Vec::new();
@@ -86,7 +86,7 @@ fn run(seed: u64, protocol: &str) {
             let _ = write!(found, "\n{nth}: {shown}\n   ours:  {left}\n   redis: {right}");
         }
         since_digest.push(shown);
-        // What has no order may be looked at in any.
+        // A command on an unordered collection may emit its events in any order.
         unordered |= compare == &Compare::Sorted;
         if nth % BETWEEN_EVENTS == BETWEEN_EVENTS - 1 {
             let [mut left, mut right] = sides.each_mut().map(Side::consequences);
@@ -113,7 +113,7 @@ fn run(seed: u64, protocol: &str) {
     assert!(found.is_empty(), "seed {seed} (HA_SEED={seed} runs it again):{found}");
 }
 
-/// The elements of a reply, sorted; an error is all of the reply.
+/// The sorted elements of a reply. Any other reply counts as one element.
 fn sorted(reply: &[u8]) -> Vec<String> {
     let frame = FrameDecoder::new().decode(&mut BytesMut::from(reply)).ok().flatten();
     let show = |frame: &Frame| format!("{frame:?}");
@@ -136,7 +136,7 @@ fn generated_commands_are_answered_as_by_redis_in_resp3() {
     run(setting("HA_SEED", 2), "3");
 }
 
-/// A command that is new in the table must come into the patterns, too.
+/// A new command must get a pattern, too.
 #[test]
 fn every_command_on_data_is_generated() {
     let ours = Server::start(Kind::Ours, &[]);
@@ -148,8 +148,8 @@ fn every_command_on_data_is_generated() {
         for name in names.iter().filter_map(Frame::as_bytes) {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
             let family = name.split('|').next().expect("a name");
-            // These take all data with them, and the scripts have them; or they need a second server, or say of
-            // themselves what `RESTORE` does, and are in `cluster/commands.rs`.
+            // The flush commands would delete all data, and are in the scripts. The other two are in
+            // `cluster/commands.rs`.
             let elsewhere = ["FLUSHALL", "FLUSHDB", "MIGRATE", "RESTORE-ASKING"].contains(&family);
             let made = PATTERNS.iter().any(|(_, pattern)| {
                 let first = pattern.split(' ').next().expect("a word");

@@ -1,19 +1,21 @@
-//! `INFO` has the fields of Redis: tools that watch a server look for them by name.
+//! `INFO` has the same fields as in Redis, because monitoring tools look them up by name.
 //!
 //! # Differences from Redis
-//! - `INFO` has no `allocator_*` and `rss_overhead_*`: only Redis's allocator tells these. `mem_fragmentation_ratio` is there.
-//! - It has no `gcc_version`, `atomicvar_api`, `monotonic_clock` and `multiplexing_api`, which tell how Redis was built.
-//! - It has no `expired_stale_perc`, `expired_time_cap_reached_count`, `expire_cycle_cpu_milliseconds` and `*_eviction_exceeded_time`:
-//!   `LATENCY` tells how long expiry and eviction have taken.
-//! - It has no `aof_pending_bio_fsync` and `aof_delayed_fsync`, no `reply_buffer_*`, `unexpected_error_replies`, `current_fork_perc`
-//!   and `used_memory_vm_total_human`.
-//! - `server_name` tells that it is no Redis.
+//! - `INFO` has no `allocator_*` and `rss_overhead_*`, which only Redis's allocator reports. It does have
+//!   `mem_fragmentation_ratio`.
+//! - It has no `gcc_version`, `atomicvar_api`, `monotonic_clock` and `multiplexing_api`, which describe how
+//!   Redis was built.
+//! - It has no `expired_stale_perc`, `expired_time_cap_reached_count`, `expire_cycle_cpu_milliseconds` and
+//!   `*_eviction_exceeded_time`. `LATENCY` reports how long expiry and eviction have taken.
+//! - It has no `aof_pending_bio_fsync` and `aof_delayed_fsync`, no `reply_buffer_*`,
+//!   `unexpected_error_replies`, `current_fork_perc` and `used_memory_vm_total_human`.
+//! - The additional field `server_name` shows that the server is not Redis.
 
 use std::collections::BTreeSet;
 
 use system::{Kind, Server, has_redis};
 
-/// What the head of this file says is missing.
+/// The missing fields that the module documentation lists.
 const MISSING: [&str; 17] = [
     "allocator_",
     "rss_overhead_",
@@ -38,7 +40,7 @@ fn fields(kind: Kind, flags: &[&str]) -> BTreeSet<String> {
     let start = if flags.contains(&"--cluster-enabled") { Server::start_member } else { Server::start };
     let info = start(kind, flags).text("INFO everything");
     let names = info.lines().filter_map(|line| line.split_once(':')).map(|(name, _)| name);
-    // How often a command ran, and with which errors, is what the test has done.
+    // These fields depend on the commands that have been run.
     let counted = ["cmdstat_", "errorstat_", "latency_percentiles_"];
     names.filter(|name| !counted.iter().any(|head| name.starts_with(head))).map(str::to_owned).collect()
 }

@@ -1,5 +1,5 @@
-//! Limits on clients: on their number, on what waits for them, on what they send, and on their idleness.
-//! Each is tried on both kinds of server.
+//! Client limits: their number, output buffers, query buffers and idle time. Each is tested on both kinds of
+//! server.
 
 use core_types::Frame;
 use system::reply::ok;
@@ -11,13 +11,13 @@ fn store(server: &Server, key: &str, bytes: usize) {
     assert_eq!(server.client().set(key, &vec![b'x'; bytes]), ok());
 }
 
-/// Asks for a value again and again and takes no answer.
+/// Requests a value many times without reading the replies.
 fn ask(client: &mut Client, key: &str, times: usize) {
     let command = format!("GET {key}\r\n").repeat(times);
     client.send(command.as_bytes()).expect("the server reads");
 }
 
-/// What the log says of a client that was closed, at once or a moment later.
+/// The log text for a client that is closed for its output buffer.
 const CLOSED: &str = "for overcoming of output buffer limits";
 
 #[test]
@@ -31,7 +31,7 @@ fn a_normal_client_over_the_hard_limit_is_closed_at_once() {
         server.wait_for_log(CLOSED);
         let got = greedy.read_to_end().len();
         assert!(got < 100 * MIB, "{kind:?}: {got} bytes came");
-        // Others are served, and a large answer below the limit is no offence.
+        // Other clients are still served, even with a large reply below the limit.
         let Frame::Bulk(value) = server.run("GET big") else { panic!("{kind:?}: no value") };
         assert_eq!(value.len(), MIB);
     }
@@ -52,24 +52,24 @@ fn a_subscriber_over_the_hard_limit_is_closed_and_the_others_are_not() {
         assert!(loud.read_to_end().len() < message.len(), "{kind:?}");
         assert_eq!(server.run("PUBLISH quiet word"), Frame::Integer(1), "{kind:?}");
         assert!(quiet.next_reply().is_ok(), "{kind:?}");
-        // The limit is that of subscribers. A normal client may have such an answer.
+        // The limit applies only to subscribers. A normal client may get a reply of that size.
         store(&server, "big", 2 * MIB);
         assert!(matches!(server.run("GET big"), Frame::Bulk(_)), "{kind:?}");
     }
 }
 
-/// So many quarters of a MiB: more than the system takes from a server for a client that does not read.
+/// The number of 256 KiB replies. Together they exceed the kernel's socket buffers.
 const ASKED: usize = 256;
 
 #[test]
-fn the_soft_limit_closes_only_who_stays_above_it() {
+fn the_soft_limit_closes_only_clients_that_stay_above_it() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         store(&server, "big", MIB / 4);
-        // Long enough to read all of it on a machine that is busy.
+        // Ten seconds are enough to read everything on a busy machine.
         server.configure("client-output-buffer-limit", "normal 0 100kb 10");
         let (mut stays, mut recovers) = (server.client(), server.client());
-        // Above it at the same time, one of them only until it has read everything.
+        // Both clients exceed the limit, but one of them then reads all its replies.
         ask(&mut recovers, "big", ASKED);
         ask(&mut stays, "big", ASKED);
         for _ in 0..ASKED {
@@ -92,7 +92,7 @@ fn a_command_beyond_the_query_buffer_limit_ends_the_connection() {
         assert_eq!(client.read_to_end(), b"", "{kind:?}");
         server.wait_for_log("Closing client that reached max query buffer length");
         assert_eq!(server.run("EXISTS key"), Frame::Integer(0), "{kind:?}");
-        // Many small commands are not one large one.
+        // The limit applies to each command, not to a pipeline.
         let mut client = server.client();
         let commands = (0..3000).map(|number| format!("SET k:{number} {}", "x".repeat(1000)));
         assert!(client.run_all(commands).iter().all(|reply| *reply == ok()));
@@ -100,7 +100,7 @@ fn a_command_beyond_the_query_buffer_limit_ends_the_connection() {
 }
 
 #[test]
-fn one_client_too_many_hears_it_and_a_place_that_is_free_is_given_away() {
+fn maxclients_rejects_clients_until_one_disconnects() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         let mut first = server.client();
@@ -120,7 +120,7 @@ fn one_client_too_many_hears_it_and_a_place_that_is_free_is_given_away() {
 }
 
 #[test]
-fn an_idle_client_is_closed_but_one_that_waits_or_listens_is_not() {
+fn the_idle_timeout_exempts_blocked_and_subscribed_clients() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         let (mut idle, mut waits, mut listens) = (server.client(), server.client(), server.client());
@@ -129,9 +129,9 @@ fn an_idle_client_is_closed_but_one_that_waits_or_listens_is_not() {
         listens.run("SUBSCRIBE news");
         let mut busy = server.client();
         busy.ok("CONFIG SET timeout 1");
-        // It ends by itself; nothing is sent to it.
+        // The server closes the idle connection without sending anything.
         assert_eq!(idle.read_to_end(), b"", "{kind:?}");
-        // The others were there for longer. Two more idle ones end before they do, too.
+        // Wait for two more idle timeouts, to show that the older blocked and subscribed clients are exempt.
         for _ in 0..2 {
             assert_eq!(server.client().read_to_end(), b"", "{kind:?}");
         }
@@ -143,8 +143,7 @@ fn an_idle_client_is_closed_but_one_that_waits_or_listens_is_not() {
     }
 }
 
-/// The timer of the server's end of a connection, as `/proc/net/tcp` shows it: `Some(seconds)` for a
-/// keep-alive timer.
+/// The keep-alive timer of the server's socket in seconds, from `/proc/net/tcp`. `None` if it is not running.
 #[cfg(target_os = "linux")]
 fn keepalive_of(client: &Client, server: &Server) -> Option<u64> {
     let port = client.local_port();
@@ -160,7 +159,7 @@ fn keepalive_of(client: &Client, server: &Server) -> Option<u64> {
     (kind == "02").then(|| u64::from_str_radix(ticks, 16).expect("a number") / 100)
 }
 
-/// The timer of a connection that has nothing on its way. Right after a reply another timer may run.
+/// Waits for the expected keep-alive timer. Right after a reply, another timer may be running instead.
 #[cfg(target_os = "linux")]
 fn wait_for_keepalive(client: &Client, server: &Server, expected: Option<u64>) {
     wait::until(&format!("a keep-alive timer of {expected:?} seconds"), || {
@@ -174,7 +173,7 @@ fn wait_for_keepalive(client: &Client, server: &Server, expected: Option<u64>) {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn keepalive_is_for_connections_that_come_after_it_was_set() {
+fn tcp_keepalive_applies_only_to_new_connections() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         let mut early = server.client();
@@ -192,7 +191,7 @@ fn keepalive_is_for_connections_that_come_after_it_was_set() {
     }
 }
 
-/// What the log says of open files, without what differs from run to run.
+/// The log lines about open files, without their prefixes.
 #[cfg(target_os = "linux")]
 fn log_lines_about_files(log: &str) -> Vec<String> {
     let lines = log.lines().filter_map(|line| line.split_once(" # ").map(|(_, text)| text));
@@ -202,7 +201,7 @@ fn log_lines_about_files(log: &str) -> Vec<String> {
         .collect()
 }
 
-/// `setpriv` takes from root what would let it raise any limit. Without it the test says nothing.
+/// `setpriv` drops the capability with which root could raise the limit again.
 #[cfg(target_os = "linux")]
 fn with_limit(files: u32) -> String {
     format!("ulimit -n {files}\nexec setpriv --bounding-set -sys_resource -- \"$0\" \"$@\"")
@@ -210,14 +209,14 @@ fn with_limit(files: u32) -> String {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn the_limit_on_open_files_lowers_maxclients_or_forbids_the_start() {
+fn a_low_open_file_limit_lowers_maxclients_or_aborts_startup() {
     let Some(_) = system::redis_tool_or_skip("setpriv") else { return };
     system::compare::alike(|kind| {
         let enough = Server::start_in_shell(kind, &with_limit(100), &[]);
         let Frame::Array(found) = enough.run("CONFIG GET maxclients") else { panic!("{kind:?}") };
         assert_eq!(found[1], Frame::Bulk("68".into()), "{kind:?}: 32 files are for other purposes");
         let mut too_few = Server::launch(kind, Some(&with_limit(30)), &[]);
-        assert_eq!(too_few.wait_for_its_end().code(), Some(1), "{kind:?}");
+        assert_eq!(too_few.wait_for_exit().code(), Some(1), "{kind:?}");
         [enough, too_few].map(|server| log_lines_about_files(&server.log())).into()
     });
 }

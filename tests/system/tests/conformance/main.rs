@@ -2,20 +2,21 @@
 //!
 //! # Known differences, and why
 //!
-//! - The order of what has none: members of large sets, fields of large hashes, `KEYS`, channels, patterns
-//!   that match the same message. Ours follows from the commands alone. Such replies are sorted before they
-//!   are compared, or are not in the scripts.
-//! - What is drawn: `RANDOMKEY`, `SPOP`, `SRANDMEMBER`, cursors. Only their shape is comparable.
-//! - `SORT … ALPHA` takes a value up to its first NUL byte for the whole of it in Redis (`strcoll`), here
-//!   all of it counts. No such values are generated.
-//! - `ZRANGEBYLEX`, `ZLEXCOUNT` and `ZREMRANGEBYLEX` on a set whose scores differ: what they mean there is left
-//!   open by Redis. Ours searches by halves, Redis's small sets from one end, so that even what is removed can
-//!   differ. No such calls are generated.
-//! - `CONFIG SET maxclients` above what the system allows is taken; Redis refuses it.
-//! - `HELP` and `DOCTOR` texts are our own, as are the sentences of `COMMAND DOCS`; `COMMAND LIST` names no subcommands.
+//! - The order of unordered replies: members of large sets, fields of large hashes, `KEYS`, channels, and
+//!   patterns that match the same message. Our order depends only on the commands. Such replies are sorted
+//!   before they are compared, or are not in the scripts.
+//! - Random results: `RANDOMKEY`, `SPOP`, `SRANDMEMBER`, cursors. Only their shape is comparable.
+//! - In Redis, `SORT … ALPHA` compares values only up to their first NUL byte (`strcoll`). Here the whole
+//!   value counts. No such values are generated.
+//! - `ZRANGEBYLEX`, `ZLEXCOUNT` and `ZREMRANGEBYLEX` are unspecified on a set whose scores differ. We use
+//!   binary search and Redis scans small sets linearly, so even the removed members can differ. No such calls
+//!   are generated.
+//! - `CONFIG SET maxclients` above the system's limit is accepted; Redis refuses it.
+//! - `HELP` and `DOCTOR` texts are our own, as are the sentences of `COMMAND DOCS`; `COMMAND LIST` names no
+//!   subcommands.
 //! - `FUNCTION STATS` names no engine.
 //! - `CLIENT TRACKING` is refused; `LATENCY` has samples of commands, expiry and eviction only.
-//! - Byte counts (`MEMORY USAGE`, `CLIENT LIST`, `INFO memory`), which depend on how things are kept.
+//! - Byte counts (`MEMORY USAGE`, `CLIENT LIST`, `INFO memory`), which depend on the data structures.
 
 mod bad_input;
 mod command_docs;
@@ -50,7 +51,7 @@ macro_rules! scripts {
 
 scripts! { transactions pubsub blocking connection client server limits replication users }
 
-/// What `COMMAND` shows of each command and subcommand: arity, flags, places of keys, ACL categories and tips.
+/// The `COMMAND` entry of each command and subcommand: arity, flags, key positions, ACL categories and tips.
 fn command_table(server: &Server) -> BTreeMap<String, Vec<Frame>> {
     fn add(entries: &[Frame], table: &mut BTreeMap<String, Vec<Frame>>) {
         for entry in entries {

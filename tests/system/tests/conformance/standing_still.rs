@@ -1,4 +1,4 @@
-//! `MIGRATE` and those who come meanwhile: ours serves on where Redis stands still, and nobody can tell by the answers.
+//! Other clients during `MIGRATE`. Redis blocks and our node keeps serving, but the replies must be the same.
 
 use std::net::TcpListener;
 
@@ -6,17 +6,17 @@ use core_types::Frame;
 use system::reply::{bulk, ok};
 use system::{Client, Server, both, wait};
 
-/// Somebody who takes keys, and says so only when told to.
-struct Taker {
+/// A fake target of `MIGRATE` that replies only when the test tells it to.
+struct FakeTarget {
     listener: TcpListener,
     node: Option<Client>,
 }
 
-impl Taker {
-    fn new() -> Taker {
+impl FakeTarget {
+    fn new() -> FakeTarget {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         listener.set_nonblocking(true).expect("an option that is always there");
-        Taker { listener, node: None }
+        FakeTarget { listener, node: None }
     }
 
     fn port(&self) -> u16 {
@@ -33,7 +33,7 @@ impl Taker {
         while !node.next_command().expect("the node sends a key").starts_with("RESTORE") {}
     }
 
-    /// Says yes so many times: to `SELECT`, the first time, and to each key.
+    /// Sends this many `+OK` replies. The initial `SELECT` needs one, and so does each key.
     fn take(&mut self, answers: usize) {
         let node = self.node.as_mut().expect("somebody has asked");
         node.send("+OK\r\n".repeat(answers).as_bytes()).expect("the node listens");
@@ -46,27 +46,27 @@ fn queued(client: &mut Client, commands: &[&str]) {
     }
 }
 
-/// A transaction that sends two keys away, one after the other, is one step to everybody else.
+/// A transaction with two `MIGRATE` commands is atomic for all other clients.
 #[test]
-fn a_transaction_that_sends_keys_away_is_one_step() {
+fn a_transaction_with_migrate_is_atomic() {
     for kind in both() {
         let node = Server::start(kind, &[]);
         let replica = Server::start_replica(kind, &node, &[]);
         node.run("MSET a 1 b 1 c 1");
-        let mut taker = Taker::new();
+        let mut target = FakeTarget::new();
         let [mut one, mut other] = [node.client(), node.client()];
-        let migrate = |key: &str| format!("MIGRATE 127.0.0.1 {} {key} 0 60000", taker.port());
+        let migrate = |key: &str| format!("MIGRATE 127.0.0.1 {} {key} 0 60000", target.port());
         let commands = ["INCR c", &migrate("a"), "EXISTS a", "INCR c", &migrate("b"), "EXISTS b", "GET c"];
         one.ok("MULTI");
         queued(&mut one, &commands);
         one.send(b"EXEC\r\n").expect("it is taken");
-        taker.wait_for_key();
+        target.wait_for_key();
         other.send(b"GET c\r\n").expect("it is taken");
         assert!(other.is_silent(), "{kind:?}: in the middle of a transaction");
-        taker.take(2);
-        taker.wait_for_key();
+        target.take(2);
+        target.wait_for_key();
         assert!(other.is_silent(), "{kind:?}: in the middle of a transaction");
-        taker.take(1);
+        target.take(1);
         let integer = Frame::Integer;
         let wanted = vec![integer(2), ok(), integer(0), integer(3), ok(), integer(0), bulk("3")];
         assert_eq!(one.next_reply().expect("the end of it"), Frame::Array(wanted), "{kind:?}");
@@ -77,21 +77,21 @@ fn a_transaction_that_sends_keys_away_is_one_step() {
     }
 }
 
-/// What changes whose data these are comes after a key that is under way; who sent it away is not sent away himself.
+/// `SWAPDB` and `REPLICAOF` wait for a key in flight, and the migrating client stays connected.
 #[test]
-fn who_wants_another_master_waits_for_the_keys_under_way() {
+fn replicaof_waits_for_a_running_migrate() {
     for kind in both() {
         let node = Server::start(kind, &[]);
         node.run("MSET a 1 b 1");
-        let mut taker = Taker::new();
+        let mut target = FakeTarget::new();
         let [mut mover, mut other] = [node.client(), node.client()];
-        let migrate = format!("MIGRATE 127.0.0.1 {} a 0 60000\r\nPING\r\n", taker.port());
+        let migrate = format!("MIGRATE 127.0.0.1 {} a 0 60000\r\nPING\r\n", target.port());
         mover.send(migrate.as_bytes()).expect("it is taken");
-        taker.wait_for_key();
+        target.wait_for_key();
         let commands = b"SWAPDB 0 1\r\nREPLICAOF 127.0.0.1 1\r\nDBSIZE\r\nSELECT 1\r\nDBSIZE\r\n";
         other.send(commands).expect("they are taken");
         assert!(other.is_silent(), "{kind:?}");
-        taker.take(2);
+        target.take(2);
         for answer in [ok(), Frame::Simple("PONG".into())] {
             assert_eq!(mover.next_reply().expect("an answer"), answer, "{kind:?}");
         }

@@ -1,4 +1,4 @@
-//! The transcripts that `keyspace` replays hold the replies of a real Redis 7.0. `HA_RECORD=1` writes them anew.
+//! Checks that the transcripts of `keyspace` hold the replies of Redis 7.0. `HA_RECORD=1` rewrites them.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! A cluster of six, three masters and their replicas, from ours to Redis's, or to newer ones.
+//! Migrates a cluster of three masters and three replicas from our nodes to Redis or a newer server.
 
 use std::time::Duration;
 
@@ -13,19 +13,19 @@ use crate::{each_run, outcome, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
 
-/// As short as it can be where live nodes may have to wait for the processor.
+/// The shortest node timeout that is safe on a loaded machine.
 const FLAGS: [&str; 2] = ["--cluster-node-timeout", "3000"];
 
-/// How many masters.
+/// The number of masters.
 const SHARDS: usize = 3;
 
 /// Servers 0 to 5 are ours, 6 to 11 the other engine's. Of each six the first three are, or will be, masters.
 const OURS: usize = 2 * SHARDS;
 
-/// A client that is told of these servers. How often it follows a redirection is left to it.
+/// A cluster client with these seed nodes and its default number of retries.
 fn client(servers: &[Server]) -> ClusterClient {
-    let places = servers.iter().map(|server| format!("redis://127.0.0.1:{}", server.port()));
-    let builder = ClusterClient::builder(places.collect::<Vec<_>>())
+    let urls = servers.iter().map(|server| format!("redis://127.0.0.1:{}", server.port()));
+    let builder = ClusterClient::builder(urls.collect::<Vec<_>>())
         .connection_timeout(Duration::from_secs(5))
         .response_timeout(Duration::from_secs(30));
     builder.build().expect("addresses")
@@ -39,7 +39,7 @@ fn is_master_with_slots(node: &NodeLine) -> bool {
     node.is("master") && !node.slots.is_empty()
 }
 
-/// A real server for each of ours: they meet, and follow our masters, two to each.
+/// Adds one real server for each of ours, as two more replicas of each master.
 fn join(cluster: &mut Cluster, engine: Kind) {
     for _ in 0..OURS {
         let server = Server::start_member(engine, &FLAGS);
@@ -58,11 +58,11 @@ fn join(cluster: &mut Cluster, engine: Kind) {
     }
 }
 
-/// The first real replica of a shard takes its master's place; all other nodes of the shard follow it.
+/// Fails a shard over to its first real replica, and waits until the other nodes of the shard follow.
 fn take_over(cluster: &Cluster, shard: usize) {
     let winner = OURS + shard;
     wait_for_small_lag(&cluster.servers[winner], &cluster.servers[shard]);
-    // An attempt ends after five seconds if something came between; then nothing has happened.
+    // Retry: an attempt that does not succeed is abandoned after five seconds, without any effect.
     wait::until("a takeover", || {
         cluster.servers[winner].ok("CLUSTER FAILOVER");
         let done = || (cluster.servers[winner].info("role") == "master").then_some(());
@@ -96,18 +96,18 @@ fn numbers(connection: &mut ClusterConnection, shard: usize) -> Vec<u64> {
     redis::cmd("LRANGE").arg(list_of(shard)).arg(0).arg(-1).query(connection).expect("a list")
 }
 
-/// Nothing of what the tool was told is missing, and nothing else was said than `OK`.
+/// Checks that no acknowledged write is missing, and that no write has failed.
 fn settle(accounts: &[Account], cluster: &Cluster) {
     let mut connection = connect(&client(&cluster.servers));
     for (shard, account) in accounts.iter().enumerate() {
         account.settle(&numbers(&mut connection, shard));
-        assert!(account.trouble.is_empty(), "{:?}", account.trouble);
+        assert!(account.errors.is_empty(), "{:?}", account.errors);
     }
 }
 
 fn graduate(engine: Kind) -> String {
     let mut cluster = Cluster::with_replicas(&[Ours; SHARDS], &[Ours; SHARDS], &FLAGS);
-    // They are told of our servers, and of those only.
+    // The clients are configured with our servers only.
     let ours = client(&cluster.servers);
     values::write(&mut connect(&ours));
     let values = values::read(&mut connect(&ours));
@@ -132,7 +132,7 @@ fn graduate(engine: Kind) -> String {
     cluster.check();
     settle(&accounts, &cluster);
     assert_eq!(values::read(&mut connect(&client(&cluster.servers))), values);
-    // Everybody continued where it was: nobody asked a real master for all of its data.
+    // All replicas used a partial sync with the new masters.
     for master in &cluster.servers[..SHARDS] {
         assert_eq!(master.info("sync_full"), "0");
     }
@@ -141,7 +141,7 @@ fn graduate(engine: Kind) -> String {
     figures(&accounts)
 }
 
-/// What is left stands by itself: a real replica follows a real master that dies.
+/// Checks that the new cluster works without us: a real replica replaces a killed real master.
 fn survives(cluster: &mut Cluster) {
     for (replica, master) in cluster.servers[SHARDS..].iter().zip(&cluster.servers[..SHARDS]) {
         replica.wait_for_offset_of(master);
@@ -152,11 +152,11 @@ fn survives(cluster: &mut Cluster) {
 }
 
 #[test]
-fn a_cluster_of_ours_becomes_one_of_redis() {
+fn a_cluster_migrates_to_redis_without_downtime() {
     with_redis(|| each_run(|| graduate(Redis)));
 }
 
 #[test]
-fn a_cluster_of_ours_becomes_a_newer_one() {
+fn a_cluster_migrates_to_newer_servers_without_downtime() {
     each_newer(|newer| each_run(|| graduate(newer)));
 }

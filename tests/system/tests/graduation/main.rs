@@ -1,8 +1,9 @@
-//! From our servers to Redis's or Valkey's, with nobody stopped: real servers join as replicas and take over, and ours leave
-//! ([`cluster`], [`sentinel`]). redis-rs clients write all the while, and every write is accounted for ([`system::writers`]).
+//! Live migration from our servers to Redis or Valkey: real servers join as replicas and take over, and ours
+//! leave ([`cluster`], [`sentinel`]). redis-rs clients write throughout, and every write is verified
+//! ([`system::writers`]).
 //!
-//! The book walks through the same steps in `book/src/graduation.md`, and accounts with `ha-cli --tally` ([`tally`]).
-//! `HA_GRADUATION_RUNS` sets how many times each of them is gone through (once if it is not set).
+//! The book has the same steps in `book/src/graduation.md`, and verifies them with `ha-cli --tally`
+//! ([`tally`]). `HA_GRADUATION_RUNS` sets the number of runs (default: 1).
 
 mod cluster;
 
@@ -13,7 +14,7 @@ mod values;
 use system::writers::Outcome;
 use system::{Server, setting, wait};
 
-/// Goes through it as often as was asked for.
+/// Runs a scenario `HA_GRADUATION_RUNS` times.
 fn each_run(mut once: impl FnMut() -> String) {
     let runs = setting("HA_GRADUATION_RUNS", 1);
     for run in 1..=runs {
@@ -22,9 +23,9 @@ fn each_run(mut once: impl FnMut() -> String) {
     }
 }
 
-/// A replica has nearly everything that its master has said: what is missing can be had in a moment.
+/// Waits until a replica has almost caught up with its master.
 fn wait_for_small_lag(replica: &Server, master: &Server) {
-    /// Far less than a second of anybody's stream.
+    /// Bytes of lag: far less than a second of the stream.
     const SMALL: u64 = 64 * 1024;
     replica.wait_for_link();
     let offset = |server: &Server, field: &str| server.info(field).parse::<u64>().unwrap_or_default();
@@ -35,12 +36,12 @@ fn wait_for_small_lag(replica: &Server, master: &Server) {
     });
 }
 
-/// What came of a write that was sent.
+/// Classifies the result of a write that was sent.
 fn outcome(result: redis::RedisResult<()>) -> Outcome {
     match result {
         Ok(()) => Outcome::Done,
-        // It has a code only if a server has said so.
+        // Only an error reply from a server has a code.
         Err(failure) if failure.code().is_some() => Outcome::Refused(failure.to_string()),
-        Err(failure) => Outcome::Nothing(failure.to_string()),
+        Err(failure) => Outcome::Unanswered(failure.to_string()),
     }
 }

@@ -1,9 +1,8 @@
-//! A master, two replicas and three sentinels, from ours to Redis's, or to newer ones.
+//! Migrates a master, two replicas and three sentinels from our servers to Redis or a newer server.
 //!
-//! `SENTINEL FAILOVER` by itself does not stop the old master, which goes on to acknowledge writes until a sentinel makes it a
-//! replica: these are lost ([`a_failover_by_sentinel_alone_loses_writes`]). So the place is handed over by `FAILOVER` at the
-//! master, which loses nothing, and `SENTINEL FAILOVER` then has the sentinels find out. Until they do, the old master
-//! answers `READONLY`: refused, and not lost.
+//! `SENTINEL FAILOVER` alone does not stop the old master. It acknowledges writes until a sentinel demotes
+//! it, and these are lost (see the last test). So the master first runs `FAILOVER`, which loses nothing, and
+//! `SENTINEL FAILOVER` then updates the sentinels. In between, the old master refuses writes with `READONLY`.
 
 use std::sync::{Arc, Mutex};
 
@@ -18,27 +17,27 @@ use crate::{each_run, outcome, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
 
-/// Clients that write.
+/// The number of writing clients.
 const WRITERS: usize = 2;
 
 /// How many sentinels must agree.
 const QUORUM: usize = 2;
 
-/// The servers and those who watch them, as they are at the moment.
+/// The current servers and sentinels.
 struct Setup {
-    /// Whose the others are.
+    /// The kind of server to migrate to.
     engine: Kind,
-    /// The master first, as it was at the beginning.
+    /// Our servers, starting with the original master.
     ours: Vec<Server>,
-    /// The next master first.
+    /// The real servers, starting with the future master.
     theirs: Vec<Server>,
     sentinels: Vec<Sentinel>,
-    signpost: Signpost,
+    sentinel_ports: SentinelPorts,
 }
 
-/// What clients are told of: the ports of sentinels.
+/// The sentinel ports that the clients are configured with.
 #[derive(Clone)]
-struct Signpost(Arc<Mutex<Vec<u16>>>);
+struct SentinelPorts(Arc<Mutex<Vec<u16>>>);
 
 impl Setup {
     fn new(engine: Kind, replicas: usize) -> Setup {
@@ -49,15 +48,14 @@ impl Setup {
 
         let watch = |_| Sentinel::start(Ours, ours[0].port(), QUORUM);
         let sentinels: Vec<Sentinel> = (0..3).map(watch).collect();
-        let signpost = Signpost(Arc::default());
-        signpost.shows(&sentinels);
-        let setup = Setup { ours, engine, theirs: Vec::new(), sentinels, signpost };
+        let sentinel_ports = SentinelPorts(Arc::default());
+        sentinel_ports.set(&sentinels);
+        let setup = Setup { ours, engine, theirs: Vec::new(), sentinels, sentinel_ports };
         setup.until_all_see(replicas);
         setup
     }
 
-    /// Waits until each sentinel knows all others, and so many replicas in step with the master; and could have a
-    /// failover authorised.
+    /// Waits until each sentinel knows all others and this many linked replicas, and reports a quorum.
     fn until_all_see(&self, replicas: usize) {
         for sentinel in &self.sentinels {
             sentinel.wait_until_it_knows(self.sentinels.len() - 1, replicas);
@@ -75,19 +73,19 @@ impl Setup {
     }
 }
 
-impl Signpost {
-    fn shows(&self, sentinels: &[Sentinel]) {
+impl SentinelPorts {
+    fn set(&self, sentinels: &[Sentinel]) {
         *self.0.lock().expect("no client panics") = sentinels.iter().map(Sentinel::port).collect();
     }
 
-    /// A client that connects to whom the sentinels name.
+    /// Connects to the master that the sentinels report.
     fn connect(&self) -> RedisResult<Connection> {
         let ports = self.0.lock().expect("no client panics").clone();
-        let places: Vec<String> = ports.iter().map(|port| format!("redis://127.0.0.1:{port}")).collect();
-        SentinelClient::build(places, WATCHED.to_owned(), None, SentinelServerType::Master)?.get_connection()
+        let urls: Vec<String> = ports.iter().map(|port| format!("redis://127.0.0.1:{port}")).collect();
+        SentinelClient::build(urls, WATCHED.to_owned(), None, SentinelServerType::Master)?.get_connection()
     }
 
-    /// A client that appends numbers to a list, and connects anew when it is refused or gets no answer.
+    /// A client that appends numbers to a list, and reconnects after any failure.
     fn writer(self, index: usize) -> impl FnMut(u64, u64) -> Outcome + Send {
         let (list, mut connection, mut connected_in) = (list_of(index), None, 0);
         move |number, generation| {
@@ -117,12 +115,12 @@ fn list_of(index: usize) -> String {
     format!("log:{index}")
 }
 
-/// A replica of a server. The lower its priority the better, but one of 0 is never promoted.
+/// Starts a replica. A lower priority is preferred, but 0 is never promoted.
 fn replica(kind: Kind, of: &Server, priority: u32) -> Server {
     Server::start_replica(kind, of, &["--replica-priority", &priority.to_string()])
 }
 
-/// Real replicas join. Of all replicas only the first of them may be promoted.
+/// Adds three real replicas. Only the first of them may be promoted.
 fn join(setup: &mut Setup) {
     for priority in [10, 0, 0] {
         setup.theirs.push(replica(setup.engine, &setup.ours[0], priority));
@@ -132,7 +130,7 @@ fn join(setup: &mut Setup) {
     setup.until_all_know_priorities(&["0", "0", "0", "0", "10"]);
 }
 
-/// The master hands its place to the first real replica, and the sentinels are told to find out.
+/// Fails the master over to the first real replica, and updates the sentinels.
 fn take_over(setup: &Setup) {
     let (old, new) = (&setup.ours[0], &setup.theirs[0]);
     old.ok(&format!("FAILOVER TO 127.0.0.1 {} TIMEOUT 5000", new.port()));
@@ -142,7 +140,7 @@ fn take_over(setup: &Setup) {
     for server in setup.ours.iter().chain(&setup.theirs[1..]) {
         server.wait_until_it_follows(new);
     }
-    // From now on they may be promoted, and ours are not.
+    // From now on only real servers may be promoted.
     for server in &setup.theirs {
         server.ok("CONFIG SET replica-priority 100");
     }
@@ -151,7 +149,8 @@ fn take_over(setup: &Setup) {
     setup.until_all_know_priorities(&["0", "0", "0", "100", "100"]);
 }
 
-/// Each sentinel forgets those who are gone, one after the other: the next one only when this one knows all again.
+/// Resets the sentinels one at a time, so that they forget removed nodes. Each must rediscover the group
+/// before the next is reset.
 fn reset_all(setup: &Setup, replicas: usize) {
     for sentinel in &setup.sentinels {
         assert_eq!(sentinel.run(&format!("SENTINEL RESET {WATCHED}")), Frame::Integer(1));
@@ -160,12 +159,12 @@ fn reset_all(setup: &Setup, replicas: usize) {
     setup.until_all_see(replicas);
 }
 
-/// A real sentinel joins, then one of ours leaves: the group is never smaller than it was.
+/// Adds a real sentinel before it removes one of ours, so that the group never shrinks.
 fn replace_a_sentinel(setup: &mut Setup) {
     setup.sentinels.push(Sentinel::start(setup.engine, setup.theirs[0].port(), QUORUM));
     setup.until_all_see(5);
-    // Clients are told before, not after.
-    setup.signpost.shows(&setup.sentinels[1..]);
+    // Update the clients before the sentinel goes.
+    setup.sentinel_ports.set(&setup.sentinels[1..]);
     drop(setup.sentinels.remove(0));
     reset_all(setup, 5);
 }
@@ -175,23 +174,23 @@ fn numbers(connection: &mut Connection, index: usize) -> Vec<u64> {
 }
 
 fn settle(accounts: &[Account], setup: &Setup) {
-    let mut connection = wait::find("a connection", || setup.signpost.connect().ok());
+    let mut connection = wait::find("a connection", || setup.sentinel_ports.connect().ok());
     for (index, account) in accounts.iter().enumerate() {
         account.settle(&numbers(&mut connection, index));
-        assert!(account.unanswered.is_empty(), "{:?}", account.trouble);
+        assert!(account.unanswered.is_empty(), "{:?}", account.errors);
     }
 }
 
 /// Runs something that changes the setup while clients use it.
 fn during(setup: &mut Setup, act: impl FnOnce(&mut Setup, &Writers)) -> Vec<Account> {
-    let writers = (0..WRITERS).map(|index| setup.signpost.clone().writer(index)).collect();
+    let writers = (0..WRITERS).map(|index| setup.sentinel_ports.clone().writer(index)).collect();
     Writers::during(writers, |load| act(setup, load))
 }
 
 fn graduate(engine: Kind) -> String {
     let mut setup = Setup::new(engine, 2);
-    values::write(&mut setup.signpost.connect().expect("a connection"));
-    let values = values::read(&mut setup.signpost.connect().expect("a connection"));
+    values::write(&mut setup.sentinel_ports.connect().expect("a connection"));
+    let values = values::read(&mut setup.sentinel_ports.connect().expect("a connection"));
     let accounts = during(&mut setup, |setup, load| {
         join(setup);
         load.wait_for_more();
@@ -199,25 +198,25 @@ fn graduate(engine: Kind) -> String {
         load.wait_for_more();
         for _ in 0..3 {
             replace_a_sentinel(setup);
-            load.connect_anew();
+            load.reconnect();
         }
         for mut server in setup.ours.drain(..) {
             server.shut_down("NOSAVE");
         }
         reset_all(setup, 2);
-        load.connect_anew();
+        load.reconnect();
     });
     assert!(setup.sentinels.iter().all(|sentinel| sentinel.kind() == engine));
     settle(&accounts, &setup);
-    assert_eq!(values::read(&mut setup.signpost.connect().expect("a connection")), values);
-    // The new master was never asked for all of its data: everybody continued.
+    assert_eq!(values::read(&mut setup.sentinel_ports.connect().expect("a connection")), values);
+    // All replicas used a partial sync with the new master.
     assert_eq!(setup.theirs[0].info("sync_full"), "0");
     survives(&mut setup);
     settle(&accounts, &setup);
     figures(&accounts)
 }
 
-/// What is left stands by itself: real sentinels promote a real replica when their master dies.
+/// Checks that the new group works without us: real sentinels replace a killed real master.
 fn survives(setup: &mut Setup) {
     for replica in &setup.theirs[1..] {
         replica.wait_for_offset_of(&setup.theirs[0]);
@@ -231,16 +230,16 @@ fn survives(setup: &mut Setup) {
 }
 
 #[test]
-fn a_sentinel_setup_of_ours_becomes_one_of_redis() {
+fn a_sentinel_group_migrates_to_redis_without_losing_writes() {
     with_redis(|| each_run(|| graduate(Redis)));
 }
 
 #[test]
-fn a_sentinel_setup_of_ours_becomes_a_newer_one() {
+fn a_sentinel_group_migrates_to_newer_servers_without_losing_writes() {
     each_newer(|newer| each_run(|| graduate(newer)));
 }
 
-/// The same without `FAILOVER` at the master: what it acknowledges after the promotion is lost.
+/// Without `FAILOVER` on the master, the writes that it acknowledges after the promotion are lost.
 #[test]
 fn a_failover_by_sentinel_alone_loses_writes() {
     if !has_redis() {
@@ -255,7 +254,7 @@ fn a_failover_by_sentinel_alone_loses_writes() {
         setup.sentinels[0].ok(&format!("SENTINEL FAILOVER {WATCHED}"));
         setup.ours[0].wait_until_it_follows(&setup.theirs[0]);
     });
-    let mut connection = setup.signpost.connect().expect("a connection");
+    let mut connection = setup.sentinel_ports.connect().expect("a connection");
     let lost: usize =
         (0..WRITERS).map(|index| accounts[index].lost(&numbers(&mut connection, index)).len()).sum();
     let done: usize = accounts.iter().map(|account| account.done.len()).sum();

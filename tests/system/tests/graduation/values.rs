@@ -1,13 +1,13 @@
-//! Values of all types that nobody touches while servers are replaced.
+//! Values of all types that must stay unchanged while the servers are replaced.
 
 use std::collections::BTreeMap;
 
 use redis::{ConnectionLike, FromRedisValue, Value, cmd};
 
-/// How many there are.
+/// The number of values.
 const COUNT: usize = 300;
 
-/// What `name` holds, by the command that reads it.
+/// For each type, the commands that write and read a value.
 const TYPES: [(&str, &str); 5] = [
     ("SET k v1", "GET k"),
     ("HSET k name v1 other v2", "HGETALL k"),
@@ -33,7 +33,7 @@ fn name(number: usize) -> String {
     format!("value:{number}")
 }
 
-/// Writes them, some of them with an expiry in the far future.
+/// Writes the values, some with a long TTL.
 pub(crate) fn write(connection: &mut impl ConnectionLike) {
     for number in 0..COUNT {
         run(connection, TYPES[number % TYPES.len()].0, number);
@@ -43,7 +43,7 @@ pub(crate) fn write(connection: &mut impl ConnectionLike) {
     }
 }
 
-/// Reads them, with the times at which they expire. What a set or a hash holds is put in order.
+/// Reads the values and their expiry times. Elements are sorted, except in lists.
 pub(crate) fn read(connection: &mut impl ConnectionLike) -> BTreeMap<String, (Vec<String>, i64)> {
     let one = |number: usize| {
         let value = run(connection, TYPES[number % TYPES.len()].1, number);

@@ -15,11 +15,11 @@ fn is_local(name: &str) -> bool {
 }
 
 #[test]
-fn ours_reads_every_old_directive_as_newer_ones_rewrite_it() {
+fn our_server_reads_config_files_rewritten_by_newer_servers() {
     let changed = [("masterauth", "sesame"), ("masteruser", "bob"), ("slowlog-log-slower-than", "7")];
-    let Frame::Array(words) = Server::start(Kind::Ours, &[]).run("CONFIG GET *") else { panic!("a list") };
+    let Frame::Array(fields) = Server::start(Kind::Ours, &[]).run("CONFIG GET *") else { panic!("a list") };
     // A server rewrites each directive that its file has, under the name that it prefers.
-    let pairs = words.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1])));
+    let pairs = fields.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1])));
     let mut text: String = pairs
         .filter(|(name, _)| !is_local(name))
         .map(|(name, value)| format!("{name} {value:?}\n"))
@@ -40,7 +40,7 @@ fn ours_reads_every_old_directive_as_newer_ones_rewrite_it() {
             assert_eq!(text_of(&found[1]), value, "{newer:?}: {name}");
         }
         ours.ok("AUTH bob secret");
-        // Our own rewrite replaces the line with the newer name, which would otherwise keep the old password.
+        // Our rewrite must replace the line with the newer name, or the old password would remain.
         ours.configure("masterauth", "changed");
         ours.ok("CONFIG REWRITE");
         assert!(!fs::read_to_string(&path).expect("the file").contains("sesame"), "{newer:?}");
@@ -49,7 +49,7 @@ fn ours_reads_every_old_directive_as_newer_ones_rewrite_it() {
 }
 
 #[test]
-fn our_sentinel_reads_the_file_of_newer_ones() {
+fn our_sentinel_reads_the_file_of_a_newer_sentinel() {
     each_newer(|newer| {
         let master = Server::start(Kind::Ours, &[]);
         let lines = watching(master.port(), 2)

@@ -1,4 +1,4 @@
-//! Files that a newer server has written, found by ours at its start.
+//! Our server loads the RDB and append-only files of newer servers.
 
 use std::fs;
 use std::path::Path;
@@ -17,7 +17,7 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn ours_starts_with_the_files_of_newer_ones() {
+fn our_server_loads_the_data_files_of_newer_servers() {
     each_newer(|newer| {
         for aof in ["no", "yes"] {
             let flags = ["--appendonly", aof];

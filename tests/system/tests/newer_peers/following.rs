@@ -1,4 +1,4 @@
-//! Masters and replicas.
+//! Replication between our server and newer ones.
 
 use core_types::Frame;
 use system::topology::{each_newer, follow, settle};
@@ -6,15 +6,14 @@ use system::{Client, Kind, Server, data};
 
 use Kind::Ours;
 
-/// Lets a newer server use a second connection for snapshots, if it has that: its peer is ours, and will not.
+/// Enables dual-channel replication where it exists. The server must fall back, since ours lacks it.
 fn offer_second_connection(server: &Server) {
     for directive in ["repl-rdb-channel", "dual-channel-replication-enabled"] {
         server.run(&format!("CONFIG SET {directive} yes"));
     }
 }
 
-/// A replica takes a snapshot while more is written, goes on where it was after its link has broken, and is counted by
-/// `WAIT`.
+/// A replica does a full sync under load, then a partial sync after a disconnect, and counts for `WAIT`.
 fn follows(master: Kind, master_flags: &[&str], follower: Kind, follower_flags: &[&str]) {
     let master = Server::start(master, master_flags);
     offer_second_connection(&master);
@@ -36,7 +35,7 @@ fn follows(master: Kind, master_flags: &[&str], follower: Kind, follower_flags: 
     data::assert_copy(&master, &replica, 7000);
 }
 
-/// Writes collections of every type in their small and their large forms.
+/// Writes collections of every type in their compact and their large encodings.
 fn write_collections(client: &mut Client) {
     for size in [3, 700] {
         for number in 0..size {
@@ -59,14 +58,14 @@ fn write_collections(client: &mut Client) {
 }
 
 #[test]
-fn collections_are_the_same_at_ours_and_newer_ones() {
+fn collections_replicate_to_and_from_newer_servers() {
     each_newer(|newer| {
         for (master, follower) in [(newer, Ours), (Ours, newer)] {
             let master = Server::start(master, &[]);
             write_collections(&mut master.client());
             let replica = Server::start_replica(follower, &master, &[]);
             settle(&[&master, &replica]);
-            // The same once more, by the stream.
+            // Write the same data again, this time through the stream.
             master.ok("FLUSHALL");
             write_collections(&mut master.client());
             settle(&[&master, &replica]);
@@ -76,7 +75,7 @@ fn collections_are_the_same_at_ours_and_newer_ones() {
 }
 
 #[test]
-fn ours_follows_newer_ones() {
+fn our_replica_follows_newer_masters() {
     each_newer(|newer| {
         for diskless in ["yes", "no"] {
             follows(newer, &["--repl-diskless-sync", diskless], Ours, &[]);
@@ -84,9 +83,9 @@ fn ours_follows_newer_ones() {
     });
 }
 
-/// A replica that keeps an append-only file tells, since Redis 7.2, in the same `REPLCONF ACK` how much of it is on the disk.
+/// Since Redis 7.2, a replica with an append-only file adds its fsynced offset to `REPLCONF ACK`.
 #[test]
-fn newer_ones_follow_ours() {
+fn newer_replicas_follow_our_master() {
     each_newer(|newer| {
         for (diskless, aof) in [("yes", "yes"), ("no", "no")] {
             follows(Ours, &["--repl-diskless-sync", diskless], newer, &["--appendonly", aof]);
@@ -95,7 +94,7 @@ fn newer_ones_follow_ours() {
 }
 
 #[test]
-fn ours_and_newer_ones_hand_a_masters_place_to_each_other() {
+fn failover_works_to_and_from_newer_servers() {
     each_newer(|newer| {
         let ours = Server::start(Ours, &[]);
         let theirs = Server::start_replica(newer, &ours, &[]);

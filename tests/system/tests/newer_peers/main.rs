@@ -1,11 +1,12 @@
-//! Servers newer than Redis 7.0 beside ours: a Redis of today, and Valkey.
+//! Interoperability with servers newer than Redis 7.0: a current Redis, and Valkey.
 //!
-//! `HA_NEW_REDIS_SERVER` names the first, and `HA_VALKEY_SERVER` the second. Without one of them each of these tests is skipped
-//! for it, by its name. More tests stand where the same is done with Redis 7.0 (deaths and handovers in a cluster, messages,
-//! sentinels, the graduation). All have `newer` in their names:
+//! `HA_NEW_REDIS_SERVER` and `HA_VALKEY_SERVER` name the programs. Tests are skipped for a missing one. More
+//! such tests are next to their Redis 7.0 versions (cluster failover, Pub/Sub, sentinels, graduation). All
+//! have `newer` in their names:
 //!
 //! ```console
-//! $ HA_NEW_REDIS_SERVER=/path/of/redis-server HA_VALKEY_SERVER=/path/of/valkey-server cargo test -p system newer
+//! $ export HA_NEW_REDIS_SERVER=/path/of/redis-server HA_VALKEY_SERVER=/path/of/valkey-server
+//! $ cargo test -p system newer
 //! ```
 //!
 //! # Differences from newer versions
@@ -14,20 +15,22 @@
 //! |---|---|---|---|---|---|---|
 //! | is the master of an `ha-server` replica | yes | yes | yes | yes | yes | yes |
 //! | is the replica of an `ha-server` master | yes | yes | yes | yes | yes | yes |
-//! | has sentinels that work together with ours, over masters of both kinds | yes | yes | yes | yes | yes | yes |
-//! | is in one cluster with `ha-server`, with failovers in both directions | yes | yes | yes | yes | see below | yes |
+//! | has sentinels that form a quorum with ours, over either master | yes | yes | yes | yes | yes | yes |
+//! | shares a cluster with `ha-server`, with failovers both ways | yes | yes | yes | yes | see below | yes |
 //! | gives slots with their keys to `ha-server`, and takes them | yes | yes | yes | yes | yes | yes |
 //! | writes files that `ha-server` starts with | yes | yes | yes | yes | yes | yes |
 //!
 //! There are limits:
 //!
-//! - **Valkey 8.0.1 in a mixed cluster** may refuse to restart: "corrupted cluster config file". Remove each `,shard-id=…` from its
-//!   `nodes.conf`, and it starts. It also lists too many shards, and a replica may copy all data after a failover. All three happen beside
-//!   Redis 7.0, too, and three of our tests fail with that version. Prefer Valkey 9.
-//! - **Newer types.** `ha-server` stops before a value of a [type that it does not have](#what-is-absent), and names the key. Among
-//!   these are hashes with fields that expire and the arrays of Redis 8.8.
-//! - **Newer commands.** `ha-server` knows the commands of Redis 7.0. `CLUSTER MIGRATION` (Redis 8.4) and `CLUSTER MIGRATESLOTS` (Valkey 9)
-//!   move slots only between nodes that know them. Replicas follow their master through such a move, also those that are `ha-server`.
+//! - **Valkey 8.0.1 in a mixed cluster** may refuse to restart: "corrupted cluster config file". Remove each
+//!   `,shard-id=…` from its `nodes.conf`, and it starts. It also lists too many shards, and a replica may
+//!   copy all data after a failover. All three happen beside Redis 7.0, too, and three of our tests fail with
+//!   that version. Prefer Valkey 9.
+//! - **Newer types.** `ha-server` stops at a value of a [type that it does not have](#what-is-absent), and
+//!   names the key. These include hashes with expiring fields and the arrays of Redis 8.8.
+//! - **Newer commands.** `ha-server` has the commands of Redis 7.0. `CLUSTER MIGRATION` (Redis 8.4) and
+//!   `CLUSTER MIGRATESLOTS` (Valkey 9) move slots only between nodes that support them. An `ha-server`
+//!   replica follows its master through such a move.
 //! - **Newer writes.** A replica follows any master whose clients write with commands that `ha-server` has,
 //!   even with newer options (`SET … IFEQ`, `BITOP DIFF`, `AGGREGATE COUNT`), and so does loading an
 //!   append-only file. Its own clients cannot use these options. At any other write, such as `HEXPIRE` or
@@ -37,7 +40,8 @@
 //! - **Several databases in a cluster** (Valkey 9). An `ha-server` cluster node has only database 0.
 //!   `ha-cli --cluster` moves the keys of all databases between Valkey nodes, and refuses to move them to a
 //!   node that lacks their database.
-//! - **A second connection for snapshots** (`repl-rdb-channel`, `dual-channel-replication-enabled`) is used only if both sides know it.
+//! - **A second connection for snapshots** (`repl-rdb-channel`, `dual-channel-replication-enabled`) is used
+//!   only if both sides support it.
 //! - **Light headers.** Valkey's nodes send one another shorter packets, and full ones to `ha-server`.
 
 mod configs;

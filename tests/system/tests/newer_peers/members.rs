@@ -1,4 +1,4 @@
-//! Members of one cluster.
+//! Clusters of our nodes and newer servers.
 
 use core_types::Frame;
 use system::cluster::nodes;
@@ -8,7 +8,7 @@ use system::{Cluster, Kind, Server, wait};
 
 use Kind::Ours;
 
-/// `CLUSTER SHARDS` in an order of its own: each shard's slots, and of each node id, port, role and health.
+/// `CLUSTER SHARDS`, sorted: each shard's slots, and each node's ID, address, role and health.
 fn shards(server: &Server) -> Vec<String> {
     let answer = server.run("CLUSTER SHARDS");
     let shard = |shard: &Frame| {
@@ -26,7 +26,7 @@ fn shards(server: &Server) -> Vec<String> {
     shards
 }
 
-/// `CLUSTER LINKS`: to whom and from whom.
+/// The direction and the peer of each entry of `CLUSTER LINKS`, sorted.
 fn links(server: &Server) -> Vec<String> {
     let answer = server.run("CLUSTER LINKS");
     let link = |link: &Frame| format!("{:?} {:?}", pair_value(link, "direction"), pair_value(link, "node"));
@@ -40,7 +40,7 @@ fn mixed(newer: Kind) -> Cluster {
 }
 
 #[test]
-fn a_cluster_of_ours_and_newer_ones_agrees() {
+fn a_cluster_with_newer_servers_converges() {
     each_newer(|newer| {
         let cluster = mixed(newer);
         wait::until("all to tell the same of all", || {
@@ -61,19 +61,20 @@ fn a_cluster_of_ours_and_newer_ones_agrees() {
     });
 }
 
-/// Only nodes that say that they understand extensions hear any: the name of a newer node reaches ours although ours have none.
+/// Newer nodes send extensions only to peers that announce support. Their hostnames must reach our nodes even
+/// while ours have none.
 #[test]
-fn names_are_gossiped_between_ours_and_newer_ones() {
+fn hostnames_are_gossiped_to_and_from_newer_servers() {
     each_newer(|newer| {
         let cluster = mixed(newer);
         for (index, name) in [(1, "newer.example.org"), (0, "ours.example.org")] {
             let id = cluster.id(index);
             let named = |server: &Server, name: &str| {
                 let view = server.cluster_view();
-                let place = view[&id].split(' ').next().map(str::to_owned);
-                place.is_some_and(
-                    |place| if name.is_empty() { !place.contains(',') } else { place.ends_with(name) },
-                )
+                let address = view[&id].split(' ').next().map(str::to_owned);
+                address.is_some_and(|address| {
+                    if name.is_empty() { !address.contains(',') } else { address.ends_with(name) }
+                })
             };
             for name in [name, ""] {
                 cluster.servers[index].configure("cluster-announce-hostname", name);
@@ -85,10 +86,10 @@ fn names_are_gossiped_between_ours_and_newer_ones() {
     });
 }
 
-/// Since Redis 7.2 nodes tell one another whom they were made to forget. Ours hear it, and an operator that says it to all
-/// nodes is not told that the node is unknown.
+/// Since Redis 7.2, `CLUSTER FORGET` spreads by gossip. Our nodes honour it, and still reply OK if the
+/// operator repeats the command on them.
 #[test]
-fn what_newer_ones_forget_is_forgotten_by_ours() {
+fn cluster_forget_spreads_from_newer_servers_to_ours() {
     each_newer(|newer| {
         let mut cluster = mixed(newer);
         let gone = Server::start_member(Ours, &[]);
@@ -104,7 +105,7 @@ fn what_newer_ones_forget_is_forgotten_by_ours() {
         for server in &cluster.servers {
             server.ok(&format!("CLUSTER FORGET {id}"));
         }
-        // Nobody is talked into adding it again, although it goes on to call.
+        // No node adds it again, although it keeps sending PINGs.
         let received = || -> u64 {
             let count = cluster.servers[0].cluster_info("cluster_stats_messages_ping_received");
             count.parse().unwrap_or_default()
@@ -112,15 +113,15 @@ fn what_newer_ones_forget_is_forgotten_by_ours() {
         let before = received();
         wait::until("more heartbeats", || received() > before + 20);
         assert!(cluster.servers.iter().all(|server| !server.cluster_view().contains_key(&id)));
-        // But who never was a member is unknown.
+        // An ID that never was a member is still an error.
         let unknown = cluster.servers[0].run(&format!("CLUSTER FORGET {}", "0".repeat(40)));
         assert_eq!(unknown, Frame::Error(format!("ERR Unknown node {}", "0".repeat(40))));
     });
 }
 
-/// Our master is not forgotten because somebody else has done so: an operator could not have us do that either.
+/// A replica ignores gossip that forgets its own master, just as it would refuse the command.
 #[test]
-fn a_replica_of_ours_keeps_its_master_though_newer_ones_forget_it() {
+fn our_replica_keeps_its_master_when_newer_servers_forget_it() {
     each_newer(|newer| {
         // Server 4 is ours, and follows server 1, which is newer; server 2 is ours.
         let cluster = mixed(newer);

@@ -10,7 +10,7 @@ use system::{Kind, Server, setting, wait, words};
 
 use crate::files::copy;
 
-/// What the grammar lacks: random and expiring writes, and the newer options of commands that we have.
+/// Patterns that the grammar lacks: random and expiring writes, and newer options of our commands.
 const MORE_PATTERNS: [&str; 10] = [
     "SPOP {t} [ {i} ]",
     "PEXPIRE {k} 1",
@@ -44,7 +44,7 @@ fn draw(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
     }
 }
 
-/// Our server, started with a copy of the append-only file of `source`, has the same data.
+/// Checks that our server loads the same data from a copy of the append-only file of `source`.
 fn assert_aof_loads(source: &Server) {
     let mut loader = Server::start(Kind::Ours, &["--appendonly", "yes"]);
     loader.kill();
@@ -52,7 +52,7 @@ fn assert_aof_loads(source: &Server) {
     std::fs::remove_dir_all(&folder).expect("the server has created it");
     copy(&source.dir().join("appendonlydir"), &folder);
     loader.restart();
-    // Each of them deletes expired keys in its own time.
+    // The two servers delete expired keys at different times.
     wait::until("equal digests", || loader.run("DEBUG DIGEST") == source.run("DEBUG DIGEST"));
 }
 
@@ -87,8 +87,7 @@ fn generated_writes_of_newer_masters_reach_our_replica_and_load_from_the_aof() {
     });
 }
 
-/// Also what only a cluster propagates: an atomic migration, and `CLUSTER FLUSHSLOT`, which Redis does not
-/// have.
+/// Covers what only cluster nodes propagate: an atomic slot migration, and Valkey's `CLUSTER FLUSHSLOT`.
 #[test]
 fn the_aof_of_newer_cluster_nodes_loads_after_slots_have_moved() {
     each_newer(|newer| {

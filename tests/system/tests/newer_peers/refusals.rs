@@ -1,11 +1,11 @@
-//! Values that do not exist here, in the middle of a newer master's data.
+//! Values of unsupported types in a newer master's data.
 
 use system::topology::each_newer;
 use system::{Kind, Server, wait};
 
 use Kind::Ours;
 
-/// Commands that make such a value, and what our replica says of it.
+/// Commands that create such a value, and our replica's log message about it.
 const VALUES: [(&[&str], &str); 3] = [
     (&["XADD odd * f v"], "key \"odd\" in database 3 is a stream"),
     (
@@ -15,10 +15,10 @@ const VALUES: [(&[&str], &str); 3] = [
     (&["ARSET odd 5 v"], "key \"odd\" in database 3 is a sparse array"),
 ];
 
-/// The replica keeps what it had, says which key it was and of which type, and does not ask again and again. Once the key is gone,
-/// the operator has it copy everything.
+/// The replica keeps its old data, logs the key and its type, and does not retry. Once the key is deleted,
+/// `REPLICAOF` starts a new full sync.
 #[test]
-fn a_value_of_a_newer_type_stops_a_synchronisation_by_name() {
+fn a_value_of_a_newer_type_stops_the_sync_and_is_logged() {
     each_newer(|newer| {
         for (commands, named) in VALUES {
             let master = Server::start(newer, &[]);
@@ -27,7 +27,7 @@ fn a_value_of_a_newer_type_stops_a_synchronisation_by_name() {
             client.run("SELECT 3");
             let made = commands.iter().all(|line| !matches!(client.run(line), core_types::Frame::Error(_)));
             if !made {
-                // It is not that new.
+                // This version does not have the type.
                 continue;
             }
             client.run("SELECT 5");
@@ -75,9 +75,9 @@ fn migrate_of_a_newer_type_names_the_key_and_the_type() {
     });
 }
 
-/// The last field that would have expired is one that stays: the hash is one like any other again, in whatever form it is sent.
+/// After its last field TTL is removed, a hash is an ordinary hash again, in whatever encoding it is sent.
 #[test]
-fn a_hash_whose_fields_stay_again_is_taken_from_newer_ones() {
+fn a_hash_with_persisted_fields_is_accepted_from_newer_servers() {
     each_newer(|newer| {
         let master = Server::start(newer, &[]);
         for line in ["HSET h f v g w", "HEXPIRE h 10000 FIELDS 1 f", "HPERSIST h FIELDS 1 f"] {

@@ -1,4 +1,4 @@
-//! Slots and their keys: moved by our `ha-cli`, by their own tool, and all at once.
+//! Slot migration with newer servers: by `ha-cli`, by their own CLI, and atomically.
 
 use core_types::Frame;
 use system::cluster::{manage, try_manage};
@@ -24,17 +24,17 @@ fn write(server: &Server) {
     }
 }
 
-/// Our replica and one of Redis 7.0's level hear of the keys in words that both understand.
+/// The migrated keys must reach a Redis 7.0 replica in a form that it understands.
 #[test]
-fn slots_move_between_ours_and_newer_ones_with_their_keys() {
+fn slots_migrate_to_and_from_newer_servers() {
     each_newer(|newer| {
         let cluster = Cluster::masters(&[Ours, newer, Ours], &[]);
-        // A replica that is no node of the cluster: of Redis 7.0 where that is installed.
+        // This replica is outside the cluster. It is Redis 7.0 if that is installed.
         let kind = if redis_tool("redis-server").is_some() { Kind::Redis } else { Ours };
         let replica = Server::start_replica(kind, &cluster.servers[0], &[]);
         write(&cluster.servers[0]);
         let before = data::read(&cluster.servers[0]);
-        // Ours has the slots from 0 on: the first is the one that moves first.
+        // Our node owns slot 0, and the lowest slots move first.
         manage(&ha_cli(), &cluster.reshard(0, 1, 20));
         assert_eq!((cluster.servers[0].size(), cluster.servers[1].size()), (0, 200));
         assert_eq!(data::read(&cluster.servers[1]), before);
@@ -46,14 +46,14 @@ fn slots_move_between_ours_and_newer_ones_with_their_keys() {
     });
 }
 
-/// `redis-cli` or `valkey-cli` of the same release looks after a cluster in which two of three masters are ours.
+/// The newer `redis-cli` or `valkey-cli` manages a cluster in which two of three masters are ours.
 #[test]
-fn the_tools_of_newer_ones_look_after_clusters_of_ours() {
+fn newer_clis_manage_a_cluster_with_our_nodes() {
     each_newer(|newer| {
         let tool = crate::tools::cli_of(newer);
         let mut cluster = Cluster::apart(&[Ours, newer, Ours], &[]);
-        let first = cluster.place(0);
-        manage(&tool, &format!("create {}", cluster.places()));
+        let first = cluster.address(0);
+        manage(&tool, &format!("create {}", cluster.addresses()));
         cluster.wait_until_up();
         write(&cluster.servers[0]);
         let before = data::read(&cluster.servers[0]);
@@ -65,7 +65,7 @@ fn the_tools_of_newer_ones_look_after_clusters_of_ours() {
         }
         let master = cluster.id(1);
         cluster.servers.push(Server::start_member(Ours, &[]));
-        let new = cluster.place(3);
+        let new = cluster.address(3);
         manage(&tool, &format!("add-node {new} {first} --cluster-slave --cluster-master-id {master}"));
         cluster.servers[3].wait_for_link();
         cluster.wait_until_agreed();
@@ -75,14 +75,14 @@ fn the_tools_of_newer_ones_look_after_clusters_of_ours() {
         manage(&tool, &format!("del-node {first} {}", cluster.id(3)));
         cluster.servers.pop();
         cluster.wait_until_agreed();
-        manage(&tool, &format!("fix {}", cluster.place(2)));
+        manage(&tool, &format!("fix {}", cluster.address(2)));
     });
 }
 
-/// `CLUSTER MIGRATION` of Redis and `CLUSTER MIGRATESLOTS` of Valkey move slots between two newer masters. Their replicas of ours,
-/// one in the cluster and one outside of it, have the same keys as they in the end.
+/// Redis's `CLUSTER MIGRATION` and Valkey's `CLUSTER MIGRATESLOTS` move slots between two newer masters. Our
+/// replicas, inside and outside the cluster, end up with the same keys as their masters.
 #[test]
-fn replicas_of_ours_follow_newer_ones_that_move_slots_at_once() {
+fn our_replicas_follow_atomic_migrations_of_newer_masters() {
     each_newer(|newer| {
         let cluster = Cluster::with_replicas(&[newer; 3], &[Ours; 2], &[]);
         let outside = [0, 1].map(|index| Server::start_replica(Ours, &cluster.servers[index], &[]));
@@ -112,7 +112,7 @@ fn replicas_of_ours_follow_newer_ones_that_move_slots_at_once() {
 
 /// Valkey 9 allows several databases in a cluster.
 #[test]
-fn slots_of_newer_ones_move_with_the_keys_of_all_databases() {
+fn resharding_newer_servers_moves_the_keys_of_all_databases() {
     each_newer(|newer| {
         if newer != Valkey
             || Server::start(newer, &[]).run("CONFIG GET cluster-databases") == Frame::Array(vec![])
@@ -121,8 +121,8 @@ fn slots_of_newer_ones_move_with_the_keys_of_all_databases() {
         }
         let mut cluster = Cluster::apart(&[Valkey; 2], &["--cluster-databases", "4"]);
         cluster.servers.push(Server::start_member(Ours, &[]));
-        let (tool, first) = (ha_cli(), cluster.place(0));
-        manage(&tool, &format!("create {}", cluster.places()));
+        let (tool, first) = (ha_cli(), cluster.address(0));
+        manage(&tool, &format!("create {}", cluster.addresses()));
         let mut client = cluster.servers[0].client();
         for db in [0, 1, 3] {
             client.ok(&format!("SELECT {db}"));
@@ -138,7 +138,7 @@ fn slots_of_newer_ones_move_with_the_keys_of_all_databases() {
         assert!(manage(&tool, &cluster.reshard(0, 1, 20)).contains("[OK] 20 slots and 45 keys moved."));
         assert_eq!(cluster.servers[1].run("DEBUG DIGEST"), before);
 
-        // `fix` finishes a migration back.
+        // `fix` completes a migration in the other direction.
         cluster.servers[0].ok(&format!("CLUSTER SETSLOT 0 IMPORTING {}", cluster.id(1)));
         cluster.servers[1].ok(&format!("CLUSTER SETSLOT 0 MIGRATING {}", cluster.id(0)));
         manage(&tool, &format!("fix {first}"));

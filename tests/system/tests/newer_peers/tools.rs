@@ -1,4 +1,4 @@
-//! What operators do with `redis-cli` and `valkey-cli` at a single node of ours.
+//! Everyday uses of `redis-cli` and `valkey-cli` with a single `ha-server`.
 
 use std::path::{Path, PathBuf};
 
@@ -11,21 +11,21 @@ pub(crate) fn cli_of(newer: Kind) -> PathBuf {
 }
 
 #[test]
-fn the_tool_of_redis_7_helps_surveys_and_backs_up() {
+fn help_bigkeys_and_backup_work_with_redis_cli_7() {
     if let Some(cli) = redis_tool_or_skip("redis-cli") {
-        helps_surveys_and_backs_up(&cli, Kind::Redis);
+        check_help_bigkeys_and_backup(&cli, Kind::Redis);
     }
 }
 
 #[test]
-fn the_tools_of_newer_ones_help_survey_and_back_up() {
+fn help_bigkeys_and_backup_work_with_newer_clis() {
     each_newer(|newer| {
-        helps_surveys_and_backs_up(&cli_of(newer), newer);
+        check_help_bigkeys_and_backup(&cli_of(newer), newer);
     });
 }
 
 /// A server of the tool's own `kind` restores the backups.
-fn helps_surveys_and_backs_up(cli: &Path, kind: Kind) {
+fn check_help_bigkeys_and_backup(cli: &Path, kind: Kind) {
     let ours = Server::start(Kind::Ours, &[]);
     data::write(&mut ours.client(), 1, 300);
     ours.ok(&format!("SET largest {}", "x".repeat(1_000_000)));

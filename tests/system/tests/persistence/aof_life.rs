@@ -1,5 +1,5 @@
-//! The append-only file in good days and bad: rewrites, replicas, crashes, damage, disks that are full.
-//! Each is tried on both kinds of server.
+//! The append-only file with rewrites, replicas, crashes, corruption and full disks. Each case is tested on
+//! both kinds of server.
 #![cfg(target_os = "linux")]
 
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use system::{Server, ask, both, wait};
 const AOF: [&str; 2] = ["--appendonly", "yes"];
 
 fn increment(dir: &Path) -> PathBuf {
-    // Right after the start it may not be there yet.
+    // The manifest may not exist yet right after startup.
     let manifest = wait::find("a manifest", || {
         std::fs::read_to_string(dir.join("appendonlydir/appendonly.aof.manifest")).ok()
     });
@@ -21,8 +21,7 @@ fn increment(dir: &Path) -> PathBuf {
     dir.join("appendonlydir").join(last.split(' ').nth(1).expect("its name"))
 }
 
-/// Waits until these bytes are in the file. With `everysec` that is soon after the write; what the kernel has, a crash of the
-/// process spares.
+/// Waits until these bytes are in the file. They then survive a process crash, even before an fsync.
 fn wait_until_written(server: &Server, text: &[u8]) {
     wait::until("a write in the file", || {
         let bytes = std::fs::read(increment(server.dir())).unwrap_or_default();
@@ -30,7 +29,7 @@ fn wait_until_written(server: &Server, text: &[u8]) {
     });
 }
 
-/// Kills a server, changes its file, and starts it again without waiting. The file's path and its new bytes.
+/// Kills a server, edits its file, and restarts it without waiting. Returns the file's path and new bytes.
 fn relaunch_with(server: &mut Server, damage: impl FnOnce(&mut Vec<u8>)) -> (PathBuf, Vec<u8>) {
     server.kill();
     let path = increment(server.dir());
@@ -41,7 +40,7 @@ fn relaunch_with(server: &mut Server, damage: impl FnOnce(&mut Vec<u8>)) -> (Pat
     (path, bytes)
 }
 
-/// The parts of the file, by name and size.
+/// The sorted file names in the append-only directory.
 fn parts(dir: &Path) -> Vec<String> {
     let mut names: Vec<String> = std::fs::read_dir(dir.join("appendonlydir"))
         .expect("a folder")
@@ -52,7 +51,7 @@ fn parts(dir: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_replica_alone_keeps_a_file_and_a_master_can_be_made_of_it() {
+fn a_replica_restores_its_data_from_its_own_aof() {
     each_pair(|master_kind, kind| {
         let master = Server::start(master_kind, &[]);
         let mut client = master.client();
@@ -72,7 +71,7 @@ fn a_replica_alone_keeps_a_file_and_a_master_can_be_made_of_it() {
         wait_until_written(&replica, b"list");
         drop(master);
         replica.restart();
-        // Its master is gone for good: what it serves is what was in its file.
+        // The master is gone, so the replica's data must come from its own file.
         let mut client = replica.client();
         client.ok("REPLICAOF NO ONE");
         assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?} of {master_kind:?}");
@@ -85,7 +84,7 @@ fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
         let growth = ["--auto-aof-rewrite-percentage", "100", "--auto-aof-rewrite-min-size", "64kb"];
         let mut server = Server::start(kind, &[&AOF[..], &growth].concat());
         let mut client = server.client();
-        // It has grown a hundredfold, and is too small all the same.
+        // The file grows a hundredfold, but stays below the minimum size.
         for number in 0..200 {
             client.run(&format!("SET k {number}"));
         }
@@ -109,7 +108,7 @@ fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
         let base = parts(server.dir()).into_iter().find(|name| name.contains("base")).expect("a base");
         let base = std::fs::metadata(server.dir().join("appendonlydir").join(base)).expect("a file").len();
         assert!(base < 1000, "{kind:?}: one key takes {base} bytes");
-        // It is off with a percentage of zero, however large the file.
+        // A percentage of zero disables automatic rewrites.
         client.ok("CONFIG SET auto-aof-rewrite-percentage 0");
         server.restart();
         let found = server.run("GET k");
@@ -118,8 +117,8 @@ fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
 }
 
 #[test]
-fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
-    // (what is at the end, whether a transaction is open there)
+fn a_torn_tail_is_truncated_or_refused_as_in_redis() {
+    // A partial command, and an unfinished transaction.
     let tails = [
         "*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$9\r\nhalf",
         "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$1\r\nx\r\n",
@@ -138,12 +137,12 @@ fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
                     wait::until("the end of loading", || ask(server.port(), "GET whole") == Some(bulk("1")));
 
                     assert_eq!(server.run("EXISTS tail"), Frame::Integer(0), "{kind:?}");
-                    // It serves while its disk is still at it; nothing is written to the file before.
+                    // The truncation is asynchronous, but it precedes any new write to the file.
                     wait::until("the tail is cut off", || {
                         std::fs::metadata(&path).is_ok_and(|file| file.len() == whole as u64)
                     });
                 } else {
-                    assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
+                    assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
                     assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: left as it is");
                 }
                 lines.extend(warnings(&server.log()[from..]));
@@ -154,14 +153,14 @@ fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
     }
 }
 
-/// What the log warns of about the file.
+/// The log's warnings about the append-only file.
 fn warnings(log: &str) -> Vec<String> {
     let lines = log.lines().filter_map(|line| line.split_once(" # ").map(|(_, text)| text.to_owned()));
     lines.filter(|text| text.contains("AOF") || text.contains("append only")).collect()
 }
 
 #[test]
-fn a_corrupt_middle_is_refused_with_the_words_of_redis() {
+fn corruption_in_the_middle_is_refused_as_in_redis() {
     let mut logs = Vec::new();
     for kind in both() {
         let mut server = Server::start(kind, &AOF);
@@ -175,11 +174,11 @@ fn a_corrupt_middle_is_refused_with_the_words_of_redis() {
             let star = bytes[..middle].iter().rposition(|byte| *byte == b'*').expect("its command");
             bytes[star] = b'?';
         });
-        assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
+        assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
         assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: nothing is thrown away");
         logs.push(warnings(&server.log()[from..]));
     }
-    // Ours says besides what is wrong with it.
+    // Our messages add the reason at the end.
     for real in &logs[1..] {
         assert_eq!(logs[0].len(), real.len(), "{logs:#?}");
         for (ours, real) in logs[0].iter().zip(real) {
@@ -195,7 +194,7 @@ fn incompressible(rng: &mut Rng) -> Vec<u8> {
 const FULL: u64 = 300_000;
 
 #[test]
-fn a_full_disk_stops_writes_until_there_is_room_and_nothing_is_lost() {
+fn a_full_disk_blocks_writes_without_losing_any() {
     for kind in both() {
         let mut server = Server::start_in_shell(kind, "", &AOF);
         server.limit_files(Some(FULL));
@@ -238,9 +237,9 @@ fn with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost() {
             }
             accepted += 1;
         }
-        assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
-        let words = "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...";
-        assert!(server.log().contains(words), "{kind:?}");
+        assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
+        let message = "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...";
+        assert!(server.log().contains(message), "{kind:?}");
         server.restart();
         for number in 0..accepted {
             let found = server.run(&format!("EXISTS k:{number}"));

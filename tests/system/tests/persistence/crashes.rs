@@ -1,4 +1,4 @@
-//! Processes that are killed without warning, again and again, while clients write.
+//! Kills a server repeatedly while clients write.
 
 use std::sync::mpsc;
 use std::thread;
@@ -9,12 +9,12 @@ use system::{Client, Kind, Server, words};
 const KILLS: u64 = 50;
 const WRITERS: usize = 4;
 
-/// What one client counts up: a string, and a field of a hash. A write that is lost, or done twice, shows in the sum.
+/// One client's counters: a string and a hash field. A lost or duplicated write changes the sum.
 fn increments(writer: usize, step: i64) -> [String; 2] {
     [format!("INCRBY string:{writer} {step}"), format!("HINCRBY hash:{writer} count {step}")]
 }
 
-/// Counts on from `counts` until the connection breaks; the last numbers that were acknowledged.
+/// Increments from `counts` until the connection breaks. Returns the last acknowledged values.
 fn write_until_killed(
     client: &mut Client,
     writer: usize,
@@ -36,7 +36,7 @@ fn no_acknowledged_write_is_lost_with_appendfsync_always() {
     kill_again_and_again("always", KILLS);
 }
 
-/// The disk may not have it, but the system has: `write(2)` comes before the reply.
+/// The data may not be on disk, but it is in the page cache: `write(2)` precedes the reply.
 #[test]
 fn no_acknowledged_write_is_lost_to_a_kill_with_appendfsync_everysec() {
     kill_again_and_again("everysec", KILLS);
@@ -56,8 +56,8 @@ fn kill_again_and_again(policy: &str, kills: u64) {
         let writers: Vec<_> = (0..WRITERS)
             .map(|writer| {
                 let (report, from) = (report.clone(), last[writer]);
-                // Connected before its thread runs: a thread that starts late would connect to the next server, and
-                // write until that one is killed, which is never.
+                // Connect before spawning. A late thread would connect to the restarted server and never
+                // finish.
                 let mut client = server.client();
                 thread::spawn(move || write_until_killed(&mut client, writer, from, &report))
             })
@@ -75,9 +75,9 @@ fn kill_again_and_again(policy: &str, kills: u64) {
         for (writer, handle) in writers.into_iter().enumerate() {
             let acknowledged = handle.join().expect("the writer");
             last[writer] = increments(writer, 0).map(|command| server.client().integer(&command));
-            // One write may have been done and not answered.
+            // One write may have been executed without a reply.
             let kept =
-                acknowledged.iter().zip(last[writer]).all(|(told, found)| matches!(found - told, 0 | 1));
+                acknowledged.iter().zip(last[writer]).all(|(acked, found)| matches!(found - acked, 0 | 1));
             assert!(kept, "round {round}: {:?} is there, {acknowledged:?} was acknowledged", last[writer]);
         }
     }

@@ -1,5 +1,5 @@
-//! Files that a node replaces, on a disk that takes only the beginning of the new one: the old one stays as it was, nothing else
-//! is left, and it works once there is room. (`aof_life.rs` has the append-only file.)
+//! Replacing a file on a full disk: the old file is unchanged, no temporary file remains, and a retry
+//! succeeds once there is space. (`aof_life.rs` covers the append-only file.)
 #![cfg(target_os = "linux")]
 
 use std::collections::BTreeMap;
@@ -10,7 +10,8 @@ use system::compare::alike;
 use system::reply::ok;
 use system::{Server, wait};
 
-/// Gives the server a configuration file, which has to come first, and a file of users. `$6` is its folder.
+/// Creates an ACL file and a configuration file, which must be the first argument. `$6` is the server's
+/// folder.
 const FILES: &str = "touch \"$6/redis.conf\" \"$6/users.acl\"\nset -- \"$6/redis.conf\" \"$@\"";
 
 fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
@@ -38,7 +39,7 @@ fn a_file_is_replaced_whole_or_not_at_all() {
         let before = files(server.dir());
         server.limit_files(Some(20));
         let refusals = change(2);
-        // The thread for the disk removes a temporary file while the error is on its way to the client.
+        // The disk thread deletes the temporary file concurrently with the error reply.
         wait::until("no temporary file to be left", || files(server.dir()).keys().eq(before.keys()));
         assert!(files(server.dir()) == before, "{kind:?}: a file has changed");
         server.limit_files(None);

@@ -1,4 +1,4 @@
-//! What servers keep in files, through restarts, crashes and full disks.
+//! Persistence across restarts, crashes and full disks.
 
 mod aof_life;
 mod crashes;

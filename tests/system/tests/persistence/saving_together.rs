@@ -1,16 +1,16 @@
-//! The replies to commands that save, delete or read a file while another is being written. Real Redis is the judge.
+//! The replies to commands that save, delete or read a file during a background save, compared with Redis.
 
 use core_types::Frame;
 use system::compare::alike;
 use system::topology::together;
 use system::{Kind, Server, wait, words};
 
-/// What is running: the command that has begun it, and the field of `INFO` that says so.
+/// The command that starts a background job, and the `INFO` field that shows it is running.
 const RUNNING: [(&str, &str); 4] = [
     ("BGSAVE", "rdb_bgsave_in_progress"),
     ("BGREWRITEAOF", "aof_rewrite_in_progress"),
     ("CONFIG SET appendonly yes", "aof_rewrite_in_progress"),
-    // A replica that takes all data.
+    // A replica requests a full sync.
     ("PSYNC ? -1", "rdb_bgsave_in_progress"),
 ];
 
@@ -25,7 +25,7 @@ const ASKED: [&str; 8] = [
     "SHUTDOWN",
 ];
 
-/// What is said to `asked` while a job runs.
+/// The reply to `asked` while a job is running.
 fn reply_during(kind: Kind, (running, field): (&str, &str), asked: &str) -> String {
     let server = Server::start(kind, &[]);
     let mut client = server.client();
@@ -46,7 +46,7 @@ fn reply_during(kind: Kind, (running, field): (&str, &str), asked: &str) -> Stri
 }
 
 #[test]
-fn a_command_on_a_file_during_another_gets_the_reply_of_redis() {
+fn commands_during_a_background_save_get_the_same_replies_as_in_redis() {
     for running in RUNNING {
         alike(|kind| {
             together(ASKED, |asked| {

@@ -1,5 +1,5 @@
-//! RDB files of living servers: when they are saved, what is in them while clients write, what clients hear
-//! while one is loaded. Each is tried on both kinds of server.
+//! RDB files: when they are saved, their consistency under load, and the replies during loading. Each case is
+//! tested on both kinds of server.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -9,7 +9,7 @@ use system::reply::error;
 use system::{Client, Server, ask, both, wait};
 
 #[test]
-fn a_save_point_saves_when_changes_and_time_have_come_together() {
+fn a_save_point_needs_both_its_changes_and_its_time() {
     for kind in both() {
         let mut server = Server::start(kind, &["--save", "1", "3"]);
         let mut client = server.client();
@@ -26,7 +26,7 @@ fn a_save_point_saves_when_changes_and_time_have_come_together() {
             client.info("rdb_changes_since_last_save") == "0" && client.info("rdb_bgsave_in_progress") == "0"
         });
         assert_eq!(client.info("rdb_last_bgsave_status"), "ok", "{kind:?}");
-        // What came after is not in it.
+        // A write after the save is lost by a restart.
         client.run("SET d 4");
         server.restart();
         assert_eq!(server.run("DBSIZE"), Frame::Integer(3), "{kind:?}");
@@ -34,10 +34,10 @@ fn a_save_point_saves_when_changes_and_time_have_come_together() {
     }
 }
 
-/// Keys of each writer. Many, so that the snapshot is under way for a while.
+/// Key pairs per writer. There are many, so that the snapshot takes a while.
 const PAIRS: u64 = 500;
 
-/// Counts up pairs of keys, both by the same step, until told to stop.
+/// Increments both keys of each pair in a transaction, until `stop` is set.
 fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
     let mut client = Client::connect(port).expect("a connection");
     for number in (0..PAIRS).cycle() {
@@ -50,7 +50,7 @@ fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
 }
 
 #[test]
-fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
+fn a_snapshot_under_load_is_consistent_and_loads_in_both_servers() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         server.run("DEBUG POPULATE 30000 filler 100");
@@ -93,9 +93,9 @@ fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
 }
 
 #[test]
-fn while_a_file_is_loaded_clients_hear_that() {
+fn clients_get_a_loading_error_during_loading() {
     for kind in both() {
-        // The file takes a minute, until the test takes the delay away.
+        // Loading would take a minute, until the test removes the delay.
         let slow = ["--key-load-delay", "6000", "--loading-process-events-interval-bytes", "1024"];
         let mut server = Server::start(kind, &slow);
         server.ok("DEBUG POPULATE 10000 key 100");
@@ -103,7 +103,7 @@ fn while_a_file_is_loaded_clients_hear_that() {
         server.relaunch();
         let refused = wait::find("an answer", || ask(server.port(), "GET key:0"));
         assert_eq!(refused, error("LOADING Redis is loading the dataset in memory"), "{kind:?}");
-        // These are answered all the same.
+        // `INFO` and `CONFIG` work during loading.
         assert_eq!(server.info("loading"), "1", "{kind:?}");
         server.configure("key-load-delay", "0");
         server.wait_for_info("loading", "0");
@@ -123,11 +123,11 @@ fn debug_reload_goes_through_the_file() {
         client.ok("DEBUG RELOAD");
         assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?}");
         assert!(server.dir().join("dump.rdb").exists(), "{kind:?}");
-        // What is loaded is what is in the file, not what is in memory.
+        // `NOSAVE` loads the file, and discards the newer write.
         client.run("SET c 3");
         client.ok("DEBUG RELOAD NOSAVE");
         assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?}");
-        // A file that cannot be read is an error, and one that cannot be written, too.
+        // A missing file is an error, and so is an unwritable one.
         std::fs::remove_file(server.dir().join("dump.rdb")).expect("the file");
         let reply = client.run("DEBUG RELOAD NOSAVE");
         assert_eq!(reply, error("ERR Error trying to load the RDB dump"), "{kind:?}");
@@ -138,13 +138,13 @@ fn debug_reload_goes_through_the_file() {
     }
 }
 
-/// What was begun and finds no room is deleted at once: it is in the way of the next attempt, and of everybody else.
+/// A partial snapshot is deleted at once, to free the space for the next attempt and for other programs.
 #[test]
 #[cfg(target_os = "linux")]
-fn a_snapshot_that_finds_no_room_leaves_nothing_behind() {
+fn a_snapshot_on_a_full_disk_leaves_no_temporary_file() {
     for kind in both() {
         let server = Server::start_in_shell(kind, "", &[]);
-        // Nothing that could be compressed.
+        // Use incompressible data.
         let mut rng = core_types::Rng::new(1);
         let value: Vec<u8> = (0..1 << 20).map(|_| rng.next_u64() as u8).collect();
         let mut client = server.client();

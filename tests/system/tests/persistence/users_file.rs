@@ -1,10 +1,10 @@
-//! The file of users: what `ACL LOAD` makes of it, a start makes too, and both as in real Redis.
+//! The ACL file is parsed the same way by `ACL LOAD`, at startup, and by Redis.
 
 use core_types::Frame;
 use system::Server;
 use system::compare::alike;
 
-/// Files, as editors, templates and people leave them behind.
+/// Files with the quirks that editors, templates and people produce.
 const FILES: [&[u8]; 18] = [
     b"user bob on >pw ~a* +get",
     b"\n  user bob on >pw ~a* +get \t \r\n\n",
@@ -37,7 +37,7 @@ fn generated_passwords_have_the_requested_length_and_differ() {
 }
 
 #[test]
-fn a_start_and_acl_load_make_the_same_of_a_file() {
+fn startup_and_acl_load_parse_a_file_alike() {
     alike(|kind| {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let path = folder.path().join("users.acl");
@@ -48,20 +48,20 @@ fn a_start_and_acl_load_make_the_same_of_a_file() {
             std::fs::write(&path, b"").expect("the file is written");
             let mut server = Server::start(kind, &flags);
             std::fs::write(&path, text).expect("the file is written");
-            // The connection outlives this: its user is `default`.
+            // This connection survives `ACL LOAD`, because its user is `default`.
             let mut client = server.client();
             let loaded = client.run("ACL LOAD");
             let users = client.run("ACL LIST");
             if let Frame::Error(_) = loaded {
                 server.relaunch();
-                assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}: {name}");
+                assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}: {name}");
             } else {
                 server.restart();
                 let mut client = server.client();
                 client.run("AUTH default pw");
                 assert_eq!(client.run("ACL LIST"), users, "{kind:?}: {name}");
             }
-            // An error names the file, and each server has its own.
+            // Mask the path, which differs between the servers.
             replies.push((name.into_owned(), format!("{loaded:?}").replace(flags[1], "<file>"), users));
         }
         replies

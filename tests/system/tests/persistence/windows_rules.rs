@@ -1,6 +1,8 @@
-//! Each file that a node writes, under the rules of Windows for syncing, truncating, locking, renaming and deleting.
+//! Each file that a node writes, under the rules of Windows for syncing, truncating, locking, renaming and
+//! deleting.
 //!
-//! `windows_rules.c` has the rules. It is preloaded into the node, and aborts it at the first call that breaks one.
+//! `windows_rules.c` has the rules. It is preloaded into the node, and aborts it at the first call that
+//! breaks one.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use std::path::PathBuf;
@@ -102,7 +104,7 @@ fn the_append_only_file_is_rewritten_and_truncated() {
     server.ok("CONFIG REWRITE");
     server.ok("SET before 1");
 
-    // After a restart the file is reopened. A write that fits only in part is then cut off again.
+    // After a restart the file is reopened, and a partial write must still be truncated.
     server.restart();
     server.limit_files(Some(100));
     server.client().send_command(&["SET", "large", &"x".repeat(200)]).expect("it is sent");

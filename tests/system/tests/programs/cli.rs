@@ -1,4 +1,4 @@
-//! `ha-cli` beside `redis-cli`, on the same server.
+//! Compares `ha-cli` with `redis-cli` on the same server.
 
 use std::io::Write;
 use std::path::Path;
@@ -7,17 +7,17 @@ use std::process::{Command, Stdio};
 use core_types::Frame;
 use system::{Kind, Server, bounded, free_port, ha_cli, redis_or_skip, redis_tool_or_skip, skipped, wait};
 
-/// What a program prints and how it ends, with `input` on its standard input.
+/// Runs a program with `input`. Returns its standard output, its standard error, and whether it succeeded.
 fn run(program: &Path, args: &[&str], input: &str) -> (String, String, bool) {
     let mut child = bounded::spawn(Command::new(program).args(args).env_remove("REDISCLI_AUTH"));
-    // It may well not read: then it has hung up.
+    // The program may exit without reading its input.
     let _ = child.stdin.take().expect("a pipe").write_all(input.as_bytes());
     let output = bounded::end_of(child);
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (text(&output.stdout), text(&output.stderr), output.status.success())
 }
 
-/// Both programs with the same words; `setup` comes first, in its own connection.
+/// Checks that both programs behave the same in each case. `setup` runs before each, on other connections.
 fn assert_same(server: &Server, real: &Path, setup: &[&str], cases: &[(&[&str], &str)]) {
     let port = server.port_text();
     let mut differences = String::new();
@@ -100,7 +100,7 @@ fn output_is_that_of_redis_cli() {
     );
 }
 
-/// At a terminal, which the program `script` plays. All keys come at once, as from the clipboard.
+/// The program `script` provides a terminal. All keys arrive at once, as in a paste.
 #[test]
 fn pasted_lines_are_commands() {
     let server = Server::start(Kind::Ours, &[]);
@@ -118,7 +118,7 @@ fn pasted_lines_are_commands() {
 }
 
 #[test]
-fn replies_of_all_types() {
+fn replies_of_all_types_are_printed_as_by_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let Some(server) = redis_or_skip(&[]) else {
         return;
@@ -135,7 +135,7 @@ fn replies_of_all_types() {
     }
     let cases: Vec<(&[&str], &str)> = cases.iter().map(|(args, input)| (args.as_slice(), *input)).collect();
     assert_same(&server, &real, &[], &cases);
-    // redis-cli knows no big numbers and stops at attributes.
+    // redis-cli does not support big numbers or attributes.
     let port = server.port_text();
     let shown =
         |kind: &str| run(&ha_cli(), &["-p", &port, "-3", "--no-raw", "DEBUG", "PROTOCOL", kind], "").0;
@@ -144,7 +144,7 @@ fn replies_of_all_types() {
 }
 
 #[test]
-fn uris_and_sockets_lead_to_a_server() {
+fn uris_and_unix_sockets_work_as_in_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let Some(server) = redis_or_skip(&["--unixsocket", "s"]) else {
         return;
@@ -196,7 +196,7 @@ fn messages_are_shown_as_they_come() {
         let shown = [&ha_cli(), &real].map(|program| {
             let child = bounded::spawn(Command::new(program).args(["-p", &port]).args(args).args(["a", "b"]));
             let mut client = server.client();
-            // Both channels have a listener.
+            // Wait until both channels have a subscriber.
             wait::until("two subscriptions", || {
                 let receivers = ["a", "b"].map(|channel| client.call(&["PUBLISH", channel, "hello"]));
                 receivers.iter().all(|count| *count == core_types::Frame::Integer(1))
@@ -220,7 +220,7 @@ fn redirections_are_followed_and_learnt() {
     low.meet(&high);
     low.wait_for_state("ok");
     high.wait_for_state("ok");
-    // foo 12182, bar 5061, hello 866
+    // The slots are: foo 12182, bar 5061, hello 866.
     let script = "SET foo 1\nGET foo\nMGET foo bar\nCLUSTER KEYSLOT foo\n";
     for style in ["--no-raw", "--raw"] {
         assert_same(&low, &real, &[], &[(&["-c", style], script), (&["-c", style, "GET", "foo"], "")]);
@@ -230,25 +230,24 @@ fn redirections_are_followed_and_learnt() {
         run(&ha_cli(), &["-c", "--no-raw", "-p", &port], "GET foo\nGET bar\nGET foo\nGET bar\nGET hello\n");
     let redirections = shown.lines().filter(|line| line.starts_with("->")).count();
     assert_eq!(redirections, 1, "after the first one it knows the way:\n{shown}");
-    // A slot that moves: ASK is for one command only.
+    // During a migration, ASK applies to one command only.
     let slot = "12182";
     low.run(&format!("CLUSTER SETSLOT {slot} IMPORTING {}", high.member_id()));
     high.run(&format!("CLUSTER SETSLOT {slot} MIGRATING {}", low.member_id()));
     let (shown, _, _) =
         run(&ha_cli(), &["-c", "--no-raw", "-p", &high.port_text()], "GET {foo}new\nGET foo\n");
     let expected = format!("-> Redirected to slot [{slot}] located at 127.0.0.1:{port}\n(nil)\n\"1\"\n");
-    // `foo` is found where it was: at the other one again.
+    // `foo` has not moved, so its command goes back to the source.
     let tail = format!("-> Redirected to slot [{slot}] located at 127.0.0.1:{}\n", high.port());
     assert_eq!(shown.replace(&tail, ""), expected);
-    // Within a transaction nothing is followed: the command would run outside of it.
+    // Redirections are not followed in a transaction, or the command would run outside of it.
     let (shown, _, _) = run(&ha_cli(), &["-c", "-p", &port], "MULTI\nGET {a}\nSET b{foo} 1\nEXEC\n");
     assert!(shown.contains("MOVED") && shown.contains("EXECABORT") || shown.contains("ASK"), "{shown}");
 }
 
 #[test]
-fn passwords_and_users_are_given() {
+fn authentication_works_as_in_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
-    // Our server's readiness is known by its NOAUTH.
     let server = Server::start(Kind::Ours, &["--requirepass", "secret"]);
     assert_same(
         &server,
@@ -266,33 +265,33 @@ fn passwords_and_users_are_given() {
 }
 
 #[test]
-fn a_server_that_is_not_there() {
+fn a_refused_connection_is_reported_as_by_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let port = free_port().to_string();
     let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &["-p", &port, "PING"], ""));
     assert_eq!(ours, theirs);
 }
 
-/// The answer to `SHUTDOWN` is the connection's end, and that is no error; a refusal is an answer like others.
+/// A successful `SHUTDOWN` closes the connection, which is not an error. A refusal is an ordinary reply.
 #[test]
-fn a_server_is_shut_down() {
+fn shutdown_is_handled_as_by_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
-    let ways: [(&[&str], &str); 4] = [
+    let cases: [(&[&str], &str); 4] = [
         (&["SHUTDOWN", "NOSAVE"], ""),
         (&["-c", "shutdown"], ""),
         (&[], "PING\nSHUTDOWN NOSAVE\n"),
         (&["SHUTDOWN", "later"], ""),
     ];
-    for (words, input) in ways {
+    for (args, input) in cases {
         let [ours, theirs] = [&ha_cli(), &real].map(|program| {
             let mut server = Server::start(Kind::Ours, &[]);
             let port = server.port_text();
-            let output = run(program, &[&["-p", &port], words].concat(), input);
-            let refused = words.contains(&"later");
+            let output = run(program, &[&["-p", &port], args].concat(), input);
+            let refused = args.contains(&"later");
             wait::until("its end", || refused || !server.is_alive());
             assert_eq!(server.is_alive(), refused);
             output
         });
-        assert_eq!(ours, theirs, "{words:?}");
+        assert_eq!(ours, theirs, "{args:?}");
     }
 }

@@ -1,5 +1,5 @@
-//! Chapter 6 beside the programs that it describes: slots and keys as Redis sees them, servers as Twemproxy
-//! chooses them.
+//! Compares chapter 6 with real programs: slots and key positions with Redis, and key placement with
+//! Twemproxy.
 
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
@@ -45,14 +45,14 @@ fn every_command_of_redis_is_known_to_the_proxy() {
     for name in names.iter().filter(|name| !name.contains('|')) {
         let command = ArgsBuf::from_parts([name.as_bytes(), b"x", b"1", b"x", b"1"]);
         let asked = asks(&command.as_args());
-        // A debugging command of HyperLogLogs and the self-test: nobody's clients send them.
+        // The proxy omits only HyperLogLog's debugging commands, which no application sends.
         let debugging = ["pfdebug", "pfselftest"].contains(&name.as_str());
         assert_eq!(asked == Asks::Not(Refusal::Unknown), debugging, "{name}");
     }
 }
 
 #[test]
-fn keys_are_where_redis_finds_them() {
+fn key_positions_match_redis() {
     let Some(redis) = redis_or_skip(&[]) else { return };
     let lines = [
         "GET a",
@@ -102,19 +102,19 @@ fn keys_are_where_redis_finds_them() {
     for line in lines {
         let command = ArgsBuf::from_parts(line.split(' '));
         let args = command.as_args();
-        let places = match asks(&args) {
-            Asks::One(place) => vec![place],
-            Asks::Together(places) => places,
+        let indices = match asks(&args) {
+            Asks::One(index) => vec![index],
+            Asks::Together(indices) => indices,
             Asks::Each { step, .. } => (1..args.len()).step_by(step).collect(),
-            // With subcommands: not a proxy's everyday work.
+            // The proxy does not route commands with subcommands.
             Asks::Not(Refusal::NoKey) if line.starts_with("OBJECT") || line.starts_with("XGROUP") => continue,
             other => panic!("{line}: {other:?}"),
         };
-        let ours: Vec<&[u8]> = places.iter().map(|&place| &args[place]).collect();
+        let ours: Vec<&[u8]> = indices.iter().map(|&index| &args[index]).collect();
         let theirs = redis.run(&format!("COMMAND GETKEYS {line}"));
         let Frame::Array(theirs) = theirs else { panic!("{line}: {theirs:?}") };
         let mut theirs: Vec<&[u8]> = theirs.iter().filter_map(Frame::as_bytes).collect();
-        // Redis names the destination of some commands last; what counts is which keys.
+        // Redis lists the destination of some commands last, so ignore the order.
         let mut ours = ours;
         ours.sort_unstable();
         theirs.sort_unstable();
@@ -137,7 +137,7 @@ fn keys_are_where_redis_finds_them() {
     assert_eq!(asks(&each.as_args()), Asks::Each { join: Join::Sum, step: 1 });
 }
 
-/// A running Twemproxy; it ends when this is dropped.
+/// A running Twemproxy. Dropping it kills the process.
 struct Twemproxy(Child);
 
 impl Drop for Twemproxy {
@@ -148,7 +148,7 @@ impl Drop for Twemproxy {
 }
 
 #[test]
-fn keys_live_where_twemproxy_puts_them() {
+fn key_placement_matches_twemproxy() {
     let Some(program) = redis_tool_or_skip("nutcracker") else { return };
     let backends: Vec<Server> = (0..4).map(|_| Server::start(Kind::Ours, &[])).collect();
     let weights = [1, 1, 3, 2];

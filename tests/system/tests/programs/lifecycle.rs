@@ -1,4 +1,4 @@
-//! Starting and ending: what operators and other programs rely on.
+//! Startup and shutdown, as operators and other programs rely on them.
 
 use std::net::TcpListener;
 
@@ -19,7 +19,7 @@ fn output(child: Child) -> String {
 
 #[test]
 #[cfg(unix)]
-fn signals_end_it_in_order() {
+fn sigterm_and_sigint_shut_the_server_down_cleanly() {
     for (signal, name) in [("-TERM", "SIGTERM"), ("-INT", "SIGINT")] {
         let dir = tempfile::tempdir().expect("a directory");
         let pid_file = dir.path().join("pid");
@@ -50,10 +50,10 @@ fn signals_end_it_in_order() {
 
 #[test]
 #[cfg(unix)]
-fn a_closed_terminal_changes_nothing_and_a_refused_end_can_be_asked_for_again() {
+fn sighup_is_ignored_and_a_failed_shutdown_can_be_retried() {
     let mut server = Server::start(Kind::Ours, &["--save", "900 1"]);
     let (pid, dump) = (server.pid(), server.dir().join("dump.rdb"));
-    // No snapshot can take the place of a folder that is not empty.
+    // A non-empty folder at the snapshot's path makes the save fail.
     std::fs::create_dir_all(dump.join("full")).expect("a folder");
     bounded::signal(pid, "-HUP");
     bounded::signal(pid, "-TERM");
@@ -66,7 +66,7 @@ fn a_closed_terminal_changes_nothing_and_a_refused_end_can_be_asked_for_again() 
 }
 
 #[test]
-fn it_ends_with_its_parent_if_asked_to() {
+fn the_server_exits_with_its_parent_if_configured() {
     let port = free_port();
     let mut command = Command::new(Kind::Ours.program());
     command.args(["--port", &port.to_string()]).env("HA_EXIT_WITH_PARENT", "1");
@@ -77,7 +77,7 @@ fn it_ends_with_its_parent_if_asked_to() {
 }
 
 #[test]
-fn it_outlives_its_standard_input_otherwise() {
+fn by_default_the_server_outlives_its_standard_input() {
     let port = free_port();
     let mut child = start(&["--port", &port.to_string()]);
     drop(child.stdin.take());
@@ -89,14 +89,14 @@ fn it_outlives_its_standard_input_otherwise() {
 }
 
 #[test]
-fn shutdown_ends_it() {
+fn shutdown_stops_the_server() {
     let mut server = Server::start(Kind::Ours, &[]);
     server.shut_down("NOSAVE");
     server.wait_for_log("bye bye...");
 }
 
 #[test]
-fn a_taken_port_gets_the_words_of_redis() {
+fn a_port_in_use_gets_the_same_error_as_in_redis() {
     let Some(redis) = redis_tool_or_skip("redis-server") else {
         return;
     };

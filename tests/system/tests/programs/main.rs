@@ -1,4 +1,4 @@
-//! `ha-server`, `ha-cli` and `ha-proxy` as operators use them, beside the programs of Redis and Twemproxy.
+//! `ha-server`, `ha-cli` and `ha-proxy` as operators use them, compared with Redis and Twemproxy.
 
 mod cli;
 mod cli_cluster;

@@ -1,4 +1,4 @@
-//! Files that people bring from elsewhere: distributions, tutorials, editors of all kinds.
+//! Typical configuration files, such as those of distributions and tutorials.
 #![cfg(unix)]
 
 use std::io::{Read, Write};
@@ -13,11 +13,11 @@ fn ha_server() -> Command {
     Command::new(Kind::Ours.program())
 }
 
-/// A server in the background, by the file with its process id.
+/// A daemonized server, identified by the PID from its PID file.
 struct Daemon(String);
 
 impl Daemon {
-    /// Starts it; its first process must end at once and say nothing.
+    /// Starts the server. The parent process must exit at once, without output.
     fn start(args: &[&str], dir: &Path, port: u16) -> Daemon {
         let pid_file = dir.join("pid");
         let mut command = ha_server();
@@ -33,7 +33,7 @@ impl Daemon {
         let _ = Command::new("kill").args([signal, &self.0]).status();
     }
 
-    /// A process whose parent is gone is nobody's child, so its end shows in the table of processes.
+    /// A daemon is not our child, so probe it with signal 0.
     fn is_alive(&self) -> bool {
         Command::new("kill").args(["-0", &self.0]).output().is_ok_and(|output| output.status.success())
     }
@@ -85,7 +85,7 @@ fn the_sentinel_file_of_tutorials_starts_in_the_background() {
 }
 
 #[test]
-fn a_socket_in_the_file_system_serves_and_goes_with_the_server() {
+fn a_unix_socket_serves_and_is_removed_at_shutdown() {
     let dir = tempfile::tempdir().expect("a directory");
     let socket = dir.path().join("socket");
     let mut command = ha_server();
@@ -104,7 +104,7 @@ fn a_socket_in_the_file_system_serves_and_goes_with_the_server() {
 }
 
 #[test]
-fn what_cannot_be_used_is_refused_at_the_start() {
+fn unusable_paths_abort_startup() {
     for (flag, why) in [
         ("--logfile", "Can't open the log file '/nowhere/at/all': No such file or directory"),
         ("--dir", "Can't chdir to '/nowhere/at/all': No such file or directory"),

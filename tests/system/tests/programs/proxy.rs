@@ -1,4 +1,4 @@
-//! `ha-proxy` in front of real processes, and beside Twemproxy.
+//! `ha-proxy` in front of real processes, and compared with Twemproxy.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ fn ports(servers: &[Server]) -> Vec<u16> {
 #[test]
 fn three_servers_look_like_one() {
     let servers = servers(3);
-    // Not fnv1a_64: names that differ in their last character alone lie close together on its ring.
+    // Avoid fnv1a_64, which puts keys that differ only in their last character close together on the ring.
     let settings = [("hash", "md5"), ("hash_tag", "{}")];
     let proxy = Proxy::start(ProxyKind::Ours, &settings, &ports(&servers));
     let mut client = proxy.client();
@@ -40,7 +40,8 @@ fn three_servers_look_like_one() {
     let pairs: Vec<String> = (0..50).map(|n| format!("new:{n} {n}")).collect();
     client.ok(&format!("MSET {}", pairs.join(" ")));
     assert_eq!(client.run("GET new:49"), bulk("49"));
-    // Keys that must meet share a tag; those that do not meet are refused, and the connection lives.
+    // A multi-key command works if its keys share a hash tag. Otherwise it may be refused, but the connection
+    // stays open.
     client.run("SADD {a}one x y");
     client.run("SADD {a}two y z");
     assert_eq!(client.run("SINTER {a}one {a}two"), Frame::Array(vec![bulk("y")]));
@@ -64,7 +65,7 @@ fn a_server_that_dies_is_ejected_and_taken_back() {
         })
         .expect("some key lives at the first server");
     servers[0].kill();
-    // One answer tells that the server is gone; then the key lives elsewhere.
+    // The first request fails and ejects the server. The key then maps to the other one.
     let reply = client.run(&format!("GET {key}"));
     assert!(matches!(&reply, Frame::Error(text) if text.contains("failed")), "{reply:?}");
     wait::until("a write to the other server", || client.run(&format!("SET {key} 2")) == ok());
@@ -107,7 +108,7 @@ fn a_server_that_is_out_of_memory_is_ejected_as_by_twemproxy() {
 
 #[test]
 #[cfg(unix)]
-fn the_signals_for_twemproxy_s_log_do_not_stop_it() {
+fn twemproxy_logging_signals_do_not_stop_the_proxy() {
     let servers = servers(1);
     for kind in both_kinds() {
         let proxy = Proxy::start(kind, &[], &ports(&servers));
@@ -142,9 +143,9 @@ fn a_client_that_does_not_read_is_closed_and_the_others_are_served() {
     assert_eq!(other.integer("STRLEN big"), 1 << 20);
 }
 
-/// Either finds what the other has written. (How each hash and distribution places keys is compared in `distribution.rs`.)
+/// Each proxy reads what the other has written. (`distribution.rs` compares all hashes and distributions.)
 #[test]
-fn twemproxy_may_stand_beside_it() {
+fn our_proxy_and_twemproxy_can_share_servers() {
     if redis_tool_or_skip("nutcracker").is_none() {
         return;
     }
@@ -164,8 +165,8 @@ fn twemproxy_may_stand_beside_it() {
     }
 }
 
-/// redis-rs, in both protocols and with what it says of itself; other clients' first words are played to the proxy in
-/// `solutions/proxy/tests`.
+/// Uses redis-rs with its own handshake, in both protocols. `solutions/proxy/tests` replays the handshakes of
+/// other clients.
 #[test]
 fn a_client_library_works_with_its_default_settings() {
     let servers = servers(2);

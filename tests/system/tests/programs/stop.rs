@@ -1,4 +1,4 @@
-//! `ha-server --stop` ends what its shell has started, and nothing else.
+//! `ha-server --stop` stops only the servers that its shell has started.
 
 #![cfg(unix)]
 
@@ -6,7 +6,7 @@ use std::process::Command;
 
 use system::{Kind, Server, free_port, ha_cli, redis_tool};
 
-/// Starts two servers, pauses the first and then stops them, twice.
+/// Starts two servers, suspends the first, and then runs `--stop` twice.
 const SESSION: &str = r#"
 "$1" --port $3 > /dev/null 2>&1 &
 paused=$!
@@ -19,7 +19,7 @@ kill -STOP $paused
 "#;
 
 #[test]
-fn servers_of_one_shell_end_and_others_go_on() {
+fn stop_affects_only_the_servers_of_its_own_shell() {
     let mut neighbour = Server::start(Kind::Ours, &[]);
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path().join("Ann O'Hara's \"labs\"");

@@ -1,11 +1,11 @@
-//! `ha-cli`'s ways to look at a server beside `redis-cli`'s, on the same data, on a server of ours and on a real one.
+//! Compares the inspection tools of `ha-cli` and `redis-cli` on the same data, on both kinds of server.
 
 use std::path::Path;
 use std::process::Command;
 
 use system::{Kind, Server, bounded, ha_cli, redis_tool_or_skip};
 
-/// What a program prints, and whether it ended well.
+/// Returns a program's output, and whether it succeeded.
 fn run(program: &Path, server: &Server, args: &[&str]) -> (String, bool) {
     let mut command = Command::new(program);
     command.args(["-p", &server.port_text()]).args(args).env_remove("REDISCLI_AUTH");
@@ -32,14 +32,14 @@ fn fill(server: &Server) {
 }
 
 #[test]
-fn the_same_is_found_as_by_redis_cli() {
+fn key_scans_match_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     for kind in [Kind::Ours, Kind::Redis] {
-        // Counters fall at each full minute of the clock, which may come between the two programs.
+        // Disable the LFU decay, which could happen between the two programs' runs.
         let server = Server::start(kind, &["--maxmemory-policy", "allkeys-lfu", "--lfu-decay-time", "0"]);
         fill(&server);
         server.client().run_all(vec!["GET plain:77".to_owned(); 500]);
-        let ways: [&[&str]; 7] = [
+        let cases: [&[&str]; 7] = [
             &["--bigkeys"],
             &["--bigkeys", "--pattern", "plain:1*"],
             &["--memkeys"],
@@ -48,16 +48,16 @@ fn the_same_is_found_as_by_redis_cli() {
             &["--scan"],
             &["--scan", "--pattern", "list:*"],
         ];
-        for way in ways {
-            let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &server, way));
-            // Nobody has a stream, and the kinds without a key come in an order of chance from redis-cli.
+        for args in cases {
+            let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &server, args));
+            // Sort the lines, because redis-cli lists the types without keys in random order.
             let sorted = |text: &str| {
                 let mut lines: Vec<String> = text.lines().map(str::to_string).collect();
                 lines.sort();
                 lines
             };
-            assert_eq!(sorted(&ours.0), sorted(&theirs.0), "{kind:?} {way:?}");
-            assert_eq!(ours.1, theirs.1, "{kind:?} {way:?}");
+            assert_eq!(sorted(&ours.0), sorted(&theirs.0), "{kind:?} {args:?}");
+            assert_eq!(ours.1, theirs.1, "{kind:?} {args:?}");
         }
         let (found, _) = run(&ha_cli(), &server, &["--hotkeys"]);
         let hottest = found.lines().find(|line| line.starts_with("hot key found")).expect("a hot key");
@@ -66,7 +66,7 @@ fn the_same_is_found_as_by_redis_cli() {
 }
 
 #[test]
-fn without_a_policy_that_counts_hot_keys_are_refused_as_by_redis_cli() {
+fn hotkeys_without_an_lfu_policy_fails_as_in_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     server.run("SET k v");
@@ -76,10 +76,10 @@ fn without_a_policy_that_counts_hot_keys_are_refused_as_by_redis_cli() {
 }
 
 #[test]
-fn a_measurement_into_a_pipe_is_one_line_of_numbers() {
+fn latency_into_a_pipe_prints_one_line_of_numbers() {
     let server = Server::start(Kind::Ours, &[]);
-    let (line, well) = run(&ha_cli(), &server, &["--latency", "-i", "0.2"]);
+    let (line, succeeded) = run(&ha_cli(), &server, &["--latency", "-i", "0.2"]);
     let numbers: Vec<f64> = line.split_whitespace().map(|word| word.parse().expect("a number")).collect();
-    let [least, most, average, count] = numbers[..] else { panic!("{line:?}") };
-    assert!(well && least <= average && average <= most && count >= 1.0, "{line:?}");
+    let [min, max, average, count] = numbers[..] else { panic!("{line:?}") };
+    assert!(succeeded && min <= average && average <= max && count >= 1.0, "{line:?}");
 }

@@ -1,4 +1,4 @@
-//! What `ha-proxy` accepts in a file of Twemproxy's, beside Twemproxy itself.
+//! `ha-proxy` accepts and rejects the same configuration files as Twemproxy.
 
 use std::process::Command;
 
@@ -63,7 +63,7 @@ Timeout: 400
 unknown: 1
 "#;
 
-/// Whole files: where quotes, line ends and marks may stand.
+/// Whole files, with variations of quotes, line ends and byte order marks.
 const FILES: [&str; 14] = [
     "alpha:\n  listen: 127.0.0.1:22121\n  redis: true\n  servers:\n   - 127.0.0.1:7000:1\n",
     "alpha:\n  listen: 127.0.0.1:22121\n  redis: true\n  servers:\n   - 127.0.0.1:7000:1",
@@ -82,7 +82,7 @@ const FILES: [&str; 14] = [
 ];
 
 #[test]
-fn files_of_twemproxy_are_accepted_as_it_accepts_them() {
+fn the_same_config_files_are_accepted_as_by_twemproxy() {
     let Some(nutcracker) = redis_tool_or_skip("nutcracker") else {
         return;
     };

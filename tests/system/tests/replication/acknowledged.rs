@@ -1,4 +1,4 @@
-//! What a master knows about its replicas' progress: `WAIT`, and writes that want replicas.
+//! Features that depend on replica acknowledgements: `WAIT` and `min-replicas-to-write`.
 
 use core_types::Frame;
 use system::reply::{error, ok};
@@ -6,10 +6,10 @@ use system::topology::{QUIET, each_pair, follow, follow_by_cable, settle, togeth
 use system::{Kind, Server, both, newer_or_skip, wait};
 
 const ONE: Frame = Frame::Integer(1);
-const NOBODY: Frame = Frame::Integer(0);
+const ZERO: Frame = Frame::Integer(0);
 
 #[test]
-fn wait_counts_the_replicas_that_have_it() {
+fn wait_counts_the_replicas_that_have_the_write() {
     each_pair(|master, replica| {
         let (master, near) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         let far = Server::start(replica, &QUIET);
@@ -30,9 +30,9 @@ fn wait_counts_the_replicas_that_have_it() {
         client.run("SET k x");
         client.run("WAIT 2 0");
         let Frame::Array(replies) = client.run("EXEC") else { panic!("it runs") };
-        assert_eq!(replies[1], NOBODY, "a transaction waits for nobody");
+        assert_eq!(replies[1], ZERO, "a transaction waits for nobody");
 
-        // It waits for the far one, and hears of it.
+        // `WAIT` blocks until the stalled replica acknowledges.
         let waiting = b"SET k y\r\nWAIT 2 0\r\n";
         client.send(waiting).expect("it is sent");
         assert_eq!(client.next_reply().expect("the SET is answered"), ok());
@@ -43,7 +43,7 @@ fn wait_counts_the_replicas_that_have_it() {
     });
 }
 
-/// Chapter 2 says this. Since Redis 7.2, `WAIT` does not cover what a client has only read.
+/// Since Redis 7.2, `WAIT` does not cover what a client has only read (see chapter 2).
 #[test]
 fn wait_after_a_read_covers_it_in_redis_7_0_but_not_in_newer_servers() {
     together(both().into_iter().chain(newer_or_skip()), |&kind| {
@@ -56,12 +56,12 @@ fn wait_after_a_read_covers_it_in_redis_7_0_but_not_in_newer_servers() {
         let mut reader = master.client();
         assert_eq!(reader.text("GET k"), "new");
         let covers_reads = matches!(kind, Kind::Ours | Kind::Redis);
-        assert_eq!(reader.run("WAIT 1 100"), if covers_reads { NOBODY } else { ONE });
+        assert_eq!(reader.run("WAIT 1 100"), if covers_reads { ZERO } else { ONE });
         assert_eq!(replica.run("GET k"), Frame::Null);
 
-        // A write of its own covers everything before it, in every version.
+        // In every version, a client's own write covers everything before it.
         reader.ok("SET marker 1");
-        assert_eq!(reader.run("WAIT 1 100"), NOBODY);
+        assert_eq!(reader.run("WAIT 1 100"), ZERO);
         cable.repair();
         assert_eq!(reader.run("WAIT 1 0"), ONE);
         assert_eq!(replica.text("GET k"), "new");
@@ -126,7 +126,7 @@ fn writes_are_refused_while_too_few_replicas_are_good() {
         assert_eq!(client.run("GET nokey"), Frame::Null, "reads go on");
         cable.repair();
         wait::until("a write", || client.run("SET k x") == ok());
-        // A write from a replica's master is no client's write: the gate is the master's.
+        // The setting does not apply to writes that a replica receives from its master.
         replica.run("CONFIG SET min-replicas-to-write 1");
         client.run("SET k y");
         assert_eq!(client.run("WAIT 1 0"), ONE);

@@ -1,11 +1,11 @@
 //! A replica equals its master after a random write load over all types, real Redis on either side.
 //!
-//! Two connections write at once; the full synchronisation begins and ends in the middle of it. Then both
-//! servers are read key by key, each with the commands of its type, and compared.
+//! Two connections write concurrently, and the full sync happens in the middle of that. Both servers are then
+//! read key by key and compared.
 //!
-//! - `HA_LOAD_OPS`: how many commands and transactions at least (a few seconds' worth by default).
-//! - `HA_LOAD_SEED`: where the randomness comes from. With two writers a run does not replay exactly, but
-//!   the kinds of commands are the same.
+//! - `HA_LOAD_OPS`: the minimum number of commands and transactions (a few seconds' worth by default).
+//! - `HA_LOAD_SEED`: the random seed. With two writers a run does not replay exactly, but the kinds of
+//!   commands are the same.
 
 mod load;
 
@@ -18,22 +18,22 @@ use system::topology::each_pair;
 use system::{Kind, Server, data, setting, wait};
 
 /// Commands in one pipeline of a writer.
-const AT_ONCE: usize = 50;
+const PIPELINE: usize = 50;
 
-/// Writes in pipelines until it is told to stop.
+/// Writes in pipelines until `stop` is set.
 fn write(master: &Server, mut load: Load, done: &AtomicU64, stop: &AtomicBool) -> Refused {
     let mut client = master.client();
     let mut refused = Refused::default();
     while !stop.load(Ordering::Relaxed) {
-        let commands: Vec<_> = (0..AT_ONCE).flat_map(|_| load.next()).collect();
+        let commands: Vec<_> = (0..PIPELINE).flat_map(|_| load.next()).collect();
         let replies = client.pipeline(&commands);
         refused.note(&commands, &replies);
-        done.fetch_add(AT_ONCE as u64, Ordering::Relaxed);
+        done.fetch_add(PIPELINE as u64, Ordering::Relaxed);
     }
     refused
 }
 
-/// Writes to a master of one kind, with a replica of another kind from the first third on.
+/// Writes to a master, and attaches a replica after a third of the load.
 fn equal_after_load(master: Kind, replica: Kind) {
     let (operations, seed) = (setting("HA_LOAD_OPS", 30_000), setting("HA_LOAD_SEED", 1));
     let master = Server::start(master, &[]);
@@ -44,11 +44,11 @@ fn equal_after_load(master: Kind, replica: Kind) {
             let (master, done, stop) = (&master, &done, &stop);
             scope.spawn(move || write(master, Load::new(seed), done, stop))
         });
-        // No end of patience as long as they write: a minute's worth of load may take a minute.
+        // There is no timeout while the writers run, because a long load takes a long time.
         let wait_for = |count: u64| {
             let reached = || done.load(Ordering::Relaxed) >= count;
             let ended = || writers.iter().any(|writer| writer.is_finished());
-            while wait::find_within(wait::PATIENCE, || (reached() || ended()).then_some(())).is_none() {}
+            while wait::find_within(wait::TIMEOUT, || (reached() || ended()).then_some(())).is_none() {}
         };
         wait_for(operations / 3);
         let replica = Server::start_replica(replica, &master, &[]);
@@ -64,7 +64,7 @@ fn equal_after_load(master: Kind, replica: Kind) {
     data::assert_equal(&expected, &data::read(&replica));
 }
 
-/// Reads a master that nobody writes to any more, once the keys that were to live for a moment are gone.
+/// Reads an idle master, once its short-lived keys have expired.
 fn read_when_settled(master: &Server) -> data::Contents {
     // The load's keys live for less than a second, or for hours.
     let soon = master.client().number("server_time_usec") as i64 / 1000 + 1_000_000;
@@ -74,7 +74,7 @@ fn read_when_settled(master: &Server) -> data::Contents {
     })
 }
 
-/// A comparison of nothing would prove nothing: every type is there, in several databases, some of it with an expiry.
+/// Guards against a trivial comparison: all types must be present, in several databases, some with a TTL.
 fn assert_varied(contents: &data::Contents) {
     for kind in ["string", "list", "hash", "set", "zset"] {
         assert!(contents.values().filter(|value| value.kind == kind).count() >= 10, "too few of type {kind}");

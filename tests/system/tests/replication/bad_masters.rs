@@ -1,4 +1,4 @@
-//! Masters that speak nonsense: the replica keeps running, says what is wrong, and keeps its data.
+//! Masters that violate the protocol: the replica keeps running, logs the error, and keeps its data.
 
 use core_types::Frame;
 use system::reply::bulk;
@@ -6,28 +6,27 @@ use system::scripted::ScriptedMaster;
 use system::topology::follow;
 use system::{Kind, Server, skip_snapshot, wait};
 
-/// How the loader's complaints begin.
+/// The prefix of the loader's error messages.
 const NOT_LOADED: &str = "Failed trying to load the MASTER synchronization DB from socket";
 
-/// A replica with one key follows `master`, must log this complaint and try again, and still holds
-/// its key and takes commands.
-fn keeps_its_data(master: &ScriptedMaster, complaint: &str) {
+/// Points a replica with one key at `master`. It must log this message, retry, and keep serving its key.
+fn keeps_its_data(master: &ScriptedMaster, message: &str) {
     let mut replica = Server::start(Kind::Ours, &[]);
     replica.run("SET precious data");
     follow(&replica, master.port());
-    replica.wait_for_log(complaint);
+    replica.wait_for_log(message);
     wait::until("a second attempt", || master.attempts() >= 2);
     assert!(replica.is_alive());
     assert_eq!(replica.run("GET precious"), bulk("data"));
     assert_eq!(replica.info("master_link_status"), "down");
-    // Back to work.
+    // The replica can still be promoted.
     replica.ok("REPLICAOF NO ONE");
     replica.ok("SET new data");
 }
 
-/// A master that is polite up to `PSYNC`, and then says this.
+/// A master that completes the handshake, and replies to `PSYNC` with these bytes.
 fn answers_psync(bytes: Vec<u8>) -> ScriptedMaster {
-    ScriptedMaster::start(move |command| ScriptedMaster::polite(command, &bytes))
+    ScriptedMaster::start(move |command| ScriptedMaster::handshake(command, &bytes))
 }
 
 fn full_resync(payload: &[u8]) -> Vec<u8> {
@@ -46,41 +45,41 @@ fn a_good_payload() -> Vec<u8> {
 }
 
 #[test]
-fn nonsense_instead_of_pong() {
+fn a_replica_survives_an_unexpected_reply_to_ping() {
     let master = ScriptedMaster::start(|_| Some(b"+HELLO WORLD\r\n".to_vec()));
     keeps_its_data(&master, "Unexpected reply to PSYNC from master: +HELLO WORLD");
 }
 
 #[test]
-fn an_error_instead_of_pong() {
+fn a_replica_survives_an_error_reply_to_ping() {
     let master = ScriptedMaster::start(|_| Some(b"-ERR go away\r\n".to_vec()));
     keeps_its_data(&master, "Error reply to PING from master: '-ERR go away'");
 }
 
 #[test]
-fn another_protocol() {
+fn a_replica_survives_an_http_reply() {
     let master = ScriptedMaster::start(|_| Some(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()));
     keeps_its_data(&master, "Error reply to PING from master: 'HTTP/1.1 400 Bad Request'");
 }
 
 #[test]
-fn a_line_that_never_ends() {
+fn a_replica_survives_an_unterminated_line() {
     let master = ScriptedMaster::start(|_| Some(b"x".repeat(1 << 20)));
     keeps_its_data(&master, "Reply to PING from master has no line end");
 }
 
 #[test]
-fn a_master_that_hangs_up() {
+fn a_replica_survives_a_disconnect_at_psync() {
     let master = ScriptedMaster::start(|command| {
-        if command.starts_with("PSYNC") { None } else { ScriptedMaster::polite(command, b"") }
+        if command.starts_with("PSYNC") { None } else { ScriptedMaster::handshake(command, b"") }
     });
     keeps_its_data(&master, "Master did not reply to PSYNC, will try later");
 }
 
 #[test]
-fn nonsense_instead_of_fullresync() {
-    let complaint = "Unexpected reply to PSYNC from master: +WHATEVER you like";
-    keeps_its_data(&answers_psync(b"+WHATEVER you like\r\n".to_vec()), complaint);
+fn a_replica_survives_a_malformed_fullresync() {
+    let message = "Unexpected reply to PSYNC from master: +WHATEVER you like";
+    keeps_its_data(&answers_psync(b"+WHATEVER you like\r\n".to_vec()), message);
     let not_a_number = format!("+FULLRESYNC {} x\r\n", "a".repeat(40));
     for line in ["+FULLRESYNC\r\n", "+FULLRESYNC short 7\r\n", &not_a_number] {
         keeps_its_data(&answers_psync(line.into()), "Master replied with wrong +FULLRESYNC syntax.");
@@ -88,8 +87,8 @@ fn nonsense_instead_of_fullresync() {
 }
 
 #[test]
-fn a_bad_header_of_the_payload() {
-    for (header, complaint) in [
+fn a_bad_snapshot_header_is_rejected() {
+    for (header, message) in [
         ("+OK\r\n", "Bad protocol from MASTER, the first byte is not '$' (we received '+OK')"),
         ("$x\r\n", "Bad protocol from MASTER"),
         ("$-5\r\n", "Bad protocol from MASTER"),
@@ -97,12 +96,12 @@ fn a_bad_header_of_the_payload() {
         ("$EOF:short\r\n", "Bad protocol from MASTER"),
         ("-ERR no\r\n", "MASTER aborted replication with an error: ERR no"),
     ] {
-        keeps_its_data(&answers_psync(full_resync(header.as_bytes())), complaint);
+        keeps_its_data(&answers_psync(full_resync(header.as_bytes())), message);
     }
 }
 
 #[test]
-fn a_payload_that_is_no_snapshot() {
+fn a_payload_that_is_not_an_rdb_file_is_rejected() {
     keeps_its_data(&answers_psync(full_resync(b"$9\r\nNOTREDIS!")), NOT_LOADED);
     let mark = "m".repeat(40);
     let payload = format!("$EOF:{mark}\r\nREDIS0010\0\x09cut off{mark}");
@@ -110,7 +109,7 @@ fn a_payload_that_is_no_snapshot() {
 }
 
 #[test]
-fn a_snapshot_with_one_wrong_byte() {
+fn a_snapshot_with_one_wrong_byte_is_rejected() {
     let good = a_good_payload();
     for at in [good.len() / 2, good.len() - 1] {
         let mut bad = good.clone();
@@ -121,17 +120,17 @@ fn a_snapshot_with_one_wrong_byte() {
 }
 
 #[test]
-fn a_snapshot_that_stops_halfway() {
+fn a_truncated_snapshot_is_rejected() {
     let good = a_good_payload();
     let half = [format!("${}\r\n", good.len()).as_bytes(), &good[..good.len() / 2]].concat();
     let bytes = full_resync(&half);
     let master =
-        ScriptedMaster::start_and_hang_up(move |command| ScriptedMaster::polite(command, &bytes), "PSYNC");
+        ScriptedMaster::start_and_hang_up(move |command| ScriptedMaster::handshake(command, &bytes), "PSYNC");
     keeps_its_data(&master, "I/O error trying to sync with MASTER: connection lost");
 }
 
 #[test]
-fn a_good_snapshot_is_taken() {
+fn a_valid_snapshot_is_loaded() {
     let good = a_good_payload();
     let bytes = full_resync(&[format!("${}\r\n", good.len()).as_bytes(), &good].concat());
     let master = answers_psync(bytes);
@@ -144,7 +143,7 @@ fn a_good_snapshot_is_taken() {
 }
 
 #[test]
-fn nonsense_in_the_stream() {
+fn a_protocol_error_in_the_stream_causes_a_reconnect() {
     let good = a_good_payload();
     let stream = b"*1\r\n$-7\r\nnonsense\r\n";
     let bytes = full_resync(&[format!("${}\r\n", good.len()).as_bytes(), &good, stream].concat());

@@ -1,5 +1,5 @@
-//! Replicas that ask for what there is not, and say what cannot be: the same bytes to ours and to a real Redis,
-//! the same answers. Masters that break their word to a replica that wants to continue. Chains that form a loop.
+//! Invalid requests from replicas, invalid replies to a partial sync, and replication loops, all compared
+//! with Redis.
 
 use std::sync::{Arc, Mutex};
 
@@ -11,7 +11,7 @@ use system::{Cable, Kind, Server, raw_replica, skip_snapshot, wait};
 
 use Kind::Ours;
 
-/// A master with a history: one replica has been there, so it keeps a backlog.
+/// A master with a backlog, which exists because a replica was once attached.
 fn master_with_a_history(kind: Kind) -> Server {
     let master = Server::start(kind, &QUIET);
     let first = raw_replica(&master, 7777);
@@ -23,16 +23,16 @@ fn master_with_a_history(kind: Kind) -> Server {
     master
 }
 
-/// Everything that changes from run to run, by a name.
+/// Replaces the replication IDs with placeholders.
 fn masked(server: &Server, bytes: &[u8]) -> String {
     let text = core_types::show_bytes(bytes).to_string();
     let (id, second) = (server.info("master_replid"), server.info("master_replid2"));
     text.replace(&id, "<id>").replace(&second, "<id2>")
 }
 
-/// Sends a line on a connection of its own; returns the first line of the answer and, if it is `+CONTINUE`, the
-/// bytes up to the end of what was written after it.
-fn ask(master: &Server, lines: &[&str], last_word: &str) -> String {
+/// Sends lines on a new connection, and returns the first line of the last reply. After `+CONTINUE`, it also
+/// writes `marker` and returns the stream up to that write.
+fn ask(master: &Server, lines: &[&str], marker: &str) -> String {
     let mut client = master.client();
     let id = master.info("master_replid");
     let mut reply = Vec::new();
@@ -43,8 +43,8 @@ fn ask(master: &Server, lines: &[&str], last_word: &str) -> String {
         reply = client.read_line();
     }
     if reply.starts_with(b"+CONTINUE") {
-        master.run(&format!("SET last {last_word}"));
-        reply.extend(client.read_until(format!("{last_word}\r\n").as_bytes()));
+        master.run(&format!("SET last {marker}"));
+        reply.extend(client.read_until(format!("{marker}\r\n").as_bytes()));
     }
     masked(master, &reply)
 }
@@ -57,7 +57,7 @@ fn psync_is_answered_as_by_redis() {
         let mut seen = vec![format!("the history ends at {end}")];
         let offsets = ["1", "2", "24", "0", "-1", "-2", "9223372036854775807", "-9223372036854775808"];
         let offsets = offsets.map(str::to_owned).into_iter();
-        // What others have written in the meantime only makes the end move, the same way on both sides.
+        // Later writes move the end of the stream, but equally on both servers.
         let ends = [end, end + 1, end + 2, end + 100_000].map(|offset| offset.to_string());
         let mut requests: Vec<String> =
             offsets.chain(ends).map(|offset| format!("PSYNC <id> {offset}")).collect();
@@ -84,7 +84,7 @@ fn psync_is_answered_as_by_redis() {
             requests.push(request.to_owned());
         }
         for (nth, request) in requests.iter().enumerate() {
-            // Without the ability, the answer does not say the id.
+            // Without `capa psync2`, the reply omits the replication ID.
             let able: &[&str] =
                 if nth == 0 { &["REPLCONF capa psync2", "PING"] } else { &["REPLCONF capa psync2"] };
             for first in able {
@@ -111,7 +111,7 @@ fn a_failover_by_psync_is_answered_as_by_redis() {
             seen.push(ask(&replica, &[request], "never"));
         }
         seen.push(replica.info("role"));
-        // This one makes it a master, which then continues the one that asked.
+        // A valid request promotes the replica, which then grants a partial sync.
         let mut client = replica.client();
         let (id, offset) = (replica.info("master_replid"), replica.info("master_repl_offset"));
         let next = offset.parse::<u64>().expect("an offset") + 1;
@@ -132,8 +132,7 @@ fn acknowledgements_go_forward_only_as_in_redis() {
         let mut seen = Vec::new();
         let mut client = master.client();
         let mut acknowledge = |ack: &str| {
-            // Nothing answers it. That it has been read shows in the number of commands, in which our own
-            // questions are counted, too.
+            // An ACK has no reply. Detect it by the command counter, which also counts our own `INFO` calls.
             let mut commands = || client.number("total_commands_processed");
             let (before, mut asked) = (commands(), 0);
             replica.send(format!("REPLCONF ACK \"{ack}\"\r\n").as_bytes()).expect("it is sent");
@@ -148,7 +147,7 @@ fn acknowledgements_go_forward_only_as_in_redis() {
         for ack in ["50", "60", "40", "0", "-5", "x", "", "61"] {
             seen.push(acknowledge(ack));
         }
-        // One that cannot have what it says it has is believed, in INFO and in WAIT.
+        // An impossibly large offset is accepted, in both `INFO` and `WAIT`.
         seen.push(acknowledge("1000000"));
         let mut client = master.client();
         client.run("SET k w");
@@ -182,7 +181,7 @@ fn a_replica_that_sends_commands_is_answered_as_by_redis() {
     });
 }
 
-/// A master that answers its `PSYNC`s in turn by these, then by hanging up; and what it was asked.
+/// A master that sends these replies to successive `PSYNC`s and then disconnects. Also returns the requests.
 fn scripted_master(answers: Vec<Vec<u8>>) -> (ScriptedMaster, Arc<Mutex<Vec<String>>>) {
     let asked = Arc::new(Mutex::new(Vec::new()));
     let list = Arc::clone(&asked);
@@ -193,7 +192,7 @@ fn scripted_master(answers: Vec<Vec<u8>>) -> (ScriptedMaster, Arc<Mutex<Vec<Stri
                 list.push(command.to_owned());
                 return answers.get(list.len() - 1).cloned();
             }
-            ScriptedMaster::polite(command, b"")
+            ScriptedMaster::handshake(command, b"")
         },
         "PSYNC",
     );
@@ -208,8 +207,8 @@ fn empty_snapshot() -> Vec<u8> {
     skip_snapshot(&mut client)
 }
 
-/// What a replica asks for that was synchronised at offset 100 of history `aaa…`, has applied a command, and
-/// then gets `answer` when it wants to continue.
+/// Syncs a replica at offset 100 of ID `aaa…`, sends one command, and replies to its next `PSYNC` with
+/// `answer`. Returns the replica's requests and its data.
 fn asks_after(kind: Kind, snapshot: &[u8], answer: &[u8]) -> Vec<String> {
     let full = [
         format!("+FULLRESYNC {} 100\r\n${}\r\n", "a".repeat(40), snapshot.len()).as_bytes(),
@@ -231,7 +230,7 @@ fn asks_after(kind: Kind, snapshot: &[u8], answer: &[u8]) -> Vec<String> {
 }
 
 #[test]
-fn a_master_that_answers_nonsense_to_a_continuation() {
+fn odd_replies_to_a_partial_sync_are_handled_as_in_redis() {
     let snapshot = empty_snapshot();
     let b = "b".repeat(40);
     let answers: Vec<String> = vec![
@@ -261,9 +260,9 @@ fn a_master_that_answers_nonsense_to_a_continuation() {
     });
 }
 
-/// A real Redis that has nothing to continue from ends with a crash here; ours asks again.
+/// Redis crashes on a `+CONTINUE` that it has no cached master for. Our replica retries.
 #[test]
-fn a_continuation_that_nobody_asked_for() {
+fn an_unrequested_continue_causes_a_retry() {
     let (master, asked) = scripted_master(vec![b"+CONTINUE\r\n".to_vec(), b"+CONTINUE\r\n".to_vec()]);
     let mut replica = Server::start(Ours, &["--replicaof", "127.0.0.1", &master.port().to_string()]);
     wait::until("a third attempt", || asked.lock().expect("nobody panics with it").len() >= 3);
@@ -275,11 +274,11 @@ fn a_continuation_that_nobody_asked_for() {
 }
 
 #[test]
-fn two_that_follow_each_other_from_the_start_serve_nobody_and_heal() {
+fn two_replicas_of_each_other_cannot_sync_until_one_is_promoted() {
     each_pair(|first, second| {
         let (a, b) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
         a.run("SET k v");
-        // Neither has a link when the other asks.
+        // Hold back the first link, so that neither is connected when the other asks.
         let cable = Cable::to(b.port());
         cable.cut();
         follow(&a, cable.port());
@@ -309,7 +308,7 @@ fn a_master_that_follows_its_own_replica_forms_a_loop_that_heals() {
             assert_eq!(server.run("SET k w"), refused);
             assert_eq!(server.run("GET k"), bulk("v"));
         }
-        // Neither of them says anything, until one is a master again.
+        // The offsets stay equal, since neither node writes until one is a master again.
         assert_eq!(a.info("master_repl_offset"), b.info("master_repl_offset"));
         b.ok("REPLICAOF NO ONE");
         b.run("SET k w");

@@ -1,4 +1,4 @@
-//! `FAILOVER`: a master hands its place to a replica; ours and real Redis on either side.
+//! `FAILOVER`: a master swaps roles with a replica, with our server and Redis on either side.
 
 use core_types::Frame;
 use system::load::Load;
@@ -6,7 +6,7 @@ use system::reply::{bulk, error, ok, text_of};
 use system::topology::{QUIET, Syncs, each_pair, follow, follow_by_cable, settle};
 use system::{Cable, Client, Kind, Server, wait};
 
-/// A master and its replica, equal. Nothing is between them.
+/// A master and its replica, in sync and directly connected.
 fn pair(master: Kind, replica: Kind) -> (Server, Server) {
     let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
     master.run("SET before failover");
@@ -31,7 +31,7 @@ fn the_replica_takes_over_and_the_old_master_continues() {
         let history = old.info("master_replid");
         old.ok(&format!("FAILOVER TO 127.0.0.1 {}", new.port()));
         wait_until_swapped(&old, &new);
-        // The third follows the one that it followed before.
+        // The third server keeps following the old master.
         settle(&[&old, &new, &third]);
         for server in [&old, &new, &third] {
             assert_eq!(server.info("master_replid2"), history);
@@ -40,7 +40,7 @@ fn the_replica_takes_over_and_the_old_master_continues() {
         new.ok("SET after failover");
         settle(&[&old, &new, &third]);
 
-        // And back again, to whom it finds.
+        // Fail back, without naming a target.
         new.ok("FAILOVER");
         wait_until_swapped(&new, &old);
         settle(&[&old, &new, &third]);
@@ -51,7 +51,7 @@ fn the_replica_takes_over_and_the_old_master_continues() {
 fn no_write_is_lost_by_a_failover() {
     each_pair(|first, second| {
         let (old, new) = pair(first, second);
-        // A client that writes until its master is one no more.
+        // This client writes until its master is demoted.
         let mut client = old.client();
         let writer = std::thread::spawn(move || {
             let mut written = 0;
@@ -65,15 +65,15 @@ fn no_write_is_lost_by_a_failover() {
         });
         wait::until("some writes", || new.run("EXISTS counter") == Frame::Integer(1));
         old.ok("FAILOVER TIMEOUT 60000");
-        // First, for a writer whose master stays one never ends.
+        // Wait for the swap before joining: if the failover fails, the writer never ends.
         wait_until_swapped(&old, &new);
         let written = writer.join().expect("it ends with an error of the replica that its master is now");
         assert_eq!(new.run("GET counter"), Frame::Bulk(written.to_string().into()));
     });
 }
 
-/// A replica that does not hear what its master says: a failover waits for it.
-fn with_a_deaf_replica(master: Kind, replica: Kind) -> (Server, Server, Cable) {
+/// A master whose replica is stalled and behind, so that a failover must wait.
+fn with_a_stalled_replica(master: Kind, replica: Kind) -> (Server, Server, Cable) {
     let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
     let cable = follow_by_cable(&replica, &master);
     settle(&[&master, &replica]);
@@ -82,7 +82,7 @@ fn with_a_deaf_replica(master: Kind, replica: Kind) -> (Server, Server, Cable) {
     (master, replica, cable)
 }
 
-/// Sends a write that is held back, and waits until it is.
+/// Sends a write, and waits until the failover has paused it.
 fn held_back_write(master: &Server) -> Client {
     let mut client = master.client();
     client.send(b"SET later word\r\n").expect("it is sent");
@@ -93,8 +93,9 @@ fn held_back_write(master: &Server) -> Client {
 #[test]
 fn a_failover_that_takes_too_long_is_given_up() {
     each_pair(|master, replica| {
-        let (master, replica, cable) = with_a_deaf_replica(master, replica);
-        // In one piece, so that the time cannot be up in between. The last reply shows that the write has waited for the end.
+        let (master, replica, cable) = with_a_stalled_replica(master, replica);
+        // Pipeline the commands, so that the timeout cannot pass between them. The last reply shows that the
+        // write waited for the failover to end.
         let commands = ["FAILOVER TIMEOUT 700", "INFO replication", "SET later word", "INFO replication"];
         let replies = master.client().run_all(commands.map(String::from));
         assert_eq!([&replies[0], &replies[2]], [&ok(), &ok()]);
@@ -107,9 +108,9 @@ fn a_failover_that_takes_too_long_is_given_up() {
 }
 
 #[test]
-fn a_failover_is_aborted() {
+fn failover_abort_resumes_writes() {
     each_pair(|master, replica| {
-        let (master, replica, cable) = with_a_deaf_replica(master, replica);
+        let (master, replica, cable) = with_a_stalled_replica(master, replica);
         master.ok("FAILOVER");
         let mut client = held_back_write(&master);
         assert_eq!(master.run("GET unheard"), bulk("word"), "reads go on");
@@ -131,7 +132,7 @@ fn a_failover_is_aborted() {
 #[test]
 fn a_failover_waits_until_the_replica_has_everything() {
     each_pair(|master, replica| {
-        let (master, replica, cable) = with_a_deaf_replica(master, replica);
+        let (master, replica, cable) = with_a_stalled_replica(master, replica);
         master.ok("FAILOVER");
         let mut client = held_back_write(&master);
         cable.repair();
@@ -143,9 +144,9 @@ fn a_failover_waits_until_the_replica_has_everything() {
 }
 
 #[test]
-fn a_forced_failover_loses_what_the_replica_has_not_heard() {
+fn a_forced_failover_loses_unreplicated_writes() {
     each_pair(|master, replica| {
-        let (master, replica, cable) = with_a_deaf_replica(master, replica);
+        let (master, replica, cable) = with_a_stalled_replica(master, replica);
         let force = format!("FAILOVER TO 127.0.0.1 {} FORCE TIMEOUT 300", replica.port());
         master.ok(&force);
         wait_until_swapped(&master, &replica);
@@ -159,11 +160,11 @@ fn a_forced_failover_loses_what_the_replica_has_not_heard() {
 }
 
 #[test]
-fn the_target_must_be_a_replica_that_is_there() {
+fn the_target_must_be_a_connected_replica() {
     each_pair(|master, replica| {
         let (master, replica) = pair(master, replica);
         let port = replica.port();
-        for (command, complaint) in [
+        for (command, message) in [
             ("FAILOVER TO 127.0.0.1 1".into(), "ERR FAILOVER target HOST and PORT is not a replica."),
             (format!("FAILOVER TO 127.0.0.2 {port}"), "ERR FAILOVER target HOST and PORT is not a replica."),
             (
@@ -177,23 +178,23 @@ fn the_target_must_be_a_replica_that_is_there() {
             ("FAILOVER TIMEOUT 0".into(), "ERR FAILOVER timeout must be greater than 0"),
             ("FAILOVER ABORT".into(), "ERR No failover in progress."),
         ] {
-            assert_eq!(master.run(&command), error(complaint), "{command}");
+            assert_eq!(master.run(&command), error(message), "{command}");
         }
         assert_eq!(replica.run("FAILOVER"), error("ERR FAILOVER is not valid when server is a replica."));
     });
 }
 
 #[test]
-fn a_target_that_is_gone_leaves_the_master_where_it_is() {
+fn a_failover_to_a_dead_target_can_be_aborted() {
     each_pair(|master, replica| {
-        let (master, mut replica, _cable) = with_a_deaf_replica(master, replica);
+        let (master, mut replica, _cable) = with_a_stalled_replica(master, replica);
         replica.kill();
-        // The connection stays: the cable does not let its end through.
+        // The master still sees the link, because the stalled cable does not forward the close.
         let force = format!("FAILOVER TO 127.0.0.1 {} FORCE TIMEOUT 300", replica.port());
         master.ok(&force);
         let state = || master.info("master_failover_state");
         wait::until("the master to try", || state() == "failover-in-progress");
-        // Nobody answers, so it tries for as long as it may.
+        // The target is down, so the master keeps retrying until the failover is aborted.
         master.wait_for_log("Connection refused");
         master.ok("FAILOVER ABORT");
         wait::until("the master to be one again", || {

@@ -1,8 +1,7 @@
 //! `INFO replication`, `ROLE` and `CLIENT LIST`, field by field as Redis shows them in the same situation.
 //!
-//! The same story is played with every combination of ours and real Redis, and with real Redis alone. What
-//! differs from one run to the other (ids, ports, seconds) is replaced; names, order and all other values must
-//! be the same.
+//! Each scenario runs with every combination of our server and Redis. Values that differ between runs (IDs,
+//! ports, seconds) are masked. Names, order and all other values must be the same.
 
 use core_types::Frame;
 use system::compare::assert_alike;
@@ -10,11 +9,11 @@ use system::scripted::ScriptedMaster;
 use system::topology::{QUIET, cut_off, follow, follow_by_cable, settle, together};
 use system::{Kind, Server, has_redis, wait};
 
-/// What was seen, and how to compare it with another run.
+/// The masked observations of one run.
 #[derive(Default)]
 struct Transcript {
     seen: Vec<String>,
-    /// Ports and histories in the order of their first appearance.
+    /// Placeholders for ports and replication IDs, in order of first appearance.
     names: Vec<(String, String)>,
 }
 
@@ -31,12 +30,12 @@ impl Transcript {
         self.names.push((port.to_string(), format!("<{name}>")));
     }
 
-    /// Writes down what a server says of replication.
+    /// Records a server's `INFO replication` and `ROLE`.
     fn note(&mut self, situation: &str, server: &Server) {
         let mut client = server.client();
         let mut info = client.text("INFO replication");
         if server.kind() == Kind::Ours && info.contains("master_link_status:down") {
-            // An intended difference: until its first synchronisation, ours tells sentinels to rank it last.
+            // A deliberate difference: until its first sync, our replica reports the worst priority.
             info = info.replace("slave_priority:2147483647", "slave_priority:100");
         }
         for line in info.lines().filter(|line| line.contains(':')) {
@@ -45,9 +44,9 @@ impl Transcript {
         }
         let mut role = show(&client.run("ROLE"));
         if situation.contains("without its master") {
-            // It tries again and again: which word it is at the moment is luck.
-            for word in ["connecting", "handshake"] {
-                role = role.replace(word, "connect");
+            // The replica keeps retrying, so its exact state depends on timing.
+            for state in ["connecting", "handshake"] {
+                role = role.replace(state, "connect");
             }
         }
         let role = self.compared(&role);
@@ -93,7 +92,7 @@ fn show(frame: &Frame) -> String {
     }
 }
 
-/// Waits until the master has heard of all that `replica` has.
+/// Waits until the master's first replica has acknowledged the whole stream.
 fn wait_for_ack(master: &Server) {
     let mut client = master.client();
     wait::until("the replica's acknowledgement", || {
@@ -167,7 +166,7 @@ fn replication(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     transcript.seen
 }
 
-/// Plays the story with real Redis and with every mixture.
+/// Runs a scenario with Redis alone and with every combination, and compares the transcripts.
 fn compare_transcripts(transcript: impl Fn(&(Kind, Kind)) -> Vec<String> + Sync) {
     if !has_redis() {
         return;
@@ -181,27 +180,27 @@ fn compare_transcripts(transcript: impl Fn(&(Kind, Kind)) -> Vec<String> + Sync)
 }
 
 #[test]
-fn info_and_role_say_what_redis_says() {
+fn info_and_role_match_redis() {
     compare_transcripts(replication);
 }
 
-/// What can be seen while a synchronisation or a failover is under way.
+/// Records the state during a sync and during a failover.
 fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     let mut transcript = Transcript::default();
-    let patient = ["--repl-diskless-sync-delay", "3600"];
-    let waited_for = Server::start(master, &[&QUIET[..], &patient].concat());
+    let delayed = ["--repl-diskless-sync-delay", "3600"];
+    let waited_for = Server::start(master, &[&QUIET[..], &delayed].concat());
     let waiting = Server::start(replica, &QUIET);
     transcript.call(waited_for.port(), "master");
     transcript.call(waiting.port(), "replica");
     follow(&waiting, waited_for.port());
     wait::until("the replica to wait", || waited_for.info("slave0").contains("state=wait_bgsave"));
     transcript.note("a master whose replica waits for a snapshot", &waited_for);
-    // It has sent its PSYNC, and the answer comes with the snapshot.
+    // The replica has sent `PSYNC`. The reply comes only with the snapshot.
     transcript.note("a replica that waits for a snapshot", &waiting);
 
-    // A master that has begun to send.
+    // This master stops in the middle of the snapshot.
     let begun = format!("+FULLRESYNC {} 17\r\n$1000\r\nREDIS0010", "a".repeat(40));
-    let scripted = ScriptedMaster::start(move |command| ScriptedMaster::polite(command, begun.as_bytes()));
+    let scripted = ScriptedMaster::start(move |command| ScriptedMaster::handshake(command, begun.as_bytes()));
     let loading = Server::start(replica, &QUIET);
     transcript.call(scripted.port(), "scripted");
     follow(&loading, scripted.port());
@@ -228,7 +227,7 @@ fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<String> {
 }
 
 #[test]
-fn info_and_role_say_what_redis_says_half_way() {
+fn info_and_role_match_redis_during_a_sync_or_failover() {
     compare_transcripts(half_way);
 }
 
@@ -247,7 +246,7 @@ fn connections(&(master, replica): &(Kind, Kind)) -> Vec<String> {
         let text = server.text(&format!("CLIENT LIST TYPE {of}"));
         for pair in text.split(' ') {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            // The rest are numbers, addresses, times and sizes.
+            // The other fields are IDs, addresses, times and sizes.
             let compared =
                 ["flags", "cmd", "db", "name", "sub", "psub", "ssub", "multi", "user", "redir", "resp"];
             let value = if compared.contains(&name) { value } else { "…" };

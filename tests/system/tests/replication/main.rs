@@ -1,4 +1,4 @@
-//! Masters and replicas, ours and real Redis on either side.
+//! Replication, with our server and Redis on either side.
 
 mod acknowledged;
 mod all_types;

@@ -1,4 +1,4 @@
-//! What several replicas share, and what happens to one that is too slow.
+//! Shared snapshots, and the output buffer limits of slow replicas.
 
 use system::reply::ok;
 use system::topology::{QUIET, Syncs, follow, settle, together};
@@ -9,7 +9,7 @@ fn replicas_that_come_together_share_one_snapshot() {
     let masters = both();
     let kinds = [Kind::Ours, *masters.last().expect("at least ours"), Kind::Ours];
     together(masters, |master| {
-        // It waits for all three, however long they take to come, and then no longer.
+        // The master waits for all three replicas, and starts as soon as they are there.
         let share = [
             "--repl-diskless-sync",
             "yes",
@@ -30,25 +30,25 @@ fn replicas_that_come_together_share_one_snapshot() {
     });
 }
 
-/// One go at overwriting a key.
-const GO: usize = 16 * VALUE;
+/// The bytes written in one batch.
+const BATCH: usize = 16 * VALUE;
 const VALUE: usize = 16 * 1024;
 
 /// Overwrites one key until `done`; returns how many bytes that took.
-fn write_until(master: &Server, most: usize, mut done: impl FnMut(&mut Client) -> bool) -> usize {
+fn write_until(master: &Server, max: usize, mut done: impl FnMut(&mut Client) -> bool) -> usize {
     let mut client = master.client();
-    let commands = vec![words(&format!("SET same {}", "x".repeat(VALUE))); GO / VALUE];
+    let commands = vec![words(&format!("SET same {}", "x".repeat(VALUE))); BATCH / VALUE];
     let mut written = 0;
     while !done(&mut client) {
-        assert!(written < most, "{written} bytes were written in vain");
+        assert!(written < max, "{written} bytes were written in vain");
         assert!(client.pipeline(&commands).iter().all(|reply| *reply == ok()));
-        written += GO;
+        written += BATCH;
     }
     written
 }
 
-/// What the system itself keeps on the way of a connection, at most. It is not counted against a limit.
-const IN_THE_SYSTEM: usize = 32 << 20;
+/// An upper bound on the kernel's socket buffers, which do not count against a limit.
+const KERNEL_BUFFERS: usize = 32 << 20;
 
 const CLOSED: &str = "for overcoming of output buffer limits.";
 
@@ -61,15 +61,15 @@ fn a_replica_that_does_not_read_is_dropped_at_the_hard_limit() {
         let mut client = master.client();
         let before = client.number("used_memory");
 
-        let mut most = 0;
-        let written = write_until(&master, IN_THE_SYSTEM + (64 << 20), |client| {
-            most = most.max(client.number("used_memory"));
+        let mut max = 0;
+        let written = write_until(&master, KERNEL_BUFFERS + (64 << 20), |client| {
+            max = max.max(client.number("used_memory"));
             client.info("connected_slaves") == "0"
         });
         assert!(written >= 20 << 20, "{written} bytes are below the limit");
-        assert!(most > before + (10 << 20), "what waits for a replica is counted: {before}, at most {most}");
+        assert!(max > before + (10 << 20), "what waits for a replica is counted: {before}, at most {max}");
         master.wait_for_log(CLOSED);
-        // It gets what the system has, and the end.
+        // The replica gets what the kernel has buffered, and then EOF.
         replica.read_to_end();
         wait::until("the memory to return", || client.number("used_memory") < before + (6 << 20));
         assert_eq!(client.info("mem_clients_slaves"), "0");
@@ -77,44 +77,44 @@ fn a_replica_that_does_not_read_is_dropped_at_the_hard_limit() {
 }
 
 #[test]
-fn a_replica_that_does_not_read_is_dropped_when_it_is_late_for_too_long() {
+fn a_replica_that_does_not_read_is_dropped_at_the_soft_limit() {
     together(both(), |master| {
         let master = Server::start(*master, &QUIET);
         master.configure("client-output-buffer-limit", "replica 0 2mb 1");
         let mut replica = raw_replica(&master, 7777);
         let waiting = |client: &mut Client| {
             let text = client.text("CLIENT LIST TYPE replica");
-            // What waits in memory: `omem` of the connection, or what the shared buffer holds for it.
+            // `omem` is the replica's pending output, including its part of the shared buffer.
             let field = |name: &str| {
                 let value = text.split(' ').find_map(|pair| pair.strip_prefix(name))?;
                 value.trim().parse::<usize>().ok()
             };
             field("omem=").unwrap_or(usize::MAX)
         };
-        write_until(&master, IN_THE_SYSTEM + (16 << 20), |client| waiting(client) > 3 << 20);
-        // Nothing more has to happen: a second later it is over.
+        write_until(&master, KERNEL_BUFFERS + (16 << 20), |client| waiting(client) > 3 << 20);
+        // No more writes are needed: the soft limit closes the replica a second later.
         master.wait_for_info("connected_slaves", "0");
         master.wait_for_log(CLOSED);
         replica.read_to_end();
     });
 }
 
-/// The hard limit only: a soft one below the size of the backlog stands as it is.
+/// This applies only to the hard limit. A soft limit below the backlog size is used as it is.
 #[test]
-fn a_limit_below_the_backlog_counts_as_the_backlog() {
+fn a_hard_limit_is_raised_to_the_backlog_size() {
     together(both(), |master| {
         let large = ["--repl-backlog-size", "200mb"];
         let master = Server::start(*master, &[&QUIET[..], &large].concat());
         master.configure("client-output-buffer-limit", "replica 1mb 0 0");
         let _replica = raw_replica(&master, 7777);
-        let mut goes = 0;
+        let mut batches = 0;
         write_until(&master, usize::MAX, |_| {
-            goes += 1;
-            goes > (IN_THE_SYSTEM + (8 << 20)) / GO
+            batches += 1;
+            batches > (KERNEL_BUFFERS + (8 << 20)) / BATCH
         });
         assert_eq!(master.info("connected_slaves"), "1", "it can continue from the backlog all the same");
         master.run("CONFIG SET repl-backlog-size 1mb");
-        write_until(&master, GO * 8, |client| client.info("connected_slaves") == "0");
+        write_until(&master, BATCH * 8, |client| client.info("connected_slaves") == "0");
         master.wait_for_log(CLOSED);
     });
 }

@@ -1,4 +1,5 @@
-//! When a replica that comes back continues, and when it begins again; ours and real Redis on either side.
+//! When a reconnecting replica gets a partial sync and when a full one, with our server and Redis on either
+//! side.
 
 use core_types::Frame;
 use system::compare::alike;
@@ -6,12 +7,12 @@ use system::load::grow;
 use system::topology::{QUIET, Syncs, cut_off, each_pair, follow, follow_by_cable, settle};
 use system::{Cable, Client, Kind, Server, data, wait};
 
-/// A server that is told to follow another offers what it has, as if it were a master that was demoted. It is
-/// refused, because nobody knows its history.
+/// A master that is turned into a replica first tries a partial sync with its own replication ID. That
+/// attempt is refused, and counted.
 const FIRST_OFFER: u64 = 1;
 
 #[test]
-fn a_short_cut_is_continued() {
+fn a_short_cut_of_the_link_needs_only_a_partial_sync() {
     each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         data::write(&mut master.client(), 1, 400);
@@ -29,7 +30,7 @@ fn a_short_cut_is_continued() {
 }
 
 #[test]
-fn a_cut_longer_than_the_backlog_begins_again() {
+fn an_outage_longer_than_the_backlog_needs_a_full_sync() {
     each_pair(|master, replica| {
         let flags = [&QUIET[..], &["--repl-backlog-size", "16384"]].concat();
         let (master, replica) = (Server::start(master, &flags), Server::start(replica, &flags));
@@ -45,7 +46,7 @@ fn a_cut_longer_than_the_backlog_begins_again() {
 }
 
 #[test]
-fn a_demoted_master_continues_unless_it_wrote_on() {
+fn a_demoted_master_gets_a_partial_sync_unless_it_has_diverged() {
     each_pair(|first, second| {
         let (old, new) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
         data::write(&mut old.client(), 1, 400);
@@ -54,7 +55,7 @@ fn a_demoted_master_continues_unless_it_wrote_on() {
         let history = old.info("master_replid");
 
         new.ok("REPLICAOF NO ONE");
-        // The new master has gone on, the old one has not.
+        // Only the new master has written since the promotion.
         new.run("SET new word");
         follow(&old, new.port());
         settle(&[&old, &new]);
@@ -64,7 +65,7 @@ fn a_demoted_master_continues_unless_it_wrote_on() {
         }
         assert_eq!(old.info("second_repl_offset"), new.info("second_repl_offset"));
 
-        // Once more the other way round, and this time the one that is demoted writes first.
+        // Swap the roles again, but this time the demoted master writes first.
         old.ok("REPLICAOF NO ONE");
         new.run("SET a word-that-nobody-else-has");
         follow(&new, old.port());
@@ -75,7 +76,7 @@ fn a_demoted_master_continues_unless_it_wrote_on() {
 }
 
 #[test]
-fn a_promoted_replica_continues_its_siblings() {
+fn a_promoted_replica_continues_the_stream_for_its_siblings() {
     each_pair(|promoted, sibling| {
         let master = Server::start(sibling, &QUIET);
         let (promoted, sibling) = (Server::start(promoted, &QUIET), Server::start(sibling, &QUIET));
@@ -105,7 +106,7 @@ fn a_promoted_replica_continues_its_siblings() {
 }
 
 #[test]
-fn a_replica_that_was_shut_down_with_a_file_continues() {
+fn a_replica_restarted_from_its_rdb_gets_a_partial_sync() {
     each_pair(|master, replica| {
         let master = Server::start(master, &QUIET);
         let mut replica = Server::start_replica(replica, &master, &QUIET);
@@ -120,7 +121,7 @@ fn a_replica_that_was_shut_down_with_a_file_continues() {
 }
 
 #[test]
-fn a_master_that_was_shut_down_with_a_file_continues_its_replicas() {
+fn a_master_restarted_from_its_rdb_grants_partial_syncs() {
     each_pair(|master, replica| {
         let (mut master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         follow(&replica, master.port());
@@ -143,7 +144,7 @@ fn shut_down_and_save(server: &mut Server) {
 }
 
 #[test]
-fn a_link_on_which_nothing_comes_is_given_up_by_both_sides() {
+fn a_silent_link_times_out_on_both_sides() {
     each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         let cable = follow_by_cable(&replica, &master);
@@ -167,7 +168,7 @@ fn a_link_on_which_nothing_comes_is_given_up_by_both_sides() {
     });
 }
 
-/// What a master looks like to a replica that asks again, with the names of histories replaced.
+/// Lets a master's backlog expire, and records its state and its reply to a later `PSYNC`.
 fn forgets_its_backlog(kind: Kind) -> Vec<String> {
     let flags = [&QUIET[..], &["--repl-backlog-ttl", "1"]].concat();
     let master = Server::start(kind, &flags);
@@ -187,7 +188,7 @@ fn forgets_its_backlog(kind: Kind) -> Vec<String> {
     for field in ["master_replid2", "second_repl_offset", "master_repl_offset", "repl_backlog_histlen"] {
         seen.push(format!("{field} {}", master.info(field)));
     }
-    // Without a backlog nothing is counted.
+    // Without a backlog, the offset does not advance.
     master.run("SET k w");
     seen.push(master.info("master_repl_offset"));
     let (answer, _) = attach(&format!("PSYNC {history} 1"));
@@ -201,13 +202,13 @@ fn a_master_without_replicas_forgets_its_backlog_as_redis_does() {
 }
 
 #[test]
-fn a_cable_that_is_cut_while_the_snapshot_comes_costs_another_one() {
+fn an_interrupted_full_sync_is_retried() {
     each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         data::write(&mut master.client(), 1, 2000);
         let cable = Cable::to(master.port());
         follow(&replica, cable.port());
-        // The first attempts end at any moment; the last may go on.
+        // Cut five attempts at arbitrary points, then let one finish.
         for _ in 0..5 {
             let attempts = cable.forwarded();
             wait::until("an attempt", || cable.forwarded() > attempts || replica_is_up(&replica));

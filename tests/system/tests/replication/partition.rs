@@ -1,5 +1,5 @@
-//! The partition for tests that our nodes have (see the module `partition` of the crate `node`), between a master and its
-//! replica. The sentinels and the cluster have a module of this name, too.
+//! Test partitions (see the module `partition` of the crate `node`) between a master and its replica. The
+//! sentinel and cluster tests have their own modules.
 
 use core_types::Frame;
 use system::reply::{bulk, ok};
@@ -7,7 +7,7 @@ use system::{Kind, Server, both, wait};
 
 const ALLOWED: [&str; 2] = ["--enable-test-partition", "yes"];
 
-/// A partitioned node says so of its link, and no more.
+/// The replica's `master_link_status`.
 fn link(server: &Server) -> String {
     server.info("master_link_status")
 }
@@ -17,7 +17,7 @@ fn without_the_directive_there_is_no_such_command() {
     let [plain, allowed] = [&[][..], &ALLOWED].map(|flags| Server::start(Kind::Ours, flags));
     let Frame::Error(text) = plain.run("PARTITION CUT 1") else { panic!("it is refused") };
     assert_eq!(text, "ERR unknown command 'PARTITION', with args beginning with: 'CUT' '1' ");
-    // And with it, nothing shows it.
+    // Even with the directive, the command and the directive are hidden.
     for question in ["COMMAND COUNT", "COMMAND INFO partition", "CONFIG GET *partition*"] {
         assert_eq!(plain.run(question), allowed.run(question), "{question}");
     }
@@ -28,9 +28,9 @@ fn without_the_directive_there_is_no_such_command() {
 }
 
 #[test]
-fn it_is_set_shown_and_healed() {
+fn a_partition_is_set_listed_and_healed() {
     let node = Server::start(Kind::Ours, &ALLOWED);
-    let bulks = |words: &[&str]| Frame::Array(words.iter().copied().map(bulk).collect());
+    let bulks = |items: &[&str]| Frame::Array(items.iter().copied().map(bulk).collect());
     assert_eq!(node.run("PARTITION LIST"), bulks(&[]));
     node.ok("PARTITION CUT 7001 127.0.0.1:7002 name:sentinel-");
     assert_eq!(node.run("PARTITION LIST"), bulks(&["7001", "127.0.0.1:7002", "name:sentinel-"]));
@@ -45,7 +45,7 @@ fn it_is_set_shown_and_healed() {
 }
 
 #[test]
-fn a_replica_that_is_cut_off_hears_nothing_and_keeps_its_connection() {
+fn a_partitioned_replica_receives_nothing_but_keeps_its_link() {
     for kind in both() {
         let master = Server::start(kind, &[]);
         let port = master.port_text();
@@ -54,7 +54,7 @@ fn a_replica_that_is_cut_off_hears_nothing_and_keeps_its_connection() {
         replica.ok(&format!("PARTITION CUT {port}"));
         master.run("SET k 1");
         let reported = replica.client().number("slave_repl_offset");
-        // The master's timer goes on; its replica stays where it is.
+        // The master's offset advances, but the replica's does not.
         wait::until("bytes that do not come", || master.client().number("master_repl_offset") > reported);
         assert_eq!(replica.run("GET k"), Frame::Null);
         assert_eq!((link(&replica).as_str(), master.info("connected_slaves").as_str()), ("up", "1"));
@@ -74,7 +74,7 @@ fn a_master_can_cut_off_a_replica_that_has_announced_its_port() {
         master.ok(&format!("PARTITION CUT {}", replica.port()));
         let mut client = master.client();
         client.run("SET k 1");
-        // It is one of those that do not acknowledge.
+        // The partitioned replica does not acknowledge.
         assert_eq!(client.run("WAIT 1 300"), Frame::Integer(0));
         assert_eq!(replica.run("GET k"), Frame::Null);
         master.ok("PARTITION HEAL");
@@ -95,7 +95,7 @@ fn new_connections_hang_and_old_ones_time_out() {
     replica.ok(&format!("PARTITION CUT 127.0.0.1:{port}"));
     wait::until("the replica to give up", || link(&replica) == "down");
     wait::until("the master to give up", || client.info("connected_slaves") == "0");
-    // It tries again, and nobody comes.
+    // The replica keeps retrying, but no connection reaches the master.
     let attempts = || replica.log().matches("Connecting to MASTER").count();
     let (connections, before) = (client.info("total_connections_received"), attempts());
     wait::until("two more attempts", || attempts() >= before + 2);
@@ -104,9 +104,9 @@ fn new_connections_hang_and_old_ones_time_out() {
     replica.wait_for_offset_of(&master);
 }
 
-/// What a client with this name sends is not even read.
+/// Input from a client with a partitioned name is not even read.
 #[test]
-fn a_name_is_cut_off() {
+fn a_client_can_be_partitioned_by_name() {
     let node = Server::start(Kind::Ours, &ALLOWED);
     node.ok("PARTITION CUT name:sentinel-01");
     let mut named = node.client();

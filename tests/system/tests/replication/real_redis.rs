@@ -1,4 +1,4 @@
-//! A real Redis as the master of ours, and as its replica.
+//! Real Redis as the master of our replica, and as the replica of our master.
 
 use core_types::Frame;
 use system::topology::each_pair;
@@ -6,7 +6,7 @@ use system::{Kind, Server, data, redis_or_skip, wait, with_redis};
 
 use Kind::{Ours, Redis};
 
-/// A replica is synchronised while more is written. Without a disk the snapshot has an EOF delimiter, with one its length.
+/// Syncs a replica under load. A diskless snapshot has an EOF delimiter, and one from disk has a length.
 fn follows(master: Kind, diskless: &str, replica: Kind, replica_flags: &[&str]) {
     let master = Server::start(master, &["--repl-diskless-sync", diskless]);
     let replica =

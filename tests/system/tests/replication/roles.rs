@@ -6,7 +6,7 @@ use system::topology::{each_pair, follow};
 use system::{Kind, Server, data, wait};
 
 #[test]
-fn ours_of_ours_of_ours() {
+fn a_chain_of_our_replicas_has_the_same_data() {
     let top = Server::start(Kind::Ours, &[]);
     data::write(&mut top.client(), 1, 2_000);
     let (middle, port) = (Server::start(Kind::Ours, &[]), top.port_text());
@@ -27,7 +27,7 @@ fn ours_of_ours_of_ours() {
 }
 
 #[test]
-fn no_one_keeps_the_data_and_takes_writes() {
+fn replicaof_no_one_keeps_the_data_and_accepts_writes() {
     let master = Server::start(Kind::Ours, &[]);
     master.run("SET k v");
     let replica = Server::start_replica(Kind::Ours, &master, &[]);
@@ -59,7 +59,7 @@ fn switching_masters_replaces_the_data() {
 }
 
 #[test]
-fn master_is_killed_and_comes_back() {
+fn a_replica_resyncs_after_its_master_is_killed_and_restarted() {
     each_pair(|master, replica| {
         let mut master = Server::start(master, &[]);
         master.run("SET k v");
@@ -100,7 +100,7 @@ fn expired_keys_leave_a_replica_by_its_masters_del() {
         let replica = Server::start_replica(replica, &master, &[]);
         master.run("SET short life PX 50");
         master.run("SET long life");
-        // A replica hides a key whose time is up but keeps it until the DEL: DBSIZE tells.
+        // A replica hides an expired key, but keeps it until the DEL arrives. `DBSIZE` still counts it.
         let mut client = replica.client();
         wait::until("the DEL at the replica", || {
             client.run("EXISTS long") == Frame::Integer(1) && client.run("DBSIZE") == Frame::Integer(1)

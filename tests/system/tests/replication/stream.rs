@@ -1,9 +1,9 @@
-//! What a replica is sent: the stream of commands of `ha-server` and of a real Redis, byte for byte.
+//! Compares the replication streams of `ha-server` and Redis byte for byte.
 
 use system::compare::{assert_alike, play};
 use system::{Client, Kind, Server, raw_replica, redis_or_skip, wait};
 
-/// Commands that come to the replicas in another form than they were sent in, and what is kept together.
+/// Commands that are rewritten for replication, or wrapped in a transaction.
 const SCRIPT: &str = include_str!("../../scripts/replicated.txt");
 
 #[test]
@@ -11,7 +11,7 @@ fn replicas_are_sent_the_same_stream() {
     compare(&[], SCRIPT);
 }
 
-/// What is typed goes on under the name that was typed, what the server writes under the command's own.
+/// A client's command is propagated under the name that it used, and a generated one under its original name.
 #[test]
 fn renamed_commands_are_propagated_as_by_redis() {
     let names = [
@@ -46,7 +46,7 @@ fn compare(more: &[&str], script: &str) {
     assert_alike("the append-only file", &file(&ours), &file(&real));
 }
 
-/// The commands in the append-only file, up to the one that says the end.
+/// The commands in the append-only file, once the end marker is in it.
 fn file(server: &Server) -> Vec<String> {
     let path = server.dir().join("appendonlydir/appendonly.aof.1.incr.aof");
     let read = || String::from_utf8_lossy(&std::fs::read(&path).unwrap_or_default()).into_owned();
@@ -55,13 +55,13 @@ fn file(server: &Server) -> Vec<String> {
     text.split_inclusive(" *").map(mask_times).collect()
 }
 
-/// The commands up to the one that says the end.
+/// The commands in the stream, up to the end marker.
 fn stream(replica: &mut Client) -> Vec<String> {
     let (mut commands, mut pings) = (Vec::new(), 0);
     loop {
-        // Redis writes its own words now in upper, now in lower case.
+        // Redis's generated commands vary in case.
         let command = String::from_utf8_lossy(&replica.next_bytes()).replace("\r\n", " ").to_lowercase();
-        // A sign of life comes when the clock says so, whatever was written.
+        // Periodic PINGs depend on the clock, not on the writes.
         if command == "*1 $4 ping " {
             pings += 1;
             assert!(pings < 60, "ten minutes of silence after {commands:?}");
@@ -77,7 +77,7 @@ fn stream(replica: &mut Client) -> Vec<String> {
     }
 }
 
-/// Puts `<time>` for every number that can be a Unix time in milliseconds.
+/// Replaces every number that could be a Unix time in milliseconds with `<time>`.
 fn mask_times(command: &str) -> String {
     let words = command.split(' ').map(|word| {
         let is_time = word.len() == 13 && word.bytes().all(|byte| byte.is_ascii_digit());

@@ -1,4 +1,4 @@
-//! One tree of five, ours and real Redis in turn at every level, through everything that goes wrong with trees.
+//! A replication tree of five servers, which mixes ours and Redis at every level, under a series of faults.
 //!
 //! ```text
 //!            top                 left is at the end of the second step:
@@ -9,8 +9,8 @@
 //!                              right
 //! ```
 //!
-//! The same steps are done with five real Redis at the same time. After each, who counts how many full and
-//! partial synchronisations must be the same, and at rest all data and offsets must be equal.
+//! The same steps run concurrently on five Redis servers. After each step the counts of full and partial
+//! syncs must match, and without load all data and offsets must be equal.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use system::{Cable, Kind, Server, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
-/// Whose the nodes are: top, middle, side, left, right. Between them the edges have every combination.
+/// The kinds of top, middle, side, left and right. Together the edges cover every combination.
 const OURS_ON_TOP: [Kind; 5] = [Ours, Redis, Ours, Ours, Redis];
 const REDIS_ON_TOP: [Kind; 5] = [Redis, Ours, Redis, Redis, Ours];
 const ALL_REDIS: [Kind; 5] = [Redis; 5];
@@ -28,7 +28,7 @@ const ALL_REDIS: [Kind; 5] = [Redis; 5];
 /// Large enough for anything that is written while a cable is cut for a short time.
 const BACKLOG: [&str; 2] = ["--repl-backlog-size", "64mb"];
 
-/// After each step: its name, and who counted what.
+/// For each step, its name and each server's sync counts.
 type History = Vec<(&'static str, BTreeMap<&'static str, Syncs>)>;
 
 struct Tree {
@@ -38,7 +38,7 @@ struct Tree {
 }
 
 impl Tree {
-    fn plant(kinds: [Kind; 5]) -> Tree {
+    fn start(kinds: [Kind; 5]) -> Tree {
         let flags = [&QUIET[..], &BACKLOG].concat();
         let names = ["top", "middle", "side", "left", "right"];
         let servers = names.into_iter().zip(kinds).map(|(name, kind)| (name, Server::start(kind, &flags)));
@@ -50,7 +50,7 @@ impl Tree {
         self.cables.insert(child, cable);
     }
 
-    /// Cuts a node off for as long as the load needs for some more writes.
+    /// Disconnects a node for twenty batches of writes.
     fn interrupt(&self, name: &str, load: &Load) {
         let (server, cable) = (&self.servers[name], &self.cables[name]);
         cut_off(server, cable);
@@ -59,8 +59,8 @@ impl Tree {
         server.wait_for_link();
     }
 
-    /// Writes down what everybody has counted, once it is what it is going to be: a node that learned of a new
-    /// history sends its replicas to ask again, and they come when they come.
+    /// Records the sync counts once all replicas are online. A node with a new replication ID disconnects its
+    /// replicas, and they need time to return.
     fn note(&mut self, step: &'static str) {
         for (name, server) in &self.servers {
             let mut client = server.client();
@@ -75,20 +75,20 @@ impl Tree {
     }
 }
 
-fn live_through_it(kinds: &[Kind; 5]) -> History {
-    let mut tree = Tree::plant(*kinds);
+fn run_faults(kinds: &[Kind; 5]) -> History {
+    let mut tree = Tree::start(*kinds);
     let load = Load::start(&tree.servers["top"], 1);
     for (child, parent) in [("middle", "top"), ("side", "top"), ("left", "middle"), ("right", "middle")] {
         tree.attach(child, parent);
     }
     tree.note("planted");
 
-    // The subtree below does not notice.
+    // The subtree below is unaffected.
     tree.interrupt("middle", &load);
     tree.note("the middle was cut off");
     tree.interrupt("right", &load);
     tree.note("a leaf was cut off");
-    // What is under way when a cable is first pinched and then cut never arrives.
+    // Data in flight is lost when a cable is stalled and then cut.
     tree.cables["side"].pinch();
     load.wait_for_more();
     tree.interrupt("side", &load);
@@ -98,7 +98,7 @@ fn live_through_it(kinds: &[Kind; 5]) -> History {
     middle.kill();
     load.wait_for_more();
     tree.attach("left", "top");
-    // Or else right, which may have got more from the middle than left, would ask for what left does not have.
+    // Right may have received more from middle than left has, and would then need a full sync.
     catch_up(&tree.servers["left"], &tree.servers["right"]);
     tree.attach("right", "left");
     tree.note("the middle was killed, its subtree has new parents");
@@ -109,7 +109,7 @@ fn live_through_it(kinds: &[Kind; 5]) -> History {
     right.ok("REPLICAOF NO ONE");
     tree.attach("left", "right");
     tree.attach("top", "right");
-    // The new history has reached everybody, down to the node that still follows the old top.
+    // The new replication ID reaches all nodes, including the one that still follows the old top.
     tree.rest();
     tree.note("a leaf was promoted");
 
@@ -119,7 +119,7 @@ fn live_through_it(kinds: &[Kind; 5]) -> History {
     load.stop();
     tree.rest();
 
-    // Longer than the backlog lasts.
+    // This outage outlasts the backlog.
     let right = &tree.servers["right"];
     cut_off(&tree.servers["top"], &tree.cables["top"]);
     right.run("CONFIG SET repl-backlog-size 16384");
@@ -133,7 +133,7 @@ fn live_through_it(kinds: &[Kind; 5]) -> History {
     tree.history
 }
 
-/// Waits until `left` has all that `right` has, whose link is down.
+/// Waits until `left` has caught up with `right`, whose link is down.
 fn catch_up(left: &Server, right: &Server) {
     let offset = |server: &Server| server.client().number("slave_repl_offset");
     let there = offset(right);
@@ -141,12 +141,12 @@ fn catch_up(left: &Server, right: &Server) {
 }
 
 #[test]
-fn a_mixed_tree_goes_the_way_of_a_tree_of_redis() {
+fn a_mixed_tree_needs_the_same_syncs_as_a_redis_tree() {
     if !has_redis() {
         return;
     }
     let trees = [ALL_REDIS, OURS_ON_TOP, REDIS_ON_TOP];
-    let histories = together(trees, live_through_it);
+    let histories = together(trees, run_faults);
     let [redis, mixed @ ..] = histories.as_slice() else { unreachable!("three trees") };
     for (kinds, history) in trees[1..].iter().zip(mixed) {
         for (theirs, ours) in redis.iter().zip(history) {
@@ -170,7 +170,7 @@ fn a_chain_passes_the_bytes_on_unchanged() {
         load.wait_for_more();
         load.stop();
         settle(&chain.iter().collect::<Vec<_>>());
-        // An acknowledgement is asked for by a command in the stream, which goes down the whole chain, too.
+        // `WAIT` puts a `REPLCONF GETACK` into the stream, which also travels down the whole chain.
         let mut client = chain[0].client();
         client.run("SET last word");
         assert_eq!(client.run("WAIT 1 0"), core_types::Frame::Integer(1));

@@ -1,4 +1,4 @@
-//! Sentinels of ours, beside those of Redis and in one quorum with them.
+//! Our sentinels, compared with Redis's and in one quorum with them.
 
 mod partition;
 mod quorums;
@@ -21,7 +21,7 @@ struct Group {
 }
 
 impl Group {
-    /// Three sentinels with these lines in their files, over three nodes that are started with these flags.
+    /// Starts three nodes with these flags, and three sentinels with these configuration lines.
     fn start(sentinels: [Kind; 3], nodes: [Kind; 3], flags: &[&str], lines: &str) -> Group {
         let master = Server::start(nodes[0], flags);
         let preferred =
@@ -29,7 +29,7 @@ impl Group {
         let other = Server::start_replica(nodes[2], &master, flags);
         let lines = watching(master.port(), 2) + lines;
         let sentinels = sentinels.map(|kind| Sentinel::with_lines(kind, &lines));
-        sentinels.iter().for_each(Sentinel::hurry);
+        sentinels.iter().for_each(Sentinel::shorten_periods);
         for sentinel in &sentinels {
             sentinel.wait_until_it_knows(2, 2);
             assert_eq!(sentinel.fields_of("REPLICAS", "slave-priority"), ["10", "100"]);

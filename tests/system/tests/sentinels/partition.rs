@@ -1,4 +1,4 @@
-//! What Sentinel does about a partition: the side with the majority goes on, the other side's writes are lost.
+//! Sentinel during a partition: the majority side fails over, and the minority side's writes are lost.
 
 use core_types::Frame;
 use system::reply::ok;
@@ -8,7 +8,7 @@ use crate::Group;
 
 /// The master and one of three sentinels on one side, two replicas and two sentinels on the other.
 #[test]
-fn the_side_with_the_majority_goes_on_and_the_other_loses_its_writes() {
+fn the_majority_fails_over_and_the_minority_loses_its_writes() {
     let (flags, line) = (["--enable-test-partition", "yes"], "enable-test-partition yes\n");
     let Group { master, preferred, other, sentinels } =
         Group::start([Kind::Ours; 3], [Kind::Ours; 3], &flags, line);
@@ -16,7 +16,7 @@ fn the_side_with_the_majority_goes_on_and_the_other_loses_its_writes() {
     let majority = [preferred.port(), other.port(), sentinels[1].port(), sentinels[2].port()];
     let order = |side: &[u16], command: &str| {
         for port in side {
-            // A sentinel that changes a server's role sends its clients away, perhaps in this very moment: once more.
+            // Retry, because a sentinel disconnects clients when it changes a server's role.
             wait::until("the order to be taken", || ask(*port, command) == Some(ok()));
         }
     };
@@ -25,7 +25,7 @@ fn the_side_with_the_majority_goes_on_and_the_other_loses_its_writes() {
         order(side, &format!("PARTITION CUT {}", others.join(" ")));
     }
     sentinels[1..].iter().for_each(|sentinel| sentinel.wait_until_it_names(preferred.port()));
-    // The old master does not know. Its sentinel does not either, and could do nothing about it.
+    // The old master is unaware of the failover. So is its sentinel, which has no quorum anyway.
     assert_eq!(master.info("role"), "master");
     master.ok("SET lost 1");
     assert_eq!(sentinels[0].master_port(), Some(master.port()));

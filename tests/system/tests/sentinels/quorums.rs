@@ -1,7 +1,7 @@
-//! Sentinels of ours and of Redis in one quorum, over masters and replicas of both kinds.
+//! Our sentinels and Redis's in one quorum, monitoring masters and replicas of both kinds.
 //!
-//! In each test the master is killed. Whichever sentinel leads, all must agree on the replica with the lower priority;
-//! the other replica must follow it; and the old master, when it is back, must become its replica.
+//! In each test the master is killed. Whichever sentinel leads, all must agree on the replica with the lower
+//! priority; the other replica must follow it; and the old master, when it is back, must become its replica.
 
 use system::reply::bulk;
 use system::topology::each_newer;
@@ -11,7 +11,7 @@ use crate::Group;
 
 use Kind::{Ours, Redis};
 
-fn survives_the_death_of_its_master(sentinels: [Kind; 3], nodes: [Kind; 3]) {
+fn fails_over(sentinels: [Kind; 3], nodes: [Kind; 3]) {
     survives(Group::start(sentinels, nodes, &[], ""));
 }
 
@@ -32,7 +32,7 @@ fn survives(group: Group) {
         sentinels.iter().map(|sentinel| sentinel.master_field("config-epoch")).collect();
     assert!(epochs.iter().all(|epoch| *epoch == epochs[0] && epoch != "0"), "{epochs:?}");
     for sentinel in &sentinels {
-        // Who led says so last: when the other replica follows, too.
+        // The leader logs this last, after the other replica has been reconfigured.
         wait::until("+switch-master", || sentinel.log().contains("+switch-master"));
         assert_eq!(sentinel.log().matches("+switch-master").count(), 1, "one failover, told once");
         let line = format!("sentinel monitor watched 127.0.0.1 {} 2", preferred.port());
@@ -41,45 +41,45 @@ fn survives(group: Group) {
 }
 
 #[test]
-fn two_of_ours_and_one_of_redis_over_redis() {
-    with_redis(|| survives_the_death_of_its_master([Ours, Ours, Redis], [Redis, Ours, Redis]));
+fn two_of_our_sentinels_and_one_of_redis_fail_over_a_redis_master() {
+    with_redis(|| fails_over([Ours, Ours, Redis], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn two_of_ours_and_one_of_redis_over_ours() {
-    with_redis(|| survives_the_death_of_its_master([Ours, Ours, Redis], [Ours, Redis, Ours]));
+fn two_of_our_sentinels_and_one_of_redis_fail_over_our_master() {
+    with_redis(|| fails_over([Ours, Ours, Redis], [Ours, Redis, Ours]));
 }
 
 #[test]
-fn one_of_ours_and_two_of_redis_over_redis() {
-    with_redis(|| survives_the_death_of_its_master([Ours, Redis, Redis], [Redis, Ours, Redis]));
+fn our_sentinel_and_two_of_redis_fail_over_a_redis_master() {
+    with_redis(|| fails_over([Ours, Redis, Redis], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn one_of_ours_and_two_of_redis_over_ours() {
-    with_redis(|| survives_the_death_of_its_master([Ours, Redis, Redis], [Ours, Redis, Ours]));
+fn our_sentinel_and_two_of_redis_fail_over_our_master() {
+    with_redis(|| fails_over([Ours, Redis, Redis], [Ours, Redis, Ours]));
 }
 
 #[test]
-fn two_of_ours_and_one_newer_over_newer_ones() {
+fn mixed_sentinels_fail_over_a_newer_master() {
     each_newer(|newer| {
-        survives_the_death_of_its_master([Ours, Ours, newer], [newer, Ours, newer]);
+        fails_over([Ours, Ours, newer], [newer, Ours, newer]);
     });
 }
 
 #[test]
-fn one_of_ours_and_two_newer_over_ours() {
+fn our_sentinel_and_two_newer_ones_fail_over_our_master() {
     each_newer(|newer| {
-        survives_the_death_of_its_master([Ours, newer, newer], [Ours, newer, Ours]);
+        fails_over([Ours, newer, newer], [Ours, newer, Ours]);
     });
 }
 
 #[test]
-fn all_of_ours() {
-    survives_the_death_of_its_master([Ours; 3], [Ours; 3]);
+fn all_of_ours_agree_on_one_failover() {
+    fails_over([Ours; 3], [Ours; 3]);
 }
 
-/// Its last `INFO` is too old to choose by, so it has to ask once more before it chooses.
+/// The replica's last `INFO` is too old, so the sentinel must refresh it before it selects a replica.
 #[test]
 fn a_sentinel_without_others_succeeds_at_its_first_attempt() {
     for kind in both() {
@@ -87,7 +87,7 @@ fn a_sentinel_without_others_succeeds_at_its_first_attempt() {
         let replica = Server::start_replica(Ours, &master, &[]);
         let sentinel = Sentinel::with_lines(kind, &watching(master.port(), 1));
         sentinel.wait_until_it_knows(0, 1);
-        // An `INFO` counts for five of these periods, which is less than the time until the master counts as down.
+        // An `INFO` is valid for five ping periods, which is less than `down-after-milliseconds`.
         sentinel.ok("SENTINEL DEBUG ping-period 100 info-period 60000");
         master.kill();
         sentinel.wait_until_it_names(replica.port());
@@ -95,7 +95,7 @@ fn a_sentinel_without_others_succeeds_at_its_first_attempt() {
     }
 }
 
-/// The rights that Redis's documentation gives to sentinels and to replicas, and no others.
+/// Sentinels and replicas have only the ACL permissions that Redis's documentation lists.
 #[test]
 fn users_with_the_documented_rights_are_enough() {
     if !has_redis() {

@@ -1,11 +1,12 @@
-//! What a sentinel makes of wrong hellos and of masters that answer oddly: the same as a real Redis 7.0, which hears and
-//! asks the same beside it.
+//! Invalid hellos and odd replies from a master have the same effect on our sentinel as on one of Redis 7.0.
 //!
 //! # Known differences, and why
 //!
-//! - A hello with a port that is none (0, 99999), an id that has not 40 digits or an epoch that is no number is no hello
-//!   here. Redis believes what it can read of it: such a port makes a known sentinel forgotten until its next good hello.
-//! - A sentinel's own id in a `PUBLISH` to itself is passed over. Redis knows itself only on the channel.
+//! - A hello is ignored here if it has an invalid port (0, 99999), an ID that is not 40 digits long, or a
+//!   non-numeric epoch. Redis uses whatever it can parse: an invalid port makes it forget a known sentinel
+//!   until that one's next valid hello.
+//! - A hello with the sentinel's own ID is ignored even if it is published directly to the sentinel. Redis
+//!   recognises its own ID only on the monitored channel.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,7 +20,7 @@ use system::{Kind, Sentinel, Server, WATCHED, has_redis, wait, watching};
 const FIRST: &str = "1111111111111111111111111111111111111111";
 const SECOND: &str = "2222222222222222222222222222222222222222";
 
-/// A sentinel of either kind with a master that nobody else watches.
+/// A sentinel of either kind, with its own master.
 struct Side {
     master: Server,
     sentinel: Sentinel,
@@ -33,7 +34,7 @@ impl Side {
         Side { master, sentinel }
     }
 
-    /// Says a hello to it, as another sentinel does.
+    /// Publishes a hello to the sentinel, as another sentinel would.
     fn hello(&self, hello: &str) {
         let hello = hello
             .replace("{master}", &self.master.port_text())
@@ -76,35 +77,35 @@ fn wrong_and_forged_hellos_leave_the_same_state() {
     }
     let sides = [Kind::Ours, Kind::Redis].map(Side::start);
     let mut before = Vec::new();
-    // What is said, and whether it may change anything.
+    // Each hello, and whether it changes the state.
     for (hello, changes) in [
         ("nonsense", false),
         ("127.0.0.1,1,{first},0,watched,127.0.0.1,{master}", false),
         ("127.0.0.1,1,{first},0,watched,127.0.0.1,{master},0,more", false),
         ("127.0.0.1,1,{first},9,another,127.0.0.1,{master},9", false),
         ("127.0.0.1,1,{first},9,Watched,127.0.0.1,{master},9", false),
-        // A good one: somebody new.
+        // A valid hello from a new sentinel.
         ("127.0.0.1,1,{first},0,watched,127.0.0.1,{master},0", true),
         // The same again.
         ("127.0.0.1,1,{first},0,watched,127.0.0.1,{master},0", false),
-        // A newer epoch, then a stale one, with a configuration of before.
+        // A newer epoch, then a stale one with an old configuration.
         ("127.0.0.1,1,{first},5,watched,127.0.0.1,{master},0", true),
         ("127.0.0.1,1,{first},3,watched,127.0.0.1,1,0", false),
-        // A newer configuration that says nothing else, then a stale one with another master.
+        // A newer configuration with the same master, then stale ones with another master.
         ("127.0.0.1,1,{first},5,watched,127.0.0.1,{master},4", true),
         ("127.0.0.1,1,{first},5,watched,127.0.0.1,1,4", false),
         ("127.0.0.1,1,{first},5,watched,127.0.0.1,1,2", false),
-        // A forged port moves it, an address that is none makes it forgotten.
+        // A forged port moves the known sentinel, and an invalid host removes it.
         ("127.0.0.1,2,{first},5,watched,127.0.0.1,{master},4", true),
         ("127.0.0.1,2,{second},5,watched,127.0.0.1,{master},4", true),
         ("127.0.0.1,99999,{first},5,watched,127.0.0.1,{master},4", false),
         ("no..host,3,{first},5,watched,127.0.0.1,{master},4", false),
         (",3,{first},5,watched,127.0.0.1,{master},4", false),
         ("no..host,2,{second},5,watched,127.0.0.1,{master},4", true),
-        // One who cannot be reached is heard for its epoch, and not for its configuration.
+        // From an unresolvable sender, the epoch is adopted but the configuration is not.
         ("no..host,2,{second},7,watched,127.0.0.1,1,7", true),
         ("127.0.0.1,2,{second},7,watched,127.0.0.1,{master},4", true),
-        // A newer configuration with an address that is none, and one that sends it elsewhere.
+        // A newer configuration with an invalid master address, then one with another valid address.
         ("127.0.0.1,2,{second},7,watched,no..host,1,5", true),
         ("127.0.0.1,2,{second},7,watched,127.0.0.1,1,7", true),
     ] {
@@ -117,7 +118,7 @@ fn wrong_and_forged_hellos_leave_the_same_state() {
     }
 }
 
-/// A master that answers `PING` so, and everything else as a master does.
+/// A master that replies to `PING` with `pong`. Also returns its counts of `PING` and `SCRIPT KILL`.
 fn odd_master(pong: &'static [u8]) -> (ScriptedMaster, Arc<AtomicUsize>, Arc<AtomicUsize>) {
     let counters = [0, 1].map(|_| Arc::new(AtomicUsize::new(0)));
     let [pings, kills] = counters.clone();
@@ -155,7 +156,7 @@ fn is_down(sentinel: &Sentinel) -> bool {
 }
 
 #[test]
-fn a_master_that_is_busy_with_itself_is_alive() {
+fn loading_and_masterdown_replies_count_as_alive() {
     if !has_redis() {
         return;
     }
@@ -165,7 +166,7 @@ fn a_master_that_is_busy_with_itself_is_alive() {
     together(cases, |(answer, kind)| {
         let (master, pings, _) = odd_master(answer);
         let sentinel = sentinel_of(*kind, &master);
-        // Five times as long as it would take to count as down, and to stay so.
+        // Wait five times as long as `down-after-milliseconds`.
         wait::until("many answers", || pings.load(Ordering::SeqCst) >= 20);
         wait::until(&format!("a master that is up: {}", String::from_utf8_lossy(answer)), || {
             !is_down(&sentinel)
@@ -174,7 +175,7 @@ fn a_master_that_is_busy_with_itself_is_alive() {
 }
 
 #[test]
-fn a_master_that_refuses_or_says_nothing_is_down() {
+fn other_errors_and_silence_count_as_down() {
     if !has_redis() {
         return;
     }
@@ -191,7 +192,7 @@ fn a_master_that_refuses_or_says_nothing_is_down() {
         let (master, pings, kills) = odd_master(answer);
         let sentinel = sentinel_of(*kind, &master);
         wait::until("+sdown", || is_down(&sentinel));
-        // It goes on asking, and it stays down.
+        // The sentinel keeps pinging, and the master stays down.
         let asked = pings.load(Ordering::SeqCst);
         wait::until("more questions", || pings.load(Ordering::SeqCst) > asked + 2);
         assert!(is_down(&sentinel), "{}", String::from_utf8_lossy(answer));
@@ -202,8 +203,8 @@ fn a_master_that_refuses_or_says_nothing_is_down() {
     });
 }
 
-/// Each takes the other's hellos for its own. They never meet, and no failover can be agreed upon: an operator who copies
-/// a file sees that by `num-other-sentinels`.
+/// Sentinels with the same ID ignore each other's hellos, so they never reach a quorum. An operator who has
+/// copied a file can see that in `num-other-sentinels`.
 #[test]
 fn two_sentinels_with_one_id_do_not_see_each_other() {
     if !has_redis() {
@@ -214,9 +215,9 @@ fn two_sentinels_with_one_id_do_not_see_each_other() {
     let mut twins = [Kind::Ours, Kind::Ours, Kind::Redis, Kind::Redis]
         .map(|kind| (Sentinel::with_lines(kind, &lines), master.client()));
     for (twin, listener) in &mut twins {
-        twin.hurry();
+        twin.shorten_periods();
         listener.run("SUBSCRIBE __sentinel__:hello");
-        // Everybody has heard so much of the others by then.
+        // Wait for three hellos from each, so that all have received the others' hellos.
         let port = format!(",{},", twin.port());
         let (mut received, mut others) = (0, 0);
         while received < 3 {

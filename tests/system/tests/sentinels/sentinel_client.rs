@@ -1,5 +1,4 @@
-//! A client that others have written, redis-rs, finds its master through a quorum of ours and Redis's sentinels, and the
-//! new one after the old one was killed.
+//! A third-party client, redis-rs, finds the master through a mixed quorum, before and after a failover.
 
 use core_types::Frame;
 use redis::sentinel::{SentinelClient, SentinelServerType};
@@ -10,7 +9,7 @@ use crate::Group;
 
 use Kind::{Ours, Redis};
 
-/// Writes numbers, one after the other, wherever the master is; counts those that were acknowledged.
+/// Writes consecutive numbers to the current master, and counts the acknowledged ones.
 struct Writer {
     sentinels: SentinelClient,
     connection: Option<Connection>,
@@ -19,13 +18,13 @@ struct Writer {
 
 impl Writer {
     fn new(sentinels: &[Sentinel]) -> Writer {
-        let places: Vec<String> =
+        let urls: Vec<String> =
             sentinels.iter().map(|sentinel| format!("redis://127.0.0.1:{}", sentinel.port())).collect();
-        let client = SentinelClient::build(places, WATCHED.to_owned(), None, SentinelServerType::Master);
+        let client = SentinelClient::build(urls, WATCHED.to_owned(), None, SentinelServerType::Master);
         Writer { sentinels: client.expect("these are addresses"), connection: None, acknowledged: 0 }
     }
 
-    /// The next number, on the connection there is, or on a new one to whom the sentinels name.
+    /// Writes the next number. After a failure, it first reconnects through the sentinels.
     fn write(&mut self) -> RedisResult<()> {
         if self.connection.is_none() {
             self.connection = Some(self.sentinels.get_connection()?);
@@ -48,7 +47,7 @@ fn keeps_writing(kinds: [Kind; 3]) {
     wait::until("some writes", || writer.write().is_ok() && writer.acknowledged >= 20);
     let before = writer.acknowledged;
     assert_eq!(master.run(&format!("GET number:{before}")), Frame::Bulk(before.to_string().into()));
-    // What was acknowledged up to here survives: two replicas have it.
+    // All writes so far must survive, because both replicas have them.
     assert_eq!(writer.connection.as_mut().map(|it| redis::cmd("WAIT").arg(2).arg(0).query(it)), Some(Ok(2)));
 
     master.kill();
@@ -62,11 +61,11 @@ fn keeps_writing(kinds: [Kind; 3]) {
 }
 
 #[test]
-fn through_two_of_ours_and_one_of_redis() {
+fn a_client_follows_a_failover_with_two_of_our_sentinels() {
     with_redis(|| keeps_writing([Ours, Ours, Redis]));
 }
 
 #[test]
-fn through_one_of_ours_and_two_of_redis() {
+fn a_client_follows_a_failover_with_one_of_our_sentinels() {
     with_redis(|| keeps_writing([Redis, Ours, Redis]));
 }

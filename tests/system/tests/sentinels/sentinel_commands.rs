@@ -1,22 +1,26 @@
-//! `SENTINEL …` and everything else that a sentinel answers, beside a real Redis 7.0: the same script on one of ours and
-//! on a real one, which watch the same master and each other.
+//! Runs the same scripts on our sentinel and on one of Redis 7.0. Both monitor the same master and know each
+//! other.
 //!
-//! Ids, ports, times and the `INFO` of others are masked in the replies; all else is compared byte for byte.
+//! IDs, ports, times and cached `INFO` texts are masked. Everything else is compared byte for byte.
 //!
 //! # Known differences, and why
 //!
-//! - The order of several masters, in `SENTINEL MASTERS` and `INFO sentinel`: by name here, by chance in Redis.
-//! - `link-refcount` is always 1: Redis shares the connection to a sentinel among the masters that both watch.
-//! - A name (`resolve-hostnames yes`) is looked up when a connection is made, not when it is read: one that cannot be found
-//!   is taken, and shown until it is found. See `sentinel_names.rs`.
-//! - `is-master-down-by-addr` with an epoch below zero: it counts as one of long ago; Redis takes it for one of the far
-//!   future, and votes.
-//! - `SENTINEL CONFIG SET announce-ip ""` takes the address back; a Redis then says hello without any, and is forgotten.
-//! - Hellos with port 0, an id of another length or an epoch that is no number are none here.
-//! - `SENTINEL CONFIG` knows the six options of 7.0, and sets several at a time, as 7.2 does. `HELP` is in our own words.
-//! - In the file, a batch of new lines stands behind an empty one in Redis; values with blanks are in quotes here (and not
-//!   read again in Redis); Redis adds `latency-tracking-info-percentiles`, `protected-mode` and `user default` lines, which
-//!   say what holds anyway.
+//! - Several masters in `SENTINEL MASTERS` and `INFO sentinel` are sorted by name here, and in random order
+//!   in Redis.
+//! - `link-refcount` is always 1: Redis shares the connection to a sentinel among the masters that both
+//!   watch.
+//! - A hostname (`resolve-hostnames yes`) is resolved when connecting, not when it is configured. A name that
+//!   cannot be resolved is accepted, and shown until it resolves. See `sentinel_names.rs`.
+//! - `is-master-down-by-addr` treats a negative epoch as an old one. Redis treats it as a huge one, and
+//!   votes.
+//! - `SENTINEL CONFIG SET announce-ip ""` restores the default address. Redis then sends hellos without an
+//!   address, and is forgotten.
+//! - Hellos with port 0, an ID of the wrong length, or a non-numeric epoch are ignored here.
+//! - `SENTINEL CONFIG` has the six options of 7.0, and sets several at a time, as 7.2 does. The text of
+//!   `HELP` is our own.
+//! - In the file, Redis puts an empty line before a batch of new lines. Values with spaces are quoted here,
+//!   while Redis cannot read them back. Redis also adds `latency-tracking-info-percentiles`, `protected-mode`
+//!   and `user default` lines with their default values.
 
 use system::compare::play_masked;
 use system::{Kind, Sentinel, Server, WATCHED, free_port, has_redis, watching};
@@ -24,11 +28,11 @@ use system::{Kind, Sentinel, Server, WATCHED, free_port, has_redis, watching};
 struct Group {
     master: Server,
     replica: Server,
-    /// One of ours and a real one.
+    /// Our sentinel, and Redis's.
     sentinels: [Sentinel; 2],
 }
 
-/// A master of ours, a real replica, and the two sentinels, who have found everything.
+/// Starts our master, a Redis replica and both sentinels, and waits for discovery.
 fn group() -> Option<Group> {
     if !has_redis() {
         return None;
@@ -37,12 +41,12 @@ fn group() -> Option<Group> {
     let replica = Server::start_replica(Kind::Redis, &master, &[]);
     let lines = format!("# who\n{}# and no more\n", watching(master.port(), 2));
     let sentinels = [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &lines));
-    sentinels.iter().for_each(Sentinel::hurry);
+    sentinels.iter().for_each(Sentinel::shorten_periods);
     sentinels.iter().for_each(|sentinel| sentinel.wait_until_it_knows(1, 1));
     Some(Group { master, replica, sentinels })
 }
 
-/// Runs a script on both, and complains of what differs.
+/// Runs a script on both sentinels, and fails if the replies differ.
 fn compare(group: &Group, script: &str) {
     let dead = free_port().to_string();
     let ports = [0, 1].map(|side| group.sentinels[side].port());
@@ -55,7 +59,7 @@ fn compare(group: &Group, script: &str) {
     play_masked(ports, [&scripts[0], &scripts[1]], mask);
 }
 
-/// The reply with what differs from run to run, or from sentinel to sentinel, taken out.
+/// Masks the parts of a reply that differ between runs or between sentinels.
 fn masked(reply: &[u8], me: u16, peer: u16) -> Vec<u8> {
     let mut masked = String::new();
     let mut rest = reply;
@@ -80,7 +84,7 @@ fn masked(reply: &[u8], me: u16, peer: u16) -> Vec<u8> {
     mask_ages(&masked).into_bytes()
 }
 
-/// What stands for a bulk string, if it is one that cannot be compared. `before` is the one in front of it.
+/// The placeholder for a bulk string that cannot be compared. `before` is the preceding string.
 fn mask_of(before: &str, value: &str) -> Option<String> {
     let is_id = value.len() == 40 && value.bytes().all(|byte| byte.is_ascii_hexdigit());
     let is_count = ["info-refresh", "role-reported-time", "link-pending-commands", "slave-repl-offset"];
@@ -94,7 +98,7 @@ fn mask_of(before: &str, value: &str) -> Option<String> {
     }
 }
 
-/// In `INFO-CACHE` an age stands in front of each `INFO`.
+/// Masks the age that precedes each `INFO` in `INFO-CACHE`.
 fn mask_ages(text: &str) -> String {
     let lines: Vec<&str> = text.split("\r\n").collect();
     let is_age = |index: usize| lines.get(index + 1) == Some(&"$ <info>") && lines[index].starts_with(':');
@@ -103,16 +107,16 @@ fn mask_ages(text: &str) -> String {
 }
 
 #[test]
-fn questions_are_answered_alike() {
+fn queries_get_the_same_replies_as_in_redis() {
     let Some(group) = group() else { return };
     compare(&group, include_str!("../../scripts/sentinel.txt"));
 }
 
 #[test]
-fn orders_are_carried_out_alike() {
+fn changes_have_the_same_effect_as_in_redis() {
     let Some(group) = group() else { return };
     compare(&group, include_str!("../../scripts/sentinel_changes.txt"));
-    // After a reset all is found anew.
+    // After a reset, everything is rediscovered.
     let [ours, real] = group.sentinels.each_ref();
     for sentinel in [ours, real] {
         assert_eq!(sentinel.run("SENTINEL RESET *"), core_types::Frame::Integer(2));
@@ -128,8 +132,8 @@ fn orders_are_carried_out_alike() {
     assert_eq!(ours, real);
 }
 
-/// What kind of line stands in which place of the part that was there first, and all lines about what it watches, sorted:
-/// which of two masters comes first is not the same in both.
+/// The kinds of the file's original lines in order, and all `sentinel` lines. Those are sorted, because the
+/// order of two masters differs.
 fn lines_of(group: &Group, sentinel: &Sentinel) -> (Vec<String>, Vec<String>) {
     let [ours, real] = group.sentinels.each_ref();
     let peer = if sentinel.port() == ours.port() { real } else { ours };

@@ -1,19 +1,21 @@
-//! What a sentinel makes of its file, right or wrong, beside a real Redis 7.0: it refuses with the same words and the
-//! same exit code, or goes on and writes the same lines.
+//! Compares the handling of valid and invalid configuration files with Redis 7.0. A sentinel either fails
+//! with the same message and exit code, or starts and writes the same lines.
 //!
 //! # Known differences, and why
 //!
-//! - A `myid` or the id of a `known-sentinel` has 40 characters; Redis takes any length for the latter, and none of its
-//!   own has another.
-//! - An epoch below zero or above 2^64 − 1 is 0; Redis goes to the greatest there is, after which no election can have a
-//!   greater one.
-//! - `parallel-syncs` below zero is 0.
-//! - `rename-command X ""` is refused. Redis takes it and writes a line that it does not read again.
-//! - A line `known-slave` is written as `known-replica`. Redis writes both, and refuses the file the next time.
-//! - A value with blanks is written in quotes. Redis writes it without, and does not read it again.
-//! - A script that does not exist is noticed when it is to be run: what decides here opens no files.
-//! - A name (`resolve-hostnames yes`) is looked up when a connection is made. Until then it is written; Redis looks it up
-//!   when it reads it and, without `announce-hostnames yes`, writes the address.
+//! - The ID in `myid` or `known-sentinel` must have 40 characters. Redis accepts any length for the latter,
+//!   but never writes another.
+//! - An epoch below zero or above 2^64 − 1 is read as 0. Redis reads it as the maximum, after which no
+//!   election can have a greater one.
+//! - A negative `parallel-syncs` is read as 0.
+//! - `rename-command X ""` is refused. Redis accepts it, and writes a line that it cannot read back.
+//! - A `known-slave` line is rewritten as `known-replica`. Redis writes both, and refuses the file at its
+//!   next start.
+//! - A value with spaces is written in quotes. Redis writes it without, and cannot read it back.
+//! - A missing script is detected by the server at startup, or when it is to be run: the sentinel's state
+//!   machine opens no files.
+//! - A hostname (`resolve-hostnames yes`) is resolved when connecting, and is written as a name until then.
+//!   Redis resolves it when it reads the file and, without `announce-hostnames yes`, writes the address.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -22,10 +24,10 @@ use core_types::Frame;
 use system::{Kind, Sentinel, Server, has_redis, watching};
 
 const MONITOR: &str = "sentinel monitor m 127.0.0.1 1 2\n";
-/// No name server need be asked about `no..host`: a name has no empty part.
+/// A valid sentinel ID.
 const ID: &str = "0123456789012345678901234567890123456789";
 
-/// The exit code and the text with which it is refused, or the lines that it writes.
+/// The exit code and error message for a file, or the lines that the sentinel writes back.
 fn outcome(kind: Kind, text: &str) -> String {
     let sentinel = match Sentinel::try_with_lines(kind, text) {
         Ok(sentinel) => sentinel,
@@ -40,7 +42,8 @@ fn outcome(kind: Kind, text: &str) -> String {
     format!("taken:\n{}", lines.join("\n"))
 }
 
-/// Compares both kinds on a list of files, given as what comes behind a line that says who is watched.
+/// Compares both kinds on each file. `refused` is the expected outcome. The files use `no..host` as an
+/// invalid host, which needs no DNS query.
 fn compare(refused: bool, files: &[String]) {
     if !has_redis() {
         return;
@@ -61,7 +64,7 @@ fn texts(lines: &[&str]) -> Vec<String> {
     lines.iter().map(fill).collect()
 }
 
-/// The same behind a master `m`.
+/// Like `texts`, after a line that monitors the master `m`.
 fn with_master(lines: &[&str]) -> Vec<String> {
     texts(lines).into_iter().map(|line| format!("{MONITOR}{line}")).collect()
 }
@@ -137,7 +140,7 @@ fn a_wrong_line_about_a_master_is_refused_alike() {
 }
 
 #[test]
-fn odd_lines_are_taken_alike() {
+fn unusual_lines_are_accepted_alike() {
     let mut files = texts(&[
         "sentinel",
         "SENTINEL monitor m 127.0.0.1 1 1",
@@ -181,9 +184,9 @@ fn odd_lines_are_taken_alike() {
     compare(false, &files);
 }
 
-/// A sentinel can be replaced by one of the other kind: the file is what both have in common.
+/// A sentinel can be replaced by one of the other kind, with the same file.
 #[test]
-fn each_kind_goes_on_with_the_file_of_the_other() {
+fn sentinel_conf_is_interchangeable_with_redis() {
     if !has_redis() {
         return;
     }
@@ -197,7 +200,7 @@ fn each_kind_goes_on_with_the_file_of_the_other() {
         first.run("SENTINEL FLUSHCONFIG");
         let (file, id) = (first.file(), first.run("SENTINEL MYID"));
         let port = format!("port {}\n", first.port());
-        // Its directory stays: the file names it.
+        // Kill it without dropping it: the file refers to its directory.
         first.kill();
         let second = Sentinel::with_lines(to, &file.replace(&port, ""));
         assert_eq!(second.run("SENTINEL MYID"), id);
@@ -211,7 +214,7 @@ fn each_kind_goes_on_with_the_file_of_the_other() {
     }
 }
 
-/// All files below a folder, with what is in them.
+/// The contents of all files below a folder.
 fn files_below(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = BTreeMap::new();
     for entry in std::fs::read_dir(folder).expect("a folder").flatten() {
@@ -224,7 +227,7 @@ fn files_below(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-/// Packages give nodes and sentinels the same folder, and templates the same lines.
+/// Packages give nodes and sentinels the same folder, and templates give them the same directives.
 #[test]
 fn a_sentinel_leaves_the_data_of_the_nodes_in_its_folder_alone() {
     let other = if has_redis() { Kind::Redis } else { Kind::Ours };

@@ -1,5 +1,5 @@
-//! Masters that are watched by a name: one sentinel of ours and a real one, who must agree on who is meant, although the
-//! nodes themselves tell addresses.
+//! Masters that are monitored by hostname. Our sentinel and Redis's must agree on the master, although the
+//! nodes report IP addresses.
 
 use system::reply::{elements, text_of};
 use system::{Kind, Sentinel, Server, WATCHED, has_redis, watching};
@@ -15,7 +15,7 @@ fn agree(announce: &str, shown: &str) {
         watching(master.port(), 2).replace("127.0.0.1", "localhost")
     );
     let sentinels = [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &lines));
-    sentinels.iter().for_each(Sentinel::hurry);
+    sentinels.iter().for_each(Sentinel::shorten_periods);
     let question = format!("SENTINEL GET-MASTER-ADDR-BY-NAME {WATCHED}");
     let host = |sentinel: &Sentinel| text_of(&elements(&sentinel.run(&question))[0]);
     for sentinel in &sentinels {
@@ -24,10 +24,10 @@ fn agree(announce: &str, shown: &str) {
         sentinel.run("SENTINEL FLUSHCONFIG");
         let line = format!("sentinel monitor {WATCHED} {shown} {} 2", master.port());
         assert!(sentinel.file().contains(&line), "{}", sentinel.file());
-        // Nobody is told to follow the same master by its other name.
+        // No replica is reconfigured just because it uses the master's IP address.
         assert!(!sentinel.log().contains("+fix-slave-config"), "{}", sentinel.log());
     }
-    // Each of them asks the other in its own words. Only together they can do it.
+    // The failover needs both votes, so each sentinel must understand the address in the other's request.
     master.kill();
     for sentinel in &sentinels {
         sentinel.wait_until_it_names(replica.port());
@@ -36,11 +36,11 @@ fn agree(announce: &str, shown: &str) {
 }
 
 #[test]
-fn a_name_stands_for_its_address() {
+fn a_hostname_is_reported_as_its_address_by_default() {
     agree("no", "127.0.0.1");
 }
 
 #[test]
-fn a_name_is_announced() {
+fn a_hostname_is_announced_if_configured() {
     agree("yes", "localhost");
 }

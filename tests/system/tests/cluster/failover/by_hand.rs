@@ -1,4 +1,4 @@
-//! An operator has a replica take over.
+//! Manual failover with `CLUSTER FAILOVER`.
 
 use std::time::Duration;
 
@@ -15,17 +15,16 @@ use super::{FLAGS, MASTERS};
 
 use Kind::{Ours, Redis};
 
-/// An operator moves each master's place to its replica, and back, while clients write. Nothing is lost, and nobody
-/// needs all data anew.
-fn places_are_handed_over_and_back(masters: [Kind; 3], replicas: [Kind; 3]) {
+/// Fails each master over to its replica and back, under load. No write is lost, and no full sync is needed.
+fn fail_over_and_back(masters: [Kind; 3], replicas: [Kind; 3]) {
     let mut cluster = Cluster::with_replicas(&masters, &replicas, &FLAGS);
     let full_syncs = |cluster: &Cluster| -> Vec<String> {
         cluster.servers.iter().map(|server| server.info("sync_full")).collect()
     };
     let before = full_syncs(&cluster);
     let accounts = under_load(&mut cluster, |cluster, load| {
-        for place in 0..MASTERS {
-            for (from, to) in [(place, place + MASTERS), (place + MASTERS, place)] {
+        for shard in 0..MASTERS {
+            for (from, to) in [(shard, shard + MASTERS), (shard + MASTERS, shard)] {
                 cluster.servers[to].ok("CLUSTER FAILOVER");
                 wait_until_all_follow(cluster, to);
                 cluster.servers[from].wait_for_link();
@@ -43,42 +42,43 @@ fn places_are_handed_over_and_back(masters: [Kind; 3], replicas: [Kind; 3]) {
 }
 
 #[test]
-fn ours_hand_over_to_ours() {
-    places_are_handed_over_and_back([Ours; 3], [Ours; 3]);
+fn ours_hand_over_to_ours_without_losing_writes() {
+    fail_over_and_back([Ours; 3], [Ours; 3]);
 }
 
 #[test]
-fn ours_and_redis_hand_over_to_each_other() {
-    with_redis(|| places_are_handed_over_and_back([Ours, Redis, Ours], [Redis, Ours, Redis]));
+fn manual_failover_with_redis_loses_no_writes() {
+    with_redis(|| fail_over_and_back([Ours, Redis, Ours], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn ours_and_newer_ones_hand_over_to_each_other() {
+fn manual_failover_with_newer_servers_loses_no_writes() {
     each_newer(|newer| {
-        places_are_handed_over_and_back([Ours, newer, Ours], [newer, Ours, newer]);
+        fail_over_and_back([Ours, newer, Ours], [newer, Ours, newer]);
     });
 }
 
-/// Asks a replica to take over until it does: voters may want a pause between two votes about one master, and an attempt
-/// without votes ends after five seconds.
-fn take_over(cluster: &Cluster, replica: usize, way: &str) {
-    wait::until(&format!("server {replica} to take over by {way}"), || {
+/// Repeats `CLUSTER FAILOVER` until it succeeds. Voters may refuse a second vote about the same master for a
+/// while, and an attempt without votes ends after five seconds.
+fn take_over(cluster: &Cluster, replica: usize, mode: &str) {
+    wait::until(&format!("server {replica} to take over by {mode}"), || {
         let server = &cluster.servers[replica];
-        server.ok(format!("CLUSTER FAILOVER {way}").trim_end());
-        // Not what it says of its data: a replica that has just started follows nobody yet, and calls itself a master.
+        server.ok(format!("CLUSTER FAILOVER {mode}").trim_end());
+        // Check the cluster role, not `INFO`: a replica that has just started reports itself as a master
+        // there.
         let done = || as_seen_by(server, server).filter(|node| node.is("master"));
         wait::find_within(Duration::from_secs(6), done).is_some()
     });
     wait_until_all_follow(cluster, replica);
 }
 
-/// `CLUSTER FAILOVER` asks a master that is dead for nothing; `FORCE` does not ask it, and `TAKEOVER` asks nobody.
+/// A plain `CLUSTER FAILOVER` needs the master. `FORCE` does not, and `TAKEOVER` does not even need votes.
 fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
-    // Nobody stands for election by itself.
+    // Disable automatic failover.
     let flags = [&FLAGS[..], &["--cluster-replica-no-failover", "yes"]].concat();
     let mut cluster = Cluster::with_replicas(&masters, &replicas, &flags);
 
-    // The master lives: it hears of it by the new epoch.
+    // The master is alive, and learns of the failover from the new epoch.
     take_over(&cluster, 3, "FORCE");
     wait_until_replica(&cluster, 0, 3);
     take_over(&cluster, 0, "TAKEOVER");
@@ -90,7 +90,7 @@ fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
     let text = "ERR Master is down or failed, please use CLUSTER FAILOVER FORCE";
     assert_eq!(refused, Frame::Error(text.into()));
     take_over(&cluster, 3, "FORCE");
-    // So are most: no vote can be had.
+    // Most masters are dead, so no election can succeed.
     cluster.servers[1].kill();
     cluster.servers[2].kill();
     for dead in [1, 2] {
@@ -99,7 +99,7 @@ fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
     for replica in [4, 5] {
         take_over(&cluster, replica, "TAKEOVER");
     }
-    // And all come back as replicas.
+    // All old masters return as replicas.
     (0..MASTERS).for_each(|dead| cluster.servers[dead].restart());
     (0..MASTERS).for_each(|dead| wait_until_replica(&cluster, dead, dead + MASTERS));
     wait_until_well(&cluster);
@@ -107,30 +107,30 @@ fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
 }
 
 #[test]
-fn force_and_takeover_in_a_cluster_of_ours() {
+fn force_and_takeover_work_with_our_nodes() {
     force_and_takeover([Ours; 3], [Ours; 3]);
 }
 
 #[test]
-fn force_and_takeover_in_a_cluster_of_both() {
+fn force_and_takeover_work_in_a_mixed_cluster() {
     with_redis(|| force_and_takeover([Redis, Ours, Redis], [Ours, Redis, Ours]));
 }
 
-/// What a node answers to a `CLUSTER FAILOVER` that cannot be.
+/// Collects the error replies to invalid uses of `CLUSTER FAILOVER`.
 fn refusals(kind: Kind) -> Vec<Frame> {
     let flags = [&FLAGS[..], &["--cluster-replica-no-failover", "yes"]].concat();
     let mut cluster = Cluster::with_replicas(&[kind; 3], &[kind], &flags);
     let mut answers = Vec::new();
     for server in [0, 3] {
-        for words in ["", "please", "FORCE now", "TAKEOVER FORCE", "takeovers"] {
-            // A replica of a master that is well agrees to the plain form.
-            if server == 0 || !words.is_empty() {
-                answers.push(cluster.servers[server].run(&format!("CLUSTER FAILOVER {words}")));
+        for options in ["", "please", "FORCE now", "TAKEOVER FORCE", "takeovers"] {
+            // Skip the plain form on the replica, where it is valid.
+            if server == 0 || !options.is_empty() {
+                answers.push(cluster.servers[server].run(&format!("CLUSTER FAILOVER {options}")));
             }
         }
     }
-    for word in ["force", "TakeOver"] {
-        answers.push(cluster.servers[0].run(&format!("CLUSTER FAILOVER {word}")));
+    for option in ["force", "TakeOver"] {
+        answers.push(cluster.servers[0].run(&format!("CLUSTER FAILOVER {option}")));
     }
     cluster.servers[0].kill();
     cluster.wait_until_all_report(0, |node| node.is("fail"));
@@ -139,16 +139,15 @@ fn refusals(kind: Kind) -> Vec<Frame> {
 }
 
 #[test]
-fn what_cannot_be_is_refused_in_the_words_of_redis() {
+fn invalid_failovers_get_the_same_errors_as_in_redis() {
     let ours = alike(refusals);
     assert!(ours.iter().all(|answer| matches!(answer, Frame::Error(_))), "{ours:?}");
 }
 
-/// Clients that wait at a master when a replica takes its place: what each of them reads until its connection ends, or
-/// until it has all its answers.
+/// Blocks clients on a master and fails it over. Returns each client's replies, up to the last one or to EOF.
 fn waiting_clients(kind: Kind) -> Vec<Vec<Frame>> {
     let cluster = Cluster::with_replicas(&[kind; 3], &[kind], &FLAGS);
-    // A list in the first master's slots, and a key beside it.
+    // A list in the first master's slots, and a key in the same slot.
     let list = list_of(0);
     let set = format!("SET {{{list}}} 1");
     let waits = [format!("BLPOP {list} 0"), format!("{set}\r\nWAIT 5 0\r\nPING"), format!("{set}\r\nPING")];
@@ -179,15 +178,15 @@ fn waiting_clients(kind: Kind) -> Vec<Vec<Frame>> {
 }
 
 #[test]
-fn clients_that_wait_at_a_replaced_master_are_sent_away_as_redis_does() {
+fn a_demoted_master_unblocks_its_clients_as_redis_does() {
     let ours = alike(waiting_clients);
     let unblocked = |answer: &Frame| matches!(answer, Frame::Error(text) if text.starts_with("UNBLOCKED"));
     assert!(unblocked(&ours[0][0]) && unblocked(&ours[1][1]), "{ours:?}");
 }
 
-/// A replica that has just come back is asked for its master's place before it can have talked to anybody.
+/// A replica gets `CLUSTER FAILOVER` right after a restart, before it has contacted any other node.
 #[test]
-fn who_has_just_come_back_is_not_told_that_its_master_is_down() {
+fn a_restarted_replica_accepts_a_manual_failover_at_once() {
     for kind in both() {
         let mut cluster = Cluster::with_replicas(&[kind; 3], &[kind], &FLAGS);
         cluster.servers[3].restart();

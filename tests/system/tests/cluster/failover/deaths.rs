@@ -9,15 +9,15 @@ use super::{FLAGS, MASTERS};
 
 use Kind::{Ours, Redis};
 
-/// What was known when a master was killed.
+/// The state at the moment a master was killed.
 struct Death {
-    /// What its replica had.
+    /// The numbers that its replica had.
     replicated: Vec<u64>,
     /// How many writes were acknowledged.
     acknowledged: usize,
 }
 
-/// Each master is killed in turn. Its replica takes its place, and the dead one comes back as a replica.
+/// Kills each master in turn. Its replica is promoted, and the old master returns as a replica.
 fn each_master_dies_in_turn(masters: [Kind; 3], replicas: [Kind; 3]) {
     let mut cluster = Cluster::with_replicas(&masters, &replicas, &FLAGS);
     cluster.check();
@@ -45,7 +45,7 @@ fn each_master_dies_in_turn(masters: [Kind; 3], replicas: [Kind; 3]) {
             !lost.iter().any(|number| death.replicated.contains(number)),
             "the replica had some of {lost:?}"
         );
-        // They are the last ones before the kill. One answer may still have been on its way to the client.
+        // Only the last writes before the kill may be lost. One reply may still have been in flight.
 
         let end = [death.acknowledged, death.acknowledged + 1];
         let last = end.into_iter().any(|end| acknowledged.get(..end).is_some_and(|all| all.ends_with(&lost)));
@@ -56,27 +56,27 @@ fn each_master_dies_in_turn(masters: [Kind; 3], replicas: [Kind; 3]) {
 }
 
 #[test]
-fn masters_of_ours_die_and_ours_take_over() {
+fn our_replicas_replace_our_masters() {
     each_master_dies_in_turn([Ours; 3], [Ours; 3]);
 }
 
 #[test]
-fn masters_of_redis_die_and_ours_take_over() {
+fn our_replicas_replace_redis_masters() {
     with_redis(|| each_master_dies_in_turn([Redis; 3], [Ours; 3]));
 }
 
 #[test]
-fn masters_of_ours_die_and_redis_takes_over() {
+fn redis_replicas_replace_our_masters() {
     with_redis(|| each_master_dies_in_turn([Ours; 3], [Redis; 3]));
 }
 
 #[test]
-fn masters_die_in_a_cluster_of_both() {
+fn failover_works_in_a_mixed_cluster() {
     with_redis(|| each_master_dies_in_turn([Ours, Redis, Ours], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn masters_die_in_a_cluster_with_newer_ones() {
+fn failover_works_with_newer_servers() {
     each_newer(|newer| {
         each_master_dies_in_turn([Ours, newer, Ours], [newer, Ours, newer]);
     });

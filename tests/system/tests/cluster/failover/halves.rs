@@ -1,19 +1,19 @@
-//! What `solutions/sim` expects of two halves of a cluster, asked of Redis and of ours.
+//! Checks on real servers what `solutions/sim` expects of the two halves of a partitioned cluster.
 
 use system::cluster::as_seen_by;
 use system::{Cluster, Server, both, wait};
 
 use super::FLAGS;
 
-/// Each half has a majority of the masters that it knows, since only one of them has heard of the last takeover. The halves run
-/// one after the other, so that they cannot hear each other.
+/// Only one half knows of the last failover, so each half has a majority of the masters that it knows. The
+/// halves run one after the other, which keeps them apart.
 #[test]
-fn each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of() {
+fn both_halves_elect_in_the_same_epoch_if_one_missed_a_failover() {
     for kind in both() {
         let flags = [&FLAGS[..], &["--cluster-replica-validity-factor", "0"]].concat();
         let mut cluster = Cluster::with_replicas(&[kind; 3], &[kind; 3], &flags);
         let servers = &mut cluster.servers;
-        let reign = |server: &Server| {
+        let master_epoch = |server: &Server| {
             as_seen_by(server, server).filter(|line| line.is("master")).map(|line| line.epoch)
         };
         let file = |server: &Server| {
@@ -23,7 +23,7 @@ fn each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of
         let left = [0, 1, 5];
         let before = left.map(|index| file(&servers[index]));
         servers[0].kill();
-        let first = wait::find("a takeover", || reign(&servers[3]));
+        let first = wait::find("a takeover", || master_epoch(&servers[3]));
         wait::until("the others to hear of it", || {
             [2, 4].iter().all(|index| {
                 as_seen_by(&servers[*index], &servers[3])
@@ -31,16 +31,16 @@ fn each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of
             })
         });
         left.iter().for_each(|index| servers[*index].kill());
-        let right = wait::find("the half that knows of it to elect", || reign(&servers[4]));
+        let right = wait::find("the half that knows of it to elect", || master_epoch(&servers[4]));
         [2, 3, 4].iter().for_each(|index| servers[*index].kill());
 
-        // Both masters on this side know the epoch, since they may have voted in it; who has won they don't know.
+        // Both masters on this side know the epoch, since they may have voted in it, but not the winner.
         for (index, text) in left.iter().zip(before) {
             let members = text.split("vars ").next().expect("the members come first");
             let text = format!("{members}vars currentEpoch {first} lastVoteEpoch {first}\n");
             servers[*index].restart_with_file("nodes.conf", text.as_bytes());
         }
-        let left = wait::find("the other half to elect", || reign(&servers[5]));
+        let left = wait::find("the other half to elect", || master_epoch(&servers[5]));
         assert_eq!((left, right), (first + 1, first + 1), "{kind:?}");
     }
 }

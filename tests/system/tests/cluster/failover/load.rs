@@ -1,4 +1,4 @@
-//! Clients that write while masters die, each to a list in another master's slots.
+//! A write load for failover tests: one client and one list for each master.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use redis::cluster::ClusterClient;
 
 use super::MASTERS;
 
-/// Runs `act` while clients write; what each of them was told.
+/// Runs `act` while the clients write, and returns their records.
 pub(crate) fn under_load(cluster: &mut Cluster, act: impl FnOnce(&mut Cluster, &Writers)) -> Vec<Account> {
-    let places = (0..cluster.servers.len()).map(|index| format!("redis://{}", cluster.place(index)));
-    let builder = ClusterClient::builder(places.collect::<Vec<_>>())
+    let urls = (0..cluster.servers.len()).map(|index| format!("redis://{}", cluster.address(index)));
+    let builder = ClusterClient::builder(urls.collect::<Vec<_>>())
         .connection_timeout(Duration::from_millis(500))
         .response_timeout(Duration::from_secs(12))
         .retries(1);
@@ -26,17 +26,17 @@ pub(crate) fn under_load(cluster: &mut Cluster, act: impl FnOnce(&mut Cluster, &
             let Err(failure) = redis::cmd("RPUSH").arg(&list).arg(number).exec(&mut connection) else {
                 return Outcome::Done;
             };
-            // This client asks for the slots anew when a node sends it away. A dead node never does.
+            // This client refreshes its slot table only after a redirection, which a dead node never sends.
             if let Ok(fresh) = client.get_connection() {
                 connection = fresh;
             }
-            Outcome::Nothing(failure.to_string())
+            Outcome::Unanswered(failure.to_string())
         }
     };
     Writers::during((0..MASTERS).map(writer).collect(), |writers| act(cluster, writers))
 }
 
-/// The numbers that a server has in the `index`th list; a replica, too, is asked.
+/// The numbers in list `index` on a master or a replica.
 pub(crate) fn numbers(server: &Server, index: usize) -> Vec<u64> {
     let mut client = server.client();
     client.run("READONLY");

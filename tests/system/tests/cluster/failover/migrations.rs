@@ -27,11 +27,11 @@ fn a_migration_continues_after_both_masters_were_replaced() {
         cluster.wait_until_all_report(replica, |node| node.is("master"));
     }
     let (source, target) = (&cluster.servers[3], &cluster.servers[4]);
-    let ask = Frame::Error(format!("ASK 3300 {}", cluster.place(4)));
+    let ask = Frame::Error(format!("ASK 3300 {}", cluster.address(4)));
     wait::until("the new source to name the new target", || source.run("INCR {b}moved") == ask);
     assert_eq!(source.run("INCR {b}left"), Frame::Integer(201));
 
-    let moved = Frame::Error(format!("MOVED 3300 {}", cluster.place(3)));
+    let moved = Frame::Error(format!("MOVED 3300 {}", cluster.address(3)));
     wait::until("the new target to name the new source", || target.run("INCR {b}moved") == moved);
     let mut client = target.client();
     client.call(&["ASKING"]);
@@ -39,7 +39,7 @@ fn a_migration_continues_after_both_masters_were_replaced() {
 }
 
 #[test]
-fn replicas_of_redis_ignore_the_notes_in_the_stream() {
+fn redis_replicas_ignore_our_migration_state_in_the_stream() {
     if has_redis() {
         let cluster = Cluster::with_replicas(&[Ours; 3], &[Redis; 2], &FLAGS);
         move_one_key(&cluster);

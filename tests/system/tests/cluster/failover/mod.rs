@@ -1,8 +1,8 @@
-//! Replicas take over, in clusters of ours, of Redis, and of both: by election when a master is killed ([`deaths`]), by
-//! `CLUSTER FAILOVER` in its three forms ([`by_hand`]), where there are several of them ([`several`]), and while a slot
-//! moves ([`migrations`]).
+//! Failover in our own and in mixed clusters: by election after a master is killed ([`deaths`]), by the three
+//! forms of `CLUSTER FAILOVER` ([`by_hand`]), with several replicas ([`several`]), and during a slot
+//! migration ([`migrations`]).
 //!
-//! Clients write all the while ([`load`]).
+//! Clients write throughout ([`load`]).
 
 mod agreement;
 mod by_hand;
@@ -12,7 +12,7 @@ mod load;
 mod migrations;
 mod several;
 
-/// As short as it can be where live nodes may have to wait for the processor: a death shall be noticed soon.
+/// The shortest node timeout that is safe on a loaded machine.
 const FLAGS: [&str; 2] = ["--cluster-node-timeout", "3000"];
 
 /// Servers 0 to 2 begin as masters, 3 to 5 as their replicas.

@@ -1,4 +1,4 @@
-//! More replicas than masters: which of them takes over, and which moves to a master that has none.
+//! Masters with several replicas: which one is elected, and which one migrates to an orphaned master.
 
 use core_types::Frame;
 use system::cluster::list_of;
@@ -9,15 +9,15 @@ use super::agreement::{wait_until_all_follow, wait_until_replica, wait_until_wel
 
 use Kind::{Ours, Redis};
 
-/// Of two replicas the one that has more of the dead master's data takes over, whoever it is.
+/// The replica with the greater offset wins the election, whatever its kind.
 fn the_better_replica_wins(master: Kind, [better, worse]: [Kind; 2]) {
-    // The winner has a large value to copy, and must not be taken for dead meanwhile.
-    let patient = ["--cluster-node-timeout", "8000"];
+    // The winner copies a large value, and must not time out meanwhile.
+    let flags = ["--cluster-node-timeout", "8000"];
     let mut cluster =
-        Cluster::with_replicas(&[Ours, master, Ours], &[Ours, better, Ours, Ours, worse], &patient);
+        Cluster::with_replicas(&[Ours, master, Ours], &[Ours, better, Ours, Ours, worse], &flags);
 
     let (ahead, behind) = (4, 7);
-    // It hears nothing more, and more is written than a socket holds.
+    // Suspend one replica, and write more than its socket can buffer.
     bounded::signal(cluster.servers[behind].pid(), "-STOP");
     let mut writer = cluster.servers[1].client();
     let value = "x".repeat(1 << 20);
@@ -36,19 +36,19 @@ fn the_better_replica_wins(master: Kind, [better, worse]: [Kind; 2]) {
 }
 
 #[test]
-fn of_two_replicas_of_ours_the_better_one_wins() {
+fn the_replica_with_more_data_wins() {
     the_better_replica_wins(Ours, [Ours, Ours]);
 }
 
 #[test]
-fn of_a_replica_of_ours_and_one_of_redis_the_better_one_wins() {
+fn the_replica_with_more_data_wins_in_a_mixed_cluster() {
     if has_redis() {
         the_better_replica_wins(Redis, [Ours, Redis]);
         the_better_replica_wins(Ours, [Redis, Ours]);
     }
 }
 
-/// A replica to spare moves to a master that has lost its own, whoever they are.
+/// A spare replica migrates to a master that has lost its only replica.
 fn a_spare_replica_moves(masters: [Kind; 3], spare: [Kind; 2]) {
     let mut cluster = Cluster::with_replicas(&masters, &[spare[0], Ours, Ours, spare[1]], &FLAGS);
     let (one, other) = ((cluster.id(3), 3), (cluster.id(6), 6));
@@ -58,19 +58,19 @@ fn a_spare_replica_moves(masters: [Kind; 3], spare: [Kind; 2]) {
     wait_until_replica(&cluster, goes, 1);
     wait_until_replica(&cluster, stays, 0);
     cluster.servers[goes].wait_for_offset_of(&cluster.servers[1]);
-    // The dead one comes back to where it was.
+    // The killed replica returns to its old master.
     cluster.servers[4].restart();
     wait_until_replica(&cluster, 4, 1);
     wait_until_well(&cluster);
 }
 
 #[test]
-fn a_spare_replica_of_ours_moves_to_a_master_of_ours() {
+fn a_spare_replica_migrates_to_an_orphaned_master() {
     a_spare_replica_moves([Ours; 3], [Ours; 2]);
 }
 
 #[test]
-fn spare_replicas_of_both_agree_on_who_moves() {
+fn mixed_spare_replicas_agree_on_which_one_migrates() {
     if has_redis() {
         a_spare_replica_moves([Ours, Redis, Ours], [Ours, Redis]);
         a_spare_replica_moves([Redis, Ours, Ours], [Redis, Ours]);

@@ -1,5 +1,4 @@
-//! Random writes. Keys are few, so that commands meet each other; now and then one meets a key of a type
-//! that it does not work on.
+//! Random writes. There are few keys, so that commands interact. Sometimes a key has the wrong type.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +6,10 @@ use system::words;
 
 use core_types::{Frame, Rng};
 
-/// The words of a command.
+/// A command name and its arguments.
 pub(crate) type Command = Vec<Vec<u8>>;
 
-/// Where a writer goes with `SELECT`.
+/// The databases that a writer selects.
 const DATABASES: [usize; 4] = [0, 1, 3, 9];
 
 /// Keys of one type in one database.
@@ -33,7 +32,7 @@ impl Load {
             30..70 => self.transaction(),
             70..72 => vec![words("SWAPDB 0 1")],
             72 if self.rng.chance(10) => vec![words("SELECT 9"), words("FLUSHDB")],
-            73..80 => vec![self.waiting()],
+            73..80 => vec![self.blocking()],
             _ => vec![self.write()],
         }
     }
@@ -47,8 +46,8 @@ impl Load {
         for _ in 0..self.rng.between(1, 6) {
             let command = match self.rng.below(20) {
                 0 => words(&format!("SELECT {}", self.pick(&DATABASES))),
-                // Does not wait here.
-                1 => self.waiting(),
+                // A blocking command does not block in a transaction.
+                1 => self.blocking(),
                 _ => self.write(),
             };
             commands.push(command);
@@ -57,8 +56,8 @@ impl Load {
         commands
     }
 
-    /// A command that may wait, for a few milliseconds.
-    fn waiting(&mut self) -> Command {
+    /// A command that may block for a few milliseconds.
+    fn blocking(&mut self) -> Command {
         let text = match self.rng.below(6) {
             0 => "BLPOP L L 0.003",
             1 => "BRPOP L 0.003",
@@ -83,7 +82,7 @@ impl Load {
         self.fill(form)
     }
 
-    /// Replaces the capital single letters of a form.
+    /// Substitutes the placeholders of a form.
     fn fill(&mut self, form: &str) -> Command {
         let mut command = Vec::new();
         for word in form.split(' ') {
@@ -134,7 +133,7 @@ impl Load {
         format!("{kind}:{}", self.rng.below(KEYS)).into_bytes()
     }
 
-    /// Short and long, numbers, text that compresses well, bytes that do not, nothing at all.
+    /// A random value: empty, short or long, an integer, compressible text, or random bytes.
     fn text(&mut self) -> Vec<u8> {
         match self.rng.below(40) {
             0 => Vec::new(),
@@ -147,8 +146,8 @@ impl Load {
         }
     }
 
-    /// Of a few hundred, so that adding and removing meet; mostly numbers, so that sets of numbers stay such
-    /// for a while.
+    /// One of a few hundred members, so that additions and removals overlap. Most are integers, so that sets
+    /// keep the intset encoding for a while.
     fn member(&mut self) -> Vec<u8> {
         match self.rng.below(20) {
             0 => vec![b'm'; 60 + self.rng.below(10) as usize],
@@ -172,9 +171,9 @@ impl Load {
     }
 }
 
-// In these forms stand: S L H T Z a key of that type, X one of a sorted set whose scores are equal (only
-// there have ranges by member a meaning), K any other key; v a value, m a member or field, f a score,
-// mv pairs, `*` several; i a number, n and p small ones (p above zero), o an offset; soon and late a time.
+// Placeholders: S L H T Z are keys of each type, X is a sorted set with equal scores (for lexicographic
+// ranges), and K is any other key. v is a value, m a member or field, f a score, and `*` repeats. i is an
+// integer, n and p are small ones (p > 0), and o is an offset. soon and late are TTLs.
 
 const STRINGS: &[&str] = &[
     "SET S v",
@@ -317,22 +316,22 @@ const KEYS_OF_ANY_TYPE: &[&str] = &[
     "SORT T STORE L ALPHA LIMIT n p DESC",
     "SORT L STORE L ALPHA",
     "SORT Z BY nosort STORE L",
-    // Not with ALPHA and BY: elements whose weights are equal then come in the order of the hash table.
+    // Avoid ALPHA with BY: elements with equal weights would come in hash table order.
     "SORT T BY h:*->5 STORE L",
     "SORT L BY nosort GET # GET h:*->5 STORE L",
     "TOUCH K",
 ];
 
-/// Refusals that a random load must expect, by their first words, and all others.
+/// Counts the error replies of a load, and collects the unexpected ones.
 #[derive(Debug, Default)]
 pub(crate) struct Refused {
     commands: u64,
     errors: u64,
-    /// One example of each error that tells of a mistake of the load, or of the server.
+    /// One example of each error that indicates a bug in the load or in the server.
     unexpected: BTreeMap<String, String>,
 }
 
-/// The beginnings of errors that say something about the data, not about the command.
+/// Prefixes of errors that are caused by the data, not by a malformed command.
 const EXPECTED: &[&str] = &[
     "WRONGTYPE",
     "ERR no such key",
@@ -371,7 +370,7 @@ impl Refused {
     }
 
     /// # Panics
-    /// If a command was refused for what it is, or so many that the load shows little.
+    /// If there was an unexpected error, or if so many commands failed that the load proves little.
     pub(crate) fn check(&self) {
         assert!(self.unexpected.is_empty(), "{:#?}", self.unexpected);
         assert!(self.errors * 4 < self.commands, "{} of {} commands failed", self.errors, self.commands);

@@ -1,4 +1,5 @@
-//! Scenarios in a cluster. Nodes are numbered in the order of their layout; `{b}` is in slot 3300, `{order}` in 16025.
+//! Scenarios in a cluster. Nodes are numbered in the order of their layout; `{b}` is in slot 3300, `{order}`
+//! in 16025.
 
 use core_types::Frame;
 use system::bounded::signal;
@@ -9,10 +10,11 @@ use super::{delay_snapshots, inflate_offset, is_master, reports, winner_lacks, w
 
 const THIRDS: [&str; 3] = ["0 5460", "5461 10922", "10923 16383"];
 
-/// Elections begin when the scenario says so.
+/// Disables elections until the scenario enables them.
 const NO_FAILOVER: [&str; 2] = ["--cluster-replica-no-failover", "yes"];
 
-/// Masters with these ranges of slots, and then a replica of each master in `replicas`. The node timeout is 3 s.
+/// Forms a cluster of masters with these slot ranges, followed by one replica for each master index in
+/// `replicas`. The node timeout is 3 s.
 fn form(kind: Kind, ranges: &[&str], replicas: &[usize], flags: &[&str]) -> Vec<Server> {
     let flags = [&["--cluster-node-timeout", "3000"], flags].concat();
     let cluster = Cluster::apart(&vec![kind; ranges.len() + replicas.len()], &flags);
@@ -110,8 +112,9 @@ pub(super) fn new_id_is_never_replaced(kind: Kind) -> bool {
     !within(20, || is_master(&nodes[3]))
 }
 
-/// Two nodes share two connections. Node 4 is stopped while node 3 answers its `PING` as a replica on one of them, and
-/// announces its promotion on the other. That one gets bytes first, so node 4 reads it first.
+/// Two nodes share two links. Node 4 is suspended while node 3, still a replica, answers its `PING` on one
+/// link, and then announces its promotion on the other. The second link gets bytes first, so node 4 reads it
+/// first.
 pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
     let mut nodes = form(kind, &THIRDS, &[0, 0], &NO_FAILOVER);
     write_order(&nodes[0], "{b}", &nodes[4]);
@@ -148,7 +151,7 @@ pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
 }
 
 pub(super) fn old_epoch_is_never_elected(kind: Kind) -> bool {
-    // With this factor a restarted replica may stand.
+    // With this factor, a restarted replica may run for election.
     let mut nodes = form(kind, &THIRDS, &[0], &["--cluster-replica-validity-factor", "0"]);
     write_order(&nodes[0], "{b}", &nodes[3]);
     nodes[3].ok("SAVE");

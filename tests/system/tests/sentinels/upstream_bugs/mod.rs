@@ -1,10 +1,11 @@
 //! Failover bugs of released servers, replayed with real processes.
 //!
-//! Each scenario returns true if the server has the bug, and panics if it cannot set the situation up. The table in
-//! `book/src/differences.md` is their result. This compares it, and rewrites it with `HA_RECORD=1`:
+//! Each scenario returns true if the server has the bug, and panics if its setup fails. The results are the
+//! table in `book/src/differences.md`. This command checks the table, or rewrites it with `HA_RECORD=1`:
 //!
 //! ```console
-//! $ HA_NEW_REDIS_SERVER=/path/of/redis-server HA_VALKEY_SERVER=/path/of/valkey-server cargo test -p system --test sentinels -- --ignored table
+//! $ export HA_NEW_REDIS_SERVER=/path/of/redis-server HA_VALKEY_SERVER=/path/of/valkey-server
+//! $ cargo test -p system --test sentinels -- --ignored table
 //! ```
 
 mod cluster;
@@ -17,7 +18,7 @@ use core_types::Frame;
 use system::topology::together;
 use system::{Kind, Server, ask, has_redis, newer_or_skip, wait};
 
-/// What goes wrong, where upstream discusses it, and the scenario.
+/// A description of the bug, its upstream issues, and the scenario.
 type Bug = (&'static str, &'static str, fn(Kind) -> bool);
 
 #[rustfmt::skip]
@@ -38,12 +39,12 @@ const BUGS: [Bug; 14] = [
     ("Sentinel cannot replace a healthy master without losing writes", "Valkey 1292", |kind| sentinel::switchover_loses_writes(kind, kind)),
 ];
 
-/// Does this come true within so many seconds?
+/// Whether `holds` becomes true within this many seconds.
 fn within(seconds: u64, mut holds: impl FnMut() -> bool) -> bool {
     wait::find_within(Duration::from_secs(seconds), || holds().then_some(())).is_some()
 }
 
-/// Sentinels disconnect clients, so a question may go unanswered.
+/// Whether `INFO replication` has this line. Sentinels disconnect clients, so there may be no reply.
 fn reports(server: &Server, line: &str) -> bool {
     let info = ask(server.port(), "INFO replication");
     info.is_some_and(|info| system::reply::text_of(&info).lines().any(|own| own == line))
@@ -53,7 +54,7 @@ fn is_master(server: &Server) -> bool {
     reports(server, "role:master")
 }
 
-/// Waits until one of these is a master, and tells whether it lacks this key.
+/// Waits until one of the candidates is a master, and returns whether it lacks this key.
 fn winner_lacks(candidates: &[&Server], key: &str) -> bool {
     let winner = wait::find("a promotion", || candidates.iter().find(|server| is_master(server)));
     let answer =
@@ -72,7 +73,7 @@ fn delay_snapshots(master: &Server) {
 }
 
 fn row(kinds: &[Kind], (title, upstream, scenario): &Bug) -> String {
-    // Some situations depend on timing, and are not reached at each attempt.
+    // Retry, because some setups depend on timing.
     let verdict = |kind: &Kind| (0..8).find_map(|_| catch_unwind(|| scenario(*kind)).ok()).expect(title);
     let cells = together(kinds.to_vec(), |kind| if verdict(kind) { "**yes**" } else { "no" });
     let row = format!("| {title} | {} | {upstream} |", cells.join(" | "));
@@ -82,7 +83,7 @@ fn row(kinds: &[Kind], (title, upstream, scenario): &Bug) -> String {
 
 #[test]
 #[ignore = "runs about 250 servers, for minutes"]
-fn the_table_of_bugs_is_true_of_ours_and_of_newer_servers() {
+fn the_table_of_bugs_matches_our_server_and_newer_ones() {
     let kinds = [vec![Kind::Ours, Kind::Redis], newer_or_skip()].concat();
     if !has_redis() || kinds.len() < 4 {
         return;

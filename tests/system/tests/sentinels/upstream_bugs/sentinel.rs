@@ -1,4 +1,4 @@
-//! Scenarios with one sentinel, over nodes of the same or another kind.
+//! Scenarios with one sentinel, which monitors nodes of the same or another kind.
 
 use core_types::Frame;
 use system::reply::{bulk, error, ok};
@@ -26,7 +26,8 @@ fn watch(kind: Kind, master: &Server, replicas: usize) -> Sentinel {
     sentinel
 }
 
-/// Points a replica of another master at this one. It has a greater offset, and will not get a snapshot in time.
+/// Points a replica of another master at this one. It has a greater offset, and will not get a snapshot in
+/// time.
 fn move_in_replica(master: &Server) -> Server {
     let other = Server::start(master.kind(), &[]);
     let moved = Server::start_replica(master.kind(), &other, &[]);
@@ -52,7 +53,7 @@ pub(super) fn promotes_empty_replica(sentinel: Kind, nodes: Kind) -> bool {
     let mut preferred = Server::start_replica(nodes, &master, &["--replica-priority", "10"]);
     let _sentinel = watch(sentinel, &master, 2);
     master.kill();
-    // Its synchronisation has left an RDB file behind.
+    // Ignore the RDB file that its sync has left behind, so that it restarts empty.
     preferred.restart_at(preferred.port(), &["--dbfilename", "missing.rdb"]);
     winner_lacks(&[&preferred, &replica], "order")
 }
@@ -61,7 +62,7 @@ pub(super) fn keeps_emptied_master(sentinel: Kind, nodes: Kind) -> bool {
     let (mut master, replica) = pair(nodes);
     let sentinel = watch(sentinel, &master, 1);
     sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 30000"));
-    // A replica of ours must not depend on the default delay of a snapshot. Others do.
+    // Our replica must keep its data even without a snapshot delay. Other kinds need the default delay.
     master.restart_at(
         master.port(),
         &["--repl-diskless-sync-delay", if nodes == Kind::Ours { "0" } else { "5" }],
@@ -75,7 +76,8 @@ pub(super) fn waits_for_dead_master(kind: Kind) -> bool {
     let (mut master, last) = pair(kind);
     let mut preferred = Server::start_replica(kind, &master, &["--replica-priority", "10"]);
     let sentinel = watch(kind, &master, 2);
-    // It cannot log in at the new master, so the failover does not end before that dies.
+    // This replica cannot authenticate to the new master, so the failover is still open when that master
+    // dies.
     last.ok("CONFIG SET masterauth wrong");
     master.kill();
     sentinel.wait_until_it_names(preferred.port());
@@ -109,7 +111,7 @@ pub(super) fn switchover_loses_writes(sentinel: Kind, nodes: Kind) -> bool {
     wait::find("the counter", || ask(replica.port(), "GET count")) != bulk(&acknowledged.to_string())
 }
 
-/// Our sentinel over each kind of node, and Redis's over ours.
+/// Pairs of sentinel and node kinds in which at least one is ours.
 fn mixed() -> Vec<(Kind, Kind)> {
     let mut pairs: Vec<_> =
         both().into_iter().flat_map(|kind| [(Kind::Ours, kind), (kind, Kind::Ours)]).collect();
