@@ -44,6 +44,8 @@ use std::ffi::OsString;
 use std::io::{IsTerminal, Read, Write};
 use std::process::ExitCode;
 
+use anyhow::{Context, Result};
+
 use args::{ClientArgs, Invocation};
 use session::Session;
 use settings::Settings;
@@ -70,7 +72,7 @@ fn run_client(mut args: ClientArgs) -> bool {
     }
     let mut command: Vec<Vec<u8>> = args.command.iter().map(|arg| arg.as_encoded_bytes().to_vec()).collect();
     if let Err(why) = arg_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command) {
-        eprintln!("{why}");
+        eprintln!("{why:#}");
         return false;
     }
     let settings = Settings::new(&args, resolved.db);
@@ -112,22 +114,17 @@ fn warn_about_password() {
 }
 
 /// Reads standard input as the last argument (`-x`), or in place of the argument equal to `tag` (`-X`).
-fn arg_from_stdin(is_last: bool, tag: Option<&str>, command: &mut Vec<Vec<u8>>) -> Result<(), String> {
+fn arg_from_stdin(is_last: bool, tag: Option<&str>, command: &mut Vec<Vec<u8>>) -> Result<()> {
     let read = || {
         let mut bytes = Vec::new();
-        std::io::stdin()
-            .lock()
-            .read_to_end(&mut bytes)
-            .map_err(|why| format!("Can't read standard input: {why}"))?;
-        Ok::<_, String>(bytes)
+        std::io::stdin().lock().read_to_end(&mut bytes).context("Can't read standard input").map(|_| bytes)
     };
     if is_last {
         command.push(read()?);
     } else if let Some(tag) = tag {
-        let Some(index) = command.iter().skip(1).position(|arg| arg == tag.as_bytes()) else {
-            return Err("Using -X option but stdin tag not match.".into());
-        };
-        command[index + 1] = read()?;
+        let arg = command.iter_mut().skip(1).find(|arg| *arg == tag.as_bytes());
+        let arg = arg.context("Using -X option but stdin tag not match.")?;
+        *arg = read()?;
     }
     Ok(())
 }

@@ -4,10 +4,11 @@ use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use node::config::{Config, LoadError, Source};
 
 use crate::meters::may_run;
-use crate::reason;
+use crate::{os_error, reason};
 
 /// The largest configuration file, in bytes. The limit catches a wrong path: a snapshot, a log or a device.
 const MAX_CONFIG_SIZE: usize = 64 * 1024 * 1024;
@@ -71,7 +72,7 @@ fn read_matching(pattern: &str) -> io::Result<Vec<u8>> {
 }
 
 /// Checks at startup that a sentinel's scripts are executable, so that a failover does not find out.
-pub(crate) fn check_programs(config: &Config) -> Result<(), String> {
+pub(crate) fn check_programs(config: &Config) -> Result<()> {
     for line in config.sentinel.iter().flatten() {
         let [option, _, path] = &line[..] else { continue };
         let which = match option.to_ascii_lowercase().as_str() {
@@ -86,64 +87,57 @@ pub(crate) fn check_programs(config: &Config) -> Result<(), String> {
             let number = text.lines().position(|known| known.trim() == line);
             let location =
                 number.map(|index| format!("Reading the configuration file, at line {}\n", index + 1));
-            return Err(format!(
+            bail!(
                 "{}>>> '{line}'\n{which} script seems non existing or non executable.",
                 location.unwrap_or_default()
-            ));
+            );
         }
     }
     Ok(())
 }
 
 /// Checks that the log file is writable, while errors can still go to the terminal.
-pub(crate) fn check_log(config: &Config) -> Result<(), String> {
+pub(crate) fn check_log(config: &Config) -> Result<()> {
     if config.logfile.is_empty() {
         return Ok(());
     }
     let opened = OpenOptions::new().create(true).append(true).open(&config.logfile);
-    opened
-        .map(drop)
-        .map_err(|error| format!("Can't open the log file '{}': {}", config.logfile, reason(&error)))
+    opened.map(drop).map_err(os_error).context(format!("Can't open the log file '{}'", config.logfile))
 }
 
 /// Checks that a sentinel can write its configuration file, where it stores its state.
-pub(crate) fn check_sentinel_file(path: &str) -> Result<(), String> {
-    if path.is_empty() {
-        return Err("Sentinel needs config file on disk to save state".into());
-    }
+pub(crate) fn check_sentinel_file(path: &str) -> Result<()> {
+    ensure!(!path.is_empty(), "Sentinel needs config file on disk to save state");
     let opened = OpenOptions::new().append(true).open(path);
-    opened
-        .map(drop)
-        .map_err(|error| format!("Sentinel config file {path} is not writable: {}", reason(&error)))
+    opened.map(drop).map_err(os_error).context(format!("Sentinel config file {path} is not writable"))
 }
 
 /// Keeps other nodes from using the same cluster configuration file, until the returned file is dropped. The
 /// lock is on a separate file, because the configuration file is replaced on every write.
-pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>, String> {
+pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>> {
     if !config.cluster_enabled {
         return Ok(None);
     }
     let name = &config.cluster_config_file;
     let path = format!("{name}.lock");
-    let cannot = |error: &io::Error| format!("Can't lock the cluster config file {name}: {}", reason(error));
+    let cannot = |error| os_error(error).context(format!("Can't lock the cluster config file {name}"));
     // Windows cannot lock a file that is open only for appending.
-    let file = OpenOptions::new().create(true).write(true).truncate(false).open(path);
-    let file = file.map_err(|error| cannot(&error))?;
+    let file = OpenOptions::new().create(true).write(true).truncate(false).open(path).map_err(cannot)?;
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),
-        Err(TryLockError::WouldBlock) => Err(format!(
+        Err(TryLockError::WouldBlock) => Err(anyhow!(
             "Sorry, the cluster configuration file {name} is already used by a different Redis Cluster node. Please make \
              sure that different nodes use different cluster configuration files."
         )),
-        Err(TryLockError::Error(error)) => Err(cannot(&error)),
+        Err(TryLockError::Error(error)) => Err(cannot(error)),
     }
 }
 
 /// Changes to the configured working directory, and stores its absolute path in the configuration.
-pub(crate) fn enter_dir(config: &mut Config) -> Result<(), String> {
+pub(crate) fn enter_dir(config: &mut Config) -> Result<()> {
     if !config.dir.is_empty() {
         let entered = std::env::set_current_dir(&config.dir);
-        entered.map_err(|error| format!("Can't chdir to '{}': {}", config.dir, reason(&error)))?;
+        entered.map_err(os_error).with_context(|| format!("Can't chdir to '{}'", config.dir))?;
     }
     if let Ok(here) = std::env::current_dir() {
         config.dir = here.to_string_lossy().into_owned();

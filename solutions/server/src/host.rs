@@ -18,9 +18,10 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    fn open_ports(&self, config: &Config) -> Result<(), String> {
-        let listeners = listen_for_clients(config, &self.log).ok_or("Check server logs.")?;
-        self.listeners.add(listeners, PortKind::Clients).map_err(|error| reason(&error))
+    fn open_ports(&self, config: &Config) -> std::io::Result<()> {
+        let listeners =
+            listen_for_clients(config, &self.log).ok_or(std::io::Error::other("Check server logs."))?;
+        self.listeners.add(listeners, PortKind::Clients)
     }
 }
 
@@ -34,7 +35,7 @@ impl Host for Process {
     fn listen(&mut self, old: &Config, new: &Config) -> Result<(), String> {
         // Close first: our own listener would make the address unavailable.
         self.listeners.close_ports();
-        self.open_ports(new).inspect_err(|_| drop(self.open_ports(old)))
+        self.open_ports(new).inspect_err(|_| drop(self.open_ports(old))).map_err(|error| reason(&error))
     }
 
     fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {

@@ -55,6 +55,11 @@ pub mod unwritten;
 pub use meters::{Counting, used_memory};
 pub use start::main;
 
+/// An error with the text of [`reason`].
+pub(crate) fn os_error(error: std::io::Error) -> anyhow::Error {
+    anyhow::Error::msg(reason(&error))
+}
+
 /// The text of an OS error as C's `strerror` gives it, without Rust's `(os error 111)`.
 pub(crate) fn reason(error: &std::io::Error) -> String {
     let text = error.to_string();

@@ -11,6 +11,7 @@ use std::net::TcpListener;
 use std::process::ExitCode;
 use std::rc::Rc;
 
+use anyhow::{Context, Result, anyhow};
 use clap::Parser;
 use core_types::LogLevel;
 use proxy::config::{Config, Pool};
@@ -18,7 +19,7 @@ use proxy::{MAX_CLIENTS, Proxy};
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::log::Log;
-use crate::{allocator, clock, files, limits, reason, signals, unwritten};
+use crate::{allocator, clock, files, limits, os_error, signals, unwritten};
 use driver::Driver;
 
 /// Spreads keys over several servers, and looks like one.
@@ -38,18 +39,18 @@ pub fn main() -> ExitCode {
     match run(&Options::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
-            eprintln!("ha-proxy: {why}");
+            eprintln!("ha-proxy: {why:#}");
             ExitCode::FAILURE
         }
     }
 }
 
-fn run(options: &Options) -> Result<(), String> {
+fn run(options: &Options) -> Result<()> {
     let path = options.config.display();
     let bytes = files::read_config(&options.config);
-    let bytes = bytes.map_err(|error| format!("cannot read {path}: {}", reason(&error)))?;
-    let text = String::from_utf8(bytes).map_err(|_| format!("cannot read {path}: it is not UTF-8 text"))?;
-    let config = Config::parse(&text).map_err(|error| format!("{path}: {error}"))?;
+    let bytes = bytes.map_err(os_error).with_context(|| format!("cannot read {path}"))?;
+    let text = String::from_utf8(bytes).map_err(|_| anyhow!("cannot read {path}: it is not UTF-8 text"))?;
+    let config = Config::parse(&text).map_err(|error| anyhow!("{path}: {error}"))?;
     if options.test_conf {
         println!("{path}: the file is right, pools: {}", config.pools.len());
         return Ok(());
@@ -58,10 +59,10 @@ fn run(options: &Options) -> Result<(), String> {
     // Each pool has a listener, and a RESP2 and a RESP3 link to each server.
     let sockets = config.pools.iter().map(|pool| 1 + 2 * pool.servers.len()).sum();
     let max_clients = limits::allowed_clients(MAX_CLIENTS, sockets, &log, 'P');
-    let max_clients = max_clients.ok_or("the limit on open files is too low")?;
+    let max_clients = max_clients.context("the limit on open files is too low")?;
     let mut listeners = Vec::new();
     for Pool { name, listen, .. } in &config.pools {
-        let failed = |error| format!("pool {name}: cannot listen on {listen}: {}", reason(&error));
+        let failed = |error| os_error(error).context(format!("pool {name}: cannot listen on {listen}"));
         listeners.push(TcpListener::bind((listen.host.as_str(), listen.port)).map_err(failed)?);
     }
     unwritten::end_process_on_panic(|| {});
@@ -75,19 +76,19 @@ fn run(options: &Options) -> Result<(), String> {
         }
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| format!("cannot start: {error}"))?;
+    let runtime = runtime.context("cannot start")?;
     let mut proxy = Proxy::new(&config, clock::now());
     proxy.set_max_clients(max_clients);
     LocalSet::new().block_on(&runtime, serve(proxy, listeners, log))
 }
 
 /// Serves until a signal arrives.
-async fn serve(proxy: Proxy, listeners: Vec<TcpListener>, log: Log) -> Result<(), String> {
+async fn serve(proxy: Proxy, listeners: Vec<TcpListener>, log: Log) -> Result<()> {
     let driver = Driver::new(proxy, log);
     for (pool, listener) in listeners.into_iter().enumerate() {
         let listener =
             listener.set_nonblocking(true).and_then(|()| tokio::net::TcpListener::from_std(listener));
-        let listener = listener.map_err(|error| format!("cannot listen: {error}"))?;
+        let listener = listener.context("cannot listen")?;
         spawn_local(Rc::clone(&driver).accept_all(listener, pool));
     }
     spawn_local(Rc::clone(&driver).write_all());

@@ -59,7 +59,7 @@ pub fn main(args: &[String]) -> ExitCode {
         .and_then(|()| files::check_log(&config))
         .and_then(|()| files::check_programs(&config));
     if let Err(why) = usable {
-        eprintln!("\n*** FATAL CONFIG FILE ERROR ({NAME} {VERSION}) ***\n{why}");
+        eprintln!("\n*** FATAL CONFIG FILE ERROR ({NAME} {VERSION}) ***\n{why:#}");
         return ExitCode::FAILURE;
     }
     let log = Log::to(&config.logfile);
@@ -67,7 +67,7 @@ pub fn main(args: &[String]) -> ExitCode {
     if config.mode() == Mode::Sentinel
         && let Err(why) = files::check_sentinel_file(&config.file)
     {
-        log.line(mark, LogLevel::Warning, &format!("{why}. Exiting..."));
+        log.line(mark, LogLevel::Warning, &format!("{why:#}. Exiting..."));
         return ExitCode::FAILURE;
     }
     let in_background = match daemon::daemonize(&config) {
@@ -90,7 +90,7 @@ pub fn main(args: &[String]) -> ExitCode {
     let _lock = match files::lock_cluster_file(&config) {
         Ok(lock) => lock,
         Err(why) => {
-            log.line(mark, LogLevel::Warning, &why);
+            log.line(mark, LogLevel::Warning, &format!("{why:#}"));
             return ExitCode::FAILURE;
         }
     };

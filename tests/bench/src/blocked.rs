@@ -1,6 +1,7 @@
 //! The server's CPU time for many blocked clients: blocking them, serving another client meanwhile, and
 //! waking them. Each client needs a file descriptor.
 
+use anyhow::{Context, Result, anyhow};
 use clap::Args;
 use system::{Client, Kind, Server, wait, words};
 
@@ -49,7 +50,7 @@ const CASES: [Case; 8] = [
 ];
 
 /// Measures each case, and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let mut rows = Vec::new();
     for case in &CASES {
         let found = in_turn(options.rounds, KINDS, |kind| measure(kind, case, options.clients))?;
@@ -61,7 +62,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
 }
 
 /// Milliseconds of the server's CPU time, from the first blocking command to the last reply.
-fn measure(kind: Kind, case: &Case, count: usize) -> Result<f64, String> {
+fn measure(kind: Kind, case: &Case, count: usize) -> Result<f64> {
     let server = Server::start(kind, &["--maxclients", &(count + 100).to_string()]);
     let replica = || Server::start_replica(kind, &server, &[]);
     let mut replicas = Vec::from_iter(matches!(case.wake, Wake::Replica).then(replica));
@@ -71,13 +72,13 @@ fn measure(kind: Kind, case: &Case, count: usize) -> Result<f64, String> {
         client.try_call(&["PING"]).map(|_| client)
     };
     let clients: std::io::Result<Vec<Client>> = (0..count).map(connect).collect();
-    let mut clients = clients.map_err(|error| format!("{count} clients: {error}; see `ulimit -n`"))?;
+    let mut clients = clients.map_err(|error| anyhow!("{count} clients: {error}; see `ulimit -n`"))?;
     let numbered = |command: &str, number: usize| command.replace('#', &number.to_string());
-    let cpu = || cpu_time_nanos(server.pid()).ok_or("this system does not report CPU time");
+    let cpu = || cpu_time_nanos(server.pid()).context("this system does not report CPU time");
 
     let before = cpu()?;
     for (number, client) in clients.iter_mut().enumerate() {
-        client.send_command(&words(&numbered(case.block, number))).map_err(|error| error.to_string())?;
+        client.send_command(&words(&numbered(case.block, number)))?;
     }
     if !matches!(case.wake, Wake::Timeout) {
         wait::until("all clients are blocked", || other.number("blocked_clients") == count as u64);
@@ -94,7 +95,7 @@ fn measure(kind: Kind, case: &Case, count: usize) -> Result<f64, String> {
         Wake::Timeout => {}
     }
     for client in &mut clients {
-        client.next_reply().map_err(|error| format!("{}: {error}", case.block))?;
+        client.next_reply().context(case.block)?;
     }
     Ok((cpu()? - before) as f64 / 1e6)
 }

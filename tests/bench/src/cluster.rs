@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use core_types::Slot;
 use solution_6::key_slot;
@@ -26,14 +27,14 @@ pub(crate) struct Options {
 }
 
 /// Runs both comparisons.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let clusters = KINDS.map(|kind| Cluster::masters(&[kind; 3], &[]));
     let served = serve(options, &clusters)?;
     let moved = reshard(options, &clusters)?;
     Ok(format!("{served}\n\n{moved}"))
 }
 
-fn serve(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String> {
+fn serve(options: &Options, clusters: &[Cluster; 2]) -> Result<String> {
     let mut rows = Vec::new();
     for &pipeline in &options.traffic.pipelines {
         for test in ["set", "get"] {
@@ -54,8 +55,8 @@ fn serve(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String> {
 }
 
 /// Moves slots from the first master to the second and back, with each CLI in each cluster.
-fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String> {
-    let redis_cli = redis_tool("redis-cli").ok_or("redis-cli is not installed")?;
+fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String> {
+    let redis_cli = redis_tool("redis-cli").context("redis-cli is not installed")?;
     let mut text = format!(
         "slots moved in a second: {} slots there and back, {} keys in the cluster, medians of {} rounds\n\n\
          | servers | redis-cli | ha-cli | ratio |\n|---------|----------:|-------:|------:|\n",
@@ -70,9 +71,7 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
                     let reshard = cluster.reshard(from, to, options.slots);
                     let begin = now();
                     let (output, succeeded) = try_manage(program, &reshard);
-                    if !succeeded {
-                        return Err(format!("{} fails:\n{output}", program.display()));
-                    }
+                    ensure!(succeeded, "{} fails:\n{output}", program.display());
                     found.push(f64::from(options.slots) / begin.elapsed().as_secs_f64());
                     eprintln!("{name}, {}: {:.0} slots/s", program.display(), found[found.len() - 1]);
                     cluster.wait_until_up();

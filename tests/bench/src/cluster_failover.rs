@@ -5,6 +5,7 @@
 //! replicas are in sync, the first master is killed. The client then tries the write on each surviving node
 //! and follows redirections, until it succeeds.
 
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use core_types::Frame;
 
@@ -28,20 +29,20 @@ pub(crate) struct Options {
 const MASTERS: usize = 3;
 
 /// Runs all rounds, and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let settings =
         format!("{MASTERS} masters with a replica each, cluster-node-timeout {} ms", options.node_timeout);
     failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))
 }
 
 /// Measures one failover, in milliseconds.
-fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
+fn fail_over(kind: Kind, options: &Options) -> Result<f64> {
     let timeout = options.node_timeout.to_string();
     let kinds = [kind; MASTERS];
     let mut cluster = Cluster::with_replicas(&kinds, &kinds, &["--cluster-node-timeout", &timeout]);
     let key = list_of(0);
     if !matches!(set(cluster.servers[0].port(), &key), Some(Frame::Simple(_))) {
-        return Err(format!("the first master does not take {key}"));
+        bail!("the first master does not take {key}");
     }
     let dead = cluster.servers[0].port();
     let survivors: Vec<u16> = cluster.servers[1..].iter().map(Server::port).collect();
@@ -50,7 +51,7 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let written = wait::find_within(wait::TIMEOUT, || {
         survivors.iter().any(|port| write(*port, &key, dead)).then(|| killed.elapsed())
     });
-    let written = written.ok_or_else(|| {
+    let written = written.with_context(|| {
         let logs: Vec<String> = cluster.servers[1..].iter().map(Server::log).collect();
         format!("nobody takes writes:\n{}", logs.join("\n----\n"))
     })?;

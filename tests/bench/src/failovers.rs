@@ -12,8 +12,8 @@ use crate::report;
 pub(crate) fn compare(
     rounds: usize,
     settings: &str,
-    fail_over: impl Fn(Kind) -> Result<f64, String>,
-) -> Result<String, String> {
+    fail_over: impl Fn(Kind) -> anyhow::Result<f64>,
+) -> anyhow::Result<String> {
     let found = in_turn(rounds, KINDS, |kind| {
         fail_over(kind).inspect(|millis| eprintln!("{kind:?}: {millis:.0} ms"))
     })?;

@@ -1,5 +1,6 @@
 use std::process::Command;
 
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use system::{Kind, redis_tool};
 
@@ -67,8 +68,8 @@ impl Traffic {
 pub(crate) fn in_turn<S: Copy, T>(
     rounds: usize,
     sides: [S; 2],
-    mut measure: impl FnMut(S) -> Result<T, String>,
-) -> Result<[Vec<T>; 2], String> {
+    mut measure: impl FnMut(S) -> Result<T>,
+) -> Result<[Vec<T>; 2]> {
     let mut found = [Vec::new(), Vec::new()];
     for round in 0..rounds.max(1) {
         for side in [round % 2, 1 - round % 2] {
@@ -86,7 +87,7 @@ pub(crate) fn median<T>(runs: &[T], value: impl Fn(&T) -> f64) -> f64 {
 }
 
 /// Runs redis-benchmark once against `port`. The CPU time is the sum over the processes `pids`.
-pub(crate) fn measure(port: u16, pids: &[u32], plan: &Plan) -> Result<Measurement, String> {
+pub(crate) fn measure(port: u16, pids: &[u32], plan: &Plan) -> Result<Measurement> {
     let cpu_time = || pids.iter().map(|&pid| cpu_time_nanos(pid)).sum::<Option<u64>>();
     let before = cpu_time();
     let requests_per_second = run(port, plan)?;
@@ -99,18 +100,15 @@ pub(crate) fn measure(port: u16, pids: &[u32], plan: &Plan) -> Result<Measuremen
 }
 
 /// Runs redis-benchmark once and returns the requests per second.
-pub(crate) fn run(port: u16, plan: &Plan) -> Result<f64, String> {
-    let tool = redis_tool("redis-benchmark").ok_or("redis-benchmark is not installed")?;
+pub(crate) fn run(port: u16, plan: &Plan) -> Result<f64> {
+    let tool = redis_tool("redis-benchmark").context("redis-benchmark is not installed")?;
     let output = Command::new(tool)
         .args(["-p", &port.to_string(), "--csv"])
         .args(plan.flags.split_whitespace())
-        .output()
-        .map_err(|error| error.to_string())?;
-    if !output.status.success() {
-        return Err(String::from_utf8_lossy(&output.stderr).into_owned());
-    }
+        .output()?;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8_lossy(&output.stdout);
-    rate(&text).ok_or_else(|| format!("no result in: {text}"))
+    rate(&text).with_context(|| format!("no result in: {text}"))
 }
 
 /// The second column of the last line: `"SET","123456.78",…`.
@@ -129,9 +127,9 @@ pub(crate) fn cpu_time_nanos(pid: u32) -> Option<u64> {
 }
 
 /// The resident memory of a process in MiB. Linux only.
-pub(crate) fn resident(pid: u32) -> Result<f64, String> {
+pub(crate) fn resident(pid: u32) -> Result<f64> {
     let text = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let line = text.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"));
     let kibibytes = line.and_then(|number| number.trim().parse::<f64>().ok());
-    Ok(kibibytes.ok_or("this system does not tell resident memory")? / 1024.0)
+    Ok(kibibytes.context("this system does not tell resident memory")? / 1024.0)
 }

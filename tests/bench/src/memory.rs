@@ -32,7 +32,7 @@ const DELAY: Duration = Duration::from_millis(2500);
 type Load = fn(&Server, u64);
 
 /// Loads each data set into a fresh server of either kind and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> anyhow::Result<String> {
     let sets: [(&str, Load, u64); 3] = [
         ("nothing", |_, _| {}, 0),
         ("strings", load::strings, options.keys),

@@ -6,6 +6,7 @@
 use std::fs;
 use std::path::PathBuf;
 
+use anyhow::{Context, Result};
 use clap::Args;
 use system::{Kind, Server};
 
@@ -40,15 +41,14 @@ pub(crate) struct Options {
 type Parts = [f64; 4];
 
 /// Measures several full syncs and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let mut rows = Vec::new();
     for &keys in &options.keys {
         for kind in KINDS {
             let master = Server::start(kind, &[]);
             load::strings(&master, keys);
-            let found: Result<Vec<Parts>, String> =
-                (0..options.rounds.max(1)).map(|_| measure(&master, kind, keys)).collect();
-            let found = found?;
+            let runs = (0..options.rounds.max(1)).map(|_| measure(&master, kind, keys));
+            let found: Vec<Parts> = runs.collect::<Result<_, _>>()?;
             let parts = [0, 1, 2, 3].map(|part| median(&found, |parts| parts[part]));
             let name = if kind == Kind::Redis { "redis-server" } else { "ha-server" };
             rows.push((keys, name, parts));
@@ -56,7 +56,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     }
     if let (Some(path), Some(machine), Some(date)) = (&options.json, &options.machine, &options.date) {
         let text = json(options, &rows, machine, date);
-        fs::write(path, text).map_err(|error| format!("{}: {error}", path.display()))?;
+        fs::write(path, text).with_context(|| path.display().to_string())?;
     }
     let mut text =
         String::from("| keys     | server       |   asking | transfer |    flush |     load | ms\n");
@@ -68,7 +68,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     Ok(text)
 }
 
-fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts, String> {
+fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts> {
     let replica = Server::start(kind, &[]);
     load::strings(&replica, keys);
     replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
@@ -76,7 +76,7 @@ fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts, String> {
     let log = replica.log();
     let at = |text: &str| {
         let line = log.lines().find(|line| line.contains(text));
-        line.and_then(time_of).ok_or_else(|| format!("no line with `{text}`:\n{log}"))
+        line.and_then(time_of).with_context(|| format!("no line with `{text}`:\n{log}"))
     };
     let asked = at("Connecting to MASTER")?;
     let begun = at("receiving ")?;

@@ -6,6 +6,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::scope;
 
+use anyhow::{Result, anyhow};
 use clap::{Args, ValueEnum};
 use system::{Server, wait};
 
@@ -73,7 +74,7 @@ fn full_sync(master: &Server, diskless: &str) {
 }
 
 /// Measures each type with each kind of snapshot, and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let mut rows = Vec::new();
     for &kind in &options.types {
         let servers = KINDS.map(|server| Server::start(server, &[]));
@@ -89,7 +90,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
                     let probe = scope.spawn(|| slowest_reply(server, &done, write));
                     let snapshot = scope.spawn(|| trigger(server)).join();
                     done.store(true, Ordering::Relaxed);
-                    snapshot.and(probe.join()).map_err(|_| format!("{name} failed:\n{}", server.log()))
+                    snapshot.and(probe.join()).map_err(|_| anyhow!("{name} failed:\n{}", server.log()))
                 })
             })?;
             rows.push((format!("{kind:?}: {name}"), found.map(|runs| median(&runs, |slowest| *slowest))));

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{park_timeout, scope};
 use std::time::Duration;
 
+use anyhow::{Result, anyhow};
 use clap::Args;
 use core_types::Frame;
 use system::wait::now;
@@ -59,7 +60,7 @@ impl Stats {
 }
 
 /// Puts both servers under pressure and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let servers = KINDS.map(|kind| Server::start(kind, &[]));
     let expiring = concurrently(servers.each_ref(), |server| options.expire(server))?;
     drop(servers);
@@ -69,11 +70,10 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
 }
 
 /// Runs `act` on both sides concurrently.
-fn concurrently<T: Sync>(both: [&T; 2], act: impl Fn(&T) -> Stats + Sync) -> Result<[Stats; 2], String> {
+fn concurrently<T: Sync>(both: [&T; 2], act: impl Fn(&T) -> Stats + Sync) -> Result<[Stats; 2]> {
     scope(|scope| {
         let running = both.map(|one| scope.spawn(|| act(one)));
-        let [redis, ours] =
-            running.map(|one| one.join().map_err(|_| "a server stopped answering".to_owned()));
+        let [redis, ours] = running.map(|one| one.join().map_err(|_| anyhow!("a server stopped answering")));
         Ok([redis?, ours?])
     })
 }

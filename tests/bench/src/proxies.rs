@@ -1,5 +1,6 @@
 //! `ha-proxy` and Twemproxy in front of the same three servers, in turn.
 
+use anyhow::{Result, bail};
 use clap::Args;
 use system::{Kind, Proxy, ProxyKind, Server, redis_tool};
 
@@ -24,9 +25,9 @@ const TESTS: [(&str, &str, &str, usize); 4] = [
 ];
 
 /// Runs every test through both proxies and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     if redis_tool("nutcracker").is_none() {
-        return Err("nutcracker (Twemproxy) is not installed: there is nothing to compare with.".to_owned());
+        bail!("nutcracker (Twemproxy) is not installed: there is nothing to compare with.");
     }
     let kind = if options.with_redis { Kind::Redis } else { Kind::Ours };
     let servers: Vec<Server> = (0..3).map(|_| Server::start(kind, &[])).collect();

@@ -5,6 +5,7 @@
 
 use std::fmt::Write;
 
+use anyhow::{Context, Result};
 use clap::Args;
 use system::{Kind, Server};
 
@@ -57,8 +58,8 @@ impl Star {
         Some([cpu_time_nanos(self.master.pid())?, of_replicas?])
     }
 
-    fn measure(&self, plan: &Plan) -> Result<Round, String> {
-        let cpu = || self.cpu_nanos().ok_or("this system does not tell the CPU time of a process");
+    fn measure(&self, plan: &Plan) -> Result<Round> {
+        let cpu = || self.cpu_nanos().context("this system does not tell the CPU time of a process");
         let before = cpu()?;
         let requests_per_second = benchmark(self.master.port(), plan)?;
         self.replicas.iter().for_each(|replica| replica.wait_for_offset_of(&self.master));
@@ -69,7 +70,7 @@ impl Star {
 }
 
 /// Measures each number of replicas and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let mut text = format!(
         "{}: {} clients, values of {} bytes, {} keys, medians of {} rounds\n\n",
         options.test, options.traffic.clients, options.size, options.keys, options.traffic.rounds

@@ -5,6 +5,7 @@
 
 use std::fmt::Write;
 
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use system::{Kind, Server, raw_replica};
 
@@ -37,7 +38,7 @@ struct Stats {
 }
 
 /// Measures both kinds with each number of replicas and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let mut text = format!(
         "resident memory of a master that wrote {} MiB which its replicas do not read, medians of {} rounds\n\n",
         options.stream, options.rounds
@@ -82,11 +83,11 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     Ok(text + "\nA replica costs memory by itself too: its connection has buffers for what it sends.")
 }
 
-fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Stats, String> {
+fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Stats> {
     let master = Server::start(kind, &["--client-output-buffer-limit", "replica 0 0 0"]);
     let connections: Vec<_> = (1..=replicas).map(|port| raw_replica(&master, port)).collect();
 
-    let cpu = || cpu_time_nanos(master.pid()).ok_or("this system does not tell the CPU time of a process");
+    let cpu = || cpu_time_nanos(master.pid()).context("this system does not tell the CPU time of a process");
     let (before, cpu_before) = (resident(master.pid())?, cpu()?);
     let count = (options.stream << 20) / (options.size as u64 + 40);
     let value = vec![b'x'; options.size];
@@ -96,9 +97,11 @@ fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Stats, String
     );
     let (after, cpu_after) = (resident(master.pid())?, cpu()?);
     let attached = master.info("connected_slaves");
-    if attached != replicas.to_string() {
-        return Err(format!("{attached} of {replicas} replicas are still attached:\n{}", master.log()));
-    }
+    ensure!(
+        attached == replicas.to_string(),
+        "{attached} of {replicas} replicas are still attached:\n{}",
+        master.log()
+    );
     drop(connections);
     Ok(Stats { before, after, micros: (cpu_after - cpu_before) as f64 / 1000.0 / count as f64 })
 }

@@ -8,6 +8,7 @@
 use std::thread::park_timeout;
 use std::time::Duration;
 
+use anyhow::{Context, Result};
 use clap::Args;
 use system::reply::ok;
 use system::{Kind, Sentinel, Server, WATCHED, ask, wait};
@@ -31,13 +32,13 @@ pub(crate) struct Options {
 const PAUSE: Duration = Duration::from_millis(5);
 
 /// Runs all rounds, and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let settings = format!("down-after {} ms", options.down_after);
     failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))
 }
 
 /// Measures one failover, in milliseconds.
-fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
+fn fail_over(kind: Kind, options: &Options) -> Result<f64> {
     let mut master = Server::start(kind, &[]);
     let _replicas = [(); 2].map(|()| Server::start_replica(kind, &master, &[]));
     let lines = format!(
@@ -60,7 +61,7 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
         }
         written.then(|| killed.elapsed())
     });
-    let written = written.ok_or_else(|| {
+    let written = written.with_context(|| {
         let logs: Vec<String> = sentinels.iter().map(Sentinel::log).collect();
         format!("nobody takes writes:\n{}", logs.join("\n----\n"))
     })?;

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{park_timeout, scope};
 use std::time::Duration;
 
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use system::wait::now;
 use system::{Server, wait};
@@ -33,7 +34,7 @@ struct Sync {
 }
 
 /// Synchronises a fresh replica in every round and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let masters = KINDS.map(|kind| Server::start(kind, &[]));
     masters.iter().for_each(|master| load::strings(master, options.keys));
     let found = in_turn(options.rounds, masters.each_ref(), |master| {
@@ -51,7 +52,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
 }
 
 /// Measures one full sync, while a client probes the master's latency.
-fn measure(master: &Server, keys: u64) -> Result<Sync, String> {
+fn measure(master: &Server, keys: u64) -> Result<Sync> {
     let replica = Server::start(master.kind(), &[]);
     let mut probe = master.client();
     let done = AtomicBool::new(false);
@@ -75,10 +76,8 @@ fn measure(master: &Server, keys: u64) -> Result<Sync, String> {
         done.store(true, Ordering::Relaxed);
         (elapsed, probing.join())
     });
-    let seconds = seconds.ok_or_else(|| format!("no link to the master:\n{}", replica.log()))?;
-    if replica.size() != keys as i64 {
-        return Err(format!("the replica holds not {keys} keys but {}", replica.size()));
-    }
-    let slowest = slowest.map_err(|_| "the master stopped answering")?;
+    let seconds = seconds.with_context(|| format!("no link to the master:\n{}", replica.log()))?;
+    ensure!(replica.size() == keys as i64, "the replica holds not {keys} keys but {}", replica.size());
+    let slowest = slowest.map_err(|_| anyhow!("the master stopped answering"))?;
     Ok(Sync { seconds: seconds.as_secs_f64(), slowest: slowest.as_secs_f64() * 1000.0 })
 }

@@ -1,6 +1,7 @@
 //! Requests per second and the server's CPU time per request, measured with `redis-benchmark`. If the client
 //! is the bottleneck, the CPU time still distinguishes the servers.
 
+use anyhow::{Context, Result};
 use clap::Args;
 use system::{Kind, Server};
 
@@ -50,7 +51,7 @@ pub(crate) struct Options {
 }
 
 /// Runs every test on both servers and returns the table.
-pub(crate) fn run(options: &Options) -> Result<String, String> {
+pub(crate) fn run(options: &Options) -> Result<String> {
     let ours = Server::start(Kind::Ours, &[]);
     let redis = Server::start(if options.valkey { Kind::Valkey } else { Kind::Redis }, &[]);
     let mut rows = Vec::new();
@@ -60,7 +61,7 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
             let found = in_turn(options.traffic.rounds, [&redis, &ours], |server| {
                 prepare(server, test, plan.requests, options.keys, options.size as usize);
                 measure(server.port(), &[server.pid()], &plan)
-                    .map_err(|why| format!("{test} -P {pipeline}: {why}"))
+                    .with_context(|| format!("{test} -P {pipeline}"))
             })?;
             rows.push(Row::new(test, pipeline, found));
         }

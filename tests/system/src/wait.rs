@@ -23,9 +23,9 @@ pub fn find<T>(what: &str, probe: impl FnMut() -> Option<T>) -> T {
 ///
 /// # Panics
 /// After [`TIMEOUT`], with `what` and the last error.
-pub fn for_success(what: &str, mut attempt: impl FnMut() -> Result<(), String>) {
+pub fn for_success<E: ToString>(what: &str, mut attempt: impl FnMut() -> Result<(), E>) {
     let mut last = String::new();
-    let succeeded = poll(TIMEOUT, LONG_PAUSE, || attempt().map_err(|error| last = error).ok());
+    let succeeded = poll(TIMEOUT, LONG_PAUSE, || attempt().map_err(|error| last = error.to_string()).ok());
     assert!(succeeded.is_some(), "waited {TIMEOUT:?} in vain for: {what}\n{last}");
 }
 

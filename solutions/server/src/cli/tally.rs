@@ -30,6 +30,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{io, thread};
 
+use anyhow::{Result, bail};
 use core_types::{Frame, Slot};
 use node::layers::sharding::key_slot;
 
@@ -55,7 +56,7 @@ pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
     let mut router = Router::new(settings, sentinel);
     let lists: Vec<String> = (0..LISTS).map(list).collect();
     if let Err(why) = require_absent(&mut router, &lists) {
-        return fail_with(&why);
+        return fail_with(why);
     }
     let stop = until_interrupt();
     let mut ledger = Ledger::new(lists, instant());
@@ -88,8 +89,8 @@ fn verify(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
             let (from, to) = (at.to_string(), (at + BATCH_SIZE - 1).to_string());
             let elements = match read(router, &["LRANGE", list, &from, &to]) {
                 Ok(Frame::Array(elements)) => elements,
-                Ok(other) => return fail_with(&format!("{list} is no list: {other:?}")),
-                Err(why) => return fail_with(&why),
+                Ok(other) => return fail_with(format!("{list} is no list: {other:?}")),
+                Err(why) => return fail_with(why),
             };
             elements.iter().for_each(|element| balance.found(list, element.as_bytes().unwrap_or_default()));
             at += elements.len();
@@ -107,13 +108,13 @@ fn verify(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
     true
 }
 
-fn fail_with(why: &str) -> bool {
-    eprintln!("Error: {why}");
+fn fail_with(why: impl std::fmt::Display) -> bool {
+    eprintln!("Error: {why:#}");
     false
 }
 
 /// Runs an idempotent command on one list, with retries.
-fn read(router: &mut Router, command: &[&str]) -> Result<Frame, String> {
+fn read(router: &mut Router, command: &[&str]) -> Result<Frame> {
     const ATTEMPTS: usize = 100;
     let mut why = String::new();
     for _ in 0..ATTEMPTS {
@@ -125,19 +126,14 @@ fn read(router: &mut Router, command: &[&str]) -> Result<Frame, String> {
         }
         pause(RETRY_DELAY);
     }
-    Err(why)
+    bail!(why)
 }
 
 /// Fails if one of the lists exists, since its old elements would distort the result.
-fn require_absent(router: &mut Router, lists: &[String]) -> Result<(), String> {
+fn require_absent(router: &mut Router, lists: &[String]) -> Result<()> {
     for list in lists {
-        match read(router, &["EXISTS", list])? {
-            Frame::Integer(0) => {}
-            _ => {
-                return Err(format!(
-                    "{list} exists already. --tally needs it for itself: look, and delete it."
-                ));
-            }
+        if read(router, &["EXISTS", list])? != Frame::Integer(0) {
+            bail!("{list} exists already. --tally needs it for itself: look, and delete it.");
         }
     }
     Ok(())

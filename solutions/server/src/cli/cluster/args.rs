@@ -6,7 +6,7 @@ use clap::{Args, Parser, Subcommand};
 use core_types::Endpoint;
 
 use super::super::args::Login;
-use super::{fix, rebalance, reshard};
+use super::{Failure, fix, rebalance, reshard};
 
 /// Looks after a cluster: makes it, checks it, moves its slots, changes its nodes, repairs it.
 ///
@@ -142,9 +142,8 @@ pub(super) struct Entry {
 
 impl Entry {
     /// Where that is.
-    pub(super) fn endpoint(&self) -> Result<Endpoint, String> {
-        let text = self.words.join(":");
-        Address::from_str(&text).map(|address| address.0).map_err(str::to_owned)
+    pub(super) fn endpoint(&self) -> Result<Endpoint, Failure> {
+        Ok(Address::from_str(&self.words.join(":"))?.0)
     }
 }
 

@@ -109,7 +109,8 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         }
         Task::Call { entry, command, masters, replicas, stdin_is_last, stdin_tag } => {
             let mut command: Argv = command.into_iter().map(OsString::into_encoded_bytes).collect();
-            super::arg_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)?;
+            super::arg_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)
+                .map_err(|error| format!("{error:#}"))?;
             let which = match (masters, replicas) {
                 (true, _) => Which::Masters,
                 (false, true) => Which::Replicas,

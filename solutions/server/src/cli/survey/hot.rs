@@ -3,6 +3,7 @@
 //! With an LFU policy, each key has an 8-bit logarithmic counter that is incremented probabilistically and
 //! decays over time. It is not an access count: keys with similar counters may differ a lot.
 
+use anyhow::{Result, bail};
 use core_types::Frame;
 
 use super::walk::{Walk, size};
@@ -12,7 +13,7 @@ use crate::cli::client::Client;
 /// How many keys are listed (`HOTKEYS_SAMPLE` in `redis-cli`).
 const LISTED: usize = 16;
 
-pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
+pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
     outln!("\n# Scanning the entire keyspace to find hot keys as well as");
     outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
     outln!("# per 100 SCAN commands (not usually needed).\n");
@@ -26,7 +27,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), St
             sampled += 1;
             let counter = match reply {
                 Frame::Integer(counter) => counter.unsigned_abs(),
-                Frame::Error(why) => return Err(why),
+                Frame::Error(why) => bail!(why),
                 // The key was deleted after the scan.
                 _ => continue,
             };

@@ -49,7 +49,7 @@ impl Samples {
     }
 }
 
-pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -> Result<(), String> {
+pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -> anyhow::Result<()> {
     let usual = if history { HISTORY } else { 1.0 };
     let span = seconds(if options.interval > 0.0 { options.interval } else { usual });
     let (mut begin, mut samples) = (instant(), Samples::NONE);

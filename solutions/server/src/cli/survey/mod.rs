@@ -20,13 +20,14 @@ mod walk;
 
 use std::io::Write;
 
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use core_types::Frame;
 
 use super::client::Client;
 use super::field;
 use super::format::quote;
-use crate::reason;
+use crate::os_error;
 
 /// Ways to look at a server, of which one is chosen.
 #[derive(Args, Clone, Debug, Default, PartialEq)]
@@ -88,29 +89,29 @@ pub(super) fn run(mut client: Client, survey: &Survey, options: &SurveyOptions) 
         Survey { stat: true, .. } => stat::run(&mut client, options),
         Survey { latency_history, .. } => latency::run(&mut client, latency_history, options),
     };
-    ended.inspect_err(|why| eprintln!("Error: {why}")).is_ok()
+    ended.inspect_err(|why| eprintln!("Error: {why:#}")).is_ok()
 }
 
 /// Sends one command. An error reply becomes an `Err`.
-fn ask<A: AsRef<[u8]>>(client: &mut Client, command: &[A]) -> Result<Frame, String> {
-    match client.call(command).map_err(|error| reason(&error))? {
-        Frame::Error(why) => Err(why),
+fn ask<A: AsRef<[u8]>>(client: &mut Client, command: &[A]) -> Result<Frame> {
+    match client.call(command).map_err(os_error)? {
+        Frame::Error(why) => bail!(why),
         reply => Ok(reply),
     }
 }
 
 /// Pipelines commands and returns all replies, including error replies.
-fn ask_all(client: &mut Client, commands: &[Vec<&[u8]>]) -> Result<Vec<Frame>, String> {
+fn ask_all(client: &mut Client, commands: &[Vec<&[u8]>]) -> Result<Vec<Frame>> {
     commands.iter().for_each(|command| client.queue(command));
-    client.flush().map_err(|error| reason(&error))?;
-    commands.iter().map(|_| client.next_reply().map_err(|error| reason(&error))).collect()
+    client.flush().map_err(os_error)?;
+    commands.iter().map(|_| client.next_reply().map_err(os_error)).collect()
 }
 
 /// Returns the text of `INFO`, or of the given sections.
-fn info(client: &mut Client, part: &[&str]) -> Result<String, String> {
+fn info(client: &mut Client, part: &[&str]) -> Result<String> {
     let command: Vec<&str> = std::iter::once("INFO").chain(part.iter().copied()).collect();
     let reply = ask(client, &command)?;
-    let text = reply.as_bytes().ok_or("INFO was not answered with a text")?;
+    let text = reply.as_bytes().context("INFO was not answered with a text")?;
     Ok(String::from_utf8_lossy(text).into_owned())
 }
 

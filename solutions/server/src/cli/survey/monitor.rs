@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use anyhow::{Result, bail};
 use core_types::Frame;
 use solution_0::split_inline;
 
@@ -14,7 +15,7 @@ use super::{ask, shown};
 use crate::cli::client::Client;
 use crate::cli::stream::is_timeout;
 use crate::clock::{instant, seconds};
-use crate::reason;
+use crate::os_error;
 
 /// How many keys are listed.
 const LISTED: usize = 16;
@@ -42,7 +43,7 @@ struct Count {
     by_key: BTreeMap<Vec<u8>, u64>,
 }
 
-pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
+pub(super) fn run(mut client: Client, span: f64) -> Result<()> {
     let table = command_table(&mut client)?;
     let span = seconds(span);
     outln!(
@@ -58,12 +59,12 @@ pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
             break;
         }
         let timeout = left.clamp(Duration::from_millis(1), Duration::from_secs(1));
-        client.stream().set_read_timeout(Some(timeout)).map_err(|error| reason(&error))?;
+        client.stream().set_read_timeout(Some(timeout)).map_err(os_error)?;
         match client.next_reply() {
             Ok(Frame::Simple(line)) => count.add(&line, &table),
             Ok(_) => {}
             Err(error) if is_timeout(&error) => {}
-            Err(error) => return Err(reason(&error)),
+            Err(error) => return Err(os_error(error)),
         }
     }
     count.print_summary();
@@ -71,9 +72,9 @@ pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
 }
 
 /// Fetches the key positions of all commands.
-fn command_table(client: &mut Client) -> Result<BTreeMap<Vec<u8>, KeyPositions>, String> {
+fn command_table(client: &mut Client) -> Result<BTreeMap<Vec<u8>, KeyPositions>> {
     let Frame::Array(commands) = ask(client, &["COMMAND"])? else {
-        return Err("COMMAND was not answered with a list".into());
+        bail!("COMMAND was not answered with a list");
     };
     let row = |command: Frame| {
         let Frame::Array(parts) = command else { return None };

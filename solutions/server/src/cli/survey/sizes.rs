@@ -54,7 +54,7 @@ struct Tallies {
 /// The number of keys between two progress lines.
 const PROGRESS: u64 = 1_000_000;
 
-pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> Result<(), String> {
+pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> anyhow::Result<()> {
     outln!("\n# Scanning the entire keyspace to find biggest keys as well as");
     outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
     outln!("# per 100 SCAN commands (not usually needed).\n");
@@ -97,7 +97,7 @@ impl Tallies {
         keys: &[Bytes],
         by: By,
         total_keys: u64,
-    ) -> Result<(), String> {
+    ) -> anyhow::Result<()> {
         let queries: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"TYPE"[..], key]).collect();
         let kinds: Vec<String> = ask_all(client, &queries)?.iter().map(text).collect();
         let samples = match by {

@@ -7,7 +7,7 @@ use crate::clock::{pause, seconds};
 /// The header is repeated after this many lines.
 const LINES: u64 = 20;
 
-pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
+pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> anyhow::Result<()> {
     let interval = seconds(if options.interval > 0.0 { options.interval } else { 1.0 });
     let mut before = None;
     for line in 0_u64.. {

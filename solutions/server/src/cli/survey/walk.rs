@@ -1,5 +1,6 @@
 //! Iterates over all keys without blocking the server.
 
+use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use core_types::Frame;
 
@@ -23,7 +24,7 @@ impl<'a> Walk<'a> {
     }
 
     /// The next batch of keys, which may be empty. `None` when the scan is complete.
-    pub(super) fn next_batch(&mut self, client: &mut Client) -> Result<Option<Vec<Bytes>>, String> {
+    pub(super) fn next_batch(&mut self, client: &mut Client) -> Result<Option<Vec<Bytes>>> {
         if self.batches > 0 && self.cursor == "0" {
             return Ok(None);
         }
@@ -36,7 +37,7 @@ impl<'a> Walk<'a> {
             command.extend([&b"MATCH"[..], pattern.as_bytes()]);
         }
         let reply = ask(client, &command)?;
-        let (cursor, keys) = read(reply).ok_or("SCAN was not answered with a cursor and keys")?;
+        let (cursor, keys) = read(reply).context("SCAN was not answered with a cursor and keys")?;
         self.cursor = cursor;
         Ok(Some(keys))
     }
@@ -53,15 +54,15 @@ fn read(reply: Frame) -> Option<(Bytes, Vec<Bytes>)> {
 }
 
 /// The number of keys, for reporting progress.
-pub(super) fn size(client: &mut Client) -> Result<u64, String> {
+pub(super) fn size(client: &mut Client) -> Result<u64> {
     match ask(client, &["DBSIZE"])? {
         Frame::Integer(count) => Ok(count.unsigned_abs()),
-        _ => Err("DBSIZE was not answered with a number".into()),
+        _ => bail!("DBSIZE was not answered with a number"),
     }
 }
 
 /// `--scan`: prints one key per line.
-pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
+pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result<()> {
     let mut walk = Walk::new(options);
     while let Some(keys) = walk.next_batch(client)? {
         let mut lines = String::new();

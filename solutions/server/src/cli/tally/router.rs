@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
+use anyhow::{Result, anyhow, bail};
 use core_types::{Endpoint, Frame, Slot};
 use node::layers::redirection::{Answer, Cache, Next, Topology, read_error};
 
@@ -163,7 +164,7 @@ impl Router {
                 Err(why) => {
                     // Drop the connections to the sentinels, so that the next call asks again.
                     self.clients.clear();
-                    return Outcome::Unsent(why);
+                    return Outcome::Unsent(why.to_string());
                 }
             }
         }
@@ -175,8 +176,8 @@ impl Router {
     }
 
     /// Gets the master's address from the first sentinel that knows it, and verifies it with `ROLE`.
-    fn master(&mut self, name: &str, known: &mut Vec<Endpoint>) -> Result<Endpoint, String> {
-        let mut why = String::from("no sentinel is known");
+    fn master(&mut self, name: &str, known: &mut Vec<Endpoint>) -> Result<Endpoint> {
+        let mut why = anyhow!("no sentinel is known");
         for (index, sentinel) in known.clone().into_iter().enumerate() {
             let asked = self.ask(&sentinel, &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name]);
             let master = match asked {
@@ -188,7 +189,7 @@ impl Router {
                 }
             };
             let Some(master) = master else {
-                why = format!("{sentinel} knows no master {name}");
+                why = anyhow!("{sentinel} knows no master {name}");
                 continue;
             };
             // Next time, start with this sentinel. Also add the sentinels that it knows.
@@ -207,18 +208,18 @@ impl Router {
             }
             return match self.ask(&master, &["ROLE"])? {
                 Frame::Array(role) if role.first().and_then(Frame::as_bytes) == Some(b"master") => Ok(master),
-                _ => Err(format!("{master} is no master")),
+                _ => bail!("{master} is no master"),
             };
         }
         Err(why)
     }
 
-    fn ask(&mut self, address: &Endpoint, command: &[&str]) -> Result<Frame, String> {
+    fn ask(&mut self, address: &Endpoint, command: &[&str]) -> Result<Frame> {
         match self.exchange(address, command, false) {
             Outcome::Reply(Frame::Error(why))
             | Outcome::Refused(why)
             | Outcome::Unsent(why)
-            | Outcome::Unanswered(why) => Err(why),
+            | Outcome::Unanswered(why) => bail!(why),
             Outcome::Reply(reply) => Ok(reply),
         }
     }
