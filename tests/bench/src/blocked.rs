@@ -51,9 +51,13 @@ const CASES: [Case; 8] = [
 
 /// Measures each case, and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
+    system::allow_open_files(options.clients as u64 + 100);
     let mut rows = Vec::new();
     for case in &CASES {
-        let found = in_turn(options.rounds, KINDS, |kind| measure(kind, case, options.clients))?;
+        let found = in_turn(options.rounds, KINDS, |kind| {
+            eprint!("{} on {kind:?}: ", case.block);
+            measure(kind, case, options.clients).inspect(|millis| eprintln!("{millis:.0} ms"))
+        })?;
         rows.push((case.block, found.map(|runs| median(&runs, |millis| *millis))));
     }
     let Options { clients, rounds } = options;

@@ -94,6 +94,8 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     }
+    eprintln!("Building ha-server. The first time, this takes minutes.");
+    system::ha_cli();
     let result = match &options.benchmark {
         None => throughput::run(&options.throughput),
         Some(Benchmark::Memory(options)) => memory::run(options),

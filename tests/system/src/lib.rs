@@ -51,6 +51,7 @@ pub use client::{Client, ask, words};
 pub use cluster::Cluster;
 pub use peer::FakePeer;
 pub use ports::free_port;
+pub use process::allow_open_files;
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};
 pub use raw_replica::{raw_replica, skip_snapshot};

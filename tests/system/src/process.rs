@@ -69,8 +69,8 @@ impl Drop for Process {
 }
 
 fn spawn(mut command: Command, dir: &TempDir) -> Child {
-    #[cfg(unix)]
-    allow_many_files();
+    // Concurrent tests share one limit, which starts at 256 on macOS.
+    allow_open_files(4096);
     let log = File::options().create(true).append(true).open(dir.path().join("log")).expect("a log file");
     // The pipe closes when the test process ends in any way, and our programs then exit.
     command.env("HA_EXIT_WITH_PARENT", "1").stdin(Stdio::piped());
@@ -78,13 +78,15 @@ fn spawn(mut command: Command, dir: &TempDir) -> Child {
     command.spawn().expect("the program runs")
 }
 
-/// Tests that run at the same time share one limit on open files, and on macOS it begins at 256.
-#[cfg(unix)]
-fn allow_many_files() {
-    use rustix::process::{Resource, getrlimit, setrlimit};
+/// Raises the soft limit on open files to `count`, or as far as the hard limit allows.
+pub fn allow_open_files(#[cfg_attr(not(unix), expect(unused_variables, reason = "no limit"))] count: u64) {
+    #[cfg(unix)]
+    {
+        use rustix::process::{Resource, getrlimit, setrlimit};
 
-    let mut limit = getrlimit(Resource::Nofile);
-    let wanted = limit.maximum.unwrap_or(u64::MAX).min(4096);
-    limit.current = limit.current.map(|current| current.max(wanted));
-    setrlimit(Resource::Nofile, limit).expect("a soft limit may rise up to the hard one");
+        let mut limit = getrlimit(Resource::Nofile);
+        let wanted = limit.maximum.unwrap_or(u64::MAX).min(count);
+        limit.current = limit.current.map(|current| current.max(wanted));
+        setrlimit(Resource::Nofile, limit).expect("a soft limit may rise up to the hard one");
+    }
 }
