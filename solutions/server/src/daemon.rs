@@ -29,7 +29,7 @@ pub(crate) fn daemonize(config: &Config) -> std::io::Result<bool> {
 #[cfg(not(unix))]
 pub(crate) fn daemonize(config: &Config) -> std::io::Result<bool> {
     match config.daemonize {
-        true => Err(std::io::Error::other("there is no background here: leave 'daemonize' at 'no'")),
+        true => Err(std::io::Error::other("'daemonize yes' is not supported on this platform")),
         false => Ok(false),
     }
 }

@@ -22,13 +22,13 @@ use crate::log::Log;
 use crate::{allocator, clock, files, limits, os_error, signals, unwritten};
 use driver::Driver;
 
-/// Spreads keys over several servers, and looks like one.
+/// A proxy that shards keys over several Redis servers.
 #[derive(Parser)]
 #[command(name = "ha-proxy", version)]
 struct Options {
-    /// The file with the pools, in TOML or as Twemproxy has it (nutcracker.yml)
+    /// The configuration file, in TOML or in Twemproxy's YAML (nutcracker.yml)
     config: std::path::PathBuf,
-    /// Read the file, say whether it is right, and end
+    /// Check the configuration file and exit
     #[arg(short, long)]
     test_conf: bool,
 }
@@ -52,7 +52,7 @@ fn run(options: &Options) -> Result<()> {
     let text = String::from_utf8(bytes).map_err(|_| anyhow!("cannot read {path}: it is not UTF-8 text"))?;
     let config = Config::parse(&text).map_err(|error| anyhow!("{path}: {error}"))?;
     if options.test_conf {
-        println!("{path}: the file is right, pools: {}", config.pools.len());
+        println!("{path}: the file is valid, pools: {}", config.pools.len());
         return Ok(());
     }
     let log = Log::default();

@@ -39,7 +39,7 @@ pub fn main(args: &[String]) -> ExitCode {
         [flag] if flag == "--stop" => return crate::stop::main(),
         #[cfg(not(unix))]
         [flag] if flag == "--stop" => {
-            eprintln!("`--stop` works on macOS and Linux. Here, end each server with Ctrl-C.");
+            eprintln!("`--stop` works on macOS and Linux. On this system, stop each server with Ctrl-C.");
             return ExitCode::FAILURE;
         }
         _ => {}
@@ -73,7 +73,7 @@ pub fn main(args: &[String]) -> ExitCode {
     let in_background = match daemon::daemonize(&config) {
         Ok(in_background) => in_background,
         Err(error) => {
-            eprintln!("Cannot go to the background: {}", reason(&error));
+            eprintln!("Cannot daemonize: {}", reason(&error));
             return ExitCode::FAILURE;
         }
     };
@@ -229,7 +229,7 @@ Usage: ha-server [/path/to/redis.conf] [options] [-]
        ha-server - (read config from stdin)
        ha-server -v or --version
        ha-server -h or --help
-       ha-server --stop (end the servers that this terminal has started)
+       ha-server --stop (stop the servers started from this terminal)
 
 Examples:
        ha-server (run the server with default conf)
@@ -243,4 +243,4 @@ Sentinel mode:
        ha-server /etc/sentinel.conf --sentinel
 
 Environment:
-       HA_EXIT_WITH_PARENT=1   end when standard input does";
+       HA_EXIT_WITH_PARENT=1   exit when standard input is closed";

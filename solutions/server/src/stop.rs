@@ -34,8 +34,8 @@ pub(crate) fn main() -> ExitCode {
         if !others.is_empty() {
             println!("These were started elsewhere:");
             others.iter().for_each(|server| println!("  {:>7}  {}", server.pid, server.line));
-            println!("To end one that a closed terminal has left: `kill` and its number.");
-            println!("To end the nodes of `cargo workbook cluster up`: cargo workbook cluster down");
+            println!("To stop one left behind by a closed terminal, run `kill` with its process ID.");
+            println!("To stop the nodes of `cargo workbook cluster up`: cargo workbook cluster down");
         }
         return ExitCode::SUCCESS;
     }
@@ -52,7 +52,7 @@ pub(crate) fn main() -> ExitCode {
     for server in &left {
         println!("Still running: {}", server.line);
         println!(
-            "  Perhaps it cannot save its data; its log says so. To end it anyway: kill -9 {}",
+            "  It may be unable to save its data: check its log. To stop it anyway: kill -9 {}",
             server.pid
         );
     }

@@ -11,13 +11,13 @@ use super::uri::Uri;
 /// Connection and login options, shared by the client and `--cluster`.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Login {
-    /// Server's host name or address
+    /// Server host name or address
     #[arg(short = 'h', value_name = "host", default_value = "127.0.0.1", global = true)]
     pub(super) host: String,
-    /// Server's port
+    /// Server port
     #[arg(short = 'p', value_name = "port", default_value_t = 6379, global = true)]
     pub(super) port: u16,
-    /// Server's Unix socket (instead of host and port)
+    /// Server Unix socket (overrides host and port)
     #[arg(short = 's', value_name = "socket", global = true)]
     pub(super) socket: Option<String>,
     /// Password; the environment variable REDISCLI_AUTH is safer
@@ -26,7 +26,7 @@ pub(super) struct Login {
     /// User to log in as, together with a password
     #[arg(long, value_name = "name", global = true)]
     pub(super) user: Option<String>,
-    /// Where and who in one: redis://[[user:]password@]host[:port][/db]
+    /// Server URI: redis://[[user:]password@]host[:port][/db]
     #[arg(short = 'u', value_name = "uri", global = true)]
     pub(super) uri: Option<Uri>,
     /// Don't warn about a password on the command line
@@ -62,10 +62,9 @@ pub(super) struct Resolved {
     pub(super) warn: bool,
 }
 
-/// Talks to a Redis server, one of this workbook's or a real one, with the output of redis-cli.
+/// A command-line client for ha-server and Redis, with the output of redis-cli.
 ///
-/// With a command: runs it and leaves. Without: reads commands from standard input, or prompts for them if
-/// that is a terminal.
+/// Runs the given command and exits. Without one, reads commands from standard input or from a prompt.
 #[derive(Parser, Clone, Debug)]
 #[command(name = "ha-cli", version, disable_help_flag = true, arg_required_else_help = false)]
 #[command(after_help = "Clusters: `ha-cli --cluster help`. At the prompt: `help`, and Tab.")]
@@ -75,56 +74,55 @@ pub(super) struct ClientArgs {
     /// Database number
     #[arg(short = 'n', value_name = "db", default_value_t = 0)]
     pub(super) db: u64,
-    /// Speak RESP2
+    /// Use RESP2
     #[arg(short = '2', overrides_with = "resp3")]
     pub(super) resp2: bool,
-    /// Speak RESP3: maps, sets, doubles and truth values arrive as what they are
+    /// Use RESP3, which has maps, sets, doubles and booleans
     #[arg(short = '3', overrides_with = "resp2")]
     pub(super) resp3: bool,
-    /// Follow a cluster's redirections, and learn from them who owns which slot
+    /// Cluster mode: follow MOVED and ASK redirections, and cache the slot table
     #[arg(short = 'c')]
     pub(super) cluster_mode: bool,
-    /// Run the command this many times (-1: for ever)
+    /// Run the command this many times (-1: forever)
     #[arg(short = 'r', value_name = "times", default_value_t = 1, allow_negative_numbers = true)]
     pub(super) repeat: i64,
-    /// With -r, --stat and --latency: this many seconds between two lines; with --bigkeys: between 100
-    /// batches of keys; with --tally: between two writes
+    /// Seconds between lines (-r, --stat, --latency), writes (--tally), or every 100 batches (--bigkeys)
     #[arg(short = 'i', value_name = "seconds", default_value_t = 0.0)]
     pub(super) interval: f64,
     /// Read the last argument from standard input
     #[arg(short = 'x', conflicts_with = "stdin_tag")]
     pub(super) stdin_is_last: bool,
-    /// Put standard input in the place of the argument that is this word
+    /// Replace the argument equal to this word with standard input
     #[arg(short = 'X', value_name = "word")]
     pub(super) stdin_tag: Option<String>,
-    /// Leave with an exit code if the server answers with an error
+    /// Exit with a failure code if the server replies with an error
     #[arg(short = 'e')]
     pub(super) error_is_failure: bool,
-    /// Plain values, for programs (what you get when standard output is no terminal)
+    /// Raw output (the default if standard output is not a terminal)
     #[arg(long, overrides_with_all = ["no_raw", "csv", "json", "quoted_json"])]
     pub(super) raw: bool,
-    /// Types, quotes and indices, for people (what you get on a terminal)
+    /// Formatted output with types, quotes and indices (the default on a terminal)
     #[arg(long, overrides_with_all = ["raw", "csv", "json", "quoted_json"])]
     pub(super) no_raw: bool,
     /// Values separated by commas
     #[arg(long, overrides_with_all = ["raw", "no_raw", "json", "quoted_json"])]
     pub(super) csv: bool,
-    /// JSON (speaks RESP3 unless you ask for RESP2)
+    /// JSON output (uses RESP3 unless -2 is given)
     #[arg(long, overrides_with_all = ["raw", "no_raw", "csv", "quoted_json"])]
     pub(super) json: bool,
     /// JSON whose strings are plain ASCII
     #[arg(long, overrides_with_all = ["raw", "no_raw", "csv", "json"])]
     pub(super) quoted_json: bool,
-    /// What stands between the values of one reply in plain output
+    /// Delimiter between the values of a reply in raw output
     #[arg(short = 'd', value_name = "text", default_value = "\n", hide_default_value = true)]
     pub(super) value_delimiter: String,
-    /// What stands behind each reply in plain output
+    /// Delimiter after each reply in raw output
     #[arg(short = 'D', value_name = "text", default_value = "\n", hide_default_value = true)]
     pub(super) reply_delimiter: String,
-    /// Show what a RESP3 server sends unasked: yes or no (what you get: yes on a terminal)
+    /// Print RESP3 pushes: yes or no (the default is yes on a terminal)
     #[arg(long, value_name = "yn")]
     pub(super) show_pushes: Option<Choice>,
-    /// Mass insertion: send the commands on standard input, as fast as the server takes them
+    /// Mass insertion: send the commands on standard input, as fast as the server accepts them
     #[arg(long)]
     pub(super) pipe: bool,
     /// With --pipe: give up if no reply comes for this many seconds after the last byte (0: never)
@@ -135,10 +133,10 @@ pub(super) struct ClientArgs {
     pub(super) pattern: Option<String>,
     #[command(flatten)]
     pub(super) survey: Survey,
-    /// With --tally: -h and -p are those of a sentinel, which is asked for the master of this name
+    /// With --tally: ask the sentinel at -h and -p for the master with this name
     #[arg(long, value_name = "name", requires = "tally", conflicts_with = "cluster_mode")]
     pub(super) sentinel: Option<String>,
-    /// Look after a cluster: create, check, reshard, … (see `--cluster help`)
+    /// Manage a cluster: create, check, reshard, … (see `--cluster help`)
     #[arg(long, value_name = "command")]
     cluster: Option<String>,
     /// Print this help

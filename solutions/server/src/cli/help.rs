@@ -5,12 +5,12 @@ use super::docs::{Doc, Docs};
 const GENERAL: &str = "\
 help <command>          what a command does, and its arguments
 help @<group>           the commands of a group
-<number> <command>      runs the command that often
-connect <host> <port>   goes to another server
-:set hints | nohints    shows, or does not show, the arguments while you type
-clear, quit             (so do Ctrl-L and Ctrl-D)
+<number> <command>      repeats the command
+connect <host> <port>   connects to another server
+:set hints | nohints    shows or hides the arguments while you type
+clear, quit             clears the screen (Ctrl-L), exits (Ctrl-D)
 
-Tab completes a command's name. Ctrl-C drops the line; while a command waits, it ends the wait.
+Tab completes a command's name. Ctrl-C discards the line, or cancels a blocked command.
 ";
 
 /// The output of `help <topic>`.
@@ -36,7 +36,7 @@ pub(super) fn about(docs: Option<&Docs>, topic: &str) -> String {
         .filter(|(name, doc)| matches(name, doc))
         .map(|(name, doc)| entry(name, doc))
         .collect();
-    if found.is_empty() { format!("Nothing is known about {topic}.\n") } else { found.join("\n") }
+    if found.is_empty() { format!("No help found for {topic}.\n") } else { found.join("\n") }
 }
 
 fn entry(name: &str, doc: &Doc) -> String {

@@ -89,7 +89,7 @@ fn verify(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
             let (from, to) = (at.to_string(), (at + BATCH_SIZE - 1).to_string());
             let elements = match read(router, &["LRANGE", list, &from, &to]) {
                 Ok(Frame::Array(elements)) => elements,
-                Ok(other) => return fail_with(format!("{list} is no list: {other:?}")),
+                Ok(other) => return fail_with(format!("{list} is not a list: {other:?}")),
                 Err(why) => return fail_with(why),
             };
             elements.iter().for_each(|element| balance.found(list, element.as_bytes().unwrap_or_default()));
@@ -133,7 +133,7 @@ fn read(router: &mut Router, command: &[&str]) -> Result<Frame> {
 fn require_absent(router: &mut Router, lists: &[String]) -> Result<()> {
     for list in lists {
         if read(router, &["EXISTS", list])? != Frame::Integer(0) {
-            bail!("{list} exists already. --tally needs it for itself: look, and delete it.");
+            bail!("{list} exists already. --tally needs this key: check it, then delete it.");
         }
     }
     Ok(())

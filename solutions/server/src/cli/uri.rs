@@ -11,11 +11,11 @@ pub(super) struct Uri {
 }
 
 // Error messages.
-const SCHEME: &str = "a URI starts with redis://";
+const SCHEME: &str = "a URI must start with redis://";
 const TLS: &str = "TLS is not supported";
-const PORT: &str = "the port is no number up to 65535";
-const DATABASE: &str = "the database is no number";
-const ESCAPE: &str = "a % is followed by two hexadecimal digits, and the text is UTF-8";
+const PORT: &str = "the port must be a number up to 65535";
+const DATABASE: &str = "the database must be a number";
+const ESCAPE: &str = "a % must be followed by two hexadecimal digits, and the result must be UTF-8";
 
 impl FromStr for Uri {
     type Err = &'static str;

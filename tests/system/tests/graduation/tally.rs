@@ -31,7 +31,7 @@ fn a_tally_on_a_healthy_cluster_loses_nothing_and_cleans_up() {
         let (text, succeeded) = stop(tally);
         assert!(succeeded, "{text}");
         assert!(figure(&text, "acknowledged") >= 16, "{text}");
-        assert_eq!(figure(&text, "acknowledged"), figure(&text, "there"), "{text}");
+        assert_eq!(figure(&text, "acknowledged"), figure(&text, "stored"), "{text}");
         for nothing in ["refused", "not sent", "without an answer", "lost"] {
             assert_eq!(figure(&text, nothing), 0, "{text}");
         }
@@ -50,7 +50,7 @@ fn a_tally_reports_writes_lost_by_a_restart_without_persistence() {
     let (text, succeeded) = stop(tally);
     assert!(!succeeded, "{text}");
     assert!(figure(&text, "lost") >= 16, "{text}");
-    assert_eq!(figure(&text, "acknowledged"), figure(&text, "there") + figure(&text, "lost"), "{text}");
+    assert_eq!(figure(&text, "acknowledged"), figure(&text, "stored") + figure(&text, "lost"), "{text}");
     assert!(text.contains("acknowledged again, after"), "{text}");
     assert_eq!(server.size(), 16, "they stay, to be looked at");
     // The next run refuses the leftover lists.

@@ -300,7 +300,7 @@ fn count(nodes: &Cluster, slot: i64) -> i64 {
 /// The sorted output of `check`, and whether it succeeded. Only `ha-cli` lists the uncovered slots.
 fn checked(program: &Path, address: &str) -> (Vec<String>, bool) {
     let (text, succeeded) = run(program, &format!("check {address}"));
-    let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with("Nobody has these"));
+    let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with("Uncovered ("));
     let mut lines: Vec<String> = lines.map(str::to_owned).collect();
     lines.sort();
     (lines, succeeded)

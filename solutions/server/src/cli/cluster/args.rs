@@ -8,7 +8,7 @@ use core_types::Endpoint;
 use super::super::args::Login;
 use super::{Failure, fix, rebalance, reshard};
 
-/// Looks after a cluster: makes it, checks it, moves its slots, changes its nodes, repairs it.
+/// Manages a cluster: creates, checks, reshards and repairs it, and adds or removes nodes.
 ///
 /// Any node of the cluster can be named; the others are found through it.
 #[derive(Parser, Clone, Debug)]
@@ -17,7 +17,7 @@ use super::{Failure, fix, rebalance, reshard};
 pub(in crate::cli) struct ClusterArgs {
     #[command(flatten)]
     pub(super) login: Login,
-    /// Don't ask, do it
+    /// Skip the confirmation prompt
     #[arg(long = "cluster-yes", global = true)]
     pub(super) yes: bool,
     /// Read the password from the terminal or from standard input
@@ -37,7 +37,7 @@ fn seconds(text: &str) -> Result<Duration, &'static str> {
 
 #[derive(Subcommand, Clone, Debug)]
 pub(super) enum Task {
-    /// Make a cluster out of empty nodes
+    /// Create a cluster from empty nodes
     Create {
         /// The nodes, as host:port
         #[arg(required = true, value_name = "host:port")]
@@ -46,26 +46,26 @@ pub(super) enum Task {
         #[arg(long = "cluster-replicas", value_name = "count", default_value_t = 0)]
         replicas: usize,
     },
-    /// See whether all is in order
+    /// Check slot coverage, open slots, and that all nodes agree
     Check {
         #[command(flatten)]
         entry: Entry,
-        /// Look for slots that several nodes claim, too
+        /// Also look for slots that several nodes claim
         #[arg(long = "cluster-search-multiple-owners")]
         several_owners: bool,
     },
-    /// Masters with their keys and slots
+    /// List the masters with their key and slot counts
     Info {
         #[command(flatten)]
         entry: Entry,
     },
-    /// Close slots that were left open, cover those that nobody has
+    /// Close open slots and assign uncovered ones
     Fix(fix::Options),
     /// Move slots to one master
     Reshard(reshard::Options),
-    /// Give each master its part of the slots
+    /// Distribute the slots over the masters by weight
     Rebalance(rebalance::Options),
-    /// Let an empty node join
+    /// Add an empty node
     AddNode {
         /// The new node
         #[arg(value_name = "new host:port")]
@@ -73,19 +73,19 @@ pub(super) enum Task {
         /// A node of the cluster
         #[arg(value_name = "host:port")]
         entry: Address,
-        /// It becomes a replica: of the master that has the fewest, or of the one that is named
+        /// Add it as a replica (by default, of the master with the fewest replicas)
         #[arg(long = "cluster-slave", visible_alias = "cluster-replica")]
         replica: bool,
-        /// The id of its master
+        /// The ID of its master
         #[arg(long = "cluster-master-id", alias = "cluster-primary-id", value_name = "id")]
         master: Option<String>,
     },
-    /// Let a node without slots leave
+    /// Remove a node that has no slots
     DelNode {
         /// A node of the cluster
         #[arg(value_name = "host:port")]
         entry: Address,
-        /// Id of the one that leaves
+        /// The ID of the node to remove
         #[arg(value_name = "id")]
         id: String,
     },
@@ -106,7 +106,7 @@ pub(super) enum Task {
         /// Read the last argument from standard input
         #[arg(short = 'x', conflicts_with = "stdin_tag")]
         stdin_is_last: bool,
-        /// Put standard input in the place of the argument that is this word
+        /// Replace the argument equal to this word with standard input
         #[arg(short = 'X', value_name = "word")]
         stdin_tag: Option<String>,
     },
@@ -141,7 +141,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Where that is.
+    /// Parses the address.
     pub(super) fn endpoint(&self) -> Result<Endpoint, Failure> {
         Ok(Address::from_str(&self.words.join(":"))?.0)
     }
@@ -157,7 +157,7 @@ pub(super) struct Moving {
     #[arg(long = "cluster-pipeline", value_name = "keys", default_value_t = 10)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     pub(super) keys: u32,
-    /// Overwrite keys that the target has already
+    /// Overwrite keys that already exist on the target
     #[arg(long = "cluster-replace")]
     pub(super) replace: bool,
 }
@@ -170,7 +170,7 @@ impl FromStr for Address {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Address, &'static str> {
-        let wrong = "an address is host:port, as in 127.0.0.1:7000";
+        let wrong = "expected host:port, as in 127.0.0.1:7000";
         // redis-cli takes the bus port that CLUSTER NODES shows, too, and so people paste it.
         let (text, _) = text.split_once('@').unwrap_or((text, ""));
         let (host, port) = text.rsplit_once(':').ok_or(wrong)?;

@@ -114,7 +114,7 @@ pub(super) fn coverage(view: &View) -> Vec<Slot> {
     } else {
         console::error(format!("Not all {} slots are covered by nodes.", Slot::COUNT));
         outln!(
-            "Nobody has these {}: {}",
+            "Uncovered ({}): {}",
             console::count(uncovered.len(), "slot"),
             list(uncovered.iter().copied())
         );

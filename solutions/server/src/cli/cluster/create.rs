@@ -128,7 +128,7 @@ fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Resul
     for (reply, (master, _)) in replies.into_iter().zip(&layout.masters) {
         match reply {
             Ok(Frame::Error(why)) => {
-                return Err(format!("Node {} does not take its slots: {why}", nodes[*master]).into());
+                return Err(format!("Node {} refused its slots: {why}", nodes[*master]).into());
             }
             Ok(_) => {}
             Err(error) => return Err(super::links::unreachable_text(&nodes[*master], &error).into()),
@@ -170,7 +170,7 @@ pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -
                 pause(POLL_INTERVAL);
             }
             Frame::Error(why) => {
-                return Err(format!("Node {replica} does not become a replica: {why}").into());
+                return Err(format!("Node {replica} refused to become a replica: {why}").into());
             }
             _ => return Ok(()),
         }
@@ -193,12 +193,12 @@ fn wait(
                 console::warning(format!("{node} has no connection to {}", missing.join(", ")));
             }
             outln!(
-                "The cluster bus has a port of its own, usually the node's port + 10000. Can the nodes reach it?"
+                "The cluster bus uses a separate port, usually the node's port + 10000. Can the nodes reach it?"
             );
         }
         pause(POLL_INTERVAL);
     }
-    Err(format!("Waited for {what} in vain.").into())
+    Err(format!("Timed out waiting for {what}.").into())
 }
 
 /// For each node, lists the other nodes that it is not yet connected to.

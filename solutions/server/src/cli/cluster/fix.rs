@@ -19,15 +19,15 @@ use super::mover::execute_plan;
 use super::ready;
 use super::view::View;
 
-/// How far the user allows it to go.
+/// The options of `fix`.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Options {
     #[command(flatten)]
     pub(super) entry: Entry,
-    /// Fix slots that several nodes claim, too
+    /// Also fix slots that several nodes claim
     #[arg(long = "cluster-search-multiple-owners")]
     several_owners: bool,
-    /// Give away the slots of masters that do not answer (their keys are lost)
+    /// Reassign the slots of unreachable masters (their keys are lost)
     #[arg(long = "cluster-fix-with-unreachable-masters", alias = "cluster-fix-with-unreachable-primaries")]
     without_unreachable: bool,
     #[command(flatten)]
@@ -63,7 +63,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
     if check::check(links, &view, true).is_good() {
         Ok(())
     } else {
-        Err("The cluster is not in order yet. What is left is told above; it may need another look, or another `fix`.".into())
+        Err("The cluster still has the problems listed above. Run `check` again, or another `fix`.".into())
     }
 }
 

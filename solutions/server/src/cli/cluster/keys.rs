@@ -125,16 +125,13 @@ impl KeyMove<'_> {
     fn conflict(self, keys: &[Bytes]) -> Failure {
         let KeyMove { slot, from, to, .. } = self;
         console::remark(format!(
-            "{from} and {to} both hold keys of slot {slot}, with different values. Of these:"
+            "{from} and {to} both hold keys of slot {slot}, with different values. Check these keys:"
         ));
         for key in keys {
             outln!("    {}", core_types::show_bytes(key));
         }
-        format!(
-            "Which values are the right ones, only you can know. With --cluster-replace those of {from} win; \
-             or delete the wrong keys there first."
-        )
-        .into()
+        format!("Use --cluster-replace to keep the values of {from}, or delete the wrong keys there first.")
+            .into()
     }
 }
 

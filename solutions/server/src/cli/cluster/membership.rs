@@ -23,7 +23,7 @@ pub(super) fn add(
     ready::require(links, view, false, "adding a node")?;
     let chosen = match (as_replica, master_id) {
         (false, None) => None,
-        (false, Some(_)) => return Err("--cluster-master-id makes sense with --cluster-slave only.".into()),
+        (false, Some(_)) => return Err("--cluster-master-id requires --cluster-slave.".into()),
         (true, Some(id)) => Some(master(view, id).map_err(|_| format!("No such master ID {id}"))?),
         (true, None) => {
             let chosen = least_replicated(view).ok_or("There is no master to follow.")?;
@@ -60,7 +60,7 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
     let payload = match links.call(from, "FUNCTION DUMP")? {
         Frame::Bulk(payload) => payload,
         _ => {
-            outln!("There are none: {from} does not know functions.");
+            outln!("Skipped: {from} does not support functions.");
             return Ok(());
         }
     };
@@ -69,19 +69,19 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
         Frame::Array(list) if list.is_empty() => {}
         Frame::Array(_) => {
             return Err(format!(
-                "{to} has functions of its own. Remove them with FUNCTION FLUSH and try again."
+                "{to} already has functions. Remove them with FUNCTION FLUSH and try again."
             )
             .into());
         }
         _ => {
-            console::warning(format!("{to} does not know functions, and gets none."));
+            console::warning(format!("{to} does not support functions, so none are copied."));
             return Ok(());
         }
     }
     console::step(format!("Send FUNCTION RESTORE to {to}"));
     let command = vec![b"FUNCTION".to_vec(), b"RESTORE".to_vec(), payload.to_vec()];
     match links.call_argv(to, command)? {
-        Frame::Error(why) => Err(format!("{to} does not take the functions: {why}").into()),
+        Frame::Error(why) => Err(format!("{to} refused the functions: {why}").into()),
         _ => Ok(()),
     }
 }
@@ -109,7 +109,7 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
         match links.call(&other.at, format!("CLUSTER FORGET {id}"))? {
             // This node has already forgotten it, through gossip.
             Frame::Error(why) if why.contains("Unknown node") => {}
-            Frame::Error(why) => return Err(format!("{} does not forget it: {why}", other.at).into()),
+            Frame::Error(why) => return Err(format!("{} refused CLUSTER FORGET: {why}", other.at).into()),
             _ => {}
         }
     }

@@ -130,9 +130,9 @@ impl Mover<'_> {
         let outcome = |(reply, address): (std::io::Result<Frame>, &Endpoint)| match reply {
             // A node that becomes a replica unblocks its waiting clients. Retry the command.
             Ok(Frame::Error(text)) if text.starts_with("UNBLOCKED") => {
-                (Told::Lost, format!("{address} says: {text}"))
+                (Told::Lost, format!("{address} replied: {text}"))
             }
-            Ok(Frame::Error(text)) => (Told::error(&text), format!("{address} says: {text}")),
+            Ok(Frame::Error(text)) => (Told::error(&text), format!("{address} replied: {text}")),
             Ok(Frame::Array(keys)) => {
                 (Told::Keys(keys.into_iter().filter_map(bytes).collect()), String::new())
             }
@@ -206,15 +206,13 @@ impl Mover<'_> {
             console::error(format!("Slot {slot} could not be moved: {why}"));
         }
         outln!(
-            "{} and {} have been moved before.",
+            "{} and {} were moved before that.",
             console::count(self.moved.slots, "slot"),
             console::count(self.moved.keys, "key")
         );
+        outln!("No key is lost: each key of an open slot is on either its source or its target.");
         outln!(
-            "No key is lost: until a slot has changed hands, each of its keys is on one side or on the other."
-        );
-        outln!(
-            "When all nodes are up again, `ha-cli --cluster fix {}` finishes what is half done.",
+            "When all nodes are up again, `ha-cli --cluster fix {}` completes the open migrations.",
             self.view.entry
         );
         Failure::Reported

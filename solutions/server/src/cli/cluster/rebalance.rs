@@ -10,21 +10,21 @@ use super::links::Links;
 use super::ready;
 use super::reshard::{execute, master};
 
-/// What the user wants.
+/// The options of `rebalance`.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Options {
     #[command(flatten)]
     pub(super) entry: Entry,
-    /// Weights of nodes: id=weight, or the beginning of an id. All others weigh 1
+    /// The weight of a node, by its ID or a prefix of it (default: 1)
     #[arg(long = "cluster-weight", value_name = "id=weight")]
     weight: Vec<String>,
-    /// Let masters without slots take part
+    /// Include masters that have no slots
     #[arg(long = "cluster-use-empty-masters", alias = "cluster-use-empty-primaries")]
     use_empty: bool,
-    /// Only say what would be done
+    /// Print the plan without moving any slots
     #[arg(long = "cluster-simulate")]
     simulate: bool,
-    /// Do nothing if no master is further from its part than this many per cent
+    /// Do nothing if every master is within this percentage of its share
     #[arg(long = "cluster-threshold", value_name = "percent", default_value_t = 2.0)]
     threshold: f32,
     #[command(flatten)]
@@ -50,7 +50,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
         .collect();
     let total: f32 = shares.iter().map(|share| share.weight).sum();
     if total <= 0.0 {
-        return Err("All weights are zero: nobody would be left to take the slots.".into());
+        return Err("All weights are zero: no master could take the slots.".into());
     }
     ready::require(links, view, true, "rebalancing")?;
     let portions = rebalance(&shares, options.threshold);

@@ -13,18 +13,18 @@ use super::mover::execute_plan;
 use super::ready;
 use super::view::View;
 
-/// What the user has said on the command line; the rest is asked for.
+/// The options of `reshard`. Missing ones are prompted for.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Options {
     #[command(flatten)]
     pub(super) entry: Entry,
-    /// Ids of the masters that give, separated by commas; or `all`
+    /// IDs of the source masters, separated by commas, or `all`
     #[arg(long = "cluster-from", value_name = "ids")]
     from: Option<String>,
-    /// Id of the master that takes
+    /// ID of the target master
     #[arg(long = "cluster-to", value_name = "id")]
     to: Option<String>,
-    /// How many
+    /// Number of slots to move
     #[arg(long = "cluster-slots", value_name = "count")]
     slots: Option<usize>,
     #[command(flatten)]
@@ -52,7 +52,7 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(),
         .collect();
     show_plan(&plan);
     if plan.is_empty() {
-        return Err("The source nodes have no slot to give.".into());
+        return Err("The source nodes have no slots.".into());
     }
     if !console::confirm(yes, "Do you want to proceed with the proposed reshard plan?") {
         return Err("Nothing has been moved.".into());
@@ -69,9 +69,7 @@ pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> 
         console::count(moved.keys, "key")
     ));
     if !view.wait_for_agreement(links, ready::TIMEOUT) {
-        console::warning(
-            "The nodes do not agree yet. Gossip needs a little longer; look again with `check`.",
-        );
+        console::warning("The nodes do not agree yet. Wait a moment, then run `check`.");
     }
     Ok(())
 }
@@ -88,7 +86,7 @@ fn show_plan(plan: &[Move<NodeId>]) {
 fn number_of_slots(options: &Options) -> Result<usize, Failure> {
     let allowed = 1..=usize::from(Slot::COUNT);
     if let Some(count) = options.slots {
-        let wrong = || format!("--cluster-slots is a number from 1 to {}.", Slot::COUNT);
+        let wrong = || format!("--cluster-slots must be a number from 1 to {}.", Slot::COUNT);
         return if allowed.contains(&count) { Ok(count) } else { Err(wrong().into()) };
     }
     loop {
@@ -119,7 +117,7 @@ pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member, Failure
     let unknown = || format!("The specified node ({id}) is not known or not a master, please retry.");
     match view.masters_by_prefix(id)[..] {
         [master] if !id.is_empty() => Ok(master),
-        [_, _, ..] if !id.is_empty() => Err(format!("More than one master's id begins with {id}.").into()),
+        [_, _, ..] if !id.is_empty() => Err(format!("More than one master's ID begins with {id}.").into()),
         _ => Err(unknown().into()),
     }
 }

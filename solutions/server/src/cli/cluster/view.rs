@@ -151,9 +151,7 @@ fn ask(links: &mut Links, at: &Endpoint) -> Result<(Member, Vec<Member>), Failur
     };
     let lines = text.lines().filter_map(|line| Member::parse(line, at));
     let (own, others): (Vec<Member>, Vec<Member>) = lines.partition(|member| member.has("myself"));
-    let own = own
-        .into_iter()
-        .next()
-        .ok_or_else(|| format!("Node {at} gives no sensible answer to CLUSTER NODES"))?;
+    let own =
+        own.into_iter().next().ok_or_else(|| format!("Node {at} sent an invalid reply to CLUSTER NODES"))?;
     Ok((own, others))
 }

@@ -29,7 +29,7 @@ use super::field;
 use super::format::quote;
 use crate::os_error;
 
-/// Ways to look at a server, of which one is chosen.
+/// The inspection tools. At most one can be selected.
 #[derive(Args, Clone, Debug, Default, PartialEq)]
 #[group(multiple = false)]
 pub(super) struct Survey {
@@ -42,25 +42,25 @@ pub(super) struct Survey {
     /// Find the biggest key of each type, by the memory it takes
     #[arg(long)]
     memkeys: bool,
-    /// The same, looking at so many elements of each key (0: at all)
+    /// Like --memkeys, sampling this many elements of each key (0: all)
     #[arg(long, value_name = "n")]
     memkeys_samples: Option<u64>,
-    /// Find the keys that are used most, as an LFU policy estimates it
+    /// Find hot keys by their LFU counters (needs an LFU policy)
     #[arg(long)]
     hotkeys: bool,
-    /// Find the keys that are used most, by counting for so many seconds (MONITOR: the server will feel it)
+    /// Find hot keys by running MONITOR for this many seconds (slows the server down)
     #[arg(long, value_name = "seconds")]
     hotkeys_for: Option<f64>,
-    /// Show what the server does: keys, memory, clients, requests
+    /// Print rolling statistics: keys, memory, clients, requests
     #[arg(long)]
     stat: bool,
-    /// Measure how long answers take
+    /// Measure the latency of PING
     #[arg(long)]
     latency: bool,
-    /// The same with a new line every 15 seconds (or -i)
+    /// Like --latency, with a new line every 15 seconds (or -i)
     #[arg(long)]
     latency_history: bool,
-    /// Write numbers until Ctrl-C, and account for every one of them (with -c in a cluster)
+    /// Write numbers until Ctrl-C, then check whether any were lost (with -c in a cluster)
     #[arg(long)]
     pub(super) tally: bool,
 }
@@ -111,7 +111,7 @@ fn ask_all(client: &mut Client, commands: &[Vec<&[u8]>]) -> Result<Vec<Frame>> {
 fn info(client: &mut Client, part: &[&str]) -> Result<String> {
     let command: Vec<&str> = std::iter::once("INFO").chain(part.iter().copied()).collect();
     let reply = ask(client, &command)?;
-    let text = reply.as_bytes().context("INFO was not answered with a text")?;
+    let text = reply.as_bytes().context("the reply to INFO is not a string")?;
     Ok(String::from_utf8_lossy(text).into_owned())
 }
 

@@ -74,7 +74,7 @@ pub(super) fn run(mut client: Client, span: f64) -> Result<()> {
 /// Fetches the key positions of all commands.
 fn command_table(client: &mut Client) -> Result<BTreeMap<Vec<u8>, KeyPositions>> {
     let Frame::Array(commands) = ask(client, &["COMMAND"])? else {
-        bail!("COMMAND was not answered with a list");
+        bail!("the reply to COMMAND is not an array");
     };
     let row = |command: Frame| {
         let Frame::Array(parts) = command else { return None };

@@ -37,7 +37,7 @@ impl<'a> Walk<'a> {
             command.extend([&b"MATCH"[..], pattern.as_bytes()]);
         }
         let reply = ask(client, &command)?;
-        let (cursor, keys) = read(reply).context("SCAN was not answered with a cursor and keys")?;
+        let (cursor, keys) = read(reply).context("the reply to SCAN is not a cursor and keys")?;
         self.cursor = cursor;
         Ok(Some(keys))
     }
@@ -57,7 +57,7 @@ fn read(reply: Frame) -> Option<(Bytes, Vec<Bytes>)> {
 pub(super) fn size(client: &mut Client) -> Result<u64> {
     match ask(client, &["DBSIZE"])? {
         Frame::Integer(count) => Ok(count.unsigned_abs()),
-        _ => bail!("DBSIZE was not answered with a number"),
+        _ => bail!("the reply to DBSIZE is not a number"),
     }
 }
 

@@ -190,11 +190,11 @@ impl Balance<'_> {
         line("redirected", redirections.to_string());
         line("refused", ledger.count(Status::Refused).to_string());
         line("not sent", ledger.count(Status::Unsent).to_string());
-        line("without an answer", format!("{unanswered}, of which {} are there", self.unanswered));
-        line("there", self.done.to_string());
+        line("without an answer", format!("{unanswered}, of which {} were stored", self.unanswered));
+        line("stored", self.done.to_string());
         if self.unexpected + self.misordered > 0 {
-            line("there, and no right", self.unexpected.to_string());
-            line("twice, or disorder", self.misordered.to_string());
+            line("unexpected", self.unexpected.to_string());
+            line("misordered", self.misordered.to_string());
         }
         line("lost", (acknowledged - self.done).to_string());
         text.trim_end().to_owned()

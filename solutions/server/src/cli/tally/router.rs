@@ -208,7 +208,7 @@ impl Router {
             }
             return match self.ask(&master, &["ROLE"])? {
                 Frame::Array(role) if role.first().and_then(Frame::as_bytes) == Some(b"master") => Ok(master),
-                _ => bail!("{master} is no master"),
+                _ => bail!("{master} is not a master"),
             };
         }
         Err(why)
