@@ -55,7 +55,6 @@ pub(crate) struct Disk {
 struct Shared {
     /// How many effects of the queue are done.
     done: AtomicU64,
-    /// The files that are open.
     open: Mutex<BTreeMap<FileId, Arc<Open>>>,
     /// The names of recently failed files, so that a `Discard` can still delete them.
     failed: Mutex<BTreeMap<FileId, String>>,
@@ -84,7 +83,6 @@ enum Answer {
 type Event = FileEvent<'static>;
 
 impl Disk {
-    /// Starts the thread.
     pub(crate) fn start() -> (Disk, Answers) {
         let (jobs, queue) = mpsc::channel();
         let (answers, receiver) = tokio::sync::mpsc::channel(READ_AHEAD);

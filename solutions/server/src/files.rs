@@ -71,7 +71,7 @@ fn read_matching(pattern: &str) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Checks at startup that a sentinel's scripts are executable, so that a failover does not find out.
+/// Checks at startup that a sentinel's scripts are executable, before a failover needs them.
 pub(crate) fn check_programs(config: &Config) -> Result<()> {
     for line in config.sentinel.iter().flatten() {
         let [option, _, path] = &line[..] else { continue };

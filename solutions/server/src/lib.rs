@@ -63,12 +63,7 @@ pub(crate) fn os_error(error: std::io::Error) -> anyhow::Error {
 /// The text of an OS error as C's `strerror` gives it, without Rust's `(os error 111)`.
 pub(crate) fn reason(error: &std::io::Error) -> String {
     let text = error.to_string();
-    match text.split_once(" (os error") {
-        Some((reason, _)) => reason.to_owned(),
-        // Resolver errors have a prefix instead.
-        None => match text.strip_prefix("failed to lookup address information: ") {
-            Some(reason) => reason.to_owned(),
-            None => text,
-        },
-    }
+    let text = text.split_once(" (os error").map_or(text.as_str(), |(reason, _)| reason);
+    // Resolver errors have a prefix instead.
+    text.trim_start_matches("failed to lookup address information: ").to_owned()
 }

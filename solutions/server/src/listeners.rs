@@ -47,7 +47,6 @@ impl Listener {
     }
 }
 
-/// All listening sockets.
 #[derive(Default)]
 pub(crate) struct Listeners {
     open: RefCell<Vec<(Listener, PortKind)>>,

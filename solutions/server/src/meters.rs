@@ -83,7 +83,6 @@ pub(crate) fn may_run(path: &str) -> bool {
     Path::new(path).is_file()
 }
 
-/// The meters of this process.
 pub(crate) struct ProcessMeters {
     since: Instant,
 }

@@ -122,24 +122,17 @@ pub fn main(args: &[String]) -> ExitCode {
 fn announce(config: &Config, log: &Log, without_arguments: bool) {
     let pid = std::process::id();
     let lines = [
-        (LogLevel::Warning, format!("oO0OoO0OoO0Oo {NAME} is starting oO0OoO0OoO0Oo")),
-        (
-            LogLevel::Warning,
-            format!("{NAME} version={VERSION}, bits={}, pid={pid}, just started", usize::BITS),
-        ),
-        (
-            LogLevel::Warning,
-            match without_arguments {
-                true => format!(
-                    "Warning: no config file specified, using the default config. In order to specify a config file use {NAME} /path/to/redis.conf"
-                ),
-                false => "Configuration loaded".to_owned(),
-            },
-        ),
+        format!("oO0OoO0OoO0Oo {NAME} is starting oO0OoO0OoO0Oo"),
+        format!("{NAME} version={VERSION}, bits={}, pid={pid}, just started", usize::BITS),
+        match without_arguments {
+            true => format!(
+                "Warning: no config file specified, using the default config. In order to specify a config file use {NAME} /path/to/redis.conf"
+            ),
+            false => "Configuration loaded".to_owned(),
+        },
     ];
-    let notes = config.notes().into_iter().map(|note| (LogLevel::Warning, note));
-    for (level, line) in lines.into_iter().chain(notes) {
-        log.line('C', level, &line);
+    for line in lines.into_iter().chain(config.notes()) {
+        log.line('C', LogLevel::Warning, &line);
     }
 }
 

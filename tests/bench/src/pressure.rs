@@ -169,7 +169,7 @@ impl Options {
         let mut text = format!("{} keys a second, for {} seconds\n\n", self.rate, self.seconds);
         let mut rows = Vec::new();
         let mut line = |what, stats: &[Stats; 2], value: fn(&Stats) -> f64| {
-            rows.push((what, stats.each_ref().map(value)))
+            rows.push((what, stats.each_ref().map(value)));
         };
         line("keys that live for 1 s: thousands/s", expiring, |stats| stats.written);
         line("… thousands in memory", expiring, |stats| stats.median() / 1e3);

@@ -80,7 +80,6 @@ impl Disk {
         Disk { manifest, parts, names: BTreeMap::new() }
     }
 
-    /// The bytes of a file.
     fn read(&mut self, name: &str) -> Option<&[u8]> {
         if name.ends_with(".manifest") {
             return Some(&self.manifest);

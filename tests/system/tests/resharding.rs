@@ -17,7 +17,6 @@ use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, setting, with_re
 
 use Kind::{Ours, Redis};
 
-/// The number of writing clients.
 const WRITERS: usize = 2;
 
 /// Keys in the lowest slots, which a reshard from the first master moves first.

@@ -28,7 +28,6 @@ impl Client {
         write_command(&mut self.unsent, command.iter().map(AsRef::as_ref));
     }
 
-    /// Sends the queued commands.
     pub(super) fn flush(&mut self) -> io::Result<()> {
         let result = self.stream.write_all(&self.unsent);
         self.unsent.clear();

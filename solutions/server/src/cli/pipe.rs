@@ -18,7 +18,6 @@ use super::client::Client;
 use super::stream::is_timeout;
 use crate::reason;
 
-/// Totals of the replies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Count {
     errors: u64,

@@ -40,7 +40,6 @@ use crate::clock::{instant, pause, seconds};
 use ledger::Ledger;
 use router::{Outcome, Router};
 
-/// The number of lists.
 const LISTS: u16 = 16;
 
 /// The pause after a failed write, to avoid a busy loop.
@@ -121,7 +120,7 @@ fn read(router: &mut Router, command: &[&str]) -> Result<Frame> {
         match router.call(command, Some(key_slot(command[1].as_bytes()))) {
             Outcome::Reply(reply) => return Ok(reply),
             Outcome::Refused(message) | Outcome::Unsent(message) | Outcome::Unanswered(message) => {
-                why = message
+                why = message;
             }
         }
         pause(RETRY_DELAY);

@@ -17,7 +17,6 @@ use crate::{each_run, outcome, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
 
-/// The number of writing clients.
 const WRITERS: usize = 2;
 
 /// How many sentinels must agree.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use redis::{ConnectionLike, FromRedisValue, Value, cmd};
 
-/// The number of values.
 const COUNT: usize = 300;
 
 /// For each type, the commands that write and read a value.

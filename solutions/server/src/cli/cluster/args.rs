@@ -141,7 +141,6 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// Parses the address.
     pub(super) fn endpoint(&self) -> Result<Endpoint, Failure> {
         Ok(Address::from_str(&self.words.join(":"))?.0)
     }

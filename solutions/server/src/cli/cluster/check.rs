@@ -10,7 +10,6 @@ use super::links::Links;
 use super::member::{Member, list, show_ranges};
 use super::view::View;
 
-/// The result of a check.
 pub(super) struct Health {
     pub(super) agreed: bool,
     /// Slots whose migration is in progress or was interrupted.
@@ -58,14 +57,12 @@ pub(super) fn check(links: &mut Links, view: &View, quiet: bool) -> Health {
     Health { agreed, open: open_slots(view), uncovered: coverage(view) }
 }
 
-/// Prints all nodes.
 pub(super) fn show(view: &View) {
     for member in &view.members {
         show_member(view, member, "");
     }
 }
 
-/// Prints one node.
 pub(super) fn show_member(view: &View, member: &Member, margin: &str) {
     let role = if member.is_replica() { 'S' } else { 'M' };
     outln!("{margin}{role}: {} {}", member.id, member.at);

@@ -21,7 +21,6 @@ impl<T: Into<String>> From<T> for Failure {
     }
 }
 
-/// Announces the next step.
 pub(super) fn step(text: impl Display) {
     outln!("{}", format!(">>> {text}").bold());
 }
@@ -36,7 +35,6 @@ pub(super) fn warning(text: impl Display) {
     outln!("{}", format!("[WARNING] {text}").yellow().bold());
 }
 
-/// Reports an error.
 pub(super) fn error(text: impl Display) {
     outln!("{}", format!("[ERR] {text}").red().bold());
 }

@@ -57,12 +57,9 @@ fn least_replicated(view: &View) -> Option<&Member> {
 /// `FUNCTION` are skipped.
 fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(), Failure> {
     console::step("Getting functions from cluster");
-    let payload = match links.call(from, "FUNCTION DUMP")? {
-        Frame::Bulk(payload) => payload,
-        _ => {
-            outln!("Skipped: {from} does not support functions.");
-            return Ok(());
-        }
+    let Frame::Bulk(payload) = links.call(from, "FUNCTION DUMP")? else {
+        outln!("Skipped: {from} does not support functions.");
+        return Ok(());
     };
     console::step(format!("Send FUNCTION LIST to {to} to verify there is no functions in it"));
     match links.call(to, "FUNCTION LIST")? {

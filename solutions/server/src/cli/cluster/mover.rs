@@ -27,14 +27,12 @@ const MAX_CONCURRENT: usize = 16;
 /// How many consecutive attempts a node may leave unanswered.
 const ATTEMPTS: u32 = 5;
 
-/// Totals of a migration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Moved {
     pub(super) slots: usize,
     pub(super) keys: usize,
 }
 
-/// An active transfer.
 struct Running {
     transfer: Transfer<NodeId>,
     /// Consecutive attempts without a reply.
@@ -134,7 +132,8 @@ impl Mover<'_> {
             }
             Ok(Frame::Error(text)) => (Told::error(&text), format!("{address} replied: {text}")),
             Ok(Frame::Array(keys)) => {
-                (Told::Keys(keys.into_iter().filter_map(bytes).collect()), String::new())
+                let keys = keys.iter().filter_map(Frame::as_bytes).map(Bytes::copy_from_slice);
+                (Told::Keys(keys.collect()), String::new())
             }
             Ok(_) => (Told::Ok, String::new()),
             Err(error) => (Told::Lost, unreachable_text(address, &error)),
@@ -226,12 +225,5 @@ fn at(order: &Order<NodeId>) -> NodeId {
         | Order::List { at }
         | Order::Send { at, .. }
         | Order::Node { at, .. } => *at,
-    }
-}
-
-fn bytes(key: Frame) -> Option<Bytes> {
-    match key {
-        Frame::Bulk(bytes) => Some(bytes),
-        _ => None,
     }
 }

@@ -43,7 +43,6 @@ struct Tally {
     key: Option<Bytes>,
 }
 
-/// Statistics of all types.
 #[derive(Default)]
 struct Tallies {
     by_type: BTreeMap<String, Tally>,

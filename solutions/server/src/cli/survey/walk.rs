@@ -46,10 +46,7 @@ impl<'a> Walk<'a> {
 fn read(reply: Frame) -> Option<(Bytes, Vec<Bytes>)> {
     let Frame::Array(parts) = reply else { return None };
     let [Frame::Bulk(cursor), Frame::Array(keys)] = <[Frame; 2]>::try_from(parts).ok()? else { return None };
-    let keys = keys.into_iter().map(|key| match key {
-        Frame::Bulk(key) => Some(key),
-        _ => None,
-    });
+    let keys = keys.iter().map(|key| key.as_bytes().map(Bytes::copy_from_slice));
     Some((cursor, keys.collect::<Option<_>>()?))
 }
 

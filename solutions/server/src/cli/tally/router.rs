@@ -69,7 +69,6 @@ impl Router {
         Router { settings, discovery, here, clients: BTreeMap::new(), redirections: 0, waits: 0 }
     }
 
-    /// The number of redirections so far.
     pub(super) fn redirections(&self) -> u64 {
         self.redirections
     }
@@ -197,14 +196,11 @@ impl Router {
                 let others =
                     others.iter().filter_map(|other| endpoint(field(other, "ip"), field(other, "port")));
                 known.rotate_left(index);
-                known.extend(others);
-                let mut seen = Vec::new();
-                known.retain(|address| {
-                    !seen.contains(address) && {
-                        seen.push(address.clone());
-                        true
+                for other in others {
+                    if !known.contains(&other) {
+                        known.push(other);
                     }
-                });
+                }
             }
             return match self.ask(&master, &["ROLE"])? {
                 Frame::Array(role) if role.first().and_then(Frame::as_bytes) == Some(b"master") => Ok(master),
