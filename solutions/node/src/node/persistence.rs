@@ -13,15 +13,20 @@ use crate::reply::ReplyExt;
 impl Node {
     /// Runs an event on the persistence state machine, and carries out its outputs.
     pub(super) fn in_persistence<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
-        let host = self.state_for_persistence();
+        let (host, base) = (self.state_for_persistence(), self.persistence.outputs.len());
         let Node { persistence, config, keyspace, rng, files, .. } = self;
         let file_ids = &mut files.ids;
         let result =
             event(&mut Context { persistence, now: self.now, config, keyspace, rng, file_ids, host });
-        // An output may cause a nested event, whose outputs must come before the remaining ones.
-        let mut outputs = std::mem::take(&mut self.persistence.outputs);
-        outputs.drain(..).for_each(|output| self.do_for_persistence(output));
-        self.persistence.outputs = outputs;
+        // The outputs form a stack, so that those of a nested event come before the remaining ones.
+        let count = self.persistence.outputs.len() - base;
+        if count > 1 {
+            self.persistence.outputs[base..].reverse();
+        }
+        for _ in 0..count {
+            let output = self.persistence.outputs.pop().expect("nested events take only their own outputs");
+            self.do_for_persistence(output);
+        }
         result
     }
 

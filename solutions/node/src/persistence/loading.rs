@@ -124,8 +124,8 @@ impl Context<'_> {
     }
 
     /// `DEBUG LOADAOF`: replaces the data with the contents of the append-only file, once that is flushed.
+    /// Call [`abandon_job`](Self::abandon_job) first: a snapshot of the old data could not be finished.
     pub(crate) fn begin_loading_aof(&mut self, client: ConnId) {
-        assert!(self.persistence.job.is_none(), "a snapshot of the old data could not be finished");
         let mut loading = Loading::new(self.now, Stage::Written(self.persistence.aof.position));
         loading.aof = true;
         loading.client = Some(client);

@@ -27,6 +27,7 @@ const NOT_LOADED: &str = "ERR Error trying to load the RDB dump";
 
 impl Context<'_> {
     /// Starts a reload. Returns the reply if it has finished already, as it does on a replica.
+    /// Call [`abandon_job`](Self::abandon_job) first: a snapshot of the old data could not be finished.
     pub(crate) fn begin_reload(
         &mut self,
         client: ConnId,
@@ -34,7 +35,6 @@ impl Context<'_> {
         merge: bool,
         replica: bool,
     ) -> Option<Result<(), &'static str>> {
-        assert!(self.persistence.job.is_none(), "a snapshot of the old data could not be finished");
         let name = self.config.dbfilename.clone();
         let mut bytes = Vec::new();
         if save || replica {
