@@ -11,7 +11,7 @@ mod tree;
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
-    // A build for the moment runs inside the workbook, and should not wait for a copy of it.
+    // A debug build runs inside the workbook, so it needs no archive.
     let archive = if variable("PROFILE") == "release" { packed() } else { Vec::new() };
     fs::write(Path::new(&variable("OUT_DIR")).join("workbook.tar.gz"), archive)
         .expect("the archive can be written");

@@ -1,4 +1,5 @@
-//! `hint`, `reset`, `solution` and `diff`: they compare or replace the learner's answers.
+//! `hint`, `reset`, `solution` and `diff`: the commands that help with, compare or replace the learner's
+//! answers.
 
 use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
@@ -17,10 +18,10 @@ use crate::repo::{self, Lab, Repo};
 use crate::{backup, source};
 
 const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
-/// A design task has no rule but its promise: its hints are questions.
+/// The hints of a design task are questions, because its only rule is its promise.
 const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
 
-/// One more hint each time, or `all` of them. Of a lab, those of the exercise that is next.
+/// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
 pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
     let progress = Progress::load(repo)?;
     let exercise = match name.exercise {
@@ -62,12 +63,12 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
     Ok(())
 }
 
-/// Prose in lines that fit; a sketch, which is indented, stays as it is.
+/// Wraps prose to the terminal's width. Indented lines, such as a sketch, are left unchanged.
 fn laid_out(line: &str) -> Vec<String> {
     if line.starts_with(' ') { vec![line.to_string()] } else { terminal::paragraph(line, 6) }
 }
 
-/// Puts back one exercise (`0.3`) or a whole lab (`0`).
+/// Resets one exercise (`0.3`) or a whole lab (`0`) to its starter.
 pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<(), String> {
     if name.exercise.is_none() {
         let lab = repo.lab(name.lab)?;
@@ -128,7 +129,7 @@ fn restore_starter(
         for id in ids {
             progress.exercise(&id).state = "not-started".to_string();
         }
-        // What was scored last holds no more, but the learner is in this lab.
+        // Discard the last score, which no longer applies.
         let _ = repo::write(&progress::last_score(repo, lab), "{}");
     })?;
     say!("  Reset {what}. Your code is in {}", backup.display());
@@ -143,10 +144,10 @@ fn confirm(question: &str) -> Result<bool, String> {
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
-/// Someone gives up, perhaps with the key of a handout.
+/// `Some` if the learner gives up. The inner value is the handout key, if one was given.
 pub(crate) type GivesUp<'a> = Option<Option<&'a str>>;
 
-/// Shows the reference answer of an exercise that passes, or to someone who gives up.
+/// Shows the reference answer if the exercise passes or the learner gives up.
 pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result<(), String> {
     let id = &name.to_string();
     let (lab, exercise) = exercises::find(repo, id)?;
@@ -168,7 +169,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
     Ok(())
 }
 
-/// In the full repository everybody may.
+/// Giving up is only restricted in a handout.
 fn may_give_up(repo: &Repo, key: Option<&str>) -> Result<(), String> {
     Handout::load(repo)?.map_or(Ok(()), |handout| handout.may_give_up(key))
 }
@@ -177,11 +178,11 @@ fn may_give_up(repo: &Repo, key: Option<&str>) -> Result<(), String> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Other<'a> {
     Starter,
-    /// Where the exercise passes, or everywhere.
+    /// The reference: for passing exercises only, or for all if the learner gives up.
     Reference(GivesUp<'a>),
 }
 
-/// Compares the learner's regions with others, of one exercise or of all.
+/// Compares the learner's regions of one exercise or a whole lab with the starter or the reference.
 pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), String> {
     let lab = repo.lab(name.lab)?;
     let exercises = match name.exercise {
@@ -218,7 +219,7 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), Stri
 
 type Bodies = Vec<(String, String)>;
 
-/// The bodies of an exercise in a file, by the names of their regions.
+/// The bodies of an exercise in a file, with the names of their regions.
 pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, String> {
     let text = source::read(&repo.path(path))?;
     let regions = region::parse(path, &text)?;
@@ -231,7 +232,8 @@ pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, S
     if bodies.is_empty() { Err(missing_marker(path, id)) } else { Ok(bodies) }
 }
 
-/// All lines of both texts. Those of `old` alone are red and begin with `-`, those of `new` alone green and with `+`.
+/// A full diff: lines only in `old` are red and start with `-`, lines only in `new` are green and start with
+/// `+`.
 fn line_diff(old: &str, new: &str) -> Vec<String> {
     if old == new {
         return old.lines().map(|line| format!("  {line}")).collect();
@@ -280,7 +282,7 @@ mod tests {
         let file = repo.path("labs/lab-0-wire/src/lib.rs");
         reset(&repo, name("0"), true).unwrap();
         let starter = repo::read(&file).unwrap();
-        // Windows line ends alone are no change.
+        // Windows line endings do not count as a change.
         fs::write(&file, starter.replace('\n', "\r\n")).unwrap();
         reset(&repo, name("0"), true).unwrap();
         assert!(!repo.path("progress-backup/002").exists());

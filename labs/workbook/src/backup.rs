@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 
 use crate::repo::{self, Repo};
 
-/// From the root.
+/// The backup folder, relative to the repository root.
 pub(crate) const FOLDER: &str = "progress-backup";
 
-/// Makes the folder. Git need not know about it, whatever its own settings are.
+/// Creates the backup folder with its own `.gitignore`.
 pub(crate) fn prepare(repo: &Repo) -> Result<(), String> {
     repo::write(&repo.path(FOLDER).join(".gitignore"), "*\n")
 }
 
-/// Copies those of the files that exist, byte for byte, to the first number that is free. Returns that folder, from the
-/// root. After a failure nothing is left of it.
+/// Copies the files that exist to the first unused numbered folder, and returns its relative path. On
+/// failure, the folder is removed.
 pub(crate) fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<PathBuf, String> {
     prepare(repo)?;
     let mut numbered = (1..).map(|number| Path::new(FOLDER).join(format!("{number:03}")));

@@ -1,7 +1,7 @@
-//! `checkpoint` and `undo`: break an answer on purpose, and get it back.
+//! `checkpoint` and `undo`: save an answer before breaking it on purpose, and restore it afterwards.
 //!
-//! Neither command loses code. Each makes a copy in `progress-backup`, and no copy is ever replaced. `undo` restores only
-//! the regions of one exercise, so other work in the same file stays.
+//! Neither command loses code. Each makes a copy in `progress-backup`, and no copy is ever replaced. `undo`
+//! restores only the regions of one exercise, so other work in the same file stays.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,16 +12,16 @@ use crate::name::Name;
 use crate::repo::{self, Repo};
 use crate::{answers, backup, exercises, region, source};
 
-/// The file that names the copy with an exercise's checkpoint.
+/// The file that holds the path of an exercise's checkpoint.
 fn pointer(repo: &Repo, id: &str) -> PathBuf {
     repo.path(backup::FOLDER).join(format!("checkpoint-{id}"))
 }
 
-/// Remembers the learner's answer to an exercise.
+/// Saves the learner's answer to an exercise.
 pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
-    // Without its markers the answer could not be restored, and the learner should know that before the experiment.
+    // Fail before the experiment if the markers are missing: `undo` needs them.
     answers::regions_of(repo, &path, id)?;
     let copy = backup::make(repo, [&path])?.join(&path);
     if let Ok(earlier) = fs::read_to_string(pointer(repo, id)) {
@@ -32,7 +32,7 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
     Ok(())
 }
 
-/// Restores an answer from its checkpoint. This works once, so that an old checkpoint cannot replace later work.
+/// Restores an answer and removes its checkpoint, so that an old checkpoint cannot overwrite later work.
 pub(crate) fn undo(repo: &Repo, name: Name) -> Result<(), String> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));

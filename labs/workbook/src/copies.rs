@@ -1,8 +1,8 @@
-//! Builds in which a [copy](regions::copy) stands in for a lab: nodes with the learner's code or without a promise,
-//! and suites with wrong answers.
+//! Builds in which a [copy](regions::copy) replaces a lab: nodes with the learner's code or without a
+//! promise, and suites with known mistakes.
 //!
-//! Cargo builds the labs and everything that depends on them as usual, and shares the rest with other builds. But it
-//! calls this program in place of the compiler, and [`compile`] calls the compiler with the sources of the copies.
+//! Cargo builds the labs and their dependents as usual, and shares everything else with other builds. But
+//! this program is its `RUSTC_WRAPPER`, and [`compile`] passes the sources of the copies to the compiler.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -10,13 +10,14 @@ use std::process::{Command, ExitCode};
 
 use crate::repo::{Lab, Repo};
 
-/// In the compiler's environment: the folder of the copies.
+/// The environment variable that tells the wrapper where the copies are.
 pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
 
-/// Where the compiler finds errors in bodies that are not the learner's, who may have tidied up what only they need.
+/// The path shown for compiler errors in reference bodies. The learner may have removed an import that they
+/// need.
 const STAND_INS: &str = "reference answers (they need the `use` lines and functions that the starter had)";
 
-/// What copies are made for. Cargo keeps a build for each.
+/// The purpose of a set of copies. Cargo keeps a separate build for each.
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose {
     Nodes,
@@ -38,19 +39,19 @@ impl Purpose {
         self.all_copies(repo).join(lab.package())
     }
 
-    /// Cargo's option for each lab that has a copy. The setting itself does not matter: it keeps what is built from
-    /// this copy apart from what is built from the lab.
+    /// The cargo option for a lab that has a copy. The value is arbitrary: a different profile setting makes
+    /// cargo keep this build separate from the lab's normal one.
     pub(crate) fn option(self, lab: &Lab) -> String {
         format!("--config=profile.dev.package.{}.codegen-units={}", lab.package(), 65 + self as u8)
     }
 
-    /// Cargo's environment.
+    /// The environment variables for cargo.
     pub(crate) fn environment(self, repo: &Repo) -> [(&'static str, PathBuf); 2] {
         [(COPIES, self.all_copies(repo)), ("RUSTC_WRAPPER", env::current_exe().unwrap_or_default())]
     }
 }
 
-/// Calls the compiler as cargo would (`args` begin with its path), but with the copy of a lab's sources, if it has one.
+/// Runs the compiler, whose path is the first of `args`, on the copy of a lab's sources if there is one.
 pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
     let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
     let copy = copies.join(env::var_os("CARGO_PKG_NAME").unwrap_or_default());

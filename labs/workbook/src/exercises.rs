@@ -1,5 +1,5 @@
-//! What authors declare: `solutions/<room>/exercises/N.M.toml`. A design task is declared like an exercise, with the world that judges
-//! it and no points; its starter is a file of its own beside it, `N.M.rs`.
+//! What authors declare: `solutions/<room>/exercises/N.M.toml`. A design task is declared like an exercise,
+//! with the world that judges it and no points; its starter is a file of its own beside it, `N.M.rs`.
 
 use std::path::Path;
 
@@ -56,7 +56,7 @@ pub(crate) struct Credit {
     pub(crate) log: Vec<String>,
 }
 
-/// The exercises of a lab, in order of their numbers, without its design task.
+/// The exercises of a lab in order, without its design task.
 pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>, String> {
     let mut exercises = load_all(repo, lab)?;
     exercises.retain(|exercise| exercise.world.is_none());
@@ -105,7 +105,7 @@ fn starter(path: &Path) -> Result<String, String> {
     Ok(region.body(&text).join("\n"))
 }
 
-/// One exercise by its id, or an explanation that names those there are.
+/// Finds an exercise by its ID. The error lists the lab's exercises.
 pub(crate) fn find(repo: &Repo, id: &str) -> Result<(Lab, Exercise), String> {
     let lab = repo.lab(number(id).0)?;
     let all = load_all(repo, lab)?;
@@ -118,7 +118,7 @@ pub(crate) fn find(repo: &Repo, id: &str) -> Result<(Lab, Exercise), String> {
     Ok((lab.clone(), found))
 }
 
-/// The address at which a lab's chapter takes a promise away. The lab's first exercise knows the page.
+/// The place in the book that shows a run without a promise. The page is that of the lab's first exercise.
 pub(crate) fn address_without(repo: &Repo, lab: &Lab, promise: &str) -> Result<String, String> {
     let first: Exercise =
         repo::read_toml(&repo.path(&lab.solution).join(format!("exercises/{}.1.toml", lab.id)))?;

@@ -30,7 +30,7 @@ choice = [
 ]
 "#;
 
-/// One lab with one exercise, to which the learner has answered `2`, and two questions.
+/// A workbook with one lab, two questions, and one exercise that the learner has answered with `2`.
 pub(crate) fn small_workbook() -> (TempDir, Repo) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for (path, text) in [

@@ -1,13 +1,13 @@
 //! A handout: a copy of the repository for a class, in which the answers are sealed.
 //!
-//! A handout cannot do without the answers: scores compare a learner's run with them, and nodes run them. Compiled
-//! answers would fit only one kind of machine and one compiler. So the source files stay, with their types and
-//! documentation, which the book's listings show, and each body becomes a `seal::open!("…")` that a macro opens
-//! while it is compiled.
+//! A handout needs the answers: the score compares a learner's run with them, and nodes run them. Precompiled
+//! answers would fit only one platform and compiler. So the source files stay, with the types and
+//! documentation that the book's listings show. Each body becomes a `seal::open!("…")`, which is decoded at
+//! compile time.
 //!
-//! The seal prevents that somebody sees an answer by accident, in a search or through an editor's completion. It
-//! does not stop anyone who wants to see it, because what the compiler can open, its user can open, too. The same
-//! is true of a handout's key: it is an agreement between a teacher and a class, and `cargo workbook` keeps to it.
+//! The seal prevents seeing an answer by accident, in a search or through an editor's completion. It does not
+//! stop anyone who wants to see it: a user can decode whatever the compiler can. Likewise, a handout's key is
+//! only an agreement between a teacher and a class, which `cargo workbook` honours.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::repo::{self, Repo};
 
-/// What makes a copy a handout, at its root.
+/// The file at the root that marks a copy as a handout.
 pub(crate) const FILE: &str = "handout.toml";
 
 const HEAD: &str = "\
@@ -28,34 +28,34 @@ const HEAD: &str = "\
 # whoever made this handout may have; without the line below there is none.
 ";
 
-/// What a handout says of itself.
+/// The contents of `handout.toml`.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Handout {
-    /// The sum of the key, if there is one.
+    /// The checksum of the key, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     key: Option<String>,
 }
 
 impl Handout {
-    /// None: this is the full repository.
+    /// Returns `None` in the full repository.
     pub(crate) fn load(repo: &Repo) -> Result<Option<Handout>, String> {
         let path = repo.path(FILE);
         path.is_file().then(|| repo::read_toml(&path)).transpose()
     }
 
-    /// A handout whose answers open before they are earned to whoever says this word; to nobody, if there is none.
+    /// A handout in which this key lets learners give up. Without a key, nobody can.
     pub(crate) fn with_key(word: Option<&str>) -> Handout {
         Handout { key: word.map(sum) }
     }
 
-    /// The file.
+    /// The text of `handout.toml`.
     pub(crate) fn text(&self) -> Result<String, String> {
         let body = toml::to_string(self).map_err(|error| format!("cannot write down the key: {error}"))?;
         Ok(format!("{HEAD}{body}"))
     }
 
-    /// Whether an answer may be shown that has not been earned.
+    /// Checks whether the answer to an exercise that does not pass may be shown.
     pub(crate) fn may_give_up(&self, word: Option<&str>) -> Result<(), String> {
         let first = "This is a handout: an answer opens when your own passes";
         match (&self.key, word) {
@@ -69,7 +69,7 @@ impl Handout {
     }
 }
 
-/// A word that nobody can know: the operating system's randomness, in letters that are easy to read out.
+/// Generates a random key from letters that are easy to read aloud.
 pub(crate) fn new_key() -> String {
     const LETTERS: &[u8] = b"bcdfghjkmnpqrstvwxz";
     let mut rest = RandomState::new().build_hasher().finish();

@@ -1,6 +1,7 @@
 //! `cargo workbook`: the learner's tool.
 //!
-//! It has scores, hints, resets and the nodes of the book. For authors, it generates and checks the labs.
+//! It shows scores and hints, resets exercises, and runs the book's nodes. For authors, it generates and
+//! checks the labs.
 
 mod answers;
 mod author;
@@ -59,8 +60,8 @@ enum Task {
         /// The lab or the exercise (without a number: the lab that you are in)
         lab: Option<Name>,
     },
-    /// Show the run of an exercise that fails, and where it diverges from the reference's. For lab 10, play it in
-    /// the book
+    /// Show the run of an exercise that fails, and where it diverges from the reference's. For lab 10, play
+    /// it in the book
     Show {
         /// The exercise, or a lab: then its first exercise that fails
         exercise: Option<Name>,
@@ -140,11 +141,12 @@ enum Task {
     },
     /// Serve the book and run nodes beside it, a cluster of six, until Ctrl-C
     Start(nodes::start::Options),
-    /// Start nodes that keep running, crash them, or cut them off: a pair, a star, a tree, a chain, sentinels or a
-    /// cluster
+    /// Start nodes that keep running, crash them, or cut them off: a pair, a star, a tree, a chain, sentinels
+    /// or a cluster
     #[command(subcommand)]
     Cluster(nodes::cluster::Task),
-    /// Run your code of a lab, or of all labs, in real nodes: break something under load, and see whether they recover
+    /// Run your code of a lab, or of all labs, in real nodes: break something under load, and see whether
+    /// they recover
     Drill(nodes::drill::Options),
     /// Start real nodes that break one promise of a chapter, and find out which
     Riddle(nodes::riddle::Options),
@@ -190,7 +192,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// As [`clap::Error::exit`], but the help fits the terminal.
+/// Like [`clap::Error::exit`], but wraps the help to the terminal's width.
 fn exit_with_help(error: &clap::Error) -> ! {
     if error.use_stderr() || terminal::columns().is_none() {
         error.exit();
@@ -201,7 +203,7 @@ fn exit_with_help(error: &clap::Error) -> ! {
     std::process::exit(0)
 }
 
-/// `cargo workbook diff 0 | head` closes the pipe early. That is no reason for a backtrace.
+/// Exits quietly when standard output is closed early, as in `cargo workbook diff 0 | head`.
 fn quiet_when_nobody_reads() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
@@ -213,7 +215,7 @@ fn quiet_when_nobody_reads() {
     }));
 }
 
-/// True if all is well.
+/// Runs a command. Returns false if it found a failure, which gives exit code 1.
 fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
     let done = |()| true;
     match task {
@@ -223,7 +225,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
         Some(Task::Checkpoint { exercise }) => checkpoint::checkpoint(repo, exercise).map(done),
         Some(Task::Undo { exercise }) => {
             checkpoint::undo(repo, exercise)?;
-            // Otherwise the progress would keep the experiment's result.
+            // Score again, or the progress would keep the experiment's result.
             scoring::score_all(repo, &[exercise], false, false).map(|_| true)
         }
         Some(Task::Watch { lab }) => watch::watch(repo, lab).map(done),

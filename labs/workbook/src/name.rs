@@ -1,4 +1,5 @@
-//! The names of labs and exercises, as people write them: `5`, `lab-5`, `labs/lab-5-failover`, `5.1`, `lab 5.1`.
+//! The names of labs and exercises, as people write them: `5`, `lab-5`, `labs/lab-5-failover`, `5.1`,
+//! `lab 5.1`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -29,7 +30,7 @@ impl FromStr for Name {
     }
 }
 
-/// The number of a lab, by any of its names.
+/// Parses any name of a lab, and returns its number.
 pub(crate) fn lab(text: &str) -> Result<u32, String> {
     text.parse().map(|name: Name| name.lab)
 }
@@ -46,7 +47,7 @@ fn read(text: &str) -> Option<Name> {
         let is_end = end.chars().all(|letter| !letter.is_alphanumeric());
         return is_end.then_some(Name { lab, exercise: Some(exercise) });
     }
-    // The name of the lab's room may follow.
+    // The rest of the lab's folder name may follow.
     let is_end = rest.is_empty() || rest.starts_with(['-', '_', ' ', '.', ':']);
     is_end.then_some(Name { lab, exercise: None })
 }

@@ -12,7 +12,7 @@ use crate::scoring::{current, next};
 
 /// Prints the overview.
 pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
-    // This saves what `cargo test` has found since the last time.
+    // Save the results of any `cargo test` runs since the last command.
     let progress = Progress::edit(repo, |_| ())?;
     say!("\n  {}\n", "Redis High Availability by Hand".bold());
     labs(repo, &progress)?;
@@ -61,7 +61,7 @@ fn core(exercises: &[Exercise], progress: &Progress) -> (u64, u64) {
     (core().filter(|exercise| progress.passed(&exercise.id)).count() as u64, core().count() as u64)
 }
 
-/// What else there is to do in a lab whose core passes.
+/// Suggests what else to do in a lab whose core passes.
 fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<(), String> {
     say!("  {}  with the core of lab {}", "Done".green().bold(), lab.id);
     if lab.layer {
@@ -112,14 +112,14 @@ fn labs(repo: &Repo, progress: &Progress) -> Result<(), String> {
     Ok(())
 }
 
-/// What the design task of a lab has earned.
+/// The stars that a design task has earned.
 fn stars(progress: &Progress, id: &str) -> String {
     let earned = progress.exercises.get(id).map_or(&[][..], |exercise| &exercise.stars);
     let mark = |star: &str| if earned.iter().any(|one| one == star) { '★' } else { '☆' };
     ["safe", "live", "lean"].map(mark).iter().collect::<String>().yellow().to_string()
 }
 
-/// What the design of this lab costs, beside the reference's: two who have one can compare.
+/// Prints the costs of the learner's design next to the reference's.
 fn costs(repo: &Repo, lab: &Lab) {
     let task = Report::read(&progress::last_score(repo, lab)).and_then(|report| report.task);
     let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };

@@ -13,7 +13,7 @@ use crate::name::Name;
 use crate::progress::Progress;
 use crate::repo::Repo;
 
-/// Choices have letters, because many of them are numbers themselves.
+/// Choices are labelled with letters, because many answers are numbers.
 const LETTERS: [&str; 4] = ["a", "b", "c", "d"];
 
 /// Asks about an exercise, a lab, or all labs that the learner has begun.
@@ -27,7 +27,7 @@ pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<(), String> {
     Dialogue { input: &mut io::stdin().lock(), print, clock: &clock }.run(repo, name)
 }
 
-/// The questions that `name` stands for.
+/// The questions that `name` selects.
 fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Question>, String> {
     let Some(name) = name else {
         let mut pool = Vec::new();
@@ -67,7 +67,7 @@ fn round<'a>(pool: &'a [Question], progress: &Progress, now: u64) -> Vec<&'a Que
         *turn += 1;
         order.insert((priority, *turn, index));
     }
-    // A quiz that was interrupted goes on with the questions that are left.
+    // An interrupted quiz continues with the remaining questions.
     if order.iter().any(|(priority, ..)| *priority != Priority::Recent) {
         order.retain(|(priority, ..)| *priority != Priority::Recent);
     }
@@ -78,7 +78,7 @@ fn round<'a>(pool: &'a [Question], progress: &Progress, now: u64) -> Vec<&'a Que
 struct Dialogue<'a> {
     input: &'a mut dyn BufRead,
     print: &'a mut dyn FnMut(&str),
-    /// Seconds since 1970.
+    /// Returns seconds since the Unix epoch.
     clock: &'a dyn Fn() -> u64,
 }
 
@@ -91,7 +91,7 @@ impl Dialogue<'_> {
             let heading = format!("Question {number} of {}", round.len());
             (self.print)(&format!("\n  {} · exercise {}\n\n", heading.bold(), question.exercise));
             let Some(chosen) = self.ask(question)? else { break };
-            // The answer is saved before the right one is shown, so Ctrl-C neither loses it nor takes it back.
+            // Save the answer before showing the right one, so that Ctrl-C cannot lose or undo it.
             progress = Progress::edit(repo, |progress| {
                 let record = progress.record(question).answered(chosen == question.answer(), (self.clock)());
                 progress.questions.insert(question.id.clone(), record);
@@ -110,7 +110,7 @@ impl Dialogue<'_> {
         Ok(())
     }
 
-    /// The index of the learner's choice. None: the learner stops, or the input has ended.
+    /// Returns the index of the learner's choice, or `None` if the learner quits or the input ends.
     fn ask(&mut self, question: &Question) -> Result<Option<usize>, String> {
         self.paragraph("  ", &question.situation);
         (self.print)("\n");
@@ -149,7 +149,7 @@ impl Dialogue<'_> {
         (self.print)(&format!("    Read the book, {}\n", question.section));
     }
 
-    /// Prints `text` after `label`, with further lines indented as far.
+    /// Prints `text` after `label`, with a hanging indent.
     fn paragraph(&mut self, label: &str, text: &str) {
         let lines = terminal::paragraph(text, label.len()).join(&format!("\n{}", " ".repeat(label.len())));
         (self.print)(&format!("{label}{lines}\n"));

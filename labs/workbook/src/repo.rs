@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 pub(crate) struct Repo {
     /// The directory with the workspace's `Cargo.toml`.
     pub(crate) root: PathBuf,
-    /// In order of their numbers.
+    /// The labs, in order.
     pub(crate) labs: Vec<Lab>,
 }
 
@@ -64,7 +64,7 @@ impl Repo {
         Repo::open(root)
     }
 
-    /// Opens the repository at `root`. A lab is a pair of directories: `labs/lab-N-room` and `solutions/room`.
+    /// Opens the repository at `root`.
     pub(crate) fn open(root: &Path) -> Result<Repo, String> {
         let mut labs = Vec::new();
         let layers = layers(root)?;
@@ -88,7 +88,7 @@ impl Repo {
         Ok(Repo { root: root.to_path_buf(), labs })
     }
 
-    /// The lab of this number, or an explanation that names those there are.
+    /// Finds a lab by its number. The error lists the labs.
     pub(crate) fn lab(&self, id: u32) -> Result<&Lab, String> {
         self.labs.iter().find(|lab| lab.id == id).ok_or_else(|| {
             let known: Vec<_> = self.labs.iter().map(|lab| lab.id.to_string()).collect();
@@ -96,7 +96,7 @@ impl Repo {
         })
     }
 
-    /// An absolute path.
+    /// The absolute path of a file in the repository.
     pub(crate) fn path(&self, relative: impl AsRef<Path>) -> PathBuf {
         self.root.join(relative)
     }
@@ -129,7 +129,7 @@ fn is_detour(manifest: &toml::Table) -> bool {
     field().unwrap_or(false)
 }
 
-/// Copies a file with its permissions, and makes the directories above the copy.
+/// Copies a file with its permissions, and creates the parent directories of the copy.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), String> {
     let copied = to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::copy(from, to));
     copied.map(drop).map_err(|error| format!("cannot copy {} to {}: {error}", from.display(), to.display()))
@@ -140,7 +140,7 @@ pub(crate) fn read_toml<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
     toml::from_str(&read(path)?).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// The last part of a path.
+/// The last component of a path.
 pub(crate) fn file_name(path: &Path) -> String {
     path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default()
 }

@@ -14,12 +14,13 @@ use crate::name::Name;
 use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
 
-/// The cargo that runs us, so that a toolchain override holds for what we start too.
+/// The cargo that started this program, so that a toolchain override also applies to child processes.
 pub(crate) fn cargo() -> Command {
     Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// The lab that the learner is in: the one scored last, or else the last with a result. `None`: nothing has begun.
+/// The lab that the learner is in: the one scored last, or else the last with a result. `None`: nothing has
+/// begun.
 pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
     let scored = repo.labs.iter().enumerate().filter_map(|(index, lab)| Some((scored_at(repo, lab)?, index)));
     let last = scored.max().map(|(_, index)| index);
@@ -32,12 +33,12 @@ fn scored_at(repo: &Repo, lab: &Lab) -> Option<SystemTime> {
     (time != SystemTime::UNIX_EPOCH).then_some(time)
 }
 
-/// Keeps a result in the place of an older one of `cargo test`. The file's time tells where the learner is, and a run of all
-/// labs does not change that. The result is in the progress, too, so a failure does no harm.
+/// Keeps a result in the place of an older one of `cargo test`. The file's time tells where the learner is,
+/// and a run of all labs does not change that. The result is in the progress, too, so a failure does no harm.
 fn keep(repo: &Repo, lab: &Lab, report: &Report, all: bool) {
     let before = scored_at(repo, lab).unwrap_or(SystemTime::UNIX_EPOCH);
     let path = progress::last_score(repo, lab);
-    // The harness learns from this file whether the core passes, so exercises that were not scored now stay in it.
+    // Keep the exercises that were not scored this time: the harness checks here whether the core passes.
     let report = report.clone().merged(Report::read(&path));
     let written = repo::write(&path, &report.to_json().to_string());
     if written.is_ok() && all {
@@ -45,7 +46,7 @@ fn keep(repo: &Repo, lab: &Lab, report: &Report, all: bool) {
     }
 }
 
-/// The first exercise that fails: in this lab, or in the one that the learner is in.
+/// The first failing exercise in this lab, or by default in the learner's current lab.
 pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>, String> {
     let progress = Progress::load(repo)?;
     let lab = match lab {
@@ -58,8 +59,7 @@ pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>,
     Ok(exercises::load_all(repo, lab)?.into_iter().find(failed))
 }
 
-/// The lab that `score` and `watch` take without a number: the learner's own while its core or its design is open, and
-/// then the next one.
+/// The default lab of `score` and `watch`: the current one until its core and design are done, then the next.
 pub(crate) fn default_lab(repo: &Repo) -> Result<Lab, String> {
     let progress = Progress::load(repo)?;
     if let Some(lab) = current(repo, &progress).map(|index| &repo.labs[index]) {
@@ -72,9 +72,9 @@ pub(crate) fn default_lab(repo: &Repo) -> Result<Lab, String> {
     next.or_else(|| repo.labs.last().cloned()).ok_or_else(|| "there are no labs".to_string())
 }
 
-/// What is open next: in the learner's lab, then in those after it, then in those that were passed over. First come the
-/// core exercises, without those of detours that the learner has not taken; then the design tasks; then the detours'
-/// core; then the extras.
+/// The next exercise to do: in the current lab, then in later labs, then in skipped ones. Core exercises come
+/// first, except those of detours that the learner has not taken. Then come design tasks, the detours' core
+/// exercises, and the extras.
 pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>, String> {
     next_from(repo, progress, current(repo, progress))
 }
@@ -106,8 +106,8 @@ fn next_from(
     Ok(None)
 }
 
-/// Scores what is named, every lab, or the lab that the learner is in. Returns true if everything passes. Of all labs, most are
-/// still to come: there it is enough that nothing fails.
+/// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
+/// `all`, most labs are usually not started, so it is enough that nothing fails.
 pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> Result<bool, String> {
     names.iter().try_for_each(|name| require(repo, *name))?;
     let labs = match names {
@@ -126,7 +126,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
         }
         let good = match &report.task {
             _ if all => report.exercises.iter().all(|score| score.state != State::Failed),
-            // As in `cargo test`: a design decides only where it is all that was asked for.
+            // As in `cargo test`, a design task decides the result only if it is scored alone.
             Some(task) if report.exercises.is_empty() => task.state == State::Passed,
             _ => report.points == report.of,
         };
@@ -140,7 +140,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
     Ok(passed)
 }
 
-/// Refuses a lab or an exercise that does not exist.
+/// Fails if the lab or exercise does not exist.
 pub(crate) fn require(repo: &Repo, name: Name) -> Result<(), String> {
     match name.exercise {
         Some(_) => exercises::find(repo, &name.to_string()).map(drop),
@@ -148,7 +148,7 @@ pub(crate) fn require(repo: &Repo, name: Name) -> Result<(), String> {
     }
 }
 
-/// Puts what is understood beside what is written, in the report of a lab.
+/// Adds the quiz results to a lab's report.
 fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Question]) {
     report.questions = Some(progress.understanding(questions));
     for score in &mut report.exercises {
@@ -157,13 +157,13 @@ fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Ques
     }
 }
 
-/// The exercises of a lab among the names. None at all stands for the whole lab.
+/// The named exercises of one lab. An empty list means the whole lab.
 fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
     let own = names.iter().filter(|name| name.lab == lab);
     own.map(|name| name.exercise.map(|_| name.to_string())).collect::<Option<_>>().unwrap_or_default()
 }
 
-/// Scores one lab, or those of its exercises that are named, and remembers the result. One that comes to no score has an
+/// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
 /// `error` instead of exercises.
 fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report, String> {
     let Some(report) = run_suite(repo, &lab.package(), &named_exercises(names, lab.id), show)? else {
@@ -175,7 +175,7 @@ fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Resul
     Ok(report)
 }
 
-/// Scores what is named and remembers the result, but prints nothing. The screen has at most so many `rows`.
+/// Scores a lab or exercise and saves the result, without printing. The screen is limited to `rows`.
 pub(crate) fn score_for_watch(
     repo: &Repo,
     lab: &Lab,
@@ -197,9 +197,9 @@ fn remember(repo: &Repo, lab: &Lab, report: &Report, all: bool) -> Result<(), St
     Progress::edit(repo, change).map(drop)
 }
 
-/// What one run of a suite has left.
+/// The output of one run of a suite.
 pub(crate) struct Output {
-    /// None if it did not come to a score.
+    /// `None` if the run gave no score.
     pub(crate) report: Option<Report>,
     /// Standard error: the compiler's warnings and errors.
     pub(crate) compiler: String,
@@ -207,8 +207,8 @@ pub(crate) struct Output {
     pub(crate) screen: String,
 }
 
-/// Builds and runs the suite of a package, or only some exercises. None if it did not come to a score (it does not
-/// compile, say).
+/// Builds and runs a package's suite, or only some exercises. Returns `None` if there is no score, usually
+/// because of a compile error.
 pub(crate) fn run_suite(
     repo: &Repo,
     package: &str,
@@ -226,7 +226,7 @@ pub(crate) fn run_suite(
     Ok(report)
 }
 
-/// The suite, with the colours and the width of this terminal although its output is captured.
+/// The suite's command, set up to use this terminal's colours and width although its output is captured.
 fn suite_for_reader(repo: &Repo, package: &str) -> Command {
     let mut command = suite(repo, package);
     command.env("SCORE_HISTORY", repo.path("target/score"));
@@ -242,13 +242,13 @@ fn capture(mut suite: Command, only: &[String]) -> Result<Output, String> {
     suite.env("SCORE_JSON", &path).arg("--").args(only);
     let output = suite.output().map_err(|error| format!("cannot run cargo: {error}"))?;
     let report = Report::read(&path);
-    // That it failed is what the screen says.
+    // Drop cargo's "test failed" line: the score screen already shows that.
     let is_needed = |line: &&str| report.is_none() || !line.contains("test failed, to rerun pass");
     let compiler = String::from_utf8_lossy(&output.stderr).split_inclusive('\n').filter(is_needed).collect();
     Ok(Output { report, compiler, screen: String::from_utf8_lossy(&output.stdout).into_owned() })
 }
 
-/// The suite of a package, from which all that follows goes to its harness.
+/// The command that runs a package's suite. Arguments after `--` go to the harness.
 pub(crate) fn suite(repo: &Repo, package: &str) -> Command {
     let mut command = cargo();
     command.current_dir(&repo.root).args(["test", "--quiet", "--package", package, "--test", "score"]);

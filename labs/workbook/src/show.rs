@@ -1,7 +1,7 @@
-//! `cargo workbook show`: the learner's run of an exercise that fails, beside the reference's run.
+//! `cargo workbook show`: the learner's run of a failing exercise, next to the reference's run.
 //!
-//! Lab 10 has no reference to compare with, because any answer with the right outcome passes. Its runs are runs of
-//! whole nodes, and the player in the book's pages shows them.
+//! Lab 10 has no reference to compare with, because any answer with the right outcome passes. Its runs are
+//! runs of whole nodes, and the player in the book's pages shows them.
 
 use std::env;
 use std::io::{self, IsTerminal};
@@ -18,11 +18,11 @@ use crate::nodes::start;
 use crate::repo::Repo;
 use crate::scoring;
 
-/// Lines that are shown around the place where two runs diverge, unless all are wanted.
+/// The number of context lines around the divergence, unless `--all` is given.
 const BEFORE: usize = 12;
 const AFTER: usize = 24;
 
-/// Scores the exercise, and shows both runs. `open`: in a browser, if it can be watched there.
+/// Scores the exercise, and shows both runs. With `open`, a playable run opens in the browser.
 pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Result<(), String> {
     let exercise = match name {
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?.1,
@@ -37,7 +37,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     suite.env("SCORE_RUNS", &file).args(["--", &exercise.id]);
     let output = suite.output().map_err(|error| format!("cannot run cargo: {error}"))?;
     let Some(run) = FailedRun::read(&file) else {
-        // It passes, is not written yet, has died or does not compile: cargo and the score say which.
+        // The exercise passes, is unwritten, crashed or does not compile. The output says which.
         eprint!("{}", String::from_utf8_lossy(&output.stderr));
         print!("{}", String::from_utf8_lossy(&output.stdout));
         return Ok(());
@@ -57,7 +57,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         for line in &run.yours {
             println!("  {line}");
         }
-        // A panic breaks no rule of its own.
+        // A run that panicked has no rule.
         let rule = (!run.rule.is_empty()).then(|| format!("Rule: {}", run.rule));
         let seen = format!("{} {}", run.happened, run.details.join("\n"));
         println!();
@@ -70,7 +70,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     if !can_be_watched(&run) {
         return Ok(());
     }
-    // Whoever reads this through a pipe waits for its end.
+    // Do not start a server when the output is piped: the consumer waits for this program to exit.
     if !open && !io::stdout().is_terminal() {
         say!("  Watch the run   cargo workbook show {} --open\n", exercise.id);
         return Ok(());
@@ -78,8 +78,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     watch(repo, &file, open)
 }
 
-/// Is there a run with hosts and times? An answer that panicked at once has none, and some exercises only fill in a
-/// table.
+/// Whether the run has hosts and times. It has none if the answer panicked at once, or only fills in a table.
 fn can_be_watched(run: &FailedRun) -> bool {
     let trace = run.whole.as_ref().unwrap_or(&run.trace);
     let has_hosts = trace["hosts"].as_array().is_some_and(|hosts| !hosts.is_empty());
@@ -88,7 +87,7 @@ fn can_be_watched(run: &FailedRun) -> bool {
 
 /// Serves the book with a page for this run until Ctrl-C.
 fn watch(repo: &Repo, run: &Path, open: bool) -> Result<(), String> {
-    // Ctrl-C ends the press. This program goes on, and clears up.
+    // Let Ctrl-C stop only the book's server, so that this program can clean up.
     ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
     let press = start::press(repo)?;
     let complain = |error: io::Error| format!("cannot serve the run: {error}");
@@ -96,14 +95,14 @@ fn watch(repo: &Repo, run: &Path, open: bool) -> Result<(), String> {
     command.arg("tend").arg(press).args(["serve", "--port", "0", "--run"]).arg(run);
     command.args(open.then_some("--open")).current_dir(&repo.root).stdin(Stdio::piped());
     let mut child = command.spawn().map_err(complain)?;
-    // The press ends when this pipe closes, however this program ends.
+    // The server exits when this pipe closes, even if this program is killed.
     let pipe = child.stdin.take();
     let ended = child.wait();
     drop(pipe);
     ended.map(drop).map_err(complain)
 }
 
-/// Two columns. The rows from `divergence` on differ, and are marked where they do.
+/// Lays out two runs in columns, and marks the rows from `divergence` on that differ.
 fn side_by_side(
     yours: &[String],
     reference: &[String],
@@ -143,13 +142,13 @@ fn padded(text: &str, width: usize) -> String {
     format!("{text}{}", " ".repeat(width.saturating_sub(text.chars().count())))
 }
 
-/// A line in pieces that fit, each but the first a little further in.
+/// Wraps a line to `width`, and indents the continuation lines.
 fn split_to_width(line: &str, width: usize) -> Vec<String> {
     const INDENT: usize = 4;
     let mut letters: Vec<char> = line.chars().collect();
     let mut pieces = Vec::new();
     while letters.len() > width {
-        // Between two words, if that leaves no great gap.
+        // Break between words, unless that would leave the line less than half full.
         let space = letters[..=width].iter().rposition(|letter| *letter == ' ').filter(|at| *at > width / 2);
         let rest = letters.split_off(space.unwrap_or(width));
         pieces.push(letters.into_iter().collect());

@@ -1,12 +1,12 @@
-//! Sources as editors save them: in any usual encoding, with either kind of line end.
+//! Reads source files in any common encoding, with Unix or Windows line endings.
 
 use std::fs;
 use std::path::Path;
 
-/// The text of a source in UTF-8, with the line ends of this repository.
+/// Decodes a source file, and converts its line endings to `\n`.
 ///
-/// A byte-order mark names its encoding. Without one, bytes that are not UTF-8 are read as Windows-1252, which every byte
-/// has a meaning in: code is ASCII, so at worst a comment shows a wrong letter.
+/// A byte-order mark determines the encoding. Without one, invalid UTF-8 is read as Windows-1252, in which
+/// every byte is valid. Code is ASCII, so at worst a comment has a wrong character.
 pub(crate) fn text(bytes: &[u8]) -> String {
     let (text, _) = match encoding_rs::Encoding::for_bom(bytes) {
         Some((encoding, mark)) => encoding.decode_without_bom_handling(&bytes[mark..]),
@@ -16,13 +16,14 @@ pub(crate) fn text(bytes: &[u8]) -> String {
     text.replace("\r\n", "\n")
 }
 
-/// Reads a learner's source; the error names it.
+/// Reads and decodes a learner's source file.
 pub(crate) fn read(path: &Path) -> Result<String, String> {
     let bytes = fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
     Ok(text(&bytes))
 }
 
-/// True if the file has this text. Other line ends are no difference. Another encoding is: the compiler reads UTF-8 only.
+/// Whether the file has this text, ignoring line endings. The encoding must be UTF-8, as the compiler
+/// requires.
 pub(crate) fn has_text(path: &Path, text: &str) -> bool {
     fs::read_to_string(path).is_ok_and(|found| found.replace("\r\n", "\n") == text)
 }

@@ -14,7 +14,7 @@ use crate::name::Name;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{self, Output};
 
-/// An editor saves in several steps; wait until it is quiet for this long.
+/// An editor saves in several steps, so wait until there has been no change for this long.
 const QUIET: Duration = Duration::from_millis(40);
 
 /// Clears the screen and moves the cursor to its top.
@@ -30,7 +30,7 @@ enum Event {
     Interrupted,
 }
 
-/// Watches what is named, or else the lab that the learner is in.
+/// Watches the named lab or exercise, or by default the learner's current lab.
 pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<(), String> {
     let name = match name {
         Some(name) => name,
@@ -78,7 +78,7 @@ fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Resul
     Ok(watcher)
 }
 
-/// Waits for an event. The steps of one save count as one, and keys other than `q` are dropped during it.
+/// Waits for an event. The steps of one save are merged, and keys other than `q` are dropped meanwhile.
 fn next_event(events: &Receiver<Event>) -> Event {
     let first = events.recv().unwrap_or(Event::Interrupted);
     if matches!(first, Event::Saved) {
@@ -102,11 +102,11 @@ fn score(repo: &Repo, lab: &Lab, name: Name) -> Result<Option<Name>, String> {
     let mut text = String::from(if can_clear { CLEAR } else { "" });
     match rows {
         Some(rows) if report.is_none() => text += &first_error(&format!("{compiler}{screen}"), rows),
-        // The score may push the warnings off the screen.
+        // Repeat the first warning, because the score may push it off the screen.
         Some(_) => text += &format!("{compiler}{screen}{}", first_warning(&compiler).unwrap_or_default()),
         None => text += &format!("{compiler}{screen}"),
     }
-    // The compiler's messages go to standard output as well, so that they cannot overtake the clearing.
+    // Write the compiler's messages to standard output too, so that they appear after the screen is cleared.
     let _ = writeln!(io::stdout(), "{text}");
     let screen = terminal::plain(&screen);
     Ok(screen.split_once("cargo workbook hint ").and_then(|(_, rest)| rest.lines().next()?.parse().ok()))
@@ -121,7 +121,7 @@ fn footer(lab: &Lab, has_keys: bool) {
     say!("  Watching {}.  {keys}", repo::slashes(&lab.lab));
 }
 
-/// The compiler's output. If it is longer than the screen, the part that begins with the first error comes last.
+/// The compiler's output. If it is longer than the screen, the first error is repeated at the end.
 fn first_error(output: &str, rows: usize) -> String {
     let columns = terminal::columns().unwrap_or(usize::MAX);
     let height = |line: &str| terminal::width(line).div_ceil(columns).max(1);
@@ -138,7 +138,7 @@ fn first_error(output: &str, rows: usize) -> String {
     format!("{output}\n{first}{}", "  Scroll up for all of the compiler's messages.".dimmed())
 }
 
-/// The first warning in one line: its place and its message.
+/// The location and message of the first warning, on one line.
 fn first_warning(output: &str) -> Option<String> {
     let output = terminal::plain(output);
     let mut lines = output.lines().skip_while(|line| !line.starts_with("warning"));
@@ -148,7 +148,7 @@ fn first_warning(output: &str) -> Option<String> {
     Some(line.yellow().to_string())
 }
 
-/// Sends each key as an event. Keys need no Enter until the result is dropped.
+/// Sends each key press as an event. Keys need no Enter until the returned guard is dropped.
 fn read_keys(sender: Sender<Event>) -> impl Sized {
     let interrupt = sender.clone();
     // Ctrl-C must end the loop and not the process, or the terminal would stay without echo.
@@ -189,7 +189,7 @@ mod single_keys {
     }
 }
 
-/// Elsewhere the terminal delivers keys after Enter.
+/// On other systems, the terminal delivers keys only after Enter.
 #[cfg(not(unix))]
 mod single_keys {
     pub(super) fn enable() {}

@@ -1,7 +1,7 @@
 //! `cargo workbook score`, `watch` and the overview, on a copy in which little or nothing is written.
 //!
-//! A script stands in for cargo and delivers each lab's report. That an untouched lab really reports "not started" for
-//! every exercise is checked by `cargo workbook author check`.
+//! A script replaces cargo and returns each lab's report. `cargo workbook author check` verifies that an
+//! untouched lab really reports "not started" for every exercise.
 #![cfg(unix)]
 
 #[cfg(target_os = "linux")]
@@ -17,7 +17,7 @@ use formats::catalog::Catalog;
 use formats::report::{Design, Report, Score, State};
 use tempfile::TempDir;
 
-/// The real exercises, with empty labs and progress of their own.
+/// A copy with the real exercises, empty labs, and its own progress.
 fn untouched_copy() -> TempDir {
     let (copy, root) = (tempfile::tempdir().unwrap(), Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."));
     for name in ["Cargo.toml", "solutions"] {
@@ -26,7 +26,7 @@ fn untouched_copy() -> TempDir {
     for lab in fs::read_dir(root.join("labs")).unwrap() {
         fs::create_dir_all(copy.path().join("labs").join(lab.unwrap().file_name()).join("src")).unwrap();
     }
-    // With `sh` for cargo, `cargo test --quiet --package lab-N` runs this file.
+    // With `CARGO=sh`, `cargo test --quiet --package lab-N` runs this file.
     fs::write(copy.path().join("test"), "cp \"$3.json\" \"$SCORE_JSON\"; exit 101").unwrap();
     (0..=10).for_each(|lab| set_first_exercise(&copy, lab, State::NotStarted));
     copy

@@ -1,5 +1,5 @@
-//! `cluster up --without`, `riddle` and `drill` with real processes, as a user types them. These tests build nodes, so
-//! they run only when asked: `cargo test -p workbook --test without -- --ignored NAME`.
+//! `cluster up --without`, `riddle` and `drill` with real processes, as a user types them. These tests build
+//! nodes, so they run only when asked: `cargo test -p workbook --test without -- --ignored NAME`.
 #![cfg(unix)]
 
 use std::net::TcpListener;
@@ -14,11 +14,11 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// A terminal whose nodes have their own ports and folder, and end with it.
+/// A terminal whose nodes have their own ports and folder, and are stopped on drop.
 struct Terminal {
     folder: tempfile::TempDir,
     port: u16,
-    /// Listens on the port after those of the nodes, so that other tests leave these alone.
+    /// Holds the port after the nodes' ports, so that other tests skip this range.
     _reservation: TcpListener,
 }
 
@@ -34,7 +34,7 @@ impl Terminal {
         Terminal { folder: tempfile::tempdir().expect("a temporary folder"), port, _reservation }
     }
 
-    /// Runs a line, and returns all that it has printed.
+    /// Runs a command line, and returns its output.
     fn run(&self, line: &str) -> String {
         let line = line
             .replace("cargo workbook", "\"$WORKBOOK\"")
@@ -104,7 +104,7 @@ fn quick_a_guess_is_right_if_the_nodes_break_that_promise_and_no_file_tells() {
     panic!("twenty riddles gave one result");
 }
 
-/// Types each experiment of a chapter into each of its riddles. `CHAPTERS=4,5` chooses chapters.
+/// Runs each experiment of a chapter against each of its riddles. `CHAPTERS=4,5` selects the chapters.
 #[test]
 #[ignore = "a tool for authors: the experiments wait for real timeouts, for minutes in all"]
 fn each_experiment_shows_its_own_promise_and_no_other() {
@@ -140,7 +140,8 @@ fn play(chapter: u32, experiment: &Experiment, missing: &str) {
     assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {said:?}", experiment.promise);
 }
 
-/// `drill all` with four sets of answers. `HA_SCRATCH_TREE` names a copy of this repository, whose labs are overwritten.
+/// `drill all` with four sets of answers. `HA_SCRATCH_TREE` names a copy of this repository, whose labs are
+/// overwritten.
 #[test]
 #[ignore = "builds the nodes four times, and waits for real failovers"]
 fn capstone_passes_with_right_answers_and_names_a_wrong_one() {

@@ -1,25 +1,25 @@
-//! The command line: what libtest understands, several exercises, and `--seed N`.
+//! Parses the command line: libtest's arguments, several exercise IDs, and `--seed N`.
 
 use std::ffi::OsString;
 
 use libtest_mimic::Arguments;
 
-/// What was asked for.
+/// The parsed command line.
 pub(crate) struct Request {
     pub(crate) arguments: Arguments,
-    /// Exercises that are named beside the one filter that `arguments` can hold.
+    /// The exercise IDs, if several are named. `arguments` can hold only one filter.
     pub(crate) ids: Vec<String>,
     pub(crate) seed: Option<u64>,
 }
 
 impl Request {
-    /// True if exercises are chosen by their IDs.
+    /// Whether exercises are selected by their IDs.
     pub(crate) fn names_exercises(&self) -> bool {
         !self.ids.is_empty() || self.arguments.filter.as_deref().is_some_and(is_id)
     }
 
-    /// True if an extra that is not started fails instead of being ignored. Whoever selects an exercise with a
-    /// filter wants to know whether it passes.
+    /// Whether an extra that is not started fails instead of being ignored. A user who selects an exercise
+    /// with a filter wants to know whether it passes.
     pub(crate) fn demands_extras(&self) -> bool {
         let arguments = &self.arguments;
         arguments.include_ignored || arguments.ignored || arguments.filter.is_some() || !self.ids.is_empty()
@@ -31,7 +31,7 @@ fn is_id(word: &str) -> bool {
         .is_some_and(|(lab, number)| [lab, number].iter().all(|part| part.parse::<u32>().is_ok()))
 }
 
-/// Takes `--seed N` or `--seed=N` out of the arguments; the rest is libtest's.
+/// Removes `--seed N` or `--seed=N` from the arguments, and returns the rest for libtest.
 pub(crate) fn take_seed(
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<(Vec<OsString>, Option<u64>), String> {
@@ -59,7 +59,7 @@ fn parse_seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("--seed needs a number, not \"{text}\""))
 }
 
-/// Takes the ids of exercises out of the arguments if there are several, as in `5.1 5.2 5.4`.
+/// Removes and returns the exercise IDs if there are several, as in `5.1 5.2 5.4`.
 pub(crate) fn take_ids(arguments: &mut Vec<OsString>) -> Vec<String> {
     let is_filter = |at: &usize| arguments[*at].to_str().is_some_and(is_id) && arguments[at - 1] != "--skip";
     let places: Vec<usize> = (1..arguments.len()).filter(is_filter).collect();
@@ -69,10 +69,10 @@ pub(crate) fn take_ids(arguments: &mut Vec<OsString>) -> Vec<String> {
     places.into_iter().rev().map(|at| arguments.remove(at).to_string_lossy().into_owned()).collect()
 }
 
-/// Which exercises (by index) the arguments select.
+/// The indexes of the exercises that the arguments select.
 ///
-/// A filter that is an exercise's id means that exercise alone (`1.1` is not `1.10`); any other filter is looked
-/// for in `id title`, ignoring case.
+/// A filter that is an exercise's ID selects only that exercise (`1.1` is not `1.10`). Any other filter is a
+/// case-insensitive search in the ID and title.
 pub(crate) fn select(arguments: &Arguments, ids: &[String], exercises: &[(String, String)]) -> Vec<usize> {
     if arguments.bench {
         return Vec::new();

@@ -1,10 +1,10 @@
-//! A limit for memory: an answer that needs too much is stopped and reported, and the machine stays usable.
+//! A memory limit: an answer that exceeds it is stopped and reported, and the machine stays usable.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-/// The system's allocator, counting what is in use. Beyond the cap it refuses, and Rust's runtime then
-/// ends the process with "memory allocation of N bytes failed", which the parent process understands.
+/// The system allocator with a counter. Allocations beyond the cap fail. Rust's runtime then aborts with
+/// "memory allocation of N bytes failed", which the parent process recognises.
 struct Bounded;
 
 #[global_allocator]
@@ -14,25 +14,25 @@ static IN_USE: AtomicUsize = AtomicUsize::new(0);
 static PEAK: AtomicUsize = AtomicUsize::new(0);
 static CAP: AtomicUsize = AtomicUsize::new(usize::MAX);
 
-/// From now on this process may hold `bytes` more than it does at the moment.
+/// Limits this process to `bytes` more than it currently uses.
 pub(crate) fn cap_memory(bytes: usize) {
     CAP.store(IN_USE.load(Relaxed).saturating_add(bytes), Relaxed);
 }
 
-/// Runs `work` without a cap: what the harness does to explain an answer's end is not the answer's to pay for. A failed
-/// allocation in the middle of a backtrace would also never end, as its own report waits for that backtrace.
+/// Runs `work` without the cap, so that the harness's diagnostics do not count against the answer. A failed
+/// allocation during a backtrace would also deadlock, because reporting it takes the backtrace lock.
 pub(crate) fn without_cap<R>(work: impl FnOnce() -> R) -> R {
     let (cap, before) = (CAP.swap(usize::MAX, Relaxed), IN_USE.load(Relaxed));
     let result = work();
-    // What it keeps, the names of functions for example, comes on top.
+    // Raise the cap by the memory that `work` retains, such as cached symbol names.
     CAP.store(cap.saturating_add(IN_USE.load(Relaxed).saturating_sub(before)), Relaxed);
     result
 }
 
-/// Runs `work` and also returns by how many bytes the memory in use rose above what it was before, at its peak.
+/// Runs `work`, and also returns its peak additional memory use in bytes.
 ///
-/// For rules such as "a claimed length reserves nothing". The number depends on the allocator's caller, not
-/// only on the rules: let a suite compare it with a generous bound, and never write it into a trace.
+/// This is for rules such as "a claimed length reserves nothing". The number depends on the implementation,
+/// so a suite should compare it with a generous bound, and never write it into a trace.
 pub fn peak_bytes<R>(work: impl FnOnce() -> R) -> (R, usize) {
     let before = IN_USE.load(Relaxed);
     PEAK.store(before, Relaxed);
@@ -76,7 +76,7 @@ unsafe impl GlobalAlloc for Bounded {
     }
 
     unsafe fn realloc(&self, pointer: *mut u8, layout: Layout, new_size: usize) -> *mut u8 {
-        // While it moves, both blocks exist; count the new one first.
+        // Both blocks exist during the move, so count the new one first.
         if !take(new_size) {
             return std::ptr::null_mut();
         }
@@ -97,7 +97,7 @@ mod tests {
             Vec::<u8>::with_capacity(1 << 20).len()
         });
         assert_eq!(length, 0);
-        // The count is that of the whole process, in which other tests may free a little meanwhile.
+        // The count covers the whole process, in which other tests may free some memory meanwhile.
         assert!(peak > 2 << 20, "{peak}");
     }
 }

@@ -1,8 +1,8 @@
 //! The child process: scores one exercise and writes the result to a report file.
 //!
-//! The report has a line `run fixed` or `run 7` before each run of the answer, in careful mode a line `event` for
-//! each event of that run, and at the end `end` with an [`End`] as JSON. If the process dies, the lines so far show how
-//! far it came.
+//! The report has a line `run fixed` or `run 7` before each run of the answer, optionally a line `event` for
+//! each event of that run, and finally `end` with an [`End`] as JSON. If the process dies, the lines so far
+//! show how far it got.
 
 use std::fs::File;
 use std::io::Write;
@@ -23,36 +23,36 @@ use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
 use crate::{Lab, bound, knobs, printed, snapshot, task};
 
-/// As much stack as Rust gives to a thread or a test: deep recursion over a peer's input shows soon.
+/// Rust's default stack size for threads and tests, so that deep recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
 
-/// Events of the run that is going on. One run at a time in this process.
+/// The number of events in the current run. A child has one run at a time.
 static EVENTS: AtomicUsize = AtomicUsize::new(0);
 static CAREFUL: OnceLock<Mutex<File>> = OnceLock::new();
-/// The events between which output matters. Set when the answer's first run starts.
+/// The range of events whose output is wanted. Set when the answer's first run starts.
 static CASE: OnceLock<Option<Range<usize>>> = OnceLock::new();
 
-/// How a child ends that does not die.
+/// The result of a child that did not crash.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum End {
     Scored(Outcome),
-    /// One run took more than `limit`, or else all runs together did. The last run had so many `events`.
+    /// One run, or all runs together, took longer than `limit`. `events` counts the events of the last run.
     TimedOut {
         in_one_run: bool,
         limit: Duration,
         events: usize,
     },
-    /// The harness does not work.
+    /// The harness itself failed, with this message.
     Error(String),
 }
 
-/// What the answer's thread sends to the thread that watches the clock.
+/// A message from the answer's thread to the thread that enforces the timeouts.
 enum Message {
     RunStarts,
     Ended(End),
 }
 
-/// Runs in the child. `id` is the exercise.
+/// The child's entry point. `id` is the exercise to score.
 pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     let Some(path) = env::var_os(knobs::REPORT) else {
         eprintln!("{} is set without {}", knobs::CHILD, knobs::REPORT);
@@ -75,11 +75,11 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     let report = Arc::new(Mutex::new(report));
     let end = supervise(lab, id, &report);
     line(&report, &format!("end {}", serde_json::to_string(&end).unwrap_or_default()));
-    // Not a plain return: the answer's thread may still be busy for ever.
+    // Exit instead of returning: the answer's thread may be in an endless loop.
     std::process::exit(0)
 }
 
-/// How many events the current run has had.
+/// The number of events in the current run.
 pub(crate) fn events() -> usize {
     EVENTS.load(Relaxed)
 }
@@ -104,7 +104,7 @@ fn count_event() {
     }
 }
 
-/// Lets a thread do the work and watches the clock over it.
+/// Scores the exercise on a separate thread, and enforces the timeouts.
 fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
     let (sender, inbox) = mpsc::channel();
     let (id, report) = (id.to_string(), Arc::clone(report));
@@ -127,7 +127,7 @@ fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
     )]
     let begun = Instant::now();
     let (each, all) = (knobs::timeout(), knobs::timeout() * 6);
-    // Until the answer's first run nothing of it is at work, and what is will end, however busy the machine.
+    // Only the workbook's code runs before the answer's first run, so allow more time on a busy machine.
     let mut patience = all;
     let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: events() };
     loop {
@@ -165,7 +165,7 @@ fn score(lab: &Lab, id: &str, begin: impl Fn(Option<u64>)) -> Result<Outcome, St
 
 fn line(report: &Arc<Mutex<File>>, text: &str) {
     if let Ok(mut file) = report.lock() {
-        // One write per line: a process that dies leaves whole lines.
+        // Use one write per line, so that a crash leaves only complete lines.
         let _ = file.write_all(format!("{text}\n").as_bytes());
     }
 }

@@ -1,4 +1,4 @@
-//! Where two runs diverge, and the lines around that place.
+//! Finds where two runs diverge, and selects the lines around that point.
 
 use serde::{Deserialize, Serialize};
 use sim::trace::Trace;
@@ -6,33 +6,33 @@ use sim::trace::Trace;
 /// The first line in which two runs differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Divergence {
-    /// Counts lines from 0.
+    /// The line's index, from 0.
     pub(crate) index: usize,
-    /// The learner's line, or nothing if that run has ended.
+    /// The learner's line, or `None` if that run has ended.
     pub(crate) yours: Option<String>,
-    /// The reference's.
+    /// The reference's line, or `None` if that run has ended.
     pub(crate) reference: Option<String>,
 }
 
 /// How a line of a timeline is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Gutter {
-    /// Both runs have it, or there is only one run.
+    /// A line that both runs have, or a line of the only run.
     Plain,
     /// The learner's run, where it diverges.
     Yours,
     /// The reference's run, where it diverges.
     Reference,
-    /// The end of a run that is shown by itself.
+    /// The last line of a run that is shown without the reference.
     Here,
-    /// Lines left out, and other remarks.
+    /// A remark, such as the number of omitted lines.
     Remark,
 }
 
 /// A timeline, ready to print.
 pub(crate) type Timeline = Vec<(Gutter, String)>;
 
-/// How many lines to show before and after the place that matters.
+/// How many lines to show before and after the failure.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Window {
     pub(crate) before: usize,
@@ -42,16 +42,16 @@ pub(crate) struct Window {
 impl Window {
     /// Fits one screen together with the list of exercises.
     pub(crate) const SHORT: Window = Window { before: 4, after: 2 };
-    /// For a replay of one exercise.
+    /// For the replay of a single exercise.
     pub(crate) const FULL: Window = Window { before: 400, after: 100 };
 
-    /// A larger window, for a run that has no reference to be compared with.
+    /// A larger window, for a run that is not compared with the reference.
     pub(crate) fn without_reference(self) -> Window {
         Window { before: self.before.max(18), ..self }
     }
 }
 
-/// Compares line by line. Equal runs give nothing.
+/// Compares two runs line by line. Returns `None` if they are equal.
 pub(crate) fn first_divergence(yours: &[String], reference: &[String]) -> Option<Divergence> {
     let index = yours.iter().zip(reference).take_while(|(yours, reference)| yours == reference).count();
     if index == yours.len() && index == reference.len() {
@@ -60,8 +60,8 @@ pub(crate) fn first_divergence(yours: &[String], reference: &[String]) -> Option
     Some(Divergence { index, yours: yours.get(index).cloned(), reference: reference.get(index).cloned() })
 }
 
-/// Both runs up to where they diverge, then that line of each, then how the learner's goes on. `ended` says why the
-/// learner's run has no more lines, if it has none.
+/// The common lines, the diverging line of each run, and the rest of the learner's run. `ended` is shown if
+/// the learner's run ends at the divergence.
 pub(crate) fn diverged_timeline(
     yours: &Trace,
     reference: &Trace,
@@ -76,7 +76,7 @@ pub(crate) fn diverged_timeline(
         Gutter::Reference,
         theirs.get(index).cloned().unwrap_or_else(|| "(nothing more)".to_string()),
     ));
-    // What follows has no counterpart any more, and would look as if both had it in common.
+    // Without this remark, the following lines would look common to both runs.
     if ours.len() > index + 1 {
         timeline.push((Gutter::Remark, "your run goes on:".to_string()));
     }
@@ -84,7 +84,7 @@ pub(crate) fn diverged_timeline(
     timeline
 }
 
-/// One run up to its end, with the arrow at the last line: what came just before a rule broke.
+/// The end of one run, with the arrow at its last line: the last event before a rule was broken.
 pub(crate) fn last_timeline(yours: &Trace, window: Window) -> Timeline {
     let lines = yours.text_lines();
     let Some(last) = lines.len().checked_sub(1) else { return Timeline::new() };
@@ -93,11 +93,11 @@ pub(crate) fn last_timeline(yours: &Trace, window: Window) -> Timeline {
     timeline
 }
 
-/// The reference's run, with the arrow at the place that the learner's never got past.
+/// The reference's run, with the arrow where the learner's run hung or crashed.
 pub(crate) fn stuck_timeline(reference: &Trace, events: usize, window: Window) -> Timeline {
     let mut so_far = reference.clone();
     so_far.events.truncate(events);
-    // A message that has left but not arrived shows as "still on its way": not a line of its own yet.
+    // A message that is still in flight is rendered differently, so only count the lines that match.
     let settled = so_far.lines().iter().zip(reference.lines()).take_while(|(a, b)| **a == *b).count();
     let lines = reference.text_lines();
     let mut timeline = before(&lines, settled, window);

@@ -1,32 +1,32 @@
-//! How the harness recognises a known mistake: by the first thing that went wrong, in words.
+//! Fingerprints, by which the harness recognises a known mistake: a description of the first failure.
 //!
-//! A fingerprint has no seed, no line number and no place in a file. So it survives small changes of the suite, and
-//! also matches other code with the same mistake.
+//! A fingerprint has no seed, line number or path. So it survives small changes to the suite, and also
+//! matches other code with the same mistake.
 
 use core_types::Broken;
 
 use crate::compare::Divergence;
 
-/// Longer ones are cut here and get a checksum of the whole: catalogues stay readable.
+/// Longer fingerprints are truncated and get a checksum, so that catalogs stay readable.
 const LONGEST: usize = 240;
 
-/// A rule that a suite checks itself did not hold.
+/// The fingerprint of a broken rule.
 pub(crate) fn of_broken(broken: &Broken) -> String {
     shorten(format!("broken | {} | {}", broken.rule, broken.detail))
 }
 
-/// Two runs diverge.
+/// The fingerprint of a divergence between two runs.
 pub(crate) fn of_divergence(divergence: &Divergence) -> String {
     let line = |line: &Option<String>| line.clone().unwrap_or_else(|| "(end)".to_string());
     shorten(format!("parts | {} | {}", line(&divergence.yours), line(&divergence.reference)))
 }
 
-/// A panic. Where it happened does not count: it differs from answer to answer.
+/// The fingerprint of a panic. It omits the location, which differs between answers.
 pub(crate) fn of_panic(message: &str) -> String {
     shorten(format!("panics | {message}"))
 }
 
-/// The run was stopped or died; `next` is what the reference does after the last thing that was seen.
+/// The fingerprint of a timeout or crash. `next` is the reference's line after the last event seen.
 pub(crate) fn of_death(kind: &str, next: Option<&str>) -> String {
     shorten(format!("{kind} | {}", next.unwrap_or("(end)")))
 }

@@ -1,4 +1,4 @@
-//! Runs the scenarios of one exercise and gives the verdict. This happens in the child process.
+//! Runs the scenarios of one exercise in the child process, and gives the verdict.
 
 use std::any::Any;
 use std::backtrace::Backtrace;
@@ -15,29 +15,29 @@ use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, child, fingerprint, runs, snapshot, source};
 
-/// Which run: the fixed scenario, or one of the family.
+/// The seed of a random scenario, or `None` for the fixed scenario.
 pub(crate) type Seed = Option<u64>;
 
 /// What to run, and how much of it to show.
 pub(crate) struct Plan<'a> {
     pub(crate) subject: &'a Check,
     pub(crate) reference: &'a Check,
-    /// The other exercises that the reference comes through, if that is known.
+    /// The other exercises that the reference calls, if known.
     pub(crate) needs: Option<&'a [String]>,
     pub(crate) snapshots: &'a Path,
-    /// Only this member of the family.
+    /// If set, run only the scenario with this seed.
     pub(crate) only: Seed,
     pub(crate) window: Window,
 }
 
 impl Plan<'_> {
-    /// Does the reference come to that exercise in these scenarios? If nobody knows, it may.
+    /// Whether the reference may call exercise `id` in these scenarios. True if unknown.
     fn may_come_to(&self, id: &str) -> bool {
         id == self.subject.id || self.needs.is_none_or(|needs| needs.iter().any(|needed| needed == id))
     }
 }
 
-/// How a run ended. The trace is whole only after `Ended(Ok)`.
+/// How a run ended. The trace is complete only after `Ended(Ok)`.
 enum End {
     Ended(Result<(), Broken>),
     Panicked { message: String, place: String },
@@ -83,7 +83,7 @@ fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outco
     }
     starting(None);
     let (yours, end) = run(plan.subject.scenario);
-    // Where the rules leave a choice, they leave it here too: the suite alone judges.
+    // If the rules allow several answers, only the suite's own checks count, even in the fixed scenario.
     let agree = plan.reference.family.as_ref().is_none_or(|family| family.agree);
     compare_runs(plan, None, &yours, end, Some(&expected), agree)
 }
@@ -106,7 +106,7 @@ fn judge_seed(plan: &Plan<'_>, seed: u64, starting: &mut impl FnMut(Seed)) -> (T
     (yours, outcome)
 }
 
-/// The verdict on one run; nothing if it is as it should be.
+/// The verdict on one run, or `None` if it is correct.
 fn compare_runs(
     plan: &Plan<'_>,
     seed: Seed,
@@ -124,7 +124,7 @@ fn compare_runs(
         let timeline = compare::diverged_timeline(yours, expected, divergence.index, ended, plan.window);
         Some((divergence, timeline))
     });
-    // A run that is judged by itself is shown by itself.
+    // A run that is not compared with the reference gets a larger window.
     let last = if agree { plan.window } else { plan.window.without_reference() };
     let case = failing_case(yours, expected.filter(|_| agree), &end);
     let mut verdict = Verdict { seed, case, ..Verdict::default() };
@@ -133,7 +133,7 @@ fn compare_runs(
             match unwritten(&message) {
                 Some(reached) if plan.may_come_to(reached) => {
                     let missing = source::missing(reached, &place);
-                    // What is written must be right up to there.
+                    // The written code must be correct up to the `todo!`.
                     let wrong = divergence.as_ref().filter(|(divergence, _)| divergence.yours.is_some());
                     let (Some(function), Some((divergence, _))) = (&missing, wrong) else {
                         return Some(Outcome::NotStarted { reached: reached.to_string(), missing });
@@ -143,7 +143,7 @@ fn compare_runs(
                     );
                     verdict.fingerprint = fingerprint::of_divergence(divergence);
                 }
-                // What is unwritten there is not the reason.
+                // The unwritten exercise is not the cause: the reference never calls it.
                 Some(reached) => {
                     verdict.happened =
                         format!("Your code calls exercise {reached}, and the reference does not:");
@@ -172,7 +172,7 @@ fn compare_runs(
     }
     verdict.timeline =
         divergence.map_or_else(|| compare::last_timeline(yours, last), |(_, timeline)| timeline);
-    // What the run is about, and often in which unit its numbers are.
+    // The title says what the run is about, and often gives the unit of its numbers.
     if !yours.title.is_empty() && !verdict.timeline.is_empty() {
         verdict.timeline.insert(0, (Gutter::Remark, format!("# {}", yours.title)));
     }
@@ -180,10 +180,10 @@ fn compare_runs(
     Some(Outcome::Failed(Box::new(verdict)))
 }
 
-/// Where a run that has just ended went wrong, if it did.
+/// Locates the failure in the run that has just ended.
 fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
     let (counted, length) = (child::events(), yours.events.len());
-    // A suite may have replaced its trace during the run, so the two counts are aligned at their ends.
+    // A suite may have replaced its trace during the run, so align the two counts at their ends.
     let discarded = counted.saturating_sub(length);
     let differs = expected.and_then(|expected| {
         let same = yours.events.iter().zip(&expected.events).take_while(|(a, b)| a == b).count();
@@ -199,7 +199,7 @@ fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
     }
 }
 
-/// The reference must never fail. If it does, say so instead of blaming the learner.
+/// The reference must never fail. If it does, blame the workbook instead of the learner.
 fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
     let during = seed.map_or("the fixed scenario".to_string(), |seed| format!("seed {seed}"));
     let details = match end {
@@ -217,7 +217,7 @@ fn run(scenario: impl FnOnce(&mut Trace) -> Result<(), Broken>) -> (Trace, End) 
         Ok(result) => End::Ended(result),
         Err(payload) => {
             let (message, place) = last_panic().unwrap_or_else(|| {
-                // Raised without the hook: `resume_unwind`, or a panic of another thread passed on.
+                // The hook did not run: this is `resume_unwind`, or a panic passed on from another thread.
                 (text_of(payload.as_ref()), "an unknown place".into())
             });
             End::Panicked { message, place }
@@ -230,17 +230,17 @@ thread_local! {
     static LAST_PANIC: RefCell<Option<(String, String)>> = const { RefCell::new(None) };
 }
 
-/// The message and the place of this thread's last panic.
+/// Takes the message and location of this thread's last panic.
 pub(crate) fn last_panic() -> Option<(String, String)> {
     LAST_PANIC.take()
 }
 
-/// A panic hook that prints nothing and remembers the message and the place.
+/// A panic hook that prints nothing, and stores the message and the location.
 pub(crate) fn remember_panic(info: &PanicHookInfo<'_>) {
     let message = text_of(info.payload());
     let mut place = info.location().map_or("an unknown place".into(), |at| tidy(&at.to_string()));
     if !is_ours(&place) {
-        // The panic was raised inside a library: the learner wants to know who called it.
+        // The panic happened inside a library, so report the code that called it.
         let backtrace = bound::without_cap(|| Backtrace::force_capture().to_string());
         if let Some(caller) = caller_in(&backtrace) {
             place = caller;
@@ -255,7 +255,7 @@ fn text_of(payload: &(dyn Any + Send)) -> String {
     text.unwrap_or_else(|| "a panic without a message".to_string())
 }
 
-/// The exercise named by the panic of a body that nobody has written: `todo!("lab 1.3: Six steps")`.
+/// The exercise ID in the panic message of an unwritten body: `todo!("lab 1.3: Six steps")`.
 fn unwritten(message: &str) -> Option<&str> {
     let (_, rest) = message.split_once("not yet implemented: lab ")?;
     let id = &rest[..rest.find(':').unwrap_or(rest.len())];

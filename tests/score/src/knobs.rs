@@ -3,7 +3,7 @@
 use std::env;
 use std::time::Duration;
 
-/// Private: this process is the child that scores the named exercise.
+/// Internal: marks a child process, and names the exercise that it scores.
 pub(crate) const CHILD: &str = "SCORE_CHILD";
 /// Private: the file to which the child writes.
 pub(crate) const REPORT: &str = "SCORE_CHILD_REPORT";
@@ -20,24 +20,25 @@ pub(crate) const UNTIL: &str = "SCORE_CHILD_UNTIL";
 /// Private: `3..4`, the events between which the child's output matters.
 pub(crate) const CASE: &str = "SCORE_CHILD_CASE";
 
-/// Private to `cargo workbook watch`: the screen must fit into so many rows.
+/// Set by `cargo workbook watch`: the maximum number of rows on the screen.
 pub(crate) const ROWS: &str = "SCORE_ROWS";
 
-/// Where to write the runs of an exercise that fails.
+/// The file for the runs of a failing exercise.
 pub(crate) const RUNS: &str = "SCORE_RUNS";
 
-/// Where to write the result as JSON.
+/// The file for the result as JSON.
 pub(crate) const JSON: &str = "SCORE_JSON";
 
-/// The folder with earlier results. A tool sets it if a person will read the screen, which may then offer the quiz.
+/// The folder with earlier results. A tool sets it if a person will read the screen, which may then offer the
+/// quiz.
 pub(crate) const HISTORY: &str = "SCORE_HISTORY";
 
-/// True if a person will read the screen, and not only a tool.
+/// Whether a person will read the screen, rather than only a tool.
 pub(crate) fn has_reader() -> bool {
     env::var_os(HISTORY).is_some() || [JSON, RUNS].iter().all(|knob| env::var_os(knob).is_none())
 }
 
-/// In how many storms a design is tried (`STORM_SEEDS`).
+/// The number of storms in which a design is tested (`STORM_SEEDS`).
 pub(crate) fn storms() -> u64 {
     number("STORM_SEEDS").unwrap_or(200)
 }

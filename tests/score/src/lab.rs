@@ -3,7 +3,7 @@ use sim::trace::Trace;
 
 use crate::Task;
 
-/// One scored lab, as its `tests/score.rs` hands it over.
+/// A lab to score, as described by its `tests/score.rs`.
 pub struct Lab {
     /// The chapter's number.
     pub id: u32,
@@ -20,7 +20,7 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// The answers are a learner's, and not the reference.
+    /// Whether the answers under test are a learner's, rather than the reference.
     pub(crate) fn is_learners(&self) -> bool {
         self.package.starts_with("lab-")
     }
@@ -28,15 +28,15 @@ impl Lab {
 
 /// How one exercise is scored.
 ///
-/// Both functions write what happens into the trace *as it happens*, so that it survives a panic in
-/// the answer: the verdict shows how far the run came.
+/// Both functions must write each event to the trace *immediately*. The trace then survives a panic in the
+/// answer, and the verdict shows how far the run got.
 pub struct Check {
     /// The exercise, for example `1.3`.
     pub id: &'static str,
-    /// The fixed scenario. What it writes is compared with the snapshot, event by event.
-    /// An error is a rule that broke although the transcript may look right.
+    /// The fixed scenario. Its trace is compared with the snapshot, event by event. It returns an error for a
+    /// broken rule, which the transcript may not show.
     pub scenario: fn(&mut Trace) -> Result<(), Broken>,
-    /// Many small scenarios, each made from a seed.
+    /// Many small scenarios, each generated from a seed.
     pub family: Option<Family>,
 }
 
@@ -46,7 +46,7 @@ impl Check {
         Check { id, scenario, family: None }
     }
 
-    /// An exercise with a fixed scenario, and so many that `run` makes from seeds. Each run must equal the reference's.
+    /// An exercise with a fixed scenario and `seeds` random ones. Each run must equal the reference's.
     pub fn seeded(
         id: &'static str,
         scenario: fn(&mut Trace) -> Result<(), Broken>,
@@ -56,20 +56,20 @@ impl Check {
         Check { id, scenario, family: Some(Family { seeds, run, agree: true }) }
     }
 
-    /// The chapter leaves a choice: a run need not [`agree`](Family::agree) with the reference's.
+    /// Allows several correct answers: a run need not [`agree`](Family::agree) with the reference's.
     #[must_use]
     pub fn by_outcome(self) -> Check {
         Check { family: self.family.map(|family| Family { agree: false, ..family }), ..self }
     }
 }
 
-/// Scenarios that are made from a seed: `0..seeds`, or the one given by `--seed`.
+/// Random scenarios, generated from the seeds `0..seeds` or from the one given by `--seed`.
 pub struct Family {
-    /// How many to run.
+    /// The number of scenarios.
     pub seeds: u64,
-    /// Runs one. An error is an invariant that did not hold.
+    /// Runs one scenario. Returns an error if an invariant is violated.
     pub run: fn(seed: u64, trace: &mut Trace) -> Result<(), Broken>,
-    /// The rules leave no choice: the run must equal the reference's event by event.
-    /// If false, only what the suite returns counts, in the fixed scenario too; its snapshot is of the reference's run.
+    /// Whether each run must equal the reference's, event by event. If false, only the suite's result counts,
+    /// even in the fixed scenario, whose snapshot then only records the reference's run.
     pub agree: bool,
 }

@@ -1,26 +1,26 @@
 //! The harness behind `cargo test -p lab-N`.
 //!
-//! A suite is a list of [`Check`]s. It is built twice: with the answers under test, and with the reference answers.
-//! Each check has a fixed scenario, and may have a family of random scenarios, each made from a seed. [`main`] runs
-//! each exercise in a process of its own, so that a panic, an endless loop, a deep recursion or too much memory is
-//! reported and cannot stop the others. Then it prints one screen: the exercises, the score, and the verdict on the
-//! first exercise that fails.
+//! A suite is a list of [`Check`]s. It is built twice: with the answers under test, and with the reference
+//! answers. Each check has a fixed scenario, and may have a family of random scenarios, each made from a
+//! seed. [`main`] runs each exercise in a process of its own, so that a panic, an endless loop, a deep
+//! recursion or too much memory is reported and cannot stop the others. Then it prints one screen: the
+//! exercises, the score, and the verdict on the first exercise that fails.
 //!
 //! An exercise passes if all of this is true:
 //!
-//! - The run of the fixed scenario equals the reference's run, line by line. (The reference's run must equal the
-//!   snapshot in `tests/lab-N/snapshots`.)
+//! - The run of the fixed scenario equals the reference's run, line by line. (The reference's run must equal
+//!   the snapshot in `tests/lab-N/snapshots`.)
 //! - No rule is broken.
 //! - Each random scenario passes in the same way.
 //!
 //! A panic from `todo!("lab 3.2: …")` counts as "not started".
 //!
-//! A lab passes if its core exercises pass, and so does every extra that the learner has started. The other extras are
-//! ignored, unless a filter, `--ignored` or `--include-ignored` asks for them. The design task decides only if it is
-//! scored alone.
+//! A lab passes if its core exercises pass, and so does every extra that the learner has started. The other
+//! extras are ignored, unless a filter, `--ignored` or `--include-ignored` asks for them. The design task
+//! decides only if it is scored alone.
 //!
 //! Tools can set these environment variables: `SCORE_JSON=file`, `SCORE_TIMEOUT_MS`, `SCORE_MEMORY_MB`,
-//! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`.
+//! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`, `SCORE_ROWS`, `SCORE_HISTORY=directory`.
 
 mod args;
 mod bound;
@@ -56,7 +56,7 @@ pub use storm;
 pub use task::Task;
 use verdict::Outcome;
 
-/// Scores `lab` as the command line asks and prints one screen. Success if no exercise fails.
+/// Scores `lab` according to the command line, and prints one screen. Succeeds if no exercise fails.
 pub fn main(lab: Lab) -> ExitCode {
     if let Ok(id) = env::var(knobs::CHILD) {
         return child::main(lab, &id);
@@ -88,7 +88,7 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     exercises.extend(lab.task.as_ref().and(catalog.task.clone()));
     let names: Vec<_> =
         exercises.iter().map(|exercise| (exercise.id.clone(), exercise.title.clone())).collect();
-    // With a typo among several exercises, the others would pass and hide it.
+    // Reject unknown IDs. Otherwise the other exercises would pass and hide the typo.
     if let Some(id) = request.ids.iter().find(|id| names.iter().all(|(known, _)| known != *id)) {
         return refuse(&format!("lab {} has no exercise {id}. `-- --list` names them all", lab.id));
     }
@@ -116,12 +116,12 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     let options = parent::Options {
         seed: request.seed,
         full: request.seed.is_some() || (chosen.len() == 1 && lab.subject.len() > 1),
-        // One exercise after the other, so that their output is not mixed.
+        // Run one exercise at a time when echoing, so that their output is not interleaved.
         threads: threads.filter(|_| !echo).unwrap_or(1),
         echo,
         ..parent::Options::default()
     };
-    // A design that is still the starter has yet to begin; who asks for it alone sees it fail.
+    // An unchanged starter design counts as not started. It is judged, and fails, only if scored alone.
     let waits = |index: usize| {
         let task = lab.task.as_ref().filter(|_| index == lab.subject.len() && chosen.len() > 1);
         task.is_some_and(Task::is_untouched)
@@ -156,7 +156,7 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
         columns: columns(),
         height: knobs::number(knobs::ROWS).and_then(|rows| rows.try_into().ok()),
     };
-    // Not `print!`: `cargo test -p lab-0 | head` closes the pipe, and that is no reason to panic.
+    // `print!` would panic when the pipe closes, as in `cargo test -p lab-0 | head`.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
     if let Err(complaint) = report::write(&screen) {
         return refuse(&complaint);
@@ -164,16 +164,16 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) }
 }
 
-/// How wide the window is: as `COLUMNS` says, which `cargo workbook` sets, or the terminal itself.
+/// The screen's width: from `COLUMNS`, which `cargo workbook` sets, or else from the terminal.
 fn columns() -> usize {
     let said = env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok());
-    // A width of 0 means that nobody knows; and no words fit in a few columns.
+    // A width of 0 means unknown. Fewer than 40 columns are too narrow for the text.
     said.or_else(terminal::columns)
         .filter(|&columns| columns > 0)
         .map_or(usize::MAX, |columns| columns.max(40))
 }
 
-/// The shape that IDEs and nextest expect.
+/// Lists the exercises in the format that IDEs and nextest expect.
 fn list(arguments: &Arguments, names: &[(String, String)], chosen: &[usize]) -> ExitCode {
     for &index in chosen {
         println!("{}: test", names[index].0);

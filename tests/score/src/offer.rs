@@ -9,7 +9,7 @@ use formats::report::{Report, State};
 use crate::screen::Row;
 use crate::{Lab, knobs, snapshot};
 
-/// True if this run makes the offer. A file notes that, so that no later run repeats it.
+/// Whether this run offers the quiz. A marker file prevents later runs from repeating the offer.
 pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
     let Some(folder) = history(lab).filter(|_| lab.is_learners()) else { return false };
     let report = folder.join(format!("lab-{}.json", lab.id));
@@ -23,7 +23,7 @@ pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
         && fs::File::create_new(report.with_extension("quiz-offered")).is_ok()
 }
 
-/// The folder with earlier results. None if only a tool reads this run: the one offer would be wasted.
+/// The folder with earlier results. `None` if only a tool reads this run, which would waste the offer.
 fn history(lab: &Lab) -> Option<PathBuf> {
     match env::var_os(knobs::HISTORY) {
         Some(folder) => Some(folder.into()),

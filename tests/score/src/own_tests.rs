@@ -1,7 +1,8 @@
 //! Runs the `#[test]` functions that a learner has written in a lab.
 //!
-//! The labs' manifests say `test = false`. Otherwise cargo would build each lab twice at every save, and start
-//! libtest first, which rejects `--seed`. So the harness calls cargo itself, and only if there are such tests.
+//! The labs' manifests say `test = false`. Otherwise cargo would build each lab twice at every save, and
+//! start libtest first, which rejects `--seed`. So the harness calls cargo itself, and only if there are such
+//! tests.
 
 use std::path::Path;
 use std::process::Command;
@@ -12,8 +13,8 @@ use formats::catalog::Catalog;
 use crate::args::Request;
 use crate::{Lab, knobs, snapshot};
 
-/// Runs them with libtest's usual output, and returns whether they pass. None if there are none, or if only exercises
-/// are asked for.
+/// Runs the learner's tests with libtest's usual output, and returns whether they pass. Returns `None` if
+/// there are none, or if only exercises were requested.
 pub(crate) fn run(lab: &Lab, catalog: &Catalog, request: &Request) -> Option<bool> {
     let arguments = &request.arguments;
     if !lab.is_learners() || !knobs::has_reader() || request.names_exercises() || request.seed.is_some() {

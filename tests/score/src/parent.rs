@@ -23,16 +23,16 @@ pub(crate) struct Options {
     pub(crate) seed: Option<u64>,
     pub(crate) full: bool,
     pub(crate) threads: usize,
-    /// Play a design only up to this call.
+    /// Run a design only up to this call.
     pub(crate) until: Option<usize>,
-    /// Pass on everything that the answers print.
+    /// Forward everything that the answers print.
     pub(crate) echo: bool,
     /// Keep only the output between these events, and stop after them.
     pub(crate) case: Option<Range<usize>>,
 }
 
-/// Scores the exercises with these ids, a few at a time. Outcomes come in the same order. An id that is no
-/// exercise's is that of the design task.
+/// Scores these exercises in parallel, and returns their outcomes in the same order. An ID that is not in the
+/// suite is the design task's.
 pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Outcome> {
     let next = AtomicUsize::new(0);
     let outcomes = Mutex::new(vec![None; ids.len()]);
@@ -86,10 +86,10 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
         });
     };
     let reference = lab.reference.iter().find(|check| check.id == id);
-    // Of a design's storms, only the fatal one is played again.
+    // For a design, repeat only the storm in which it crashed.
     let only = if reference.is_some() { options.seed } else { seed };
     let (echo, options) = (options.echo, Options { seed: only, full: options.full, ..Options::default() });
-    // A process that dies takes its trace along. Run it again, with a note for each event.
+    // The trace is lost in a crash. Run again and log each event, to find out where it happens.
     let events = match events {
         Some(events) => events,
         None => attempt(lab, id, &options, true)?.report.events,
@@ -98,7 +98,7 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
     let mut outcome = match reference {
         Some(reference) => death_of_exercise(reference, &death, seed, events, options.full),
         None => {
-            // What the group had done up to the call that never came back.
+            // Replay the storm up to the call that never returned.
             let replay = attempt(lab, id, &Options { until: Some(events), ..options }, false)?;
             let mut verdict = match replay.report.end {
                 Some(End::Scored(Outcome::Judged(_, Some(verdict)))) => verdict,
@@ -134,17 +134,17 @@ fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<Printed, St
     Ok(Printed { any: true, ..Printed::default() })
 }
 
-/// One child from start to end.
+/// The result of one child process.
 struct Attempt {
     report: Report,
     status: Option<ExitStatus>,
     printed: Printed,
 }
 
-/// What the child wrote.
+/// The child's report file.
 #[derive(Default)]
 struct Report {
-    /// The last run that was started: None before the first, Some(None) the fixed scenario.
+    /// The seed of the last run: `None` before the first run, and `Some(None)` for the fixed scenario.
     run: Option<Option<u64>>,
     events: usize,
     end: Option<End>,
@@ -180,7 +180,7 @@ fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Atte
         .env(knobs::REPORT, &report)
         .env("INSTA_OUTPUT", "none")
         .env("INSTA_FORCE_PASS", "0")
-        // The hook prints nothing; what is left is the runtime's own noise before it aborts.
+        // The panic hook prints nothing. This shortens the runtime's own output before an abort.
         .env("RUST_BACKTRACE", "0")
         .stdin(Stdio::null())
         .stdout(writer.try_clone().map_err(complain)?)
@@ -188,7 +188,7 @@ fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Atte
     if let Some(root) = snapshot::root(lab.id) {
         command.env("INSTA_WORKSPACE_ROOT", root);
     }
-    // Only the reference may write snapshots: accepting one must not turn red to green.
+    // Only the reference may update snapshots. Otherwise accepting one could make a wrong answer pass.
     if !lab.package.starts_with("solution-") {
         command.env("INSTA_UPDATE", "no");
     }
@@ -207,14 +207,14 @@ fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Atte
         command.env(knobs::SEED, seed.to_string());
     }
     let child = command.spawn().map_err(complain)?;
-    // The command holds the pipe open, and its reader would never see the end.
+    // The command holds the pipe's write end. Drop it, or the reader would never see the end of the output.
     drop(command);
     let (status, printed) = wait(child, output, options.echo.then(|| id.to_string()));
     let text = fs::read_to_string(&report).unwrap_or_default();
     Ok(Attempt { report: Report::parse(&text), status, printed })
 }
 
-/// Waits for the child, or ends it if it outlives even its own watch (a process that is stopped, say).
+/// Waits for the child. Kills it if its own timeout does not fire, for example because it is suspended.
 fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<ExitStatus>, Printed) {
     let (sender, tail) = mpsc::channel();
     thread::spawn(move || sender.send(Printed::read(output, echo.as_deref())));
@@ -225,7 +225,7 @@ fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<E
     (child.wait().ok(), printed.unwrap_or_default())
 }
 
-/// Shows in the reference's run where the answer died: after so many `events` of the run with this seed.
+/// Shows where the answer died, in the reference's run with this seed: after this many `events`.
 fn death_of_exercise(
     reference: &Check,
     death: &Death,
@@ -255,7 +255,7 @@ fn rerun(reference: &Check, seed: Option<u64>) -> Option<Trace> {
     result.ok().map(|()| trace)
 }
 
-/// What ended a child.
+/// Why a child ended abnormally.
 enum Death {
     Loop { seconds: f64 },
     Slow { seconds: f64 },
@@ -271,7 +271,7 @@ impl Death {
             let seconds = limit.as_secs_f64();
             return if in_one_run { Death::Loop { seconds } } else { Death::Slow { seconds } };
         }
-        // What Rust's runtime prints before it aborts, on every platform.
+        // Rust's runtime prints these messages before it aborts, on every platform.
         if attempt.printed.contains("has overflowed its stack") {
             Death::Stack
         } else if attempt.printed.contains("memory allocation of") {
@@ -343,7 +343,7 @@ mod tests {
         let report = Report::parse("run fixed\nevent\nevent\nrun 7\nevent\n");
         assert_eq!((report.run, report.events), (Some(Some(7)), 1));
         assert_eq!(Report::parse("run fixed\n").run, Some(None));
-        // A line that was cut off while the process died counts as nothing.
+        // A line truncated by a crash is ignored.
         assert!(Report::parse("run 1\nend {\"Scored\":{\"Pas").end.is_none());
     }
 }

@@ -1,8 +1,9 @@
-//! What an answer prints with `println!` or `dbg!`.
+//! Captures what an answer prints with `println!` or `dbg!`.
 //!
-//! The child writes a marker into its output before each run, and the parent keeps only what follows the last one.
-//! To narrow that down to one [`Case`], the parent repeats the failing run: this time the child writes another marker
-//! where the case begins, and exits where it ends. So an answer that prints nothing costs nothing extra.
+//! The child writes a marker into its output before each run, and the parent keeps only what follows the last
+//! one. To narrow that down to one [`Case`], the parent repeats the failing run. This time the child writes
+//! another marker where the case begins, and exits where it ends. An answer that prints nothing needs no
+//! second run.
 
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -10,10 +11,10 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-/// The rest of its line names the run that begins.
+/// Starts a marker line. The rest of the line names the run that begins.
 const MARKER: &str = "\u{1e}score: ";
 
-/// A verdict shows so many lines, the last ones.
+/// The maximum number of lines in a verdict. The last ones are kept.
 const MAX_LINES: usize = 20;
 
 /// Longer lines are split, so that output without line ends cannot fill the memory.
@@ -27,12 +28,12 @@ pub(crate) enum Case {
     Run,
     /// The run up to and including this event.
     UpTo(usize),
-    /// One row of a table of calls: the first of these during which something is printed.
+    /// One row of a table of calls: the first of these rows during which something is printed.
     Row(Vec<usize>),
 }
 
 impl Case {
-    /// Where to look for output, in order. Each range is a number of events before its start, and at its end.
+    /// The ranges to search for output, in order. Both ends of a range are counts of events.
     pub(crate) fn ranges(&self) -> impl Iterator<Item = Range<usize>> {
         let (start_of_run, rows) = match self {
             Case::Run => (Some(0..usize::MAX), &[][..]),
@@ -48,14 +49,14 @@ impl Case {
 pub(crate) struct Printed {
     /// The last lines that are not blank.
     pub(crate) lines: VecDeque<String>,
-    /// How many came before these.
+    /// The number of earlier lines that were dropped.
     pub(crate) dropped: usize,
-    /// The child printed something, here or before the marker.
+    /// Whether the child printed anything, including before the marker.
     pub(crate) any: bool,
 }
 
 impl Printed {
-    /// Reads a child's output to its end. With `echo`, the ID of the exercise, all of it is also passed on.
+    /// Reads a child's output to its end. If `echo` is the exercise's ID, also forwards all of it.
     pub(crate) fn read(pipe: impl Read, echo: Option<&str>) -> Printed {
         let (mut pipe, mut bytes) = (BufReader::new(pipe), Vec::new());
         let (mut printed, mut heading) = (Printed::default(), None);
@@ -90,13 +91,13 @@ impl Printed {
         }
     }
 
-    /// True if one of the lines has this text in it.
+    /// Whether any line contains this text.
     pub(crate) fn contains(&self, text: &str) -> bool {
         self.lines.iter().any(|line| line.contains(text))
     }
 }
 
-/// In the child: what is printed from here on belongs to this run or case.
+/// Writes a marker in the child: the following output belongs to this run or case.
 pub(crate) fn mark(name: &str) {
     let _ = writeln!(io::stdout(), "{MARKER}{name}");
 }

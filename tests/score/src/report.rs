@@ -9,8 +9,7 @@ use crate::screen::{Row, Screen};
 use crate::verdict::Outcome;
 use crate::{knobs, snapshot};
 
-/// Writes the result where `SCORE_JSON` says. Otherwise what is known of a lab is kept in `target/score/lab-N.json`, so that
-/// `cargo workbook` knows what `cargo test` has found.
+/// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
 pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
     let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
     if let Some(path) = env::var_os(knobs::JSON) {
@@ -18,12 +17,12 @@ pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
         return fs::write(&path, format!("{:#}\n", report.to_json()))
             .map_err(|error| format!("cannot write {}: {error}", path.display()));
     }
-    // A single seed decides nothing.
+    // The result of a single seed is not saved.
     if screen.seed.is_none()
         && screen.package == format!("lab-{}", screen.lab)
         && let Some(root) = snapshot::root(screen.lab)
     {
-        // A convenience: a read-only checkout is no reason to fail.
+        // Ignore errors: scoring must also work in a read-only checkout.
         let directory = root.join("target").join("score");
         let _ = fs::create_dir_all(&directory);
         let path = directory.join(format!("lab-{}.json", screen.lab));

@@ -9,7 +9,7 @@ use sim::trace::Trace;
 use crate::verdict::Verdict;
 use crate::{compare, knobs};
 
-/// Writes the learner's run where `SCORE_RUNS` says, with the reference's if there is one to compare with.
+/// Writes the learner's run to `SCORE_RUNS`, with the reference's run if the two are compared.
 pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: Option<&Trace>) {
     let Some(path) = env::var_os(knobs::RUNS) else { return };
     let divergence =
@@ -27,7 +27,7 @@ pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: 
         trace: recorded(yours),
         whole: yours.whole.as_deref().map(recorded),
     };
-    // Without the file there is nothing to show: the workbook says so.
+    // Ignore errors: `cargo workbook show` handles a missing file.
     let _ = fs::write(path, run.to_json());
 }
 

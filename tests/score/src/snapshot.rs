@@ -4,10 +4,10 @@ use std::env;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-/// Where the snapshots of a lab are, or an explanation.
+/// The directory with a lab's snapshots.
 ///
-/// Cargo sets `INSTA_WORKSPACE_ROOT` (see `.cargo/config.toml`); a binary started by hand finds the
-/// repository from the directory it is in. `SCORE_SNAPSHOTS` overrides both.
+/// Cargo sets `INSTA_WORKSPACE_ROOT` (see `.cargo/config.toml`). A binary started by hand searches upward
+/// from the current directory. `SCORE_SNAPSHOTS` overrides both.
 pub(crate) fn directory(lab: u32) -> Result<PathBuf, String> {
     if let Some(path) = env::var_os("SCORE_SNAPSHOTS") {
         return Ok(PathBuf::from(path));
@@ -27,7 +27,7 @@ pub(crate) fn root(lab: u32) -> Option<PathBuf> {
     named.into_iter().chain(above).find(|path| path.join(&suite).is_dir())
 }
 
-/// Compares with the snapshot, or writes it if insta is told to (`INSTA_UPDATE=always`, authors only).
+/// Compares with the snapshot, or updates it if an author has set `INSTA_UPDATE=always`.
 pub(crate) fn check(directory: &Path, id: &str, text: &str) -> Result<(), String> {
     let mut settings = insta::Settings::clone_current();
     settings.set_snapshot_path(directory);

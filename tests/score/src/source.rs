@@ -1,4 +1,4 @@
-//! What the learner's source files tell: which exercises are started, whatever a formatter has done to them.
+//! Finds out from the learner's source files which exercises are started, regardless of formatting.
 
 use std::fs;
 use std::ops::Range;
@@ -43,11 +43,11 @@ fn regions(text: &str) -> Vec<Region<'_>> {
     regions
 }
 
-/// The text without comments, and without what rustfmt may add or remove: white space, trailing commas, and the braces
-/// around the body of a closure or a match arm.
+/// Normalises code by removing comments and everything that rustfmt may change: white space, commas, and the
+/// braces around the body of a closure or match arm.
 pub(crate) fn code(text: &str) -> String {
     let (mut code, mut rest) = (String::new(), text);
-    // For each open brace: is it left out?
+    // For each open brace, whether it is omitted.
     let mut braces = Vec::new();
     let mut in_string = false;
     while let Some(ch) = rest.chars().next() {
@@ -83,14 +83,14 @@ pub(crate) fn design(text: &str) -> String {
     code(regions(text).first().map_or(text, |region| &region.body))
 }
 
-/// True if the learner has written any code in the exercise.
+/// Whether the learner has written any code in the exercise.
 pub(crate) fn is_started(exercise: &Exercise) -> bool {
     read(&exercise.id, &exercise.file).is_some_and(|text| {
         regions(&text).iter().any(|region| region.id == exercise.id && !region.is_untouched())
     })
 }
 
-/// The function whose `todo!()` a run has reached at `place`, if others of exercise `id` are written.
+/// The label of the region whose `todo!()` is at `place`, if other regions of exercise `id` are written.
 pub(crate) fn missing(id: &str, place: &str) -> Option<String> {
     let mut place = place.splitn(3, ':');
     let (file, line) = (place.next()?, place.next()?.parse().ok()?);
@@ -104,7 +104,7 @@ fn missing_in(id: &str, text: &str, line: usize) -> Option<String> {
     reached.first().filter(|_| any_written).map(|region| region.label.to_string())
 }
 
-/// A file of the lab of exercise `id`, by its path from the repository's root.
+/// Reads a file of the lab of exercise `id`. `file` is relative to the repository root.
 fn read(id: &str, file: &str) -> Option<String> {
     let lab = id.split_once('.')?.0.parse().ok()?;
     fs::read_to_string(snapshot::root(lab)?.join(file)).ok()

@@ -12,23 +12,23 @@ use crate::{judge, knobs, runs, source};
 
 /// How a design is judged.
 pub struct Task {
-    /// Plays the storms, and says the seed of each before it begins.
+    /// Runs the storms, and reports the seed of each to the callback before it starts.
     pub judge: fn(Request, &mut dyn FnMut(u64)) -> Judgement,
     /// The learner's file.
     pub yours: &'static str,
-    /// What it was at the beginning.
+    /// The starter of that file.
     pub starter: &'static str,
 }
 
 impl Task {
-    /// Only comments or layout have been changed: there is no design to judge yet.
+    /// Whether only comments or layout have changed, so that there is no design to judge yet.
     pub(crate) fn is_untouched(&self) -> bool {
         source::design(self.yours) == source::design(self.starter)
     }
 }
 
-/// Judges the design, in the child process. The verdict is on the first star that is missing; of a replay that
-/// passes, it is the run alone.
+/// Judges the design in the child process. The verdict explains the first missing star. For a passing replay,
+/// it only has the run.
 pub(crate) fn judge(
     id: &str,
     task: &Task,

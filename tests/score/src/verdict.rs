@@ -1,4 +1,4 @@
-//! The result of one exercise, and how it gets from the child process to the screen.
+//! The result of one exercise, as the child process reports it to the parent.
 
 use formats::report::{Stars, State};
 use serde::{Deserialize, Serialize};
@@ -18,40 +18,40 @@ pub(crate) enum Outcome {
     NotStarted {
         /// The exercise whose `todo!()` was reached.
         reached: String,
-        /// The function that has it, if others of the exercise are written.
+        /// The function with that `todo!()`, if other functions of the exercise are written.
         missing: Option<String>,
     },
-    /// Why not.
+    /// The answer is wrong.
     Failed(Box<Verdict>),
-    /// A design: what it has earned, and why not more. Of a replay that passes, the run.
+    /// A design's stars, and the verdict on the first missing one (or the run, for a passing replay).
     Judged(Stars, Option<Box<Verdict>>),
 }
 
 /// Why an exercise failed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Verdict {
-    /// The rule that broke; empty means the exercise's own rule from the catalogue.
+    /// The rule that was broken. If empty, the exercise's own rule from the catalog applies.
     pub(crate) rule: String,
     /// What happened, as one sentence.
     pub(crate) happened: String,
-    /// Lines that belong to it: a panic's message, the values that were seen.
+    /// Further lines, such as a panic message or the values observed.
     pub(crate) details: Vec<String>,
-    /// The seed that shows it. None: the fixed scenario.
+    /// The failing seed, or `None` for the fixed scenario.
     pub(crate) seed: Option<u64>,
-    /// The run around the place that matters.
+    /// The lines of the run around the failure.
     pub(crate) timeline: Timeline,
-    /// Recognises a known mistake. Empty if this failure cannot be one.
+    /// Identifies a known mistake. Empty if this failure cannot be one.
     pub(crate) fingerprint: String,
-    /// Where in the run it fails.
+    /// The part of the run that fails.
     pub(crate) case: Case,
-    /// What the answer printed there.
+    /// What the answer printed in that part.
     pub(crate) printed: Printed,
 }
 
 impl Verdict {
     const WORKBOOK: &str = "This is a fault of the workbook, not of your answer.";
 
-    /// True if the workbook is to blame: then neither a hint nor the chapter helps.
+    /// Whether the workbook is at fault, in which case neither a hint nor the chapter helps.
     pub(crate) fn blames_workbook(&self) -> bool {
         self.rule == Verdict::WORKBOOK
     }

@@ -1,6 +1,7 @@
-//! The harness from outside: a tiny lab whose answers go wrong in every way there is, and the screen each one gets.
+//! End-to-end tests of the harness: a tiny lab whose answers fail in every possible way, and the screen for
+//! each.
 //!
-//! The test program is the fake lab itself: with `SCORE_FAKE=kind` it scores that kind of answer, and without it
+//! The test program is also the fake lab. With `SCORE_FAKE=kind` it scores that kind of answer. Otherwise it
 //! starts itself once for each kind.
 
 use std::path::{Path, PathBuf};
@@ -74,7 +75,7 @@ impl Answer for Core {
     }
 }
 
-/// A fault of 9.1 that ends in 9.2.
+/// A bug in 9.1 that calls the unwritten 9.2.
 struct Strays;
 impl Answer for Strays {
     #[expect(clippy::todo, reason = "what a starter holds")]
@@ -153,7 +154,7 @@ impl Answer for Hungry {
     }
 }
 
-/// It panics with hardly any memory left.
+/// Panics with hardly any memory left.
 struct Stuffed;
 impl Answer for Stuffed {
     fn twice(number: u64) -> u64 {
@@ -289,8 +290,8 @@ fn fake(kind: &str) -> ExitCode {
         "design_dives" => task::<DIVES>(),
         _ => None,
     };
-    // `SCORE_FAKE=author INSTA_UPDATE=always cargo test -p score --test verdicts` writes fake/*.snap: only the
-    // reference may.
+    // `SCORE_FAKE=author INSTA_UPDATE=always cargo test -p score --test verdicts` writes fake/*.snap: only
+    // the reference may.
     let package = if kind == "author" { "solution-9" } else { "lab-9" };
     score::main(score::Lab { id: 9, package, catalog: CATALOG, subject, reference: suite::<Right>(), task })
 }
@@ -351,13 +352,13 @@ fn main() -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 
-/// How much memory a fake answer may use.
+/// The memory limit of a fake answer.
 const MEMORY_MB: usize = 64;
 
 fn command(kind: &str) -> Result<Command, Failed> {
     let mut command = Command::new(env::current_exe()?);
     command.env("SCORE_FAKE", kind).env("SCORE_SNAPSHOTS", here().join("fake")).env("NO_COLOR", "1");
-    // Not into `target/score`: the learner's own results are there, and lab 9 is a real one.
+    // Do not write to `target/score`: it has the learner's results, and lab 9 also exists there.
     command.env("SCORE_JSON", Path::new(env!("CARGO_TARGET_TMPDIR")).join("score-of-a-fake.json"));
     command.env("SCORE_MEMORY_MB", MEMORY_MB.to_string()).env_remove("CLICOLOR_FORCE").env_remove("COLUMNS");
     if kind.ends_with("loops") {
@@ -370,7 +371,7 @@ fn here() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")
 }
 
-/// A repository with the fake lab, whose file for 9.2 has this text, and the catalogue of the next lab.
+/// A repository with the fake lab, whose file for 9.2 has this text, and the catalog of the next lab.
 fn repository(answer: &str) -> Result<tempfile::TempDir, Failed> {
     let root = tempfile::tempdir()?;
     for (file, text) in [
@@ -434,7 +435,7 @@ fn screen(name: &str, kind: &str, arguments: &[&str], code: i32) -> Result<(), F
     Ok(())
 }
 
-/// Without what differs from run to run: times, and lines of this file.
+/// Masks what differs between runs: times, and line numbers in this file.
 fn masked(text: &str) -> String {
     let masked = text.lines().map(|line| {
         let line = line.split(" finished in ").next().unwrap_or(line);
@@ -485,7 +486,7 @@ fn json_report() -> Result<(), Failed> {
     Ok(())
 }
 
-/// What `cargo workbook show` reads: why it failed, and the run as it was recorded.
+/// Checks the file that `cargo workbook show` reads: the broken rule and the recorded run.
 fn kept_runs() -> Result<(), Failed> {
     let path = env::temp_dir().join(format!("score-runs-{}.json", std::process::id()));
     command("forgets")?.env("SCORE_RUNS", &path).output()?;

@@ -1,5 +1,5 @@
-//! The score of a lab. The harness writes it to `SCORE_JSON` or `target/score/lab-N.json`, `cargo workbook score --json`
-//! prints it, and `cargo workbook author class` reads it.
+//! The score of a lab. The harness writes it to `SCORE_JSON` or `target/score/lab-N.json`,
+//! `cargo workbook score --json` prints it, and `cargo workbook author class` reads it.
 
 use std::path::Path;
 use std::{fmt, fs};
@@ -11,17 +11,17 @@ use serde::{Deserialize, Serialize};
 pub struct Report {
     /// The chapter's number.
     pub lab: u32,
-    /// The points of the exercises that pass.
+    /// The points earned.
     pub points: u64,
-    /// The points of all exercises.
+    /// The points available.
     pub of: u64,
-    /// In order.
+    /// The exercises' scores, in order.
     #[serde(default)]
     pub exercises: Vec<Score>,
     /// The design task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub task: Option<Design>,
-    /// Added by `score --json`.
+    /// How many of the lab's questions are understood. Added by `score --json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub questions: Option<Tally>,
     /// Why the lab has no score. Usually it does not compile.
@@ -32,46 +32,46 @@ pub struct Report {
 /// The score of one exercise.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Score {
-    /// `0.3`.
+    /// The exercise's ID, such as `0.3`.
     pub id: String,
-    /// A few words.
+    /// The exercise's title, as in its `todo!` line.
     pub title: String,
-    /// All of its points, or none.
+    /// The points earned: all or none.
     pub points: u64,
-    /// What it is worth.
+    /// The points available.
     pub of: u64,
-    /// Whether it passes.
+    /// Whether the exercise passes.
     pub state: State,
-    /// The rule that is broken.
+    /// The rule that was broken.
     pub rule: Option<String>,
-    /// What happened, if it fails.
+    /// What happened, if the exercise fails.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub happened: Option<String>,
     /// The lines that follow `happened`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub details: Option<Vec<String>>,
-    /// None unless it fails in a way that a known mistake could.
+    /// Present only if the failure could be a known mistake.
     #[serde(flatten)]
     pub diagnosis: Option<Diagnosis>,
-    /// Added by `score --json`.
+    /// Whether the exercise is written and understood. Added by `score --json`.
     #[serde(flatten)]
     pub understanding: Option<Understanding>,
 }
 
-/// How an exercise stands.
+/// The state of an exercise.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum State {
-    /// Its run has reached a `todo!()`.
+    /// The run reached a `todo!()`.
     #[default]
     NotStarted,
-    /// It is written, and wrong.
+    /// The answer is written but wrong.
     Failed,
     /// Full points, or all stars.
     Passed,
 }
 
-/// Which mistake a failure is.
+/// Identifies the mistake behind a failure.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Diagnosis {
     /// The first thing that went wrong.
@@ -80,39 +80,39 @@ pub struct Diagnosis {
     pub mistake: Option<String>,
 }
 
-/// An exercise's code and its questions, side by side.
+/// The learner's progress on an exercise's code and on its questions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Understanding {
-    /// The exercise passes.
+    /// Whether the exercise passes.
     pub written: bool,
-    /// All its questions are understood. None if it has no questions.
+    /// Whether all of its questions are understood. `None` if it has no questions.
     pub understood: Option<bool>,
 }
 
-/// How many of some questions are understood.
+/// A count of understood questions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// Those whose last answer was right.
+    /// The number of understood questions.
     pub understood: usize,
-    /// All of them.
+    /// The total number of questions.
     pub of: usize,
 }
 
 /// The score of a design task.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Design {
-    /// `5.9`.
+    /// The task's ID, such as `5.9`.
     pub id: String,
-    /// A few words.
+    /// The task's title.
     pub title: String,
-    /// It passes with all stars.
+    /// A design passes if it earns all stars.
     pub state: State,
-    /// What it has earned.
+    /// The stars earned.
     #[serde(flatten)]
     pub stars: Stars,
 }
 
-/// What a design has earned.
+/// The stars that a design has earned, and its costs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stars {
     /// The promise never breaks.
@@ -121,45 +121,45 @@ pub struct Stars {
     pub live: bool,
     /// No cost is above its limit.
     pub lean: bool,
-    /// What it spends, on average over the storms.
+    /// The design's costs, averaged over the storms.
     #[serde(rename = "spent")]
     pub costs: Vec<Cost>,
 }
 
-/// Something that a design spends.
+/// One measured cost of a design.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cost {
     /// What is counted.
     pub name: String,
-    /// `ms`, or empty.
+    /// The unit: `ms`, or empty for a count.
     pub unit: String,
-    /// What the learner's design spends.
+    /// The cost of the learner's design.
     pub yours: u64,
     /// The limit for a lean design.
     pub most: u64,
-    /// What the reference spends.
+    /// The cost of the reference design.
     pub reference: u64,
 }
 
 impl Report {
-    /// The report of these scores.
+    /// Creates a report and sums up the points.
     pub fn new(lab: u32, exercises: Vec<Score>, task: Option<Design>) -> Report {
         let points = exercises.iter().map(|score| score.points).sum();
         let of = exercises.iter().map(|score| score.of).sum();
         Report { lab, points, of, exercises, task, ..Report::default() }
     }
 
-    /// None if the file is missing, or has no report.
+    /// Reads a report. Returns `None` if the file is missing or invalid.
     pub fn read(path: &Path) -> Option<Report> {
         serde_json::from_str(&fs::read_to_string(path).ok()?).ok()
     }
 
-    /// As it is written and printed.
+    /// The report as JSON with sorted keys.
     pub fn to_json(&self) -> serde_json::Value {
         crate::sorted(self)
     }
 
-    /// This report, with the earlier scores of what was not run this time.
+    /// Adds the earlier scores of the exercises that were not run this time.
     #[must_use]
     pub fn merged(self, earlier: Option<Report>) -> Report {
         let Report { mut exercises, task, .. } = earlier.unwrap_or_default();
@@ -176,17 +176,17 @@ impl Report {
 }
 
 impl Stars {
-    /// The names of the stars, each with whether it is earned.
+    /// Each star, and whether it is earned.
     pub fn named(&self) -> [(&'static str, bool); 3] {
         [("safe", self.safe), ("live", self.live), ("lean", self.lean)]
     }
 
-    /// How many are earned.
+    /// The number of stars earned.
     pub fn count(&self) -> usize {
         self.named().iter().filter(|(_, is_earned)| *is_earned).count()
     }
 
-    /// True if all are earned.
+    /// Whether all stars are earned.
     pub fn all(&self) -> bool {
         self.safe && self.live && self.lean
     }

@@ -1,5 +1,5 @@
-//! The complete run of an exercise that fails. The harness writes it to `SCORE_RUNS`, for `cargo workbook show`, the
-//! proof of the questions, and the player in the book's pages.
+//! The complete run of a failing exercise. The harness writes it to `SCORE_RUNS`. It is read by
+//! `cargo workbook show`, by the proof of the questions, and by the player in the book's pages.
 
 use std::fs;
 use std::path::Path;
@@ -7,26 +7,26 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The file.
+/// The contents of the `SCORE_RUNS` file.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct FailedRun {
-    /// `0.3`.
+    /// The exercise's ID, such as `0.3`.
     pub exercise: String,
-    /// What the scenario shows.
+    /// The title of the scenario.
     pub title: String,
-    /// None in the fixed scenario.
+    /// The seed, or `None` for the fixed scenario.
     pub seed: Option<u64>,
-    /// The rule that broke. Empty if the run only differs from the reference's, or panics.
+    /// The rule that was broken. Empty if the run panicked or only differs from the reference's.
     pub rule: String,
     /// What happened, as one sentence.
     pub happened: String,
-    /// The lines that follow it.
+    /// The lines that follow `happened`.
     pub details: Vec<String>,
     /// The transcript of the learner's run.
     pub yours: Vec<String>,
-    /// That of the reference, if the two must be equal.
+    /// The reference's transcript, if the two runs must be equal.
     pub reference: Option<Vec<String>>,
-    /// The index of the first line in which they differ.
+    /// The index of the first line in which the transcripts differ.
     #[serde(rename = "parting")]
     pub divergence: Option<usize>,
     /// The learner's run as a recorded trace.
@@ -36,12 +36,12 @@ pub struct FailedRun {
 }
 
 impl FailedRun {
-    /// None if the file is missing or empty: no run has failed.
+    /// Reads a run. Returns `None` if the file is missing or empty, which means that no run failed.
     pub fn read(path: &Path) -> Option<FailedRun> {
         serde_json::from_str(&fs::read_to_string(path).ok()?).ok()
     }
 
-    /// As it is written.
+    /// The run as JSON with sorted keys.
     pub fn to_json(&self) -> String {
         crate::sorted(self).to_string()
     }

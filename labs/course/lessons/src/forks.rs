@@ -1,59 +1,60 @@
-//! A fork: the same experiment with a promise and without it, as `cargo book record` stores it for the page.
+//! An experiment's pair of runs, with and without a promise, as `cargo book record` stores it for the page.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-/// Two runs that are alike until one decision. Texts may have `code` in backticks.
+/// Two runs that are identical up to one decision. Texts may have `code` in backticks.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Fork {
     /// What is different without the promise.
     pub change: String,
     /// What happens in both runs before the decision.
     pub shared: Vec<Line>,
-    /// The decision.
+    /// The decision, phrased as a question.
     pub question: String,
     /// The run with the promise.
     pub with: Side,
     /// The run without it.
     pub without: Side,
-    /// Whole runs in which this promise holds although another one is missing, by the id of that other promise.
+    /// Complete runs in which this promise holds while another one is missing, keyed by the other promise's
+    /// ID.
     pub despite: BTreeMap<String, Side>,
 }
 
-/// One of the runs, from the decision on.
+/// One of the two runs, from the decision onward.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Side {
-    /// Its answer to the question.
+    /// This run's answer to the question.
     pub answer: String,
-    /// What happens.
+    /// The events of the run.
     pub lines: Vec<Line>,
-    /// How it ends, as a headline.
+    /// How the run ends, as a headline.
     pub outcome: String,
     /// A letter for each write: acknowledged and `k`ept, acknowledged and `l`ost, `r`efused, `u`nanswered.
     pub writes: String,
-    /// The request for which the page's engine plays this run. An experiment without a scene has none.
+    /// The request that makes the page's engine play this run. `None` if the experiment has no scene.
     pub request: Option<serde_json::Value>,
 }
 
-/// Something that happens, in words for the reader.
+/// An event, described for the reader.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 pub struct Line {
     /// Milliseconds from the start.
     pub at: u64,
     /// One or two sentences.
     pub text: String,
-    /// True if the reader does it.
+    /// Whether the event is the reader's own action.
     pub action: bool,
 }
 
-/// The folder of all forks. `root` is the repository.
+/// The folder with all recorded experiments. `root` is the repository root.
 pub fn folder(root: &Path) -> PathBuf {
     root.join("book/src/forks")
 }
 
-/// The name of a promise's fork, which is also its file's name before `.json`: `ch05-a-majority-of-all`.
+/// The name of a promise's experiment, and its file name without `.json`: `ch05-a-majority-of-all`.
 pub fn name(chapter: u32, promise: &str) -> String {
     format!("ch{chapter:02}-{promise}")
 }

@@ -1,5 +1,6 @@
-//! What each chapter teaches, as data. The files stand beside a chapter's exercises, in `solutions/*/`. The book and
-//! `cargo workbook` read them through this crate, which depends on no node, so that the first page builds fast.
+//! What each chapter teaches, as data. The files stand beside a chapter's exercises, in `solutions/*/`. The
+//! book and `cargo workbook` read them through this crate, which depends on no node, so that the first page
+//! builds fast.
 
 pub mod forks;
 pub mod promises;

@@ -8,23 +8,23 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Promise {
-    /// Its name in addresses and questions, which stays when the words change: `a-majority-of-all`.
+    /// The stable name used in URLs and questions: `a-majority-of-all`.
     pub id: String,
-    /// Its name in the middle of a sentence: "a majority of all".
+    /// The name as it appears in the middle of a sentence: "a majority of all".
     pub name: String,
     /// The rule.
     pub says: String,
-    /// What breaks without it.
+    /// What breaks without the promise.
     pub breaks: String,
-    /// The exercise in which the learner writes it: `5.2`.
+    /// The exercise in which the learner implements it: `5.2`.
     pub exercise: Option<String>,
-    /// The known wrong answers that together take it away: `5.2/half-is-enough`. An operator's habit has none.
+    /// The known mistakes that together remove it: `5.2/half-is-enough`. Empty for an operational practice.
     #[serde(default)]
     pub mistakes: Vec<String>,
-    /// Other known wrong answers that break it. A test report that recognises one of them names this promise.
+    /// Other known mistakes that break it. A verdict that recognises one of them names this promise.
     #[serde(default, rename = "also-broken-by", skip_serializing)]
     pub also_broken_by: Vec<String>,
-    /// The experiment that shows what it is for. `book/tools/experiments` reads and plays it.
+    /// The experiment that shows why it is needed. `book/tools/experiments` reads and runs it.
     #[serde(skip_serializing)]
     pub experiment: Option<toml::Table>,
 }
@@ -37,12 +37,12 @@ struct File {
     promise: Vec<Promise>,
 }
 
-/// The scene that a chapter's experiments share, as the engine takes it. It is empty if they need none.
+/// The scene shared by a chapter's experiments, in the engine's format. Empty if they need none.
 pub fn scene(root: &Path, chapter: u32) -> Result<toml::Table, String> {
     crate::read(root, chapter, "promises.toml").map(|file: File| file.scene)
 }
 
-/// The promises of a chapter, in the order of its table. `root` is the repository.
+/// The promises of a chapter, in the order of its table. `root` is the repository root.
 pub fn load(root: &Path, chapter: u32) -> Result<Vec<Promise>, String> {
     crate::read(root, chapter, "promises.toml").map(|file: File| file.promise)
 }

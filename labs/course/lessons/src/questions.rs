@@ -1,31 +1,32 @@
 //! The questions of a chapter: `solutions/*/questions.toml`.
 //!
-//! A question is a case from an exercise's scenario, in plain words. Its right choice is what the reference does in that
-//! case, and each wrong choice is what a known mistake does. `cargo workbook author mistakes` proves both.
+//! A question is a case from an exercise's scenario, in plain words. Its right choice is what the reference
+//! does in that case, and each wrong choice is what a known mistake does. `cargo workbook author mistakes`
+//! proves both.
 
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-/// A situation, and what may come of it. Texts are plain, except for `code` in backticks.
+/// A situation and its possible outcomes. Texts are plain, except for `code` in backticks.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Question {
-    /// Its name in a reader's progress. It is unique in the book, and stays when the words change.
+    /// The stable key in a reader's progress. It is unique in the book.
     pub id: String,
     /// The exercise that makes this decision: `5.2`.
     pub exercise: String,
-    /// The ids of the chapter's promises that it is about.
+    /// The IDs of the promises that the question is about.
     #[serde(default)]
     pub promises: Vec<String>,
-    /// The section that explains it: `ch05-failing-over.html#who-leads`.
+    /// The section that explains the answer: `ch05-failing-over.html#who-leads`.
     pub section: String,
     /// What the reader is asked.
     pub situation: String,
-    /// For the proof: pieces of the scenario's transcript, in their order. Each result follows the last piece.
+    /// For the proof: excerpts of the scenario's transcript, in order. Each result follows the last excerpt.
     #[serde(skip_serializing)]
     pub case: Vec<String>,
-    /// Two to four, of which exactly one is right.
+    /// Two to four choices, of which exactly one is right.
     #[serde(rename(deserialize = "choice"))]
     pub choices: Vec<Choice>,
 }
@@ -40,13 +41,13 @@ pub struct Choice {
     pub why: String,
     /// The known mistake of the exercise that gives this answer: `half-is-enough`. The right choice has none.
     pub mistake: Option<String>,
-    /// For the proof: this answer in the words of the transcript.
+    /// For the proof: this answer as it appears in the transcript.
     #[serde(skip_serializing)]
     pub result: String,
 }
 
 impl Choice {
-    /// True if the reference gives this answer.
+    /// Whether the reference gives this answer.
     pub fn is_right(&self) -> bool {
         self.mistake.is_none()
     }
@@ -57,14 +58,14 @@ impl Question {
     ///
     /// # Panics
     ///
-    /// If there is none. [`load`] refuses such a question.
+    /// If there is no right choice. [`load`] rejects such a question.
     pub fn answer(&self) -> usize {
         self.choices.iter().position(Choice::is_right).expect("a question has a right choice")
     }
 }
 
-/// The questions of a chapter. `root` is the repository. Choices are sorted by their text, so that their order cannot
-/// tell which one is right.
+/// The questions of a chapter. `root` is the repository root. Choices are sorted by their text, so that their
+/// order does not reveal the right one.
 pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>, String> {
     #[derive(Deserialize)]
     struct File {
@@ -84,7 +85,7 @@ pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>, String> {
     Ok(questions)
 }
 
-/// Sorts by the alphabet, and numbers by their value: 9 comes before 10.
+/// Sorts words alphabetically and numbers by value: 9 comes before 10.
 fn sort_key(text: &str) -> Vec<(String, Option<u64>)> {
     let key = |word: &str| {
         let word = word.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "");

@@ -1,37 +1,39 @@
 //! When a question counts as understood, and when it is asked again.
 //!
-//! `book/src/quiz/review.js` has the same rules for the page. A test in `book/tools/check/tests/proof/quiz.rs` compares the two.
+//! `book/src/quiz/review.js` has the same rules for the page. A test in
+//! `book/tools/check/tests/proof/quiz.rs` compares the two.
 
 use serde::{Deserialize, Serialize};
 
 const HOUR: u64 = 3600;
 
-/// Seconds until a question is due again: after a wrong answer, and after one, two or more right ones in a row.
+/// Seconds until a question is due again: after a wrong answer, and after one, two or more right ones in a
+/// row.
 pub const INTERVALS: [u64; 4] = [HOUR, 24 * HOUR, 7 * 24 * HOUR, 30 * 24 * HOUR];
 
-/// A quiz has at most so many questions.
+/// The maximum number of questions in one quiz.
 pub const ROUND: usize = 10;
 
 /// How a reader has answered one question so far. The default is a question that was never asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Record {
-    /// Right answers in a row that have counted.
+    /// Consecutive right answers that counted.
     pub streak: u32,
-    /// Wrong answers in all.
+    /// The total number of wrong answers.
     pub misses: u32,
-    /// The last answer that counted, in seconds since 1970.
+    /// The time of the last answer that counted, in seconds since the Unix epoch.
     pub at: u64,
 }
 
 /// Which questions a quiz asks first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
-    /// The reader has missed it before, and it is due.
+    /// The question is due, and the reader has answered it wrongly before.
     Hard,
-    /// It was never asked.
+    /// The question was never asked.
     New,
-    /// The reader has never missed it, and it is due.
+    /// The question is due, and the reader has never answered it wrongly.
     Due,
     /// The reader has seen its answer recently.
     Recent,
@@ -43,8 +45,8 @@ impl Record {
         self.streak > 0
     }
 
-    /// The record after one more answer. A right answer counts only if the question is due, because each answer reveals
-    /// the right choice: trying one choice after the other earns nothing.
+    /// The record after one more answer. A right answer counts only if the question is due. Each answer
+    /// reveals the right choice, so trying the choices in turn must earn nothing.
     #[must_use]
     pub fn answered(self, is_right: bool, now: u64) -> Record {
         match (is_right, self.priority(now)) {
@@ -59,7 +61,7 @@ impl Record {
         let interval = INTERVALS[(self.streak as usize).min(INTERVALS.len() - 1)];
         match (self.streak, self.misses) {
             (0, 0) => Priority::New,
-            // An answer from a clock that was years ahead must not block the question for years.
+            // A timestamp from a clock that was years ahead must not block the question for years.
             _ if now.abs_diff(self.at) < interval => Priority::Recent,
             (_, 0) => Priority::Due,
             _ => Priority::Hard,

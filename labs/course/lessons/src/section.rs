@@ -1,16 +1,16 @@
 //! The sections of a chapter, as the book and its questions link to them.
 
-/// A heading and what its link is.
+/// A heading and its link target.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Section {
     /// The text of the heading, as Markdown.
     pub title: String,
-    /// The id that mdBook gives it.
+    /// The ID that mdBook gives the heading.
     pub fragment: String,
 }
 
 impl Section {
-    /// A heading without its `#`. Its id is made from its words, unless `{#id}` at its end gives another.
+    /// Parses a heading without its `#`. The ID is derived from the text, unless the heading ends in `{#id}`.
     pub fn of(heading: &str) -> Section {
         let heading = heading.trim();
         let given = heading.strip_suffix('}').and_then(|rest| rest.rsplit_once(" {#"));
@@ -22,7 +22,8 @@ impl Section {
     }
 }
 
-/// The id that mdBook gives a heading. Should it ever differ, `cargo book check` finds a link that leads nowhere.
+/// The ID that mdBook derives from a heading. If the two ever differ, `cargo book check` reports a broken
+/// link.
 fn fragment(heading: &str) -> String {
     let kept = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
     kept.flat_map(char::to_lowercase).map(|c| if c == ' ' { '-' } else { c }).collect()

@@ -1,5 +1,5 @@
-//! Experiments with real processes: `solutions/*/terminal.toml`. Each shows whether nodes keep one promise, and only
-//! such a promise can be the answer to `cargo workbook riddle`.
+//! Experiments with real processes: `solutions/*/terminal.toml`. Each shows whether the nodes keep one
+//! promise. Only a promise with an experiment can be the answer to `cargo workbook riddle`.
 
 use std::path::Path;
 
@@ -7,24 +7,24 @@ use serde::Deserialize;
 
 const FILE: &str = "terminal.toml";
 
-/// Commands for nodes that have just been started, and how their last output tells the two cases apart.
+/// Commands for freshly started nodes, and the output that shows whether the promise holds.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Experiment {
-    /// The id of the promise.
+    /// The ID of the promise.
     pub promise: String,
-    /// Wrong answers in place of the promise's own, where a terminal cannot show those.
+    /// Mistakes that replace the promise's own, if those have no visible effect in a terminal.
     pub mistakes: Option<Vec<String>>,
     /// The numbers of the nodes that break the promise, if the others must keep it.
     pub nodes: Option<Vec<u16>>,
-    /// The ids of other promises without which this experiment goes wrong, too.
+    /// The IDs of other promises whose absence also makes this experiment fail.
     #[serde(default)]
     pub spoiled_by: Vec<String>,
-    /// Lines for a shell. `{0}` is the port of the first node, `{1}` that of the next.
+    /// Shell commands. `{0}` is the port of the first node, `{1}` that of the second, and so on.
     commands: String,
-    /// What nodes do that keep the promise.
+    /// The outcome if the nodes keep the promise.
     pub with: Outcome,
-    /// What nodes do that break it.
+    /// The outcome if the nodes break it.
     pub without: Outcome,
 }
 
@@ -34,7 +34,7 @@ pub struct Experiment {
 pub struct Outcome {
     /// A sentence for the user.
     pub says: String,
-    /// A part of the last command's output, by which the sentence is tested.
+    /// Part of the last command's output. Tests use it to verify the sentence.
     pub prints: String,
 }
 
@@ -46,7 +46,7 @@ impl Experiment {
     }
 }
 
-/// The experiments of a chapter, which may have none. `root` is the repository.
+/// The experiments of a chapter, which may have none. `root` is the repository root.
 pub fn load(root: &Path, chapter: u32) -> Result<Vec<Experiment>, String> {
     #[derive(Deserialize)]
     struct File {

@@ -1,19 +1,18 @@
-//! A simple reader of Rust source: it knows where code is, and which braces belong together.
+//! A minimal scanner for Rust source: it separates code from strings and comments, and matches braces.
 //!
-//! What a learner saves may not compile, and a real parser would refuse it. This reader only knows strings,
-//! comments and braces.
+//! A learner's file may not compile, so a real parser would reject it.
 
-/// What is code in a source, and what only looks like it.
+/// Where the code is in a source file, as opposed to strings and comments.
 pub struct Code {
-    /// For each line, whether it begins in code. One that begins inside a string or a comment does not.
+    /// For each line, whether it starts in code rather than inside a string or a comment.
     lines: Vec<bool>,
-    /// The braces that are code, by their byte.
+    /// The byte offset of each brace in code, and whether it opens a block.
     braces: Vec<(usize, bool)>,
 }
 
 impl Code {
-    /// Reads a source. Where a string or a comment has no end, everything counts as code: better a wrong line than
-    /// none.
+    /// Scans a source file. If a string or comment is unterminated, all lines count as code, so that no
+    /// marker is hidden.
     pub fn of(text: &str) -> Code {
         let mut code = Code { lines: vec![true], braces: Vec::new() };
         let bytes = text.as_bytes();
@@ -35,12 +34,12 @@ impl Code {
         code
     }
 
-    /// Whether a line, counted from 0, begins in code.
+    /// Whether a line, counted from 0, starts in code.
     pub fn begins(&self, line: usize) -> bool {
         self.lines.get(line).copied().unwrap_or(true)
     }
 
-    /// The first block that opens at or after a byte: what stands between its braces. None if it has no end.
+    /// The contents of the first block that opens at or after byte `from`. `None` if the block is not closed.
     pub fn block(&self, from: usize) -> Option<std::ops::Range<usize>> {
         let mut open = 0usize;
         let mut start = None;
@@ -60,7 +59,7 @@ impl Code {
     }
 }
 
-/// A source without its comments.
+/// Removes all comments from a source file.
 pub fn without_comments(text: &str) -> String {
     let mut out = String::new();
     let mut rest = text;
@@ -75,7 +74,7 @@ pub fn without_comments(text: &str) -> String {
     out
 }
 
-/// Where the string, comment or letter that begins here ends. None: it has no end.
+/// The end of the string, comment or character that starts at `at`. `None` if it is unterminated.
 fn end_of_piece(text: &str, at: usize) -> Option<usize> {
     let rest = &text[at..];
     if rest.starts_with("//") {
@@ -99,7 +98,7 @@ fn end_of_piece(text: &str, at: usize) -> Option<usize> {
     }
 }
 
-/// Comments nest.
+/// The length of a block comment, which may contain nested comments.
 fn end_of_comment(text: &str) -> Option<usize> {
     let bytes = text.as_bytes();
     let (mut depth, mut at) = (0usize, 0);
@@ -114,7 +113,7 @@ fn end_of_comment(text: &str) -> Option<usize> {
     None
 }
 
-/// The length of `r##"` or `br"`, and how many `#` it has.
+/// The length of a raw string's prefix, such as `r##"` or `br"`, and its number of `#`.
 fn raw_string(text: &str) -> Option<(usize, usize)> {
     let prefix = ["r", "br", "cr"].into_iter().find(|prefix| {
         text.strip_prefix(prefix).is_some_and(|rest| rest.trim_start_matches('#').starts_with('"'))
@@ -137,7 +136,7 @@ fn end_of_string(text: &str) -> Option<usize> {
     None
 }
 
-/// `'{'` is a letter, `'a` a lifetime.
+/// The length of a character literal such as `'{'`, or 1 for the quote of a lifetime such as `'a`.
 fn letter_or_lifetime(text: &str) -> usize {
     let mut letters = text.char_indices().skip(1);
     match letters.next() {

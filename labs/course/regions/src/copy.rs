@@ -1,7 +1,8 @@
-//! A copy of a lab's sources in which a switch decides whose answer runs.
+//! A copy of a lab's sources in which a run-time switch selects the body of each region.
 //!
-//! A region with several bodies becomes a `match`. It is written on the lines of the two markers, and each other body
-//! is a file of its own. So no line moves, and the compiler's messages fit the original file.
+//! A region with several bodies becomes a `match`. The `match` replaces the two marker lines, and each
+//! alternative body is a separate file. No line moves, so the compiler's line numbers match the original
+//! file.
 //!
 //! ```text
 //! match crate::chosen::body(7) { 1 => include!("choices/5.2/half-is-enough.rs"), _ => {
@@ -16,20 +17,20 @@ use std::path::{Path, PathBuf};
 use crate::region::{self, Region};
 use crate::{files, seals};
 
-/// The environment variable in which a program finds the names of its choices, with commas between them.
+/// The environment variable that selects choices at run time: a comma-separated list of their names.
 pub const CHOSEN: &str = "HA_MISTAKES";
 
 /// A file of a lab or of its solution.
 pub struct Source {
-    /// From the crate's `src`.
+    /// The path, relative to the crate's `src`.
     pub file: PathBuf,
-    /// Its content.
+    /// The file's contents.
     pub text: String,
     /// The regions of `text`.
     pub regions: Vec<Region>,
 }
 
-/// The sources of the solution in this folder, with a handout's seals opened. The design task is left empty: only its
+/// Reads the sources of a solution, and decodes a handout's seals. The design task is left empty: only its
 /// storm runs it, and it is slow to compile.
 pub fn reference(solution: &Path) -> Result<Vec<Source>, String> {
     let folder = solution.join("src");
@@ -45,10 +46,10 @@ pub fn reference(solution: &Path) -> Result<Vec<Source>, String> {
     files::rust_files(&folder)?.into_iter().map(read).collect()
 }
 
-/// Another body for a region.
+/// An alternative body for a region.
 #[derive(Clone, Debug)]
 pub struct Choice {
-    /// What it is chosen by: `5.2/half-is-enough`.
+    /// The name that selects it: `5.2/half-is-enough`.
     pub name: String,
     /// The [name](Region::name) of its region.
     pub region: String,
@@ -56,37 +57,37 @@ pub struct Choice {
     pub body: String,
 }
 
-/// What runs in a region while none of its choices is chosen.
+/// What runs in a region when none of its choices is selected.
 pub enum Usual {
-    /// The body that is there.
+    /// The existing body.
     Own,
-    /// This statement of one line, and then the body that is there.
+    /// This one-line statement, followed by the existing body.
     After(String),
-    /// This body.
+    /// This body, instead of the existing one.
     StandIn(String),
 }
 
 /// Writes the sources of one crate.
 pub struct Generator {
     folder: PathBuf,
-    /// For each `match` so far, the names of its choices.
+    /// For each `match` written so far, the names of its choices.
     names: Vec<Vec<String>>,
-    /// The choices that the name `redis-7.0` stands for.
+    /// The choices that the name `redis-7.0` selects.
     as_redis: Vec<String>,
 }
 
 impl Generator {
-    /// Everything is written below `folder`.
+    /// Creates a generator that writes below `folder`.
     pub fn new(folder: &Path) -> Generator {
         Generator { folder: folder.to_path_buf(), names: Vec::new(), as_redis: Vec::new() }
     }
 
-    /// Marks these choices as what Redis 7.0 does.
+    /// Marks these choices as the behaviour of Redis 7.0.
     pub fn mark_as_redis(&mut self, choices: &[Choice]) {
         self.as_redis.extend(choices.iter().map(|choice| choice.name.clone()));
     }
 
-    /// Writes a lab as a crate of its own, with the switch in it, to `src`.
+    /// Writes a lab to `src` as a separate crate that includes the switch.
     pub fn write_crate(
         mut self,
         sources: &[Source],
@@ -94,7 +95,7 @@ impl Generator {
         usual: impl FnMut(&Region) -> Usual,
     ) -> Result<(), String> {
         let switch = self.folder.join("chosen.rs");
-        // A learner's crate that needs no switch gets no name that might clash with one of theirs.
+        // Add the module only if it is needed: its name could clash with one of the learner's.
         let module = match choices {
             [] => String::new(),
             _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),
@@ -121,7 +122,7 @@ impl Generator {
         Ok(format!("#[allow(warnings, clippy::all)]\n#[path = {root:?}]\npub mod {name};\n"))
     }
 
-    /// The code of `NAMES`, by which the switch turns names into numbers, and of `AS_REDIS`.
+    /// The definitions of `NAMES`, with which the switch maps names to numbers, and of `AS_REDIS`.
     pub fn table(&self) -> String {
         let rows: String = self.names.iter().map(|names| format!("    &{names:?},\n")).collect();
         let (count, as_redis) = (self.names.len(), &self.as_redis);
@@ -153,7 +154,7 @@ impl Generator {
         Ok(())
     }
 
-    /// Changes the `lines` of a region, which begin and end with its markers.
+    /// Rewrites the `lines` of a region, including its two markers.
     fn rewrite(
         &mut self,
         lines: &mut [String],
@@ -198,7 +199,7 @@ impl Generator {
     }
 }
 
-/// The name of the choice whose body is in this file of a copy.
+/// The name of the choice whose body is stored in this file of a copy.
 pub fn choice_in(file: &Path) -> Option<String> {
     Some(files::slashes(file).rsplit_once("choices/")?.1.strip_suffix(".rs")?.to_string())
 }

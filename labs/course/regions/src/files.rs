@@ -1,14 +1,14 @@
-//! Files and folders, with errors that name them.
+//! File operations whose errors include the path.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Reads a file; the error names it.
+/// Reads a text file.
 pub fn read(path: &Path) -> Result<String, String> {
     fs::read_to_string(path).map_err(|error| format!("cannot read {}: {error}", path.display()))
 }
 
-/// Writes a file and the directories above it; the error names it.
+/// Writes a text file, and creates its parent directories.
 pub fn write(path: &Path, text: &str) -> Result<(), String> {
     let complain = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
     if let Some(parent) = path.parent() {
@@ -17,7 +17,7 @@ pub fn write(path: &Path, text: &str) -> Result<(), String> {
     fs::write(path, text).map_err(complain)
 }
 
-/// What is in a directory, by name.
+/// The entries of a directory, sorted by name.
 pub fn sorted_entries(directory: &Path) -> Result<Vec<PathBuf>, String> {
     let complain = |error| format!("cannot read {}: {error}", directory.display());
     let entries = fs::read_dir(directory).map_err(complain)?;
@@ -29,7 +29,7 @@ pub fn sorted_entries(directory: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(paths)
 }
 
-/// All `.rs` files below a directory, relative to it, by name.
+/// All `.rs` files below a directory, as sorted relative paths.
 pub fn rust_files(directory: &Path) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
     let mut left = vec![directory.to_path_buf()];
@@ -48,12 +48,12 @@ pub fn rust_files(directory: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(found)
 }
 
-/// With forward slashes on every system, for messages and generated files.
+/// Formats a path with forward slashes on every system, for messages and generated files.
 pub fn slashes(path: &Path) -> String {
     path.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
 }
 
-/// Leaves a file alone that holds the text already: what cargo has built of it is still good.
+/// Writes a file only if its contents differ, so that cargo does not rebuild needlessly.
 pub fn write_if_changed(path: &Path, text: &str) -> Result<(), String> {
     if fs::read_to_string(path).is_ok_and(|old| old == text) { Ok(()) } else { write(path, text) }
 }

@@ -18,7 +18,8 @@ pub struct Mistake {
     /// The label of the region, if the exercise has several.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
-    /// Rust code that replaces the region; to write nothing is a mistake, too. A handout has it sealed, or not at all.
+    /// Rust code that replaces the region; to write nothing is a mistake, too. A handout has it sealed, or
+    /// not at all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
 }

@@ -8,8 +8,8 @@
 //! }
 //! ```
 //!
-//! The label is needed only if an exercise has several regions. The markers stay in the starter, so that a region
-//! can be reset, shown and compared there, too.
+//! The label is needed only if an exercise has several regions. The markers stay in the starter, so that a
+//! region can be reset, shown and compared there, too.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -19,20 +19,20 @@ use crate::code::Code;
 /// One region of a file. Lines count from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Region {
-    /// The exercise: `0.3`.
+    /// The exercise's ID, such as `0.3`.
     pub id: String,
-    /// Tells the regions of one exercise apart.
+    /// Distinguishes the regions of one exercise.
     pub label: Option<String>,
     /// The line of the opening marker.
     pub open: usize,
     /// The line of the closing marker.
     pub close: usize,
-    /// What the opening marker is indented by.
+    /// The indentation of the opening marker.
     pub indent: String,
 }
 
 impl Region {
-    /// `0.3 bulk_length`, as in the marker.
+    /// The name in the opening marker: `0.3 bulk_length`.
     pub fn name(&self) -> String {
         match &self.label {
             Some(label) => format!("{} {label}", self.id),
@@ -46,7 +46,7 @@ impl Region {
     }
 }
 
-/// A line that opens or closes a region, as far as it can be read.
+/// A line that opens or closes a region.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Marker {
     /// `// <exercise 0.3 label>`, with the name of the region.
@@ -55,7 +55,7 @@ pub enum Marker {
     Close,
 }
 
-/// Reads a line as a marker. [`parse`] says what is wrong with one that only looks like it.
+/// Reads a line as a marker, tolerating malformed ones. [`parse`] reports those as errors.
 pub fn marker(line: &str) -> Option<Marker> {
     let comment = line.trim().strip_prefix("//")?.trim();
     if comment.starts_with("</exercise") {
@@ -66,7 +66,7 @@ pub fn marker(line: &str) -> Option<Marker> {
     Some(Marker::Open(words.join(" ")))
 }
 
-/// Finds the regions of a file. Errors name `file:line`.
+/// Finds the regions of a file. `file` is only used in errors.
 pub fn parse(file: &Path, text: &str) -> Result<Vec<Region>, String> {
     let mut regions: Vec<Region> = Vec::new();
     let mut pending: Option<Region> = None;
@@ -124,13 +124,13 @@ pub fn parse(file: &Path, text: &str) -> Result<Vec<Region>, String> {
     }
 }
 
-/// `0.3`, `10.12`.
+/// Whether the text is an exercise ID, such as `0.3` or `10.12`.
 pub fn is_id(text: &str) -> bool {
     let number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     text.split_once('.').is_some_and(|(lab, exercise)| number(lab) && number(exercise))
 }
 
-/// The text with the body of each region replaced. `body` gives the new lines, indented; None keeps the old ones.
+/// Replaces the body of each region. `body` returns the new, indented lines, or `None` to keep the old ones.
 pub fn replace(text: &str, regions: &[Region], mut body: impl FnMut(&Region) -> Option<String>) -> String {
     let lines: Vec<&str> = text.lines().collect();
     let mut out = String::with_capacity(text.len());
@@ -152,7 +152,7 @@ pub fn replace(text: &str, regions: &[Region], mut body: impl FnMut(&Region) -> 
     out
 }
 
-/// Moves a block of lines so that its least indented line stands at `indent`.
+/// Shifts a block of lines so that its least indented line starts at `indent`.
 pub fn reindent(block: &str, indent: &str) -> String {
     let lines: Vec<&str> = block.trim_matches('\n').lines().collect();
     let least =

@@ -1,20 +1,20 @@
-//! The bodies of a handout, which a macro opens while they are compiled.
+//! Sealed bodies in a handout, which a macro decodes at compile time.
 
 #[path = "../../../workbook/seal/src/code.rs"]
 mod code;
 
 const OPENS: &str = "seal::open!(";
-/// What stands outside every function: types and their methods.
+/// The macro for a region outside any function, which holds types and their methods.
 const OPENS_ITEMS: &str = "seal::items!(";
 
-/// A body as a handout holds it, indented.
+/// Seals a body and indents it.
 pub fn sealed(body: &str, indent: &str) -> String {
     let lines: String = code::close(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
     let (opens, closes) = if indent.is_empty() { (OPENS_ITEMS, ");") } else { (OPENS, ")") };
     format!("{indent}{opens}\n{indent}    \"\n{lines}{indent}    \"\n{indent}{closes}\n")
 }
 
-/// The body behind a seal; one that is not sealed is what it is.
+/// Decodes a sealed body. A body that is not sealed is returned unchanged.
 pub fn unsealed(body: &str) -> Result<String, String> {
     let body_of = |opens, closes| body.trim().strip_prefix(opens)?.strip_suffix(closes);
     let digits = body_of(OPENS, ")").or_else(|| body_of(OPENS_ITEMS, ");"));
@@ -24,7 +24,7 @@ pub fn unsealed(body: &str) -> Result<String, String> {
     }
 }
 
-/// The checksum by which a handout knows its key.
+/// The checksum of a handout's key.
 pub fn sum(word: &str) -> String {
     format!("{:016x}", code::sum(word.trim().as_bytes()))
 }

@@ -1,8 +1,8 @@
-//! What `cargo workbook` runs first. It is compiled in a second, so that a reader soon knows what happens.
+//! The entry point of `cargo workbook`. It compiles in a second, so that the user gets feedback quickly.
 //!
-//! It builds `workbook`, where that is missing or older than its sources, and hands over to it. For `start`, the same
-//! call of cargo also builds the press, which draws the book: so no processor is idle, and the first page comes sooner.
-//! Until then the reader has a preview of the introduction.
+//! It builds `workbook` if that is missing or out of date, and then runs it. For `start`, the same cargo call
+//! also builds the `book` program, which keeps all cores busy and delivers the first page sooner. Meanwhile
+//! the reader gets a preview of the introduction.
 
 mod fresh;
 
@@ -30,12 +30,12 @@ fn run(arguments: &[OsString]) -> Result<ExitCode, String> {
     outlive_ctrl_c()?;
     let here =
         env::current_exe().map_err(|error| format!("this program does not know where it is: {error}"))?;
-    // Cargo puts all programs in the same folder, whatever that is.
+    // Cargo puts all binaries in the same folder.
     let program = |name: &str| here.with_file_name(format!("{name}{}", env::consts::EXE_SUFFIX));
     let with_book = arguments.first().is_some_and(|first| first == "start");
     if with_book && !program("book").exists() {
         eprintln!("\n  The book is not built yet. A preview comes first, in a few seconds.");
-        // The preview says itself what goes wrong, and the book does not need it.
+        // The preview reports its own errors, and the book does not depend on it.
         let _ = cargo("run").args(["--package", "preview"]).status();
     }
     let workbook = program("workbook");
@@ -57,49 +57,49 @@ fn build(with_book: bool) -> io::Result<ExitStatus> {
     cargo("build").args(WORKBOOK).args(if with_book { &BOOK[..] } else { &[] }).status()
 }
 
-/// Cargo shows how far it is. Standard output stays free for what the command itself prints.
+/// A cargo command with a progress bar. Standard output is left to `workbook`.
 fn cargo(task: &str) -> Command {
     let mut cargo = Command::new(env::var_os("CARGO").as_deref().unwrap_or(OsStr::new("cargo")));
     cargo.args([task, "--quiet", "--profile", "reader"]);
-    // What somebody types or sends meanwhile is meant for `workbook`.
+    // Input that arrives during the build is meant for `workbook`.
     cargo.stdin(Stdio::null());
     cargo.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "60");
     cargo
 }
 
-/// `workbook` takes the place of this program, with its process, its terminal and its signals.
+/// Replaces this process with `workbook`, which inherits the terminal and signals.
 #[cfg(unix)]
 fn hand_over(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
     use std::os::unix::process::CommandExt;
     Err(Command::new(workbook).args(arguments).exec())
 }
 
-/// Elsewhere a program cannot take another's place: this one waits, and ends as `workbook` has ended.
+/// Without `exec`, waits for `workbook` and passes on its exit code.
 #[cfg(not(unix))]
 fn hand_over(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
     Command::new(workbook).args(arguments).status().map(code)
 }
 
-/// Ctrl-C reaches all programs of a terminal. On Unix, it may end this one, which is only there while cargo builds.
+/// On Unix, Ctrl-C may end this program, which only runs while cargo builds.
 #[cfg(unix)]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on Windows")]
 fn outlive_ctrl_c() -> Result<(), String> {
     Ok(())
 }
 
-/// Ctrl-C reaches all programs of a terminal. This one waits until `workbook` has stopped its nodes.
+/// Ignores Ctrl-C, which reaches all programs of a terminal, so that `workbook` can stop its nodes first.
 #[cfg(not(unix))]
 fn outlive_ctrl_c() -> Result<(), String> {
     ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}"))
 }
 
 fn code(status: ExitStatus) -> ExitCode {
-    // A program that a signal has ended has no code.
+    // A process that was killed by a signal has no exit code.
     status.code().and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from)
 }
 
 #[cfg(test)]
-// Elsewhere a difference costs time, and nothing else.
+// On other systems a difference only costs build time.
 #[cfg(target_os = "linux")]
 mod tests {
     use std::collections::BTreeSet;
@@ -118,7 +118,7 @@ mod tests {
         lines.lines().map(|line| line.trim_end_matches(" (*)").trim_end().to_string()).collect()
     }
 
-    /// Otherwise cargo would build a crate again for the next command, and with it all that stands on it.
+    /// Otherwise cargo would rebuild the crate, and all its dependents, for the next command.
     #[test]
     fn a_crate_has_the_same_features_whatever_is_built() {
         let together = crates(&[&WORKBOOK[..], &BOOK].concat());

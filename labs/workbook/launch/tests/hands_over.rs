@@ -1,4 +1,4 @@
-//! The program between stand-ins for cargo and for `workbook`.
+//! Tests `launch` with fake versions of cargo and `workbook`.
 #![cfg(unix)]
 
 use std::fs;
@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use tempfile::TempDir;
 
-/// Notes how it was called, and builds a `workbook` that shows what arrives, from one source and a file that it makes.
+/// A fake cargo. It logs its arguments, and builds a `workbook` that echoes its arguments and input.
 const CARGO: &str = r#"
 echo "$*" >> cargo.log
 [ -e broken ] && { echo "error: broken" >&2; exit 101; }
@@ -20,7 +20,8 @@ touch bin/made.rs
 echo "$PWD/bin/workbook: $PWD/bin/made.rs $PWD/my\\ source.rs" > bin/workbook.d
 "#;
 
-/// Seconds since 1970, long before every build and long after it: what a file system's clock can tell apart is then no matter.
+/// Unix times long before and long after any build, so that the file system's time resolution does not
+/// matter.
 const BEFORE: u64 = 1_000_000_000;
 const AFTER: u64 = 2_100_000_000;
 
@@ -30,7 +31,7 @@ impl Room {
     fn new() -> Room {
         let room = Room(tempfile::tempdir().expect("a folder"));
         fs::create_dir(room.path("bin")).expect("a folder");
-        // Files that are run are written by children: else a child of another test may still have them open.
+        // Child processes write the executables. Otherwise another test's child could still have them open.
         let launch = env!("CARGO_BIN_EXE_launch");
         let copied = Command::new("cp").arg(launch).arg(room.path("bin/launch")).status();
         assert!(copied.expect("cp is there").success());
@@ -60,7 +61,7 @@ impl Room {
             .stderr(Stdio::piped())
             .spawn()
             .expect("it starts");
-        // Where nobody reads, this fails, and the test sees it by the output.
+        // The write fails if `launch` does not read its input. The test then detects that from the output.
         let _ = launch.stdin.take().expect("a pipe").write_all(input.as_bytes());
         launch.wait_with_output().expect("it ends")
     }

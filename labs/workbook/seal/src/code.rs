@@ -1,15 +1,14 @@
-//! The code of a seal: text to hexadecimal digits and back.
+//! The encoding of a seal: text to hexadecimal digits and back.
 //!
-//! A seal only prevents that somebody reads or finds an answer by accident. It is not secret: everything that opens
-//! it is in the same repository, because the compiler needs it. An opened seal gives back exactly the text that was
-//! sealed, or an error.
+//! A seal only prevents reading or finding an answer by accident. It is not secret: the compiler needs the
+//! decoder, so it is in the same repository. Decoding returns exactly the original text, or an error.
 
-/// Digits on one line.
+/// Digits per line.
 const WIDTH: usize = 96;
-/// Bytes of the sum at the end.
+/// The length in bytes of the trailing checksum.
 const SUM: usize = 8;
 
-/// The text as lines of hexadecimal digits.
+/// Encodes the text as lines of hexadecimal digits.
 #[allow(dead_code, reason = "the macro only opens; `cargo workbook` closes too")]
 pub(crate) fn close(text: &str) -> Vec<String> {
     let bytes = text.bytes().chain(sum(text.as_bytes()).to_be_bytes());
@@ -17,7 +16,7 @@ pub(crate) fn close(text: &str) -> Vec<String> {
     digits.as_bytes().chunks(WIDTH).map(|line| String::from_utf8_lossy(line).into_owned()).collect()
 }
 
-/// The text behind hexadecimal digits; spaces and line ends between them do not count.
+/// Decodes hexadecimal digits, ignoring white space.
 pub(crate) fn open(digits: &str) -> Result<String, String> {
     let digits: Vec<u32> = digits
         .chars()
@@ -35,11 +34,11 @@ pub(crate) fn open(digits: &str) -> Result<String, String> {
     String::from_utf8(bytes).map_err(|_| broken())
 }
 
-/// Exclusive or with a sequence that begins at the same place each time: twice is as good as not at all.
+/// XORs the bytes with a fixed key stream. Applying it twice restores them.
 fn veiled(bytes: impl Iterator<Item = u8>) -> impl Iterator<Item = u8> {
     let mut state: u64 = 0x5ea1_ed00_0000_0001;
     bytes.map(move |byte| {
-        // SplitMix64, of which one byte is enough.
+        // SplitMix64, using one byte of each output.
         state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         byte ^ (mixed >> 56) as u8

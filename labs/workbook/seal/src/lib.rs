@@ -1,15 +1,16 @@
-//! `seal::open!("…")`: in a handout, this replaces the answers that the full repository has.
+//! `seal::open!("…")`: the macro that replaces the reference answers in a handout.
 //!
 //! A handout is a copy of the workbook for a class (`cargo workbook author handout`). It needs the reference
-//! answers, because scores compare the learner's code with them, and the nodes run them. But nobody should read
-//! them by accident. So each body between `// <exercise N.M>` and `// </exercise>` is a seal, and this macro opens
-//! it while the crate is compiled. That is a curtain, not a lock: anyone who wants to look behind it can.
+//! answers, because scores compare the learner's code with them, and the nodes run them. But nobody should
+//! read them by accident. So each body between `// <exercise N.M>` and `// </exercise>` is a seal, and this
+//! macro opens it while the crate is compiled. That is a curtain, not a lock: anyone who wants to look behind
+//! it can.
 
 mod code;
 
 use proc_macro::{Delimiter, Group, TokenStream, TokenTree};
 
-/// The body behind a seal, as a block.
+/// Expands to the sealed body, as a block.
 #[proc_macro]
 pub fn open(input: TokenStream) -> TokenStream {
     match opened(input) {
@@ -18,14 +19,13 @@ pub fn open(input: TokenStream) -> TokenStream {
     }
 }
 
-/// The types and functions behind a seal.
+/// Expands to the sealed types and functions.
 #[proc_macro]
 pub fn items(input: TokenStream) -> TokenStream {
     opened(input).unwrap_or_else(|complaint| refused(&complaint, ";"))
 }
 
 fn refused(complaint: &str, end: &str) -> TokenStream {
-    // The text of a seal has no quotes in it, nor has what we say of it.
     format!("::core::compile_error!(\"{}\"){end}", complaint.escape_debug()).parse().unwrap_or_default()
 }
 

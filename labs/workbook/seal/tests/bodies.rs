@@ -1,6 +1,7 @@
-//! What a body may hold, it may hold in a seal: returns, `?`, helpers, captured names, `self`, and nothing at all.
+//! A sealed body supports all that a plain one does: `return`, `?`, helpers, captured names, `self`, or no
+//! code.
 //!
-//! Each seal below holds the body that the comment above it shows; see `code.rs` beside the macro.
+//! Each seal below encodes the body in the comment above it. See `code.rs` for the encoding.
 
 #![expect(
     clippy::semicolon_if_nothing_returned,

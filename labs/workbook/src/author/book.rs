@@ -1,19 +1,19 @@
-//! What the book says of each exercise: its box in the chapter, and its minutes.
+//! Checks that the book agrees with each exercise: its box in the chapter, and its time estimate.
 
 use crate::author::check::Complaints;
 use crate::exercises::Exercise;
 use crate::repo::{self, Repo};
 
-/// How long exercises take, for the times at the head of a chapter.
+/// The time estimates of the exercises, from which each chapter's total is calculated.
 const TIMES: &str = "book/src/times.toml";
 
-/// The minutes that the book counts for each exercise.
+/// The estimated minutes for each exercise.
 pub(super) fn minutes(repo: &Repo) -> Result<toml::Table, String> {
     let times: toml::Table = repo::read_toml(&repo.path(TIMES))?;
     Ok(times.get("exercises").and_then(|exercises| exercises.as_table()).cloned().unwrap_or_default())
 }
 
-/// Compares the book with what an exercise declares. A design task has no box: its section is its own.
+/// Compares the book with an exercise's declaration. A design task has a section instead of a box.
 pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, complaints: &mut Complaints) {
     if !minutes.contains_key(&exercise.id) {
         complaints.push(format!("{TIMES}: exercise {} has no minutes", exercise.id));

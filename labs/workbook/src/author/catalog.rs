@@ -1,4 +1,4 @@
-//! Makes `tests/lab-N/catalog.json` from the declared exercises.
+//! Generates `tests/lab-N/catalog.json` from the declared exercises.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use formats::catalog::{self, Catalog, Mistake, Promise};
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Lab, Repo};
 
-/// The promises that the wrong answers of a lab break, by the names of these. A promise may be another chapter's.
+/// Maps each known mistake of a lab to the promise that it breaks, which may belong to another chapter.
 fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<String, Promise>, String> {
     let mut broken = BTreeMap::new();
     for chapter in repo.labs.iter().filter(|lab| repo.path(&lab.solution).join("promises.toml").is_file()) {
@@ -34,14 +34,14 @@ fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<S
     Ok(broken)
 }
 
-/// The recorded fingerprint of a mistake, or nothing.
+/// The recorded fingerprint of a mistake, or an empty string.
 pub(crate) fn fingerprint<'a>(catalog: &'a Catalog, id: &str, mistake: &str) -> &'a str {
     let known =
         catalog.exercise(id).and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
     known.map_or("", |known| &known.fingerprint)
 }
 
-/// Reads what is there; a missing file is an empty catalogue.
+/// Reads a lab's catalog. A missing file counts as empty.
 pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog, String> {
     let path = repo.path(lab.suite()).join("catalog.json");
     if !path.exists() {
@@ -50,7 +50,7 @@ pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog, String> {
     Catalog::parse(&repo::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// What the file should hold: everything from the exercises, and what is recorded.
+/// The expected contents of the catalog: the declarations, plus the dependencies and fingerprints on record.
 pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String, String> {
     let old = read(repo, lab)?;
     text_with(
@@ -61,7 +61,7 @@ pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String, String> {
     )
 }
 
-/// The same with records from elsewhere.
+/// Like [`text`], with dependencies and fingerprints supplied by the caller.
 pub(crate) fn text_with(
     repo: &Repo,
     lab: &Lab,

@@ -10,11 +10,11 @@ use crate::handout::Handout;
 use crate::repo::{self, Lab, Repo};
 use crate::{scoring, source};
 
-/// What is wrong, a sentence each.
+/// The problems found, one sentence each.
 pub(super) type Complaints = Vec<String>;
 
-/// Prints every complaint; true if there is none. What can be read in the files comes first, and nothing is built while
-/// something is wrong there, or if only that is wanted.
+/// Prints all problems, and returns true if there are none. The files are checked first. The labs are built
+/// only if that finds nothing and `only_files` is false.
 pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
     let mut complaints = Complaints::new();
     let with_code = Handout::load(repo)?.is_none();
@@ -48,11 +48,11 @@ pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
     Ok(complaints.is_empty())
 }
 
-/// What is on the disk equals what would be generated.
+/// Checks that the generated files are up to date.
 fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), String> {
     for (path, expected) in generate::files(repo, lab)? {
         let shown = repo::slashes(&path);
-        // Other line ends are no difference.
+        // `source::read` normalises line endings.
         match source::read(&repo.path(&path)) {
             Err(_) => complaints.push(format!("{shown} is missing; run `cargo workbook author generate`")),
             Ok(found) => {
@@ -71,7 +71,7 @@ fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), 
     Ok(())
 }
 
-/// The first line (from 1) in which two texts differ, with both lines.
+/// The number (from 1) of the first line in which two texts differ, and both versions of it.
 fn first_difference<'a>(found: &'a str, expected: &'a str) -> Option<(usize, &'a str, &'a str)> {
     let lines = |text| str::split(text, '\n').chain(["(end of file)"]);
     let (number, (found, expected)) =
@@ -79,7 +79,7 @@ fn first_difference<'a>(found: &'a str, expected: &'a str) -> Option<(usize, &'a
     Some((number, found, expected))
 }
 
-/// Everything that a learner will see is there.
+/// Checks that each exercise declares everything that a learner will see.
 fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, complaints: &mut Complaints) {
     if exercises.is_empty() {
         complaints.push(format!("lab {} has no exercises", lab.id));
@@ -129,7 +129,7 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, complaints: &mut
     }
 }
 
-/// A design task has neither points nor mistakes to declare.
+/// Checks the declaration of a design task, which has neither points nor mistakes.
 fn declared_task(task: &Exercise, lab: &Lab, complaints: &mut Complaints) {
     let texts = [&task.title, &task.chapter, &task.rule];
     if texts.iter().any(|text| text.trim().is_empty()) || task.hints.len() != 3 || task.points != 0 {

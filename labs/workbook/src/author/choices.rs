@@ -1,5 +1,5 @@
-//! A lab's suite with a [copy](regions::copy) of the solution, in which each region is a choice between several bodies:
-//! `author mistakes` and `author mutants` build it once and run it once for each of them.
+//! Builds a lab's suite against a [copy](regions::copy) of the solution in which each region has several
+//! bodies. `author mistakes` and `author mutants` build it once, and run it once per choice.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -19,17 +19,18 @@ use crate::nodes::building;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::cargo;
 
-/// Runs the suite with one choice after the other.
+/// Runs the built suite with different choices.
 pub(crate) struct Runner {
     pub(crate) program: PathBuf,
     pub(crate) crate_dir: PathBuf,
     pub(crate) snapshots: PathBuf,
-    /// How long a scenario may take, if `SCORE_TIMEOUT_MS` does not say.
+    /// The time limit of a scenario, unless `SCORE_TIMEOUT_MS` is set.
     pub(crate) timeout_ms: &'static str,
 }
 
 impl Runner {
-    /// Runs the suite as the solution stands. Returns the score report, and which exercise comes through whose region.
+    /// Runs the suite on the unchanged solution. Returns the report, and pairs of an exercise and an exercise
+    /// whose region it executed.
     pub(crate) fn run_as_it_is(
         &self,
         exercises: &[Exercise],
@@ -45,7 +46,7 @@ impl Runner {
         Ok((report, reached))
     }
 
-    /// Runs the suite with a choice, without some exercises, and returns the score report.
+    /// Runs the suite with one choice, skipping the exercises in `without`, and returns the report.
     pub(crate) fn run_with<'a>(
         &self,
         choice: &str,
@@ -67,7 +68,7 @@ impl Runner {
         Ok(status.map_err(|error| format!("cannot run {}: {error}", self.program.display()))?.success())
     }
 
-    /// The file with the run in which the last choice failed.
+    /// The file that holds the failing run of the last choice.
     pub(crate) fn failed_run(&self) -> PathBuf {
         self.report().with_file_name("failed-run.json")
     }
@@ -94,8 +95,7 @@ impl Runner {
     }
 }
 
-/// The statement with which a body leaves a mark in the directory `SCORE_REACHED`, the first time that the scored
-/// exercise comes to it.
+/// A statement that creates a marker file the first time the scored exercise executes a body.
 fn mark(exercise: &str) -> String {
     format!(
         "{{ static FIRST: ::std::sync::Once = ::std::sync::Once::new(); FIRST.call_once(|| \
@@ -104,15 +104,15 @@ fn mark(exercise: &str) -> String {
     )
 }
 
-/// An error that the compiler has found.
+/// A compiler error.
 pub(crate) struct CompileError {
-    /// As it would stand on a screen.
+    /// The message as the compiler renders it.
     pub(crate) text: String,
-    /// The choice in whose body it is.
+    /// The choice whose body caused the error.
     pub(crate) choice: Option<String>,
 }
 
-/// Builds the suite with these choices, or returns what the compiler has to say.
+/// Builds the suite with these choices, or returns the compiler's errors.
 pub(crate) fn build(
     repo: &Repo,
     lab: &Lab,

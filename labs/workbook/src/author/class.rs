@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::{exercises, repo, source};
 
-/// The file of a learner: several labs, or one.
+/// A learner's score file, with several labs or one.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum File {
@@ -21,7 +21,7 @@ struct Learner {
     labs: BTreeMap<u32, Report>,
 }
 
-/// Reads the files, also those of a folder, and prints the table. A file that is no score is left out, and named.
+/// Reads the named files and folders, and prints the table. Invalid files are skipped with a warning.
 pub(crate) fn class(named: &[PathBuf], csv: bool) -> Result<(), String> {
     let mut files = Vec::new();
     for path in named {
@@ -95,12 +95,12 @@ fn mistake(score: &Score) -> Option<&str> {
     score.diagnosis.as_ref()?.mistake.as_deref()
 }
 
-/// None if the exercise has no questions, or the score is from a release without them.
+/// `None` if the exercise has no questions, or the score comes from a release without questions.
 fn is_understood(score: &Score) -> Option<bool> {
     score.understanding?.understood
 }
 
-/// Learners by labs, then where the class is stuck.
+/// The points of each learner in each lab, followed by the other tables.
 fn tables(learners: &[Learner]) -> Vec<String> {
     let mut labs: BTreeMap<u32, u64> = BTreeMap::new();
     for report in learners.iter().flat_map(|learner| learner.labs.values()) {
@@ -163,7 +163,7 @@ fn understood(learners: &[Learner], labs: &[u32], width: usize) -> Vec<String> {
     lines
 }
 
-/// The exercises that pass while some of their questions are open, with the learners.
+/// The exercises that learners pass without having understood all of their questions.
 fn only_written(learners: &[Learner]) -> Vec<String> {
     let mut open: BTreeMap<(u32, u32), String> = BTreeMap::new();
     for learner in learners {
@@ -180,7 +180,7 @@ fn only_written(learners: &[Learner]) -> Vec<String> {
     heading.into_iter().chain(open.into_values()).collect()
 }
 
-/// The design tasks that somebody has begun, with the stars of each learner.
+/// The design tasks in which a learner has earned stars, with each learner's stars.
 fn designs(learners: &[Learner]) -> Vec<String> {
     let mut tasks: BTreeMap<(u32, u32), (&Design, Vec<String>)> = BTreeMap::new();
     for learner in learners {
@@ -200,7 +200,7 @@ fn designs(learners: &[Learner]) -> Vec<String> {
     lines
 }
 
-/// The exercises that somebody tries and does not pass, with the known mistakes that they make.
+/// The exercises that learners have tried and failed, with their known mistakes.
 fn stuck(learners: &[Learner]) -> Vec<String> {
     let mut tries: BTreeMap<(u32, u32), Vec<&Score>> = BTreeMap::new();
     for exercise in learners.iter().flat_map(Learner::exercises).filter(|one| one.state != State::NotStarted)
@@ -231,7 +231,7 @@ fn stuck(learners: &[Learner]) -> Vec<String> {
     lines
 }
 
-/// One line for each learner and exercise.
+/// CSV with one line for each learner and exercise.
 fn rows(learners: &[Learner]) -> Vec<String> {
     let mut lines = vec!["learner,lab,exercise,state,points,of,mistake,stars,understood".to_string()];
     for learner in learners {
@@ -254,7 +254,7 @@ fn rows(learners: &[Learner]) -> Vec<String> {
     lines
 }
 
-/// A file's name may hold anything.
+/// Quotes a CSV field. Learners' names come from file names, which may contain any character.
 fn quoted(text: &str) -> String {
     match text.contains(['"', ',', '\n', '\r']) {
         true => format!("\"{}\"", text.replace('"', "\"\"")),

@@ -1,6 +1,7 @@
 //! Checks that a lab passes with only its core written, and fails as soon as one extra is wrong.
 //!
-//! It shares the build of `author mistakes`: there, the starter's `todo!` is one more choice for each extra's regions.
+//! It shares the build of `author mistakes`: there, the starter's `todo!` is one more choice for each extra's
+//! regions.
 
 use regions::copy::{Choice, Source};
 
@@ -19,7 +20,7 @@ pub(super) fn choices(exercises: &[Exercise], sources: &[Source]) -> Vec<Choice>
     unwritten.collect()
 }
 
-/// Runs the suite with these `unwritten` choices. Returns what was tried, and whether it ended as it should.
+/// Runs the suite with the `unwritten` choices. Returns a description of each check, and whether it held.
 pub(super) fn check(
     runner: &Runner,
     exercises: &[Exercise],

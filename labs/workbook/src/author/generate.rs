@@ -1,4 +1,4 @@
-//! Starters, shims and catalogues: everything that is made from the solutions.
+//! Generates starters, shims and catalogs from the solutions.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,7 +10,7 @@ use crate::exercises::{self, Exercise};
 use crate::repo::{self, Lab, Repo};
 use crate::{region, source};
 
-/// Files by their path from the root, with what they should hold.
+/// File contents, keyed by path relative to the repository root.
 pub(crate) type Files = BTreeMap<PathBuf, String>;
 
 /// `cargo workbook author generate`.
@@ -50,7 +50,7 @@ pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files, String> {
     Ok(files)
 }
 
-/// Sources in a lab that no source of the solution gives rise to.
+/// Source files in a lab that have no counterpart in the solution.
 pub(crate) fn left_over(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>, String> {
     let wanted = files(repo, lab)?;
     let source = lab.lab.join("src");
@@ -58,7 +58,7 @@ pub(crate) fn left_over(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>, String> 
     Ok(there.filter(|path| !wanted.contains_key(path)).collect())
 }
 
-/// The learner's sources.
+/// Generates the learner's source files.
 fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files, String> {
     let mut files = Files::new();
     let mut seen = Vec::new();
@@ -95,7 +95,7 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files, Str
     Ok(files)
 }
 
-/// One file of a solution as the learner gets it.
+/// Turns one source file of a solution into its starter.
 pub(crate) fn starter(
     lab: &Lab,
     path: &Path,
@@ -116,7 +116,7 @@ pub(crate) fn starter(
     Ok(if crate_root { with_introduction(&text) } else { text })
 }
 
-/// The body of an exercise that nobody has written, or the first design of a task.
+/// The initial body of an exercise: a `todo!`, or the starter design of a task.
 pub(crate) fn unwritten(exercise: &Exercise) -> String {
     if let Some(starter) = &exercise.starter {
         return starter.clone();
@@ -126,13 +126,13 @@ pub(crate) fn unwritten(exercise: &Exercise) -> String {
     format!("todo!(\"lab {}: {title}\")", exercise.id)
 }
 
-/// A file of unit tests, which is a solution's own.
+/// Whether a file holds a solution's unit tests, which the starter omits.
 pub(crate) fn is_for_tests(file: &Path) -> bool {
     let file = file.strip_prefix("src").unwrap_or(file);
     file.starts_with("tests") || file.ends_with("tests.rs")
 }
 
-/// A solution's unit tests are its own: they need what a lab does not depend on.
+/// Removes a solution's unit tests, which need dependencies that a lab does not have.
 pub(crate) fn without_tests(text: &str) -> String {
     let mut out = String::new();
     let mut lines = text.lines().peekable();
@@ -156,8 +156,8 @@ pub(crate) fn without_tests(text: &str) -> String {
 
 /// Adds a comment for the learner below the crate's documentation.
 ///
-/// Its last line must stay as it is: earlier releases had two `allow` lines after it, and git reports a conflict if a
-/// line changes next to lines that a learner has deleted.
+/// Its last line must stay as it is: earlier releases had two `allow` lines after it, and git reports a
+/// conflict if a line changes next to lines that a learner has deleted.
 fn with_introduction(text: &str) -> String {
     const INTRODUCTION: &str = "\
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
@@ -226,7 +226,7 @@ fn main() -> std::process::ExitCode {{
     )
 }
 
-/// Names the parts of the suite to `cargo fmt`, which follows modules and no `include!`.
+/// Declares the suite's files as modules for `cargo fmt`, which does not follow `include!`.
 fn formatted(repo: &Repo, lab: &Lab) -> Result<String, String> {
     let mut out = "\n// Never compiled: this is how `cargo fmt` finds the files of the suite.\n".to_string();
     for file in repo::rust_files(&repo.path(lab.suite()))? {

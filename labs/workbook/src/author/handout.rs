@@ -1,15 +1,15 @@
 //! `cargo workbook author handout DIR`: a copy for a class, in which no answer can be read by accident.
 //!
-//! The copy has the files that git tracks, without the history. These are the differences:
+//! The copy has the files that git tracks, without the history. It differs in these ways:
 //!
 //! - A solution's source is like its starter, but with a sealed body in place of each `todo!` (see
 //!   [`crate::handout`]). The unit tests in it are left out, because they give answers away.
-//! - Of a solution's other tests only the score stays, because others may contain whole answers, as those of
-//!   chapter 10 do.
-//! - Known wrong answers keep their names and reasons, but not their code, which is nearly right. Those that take
-//!   a promise away keep it, sealed.
-//! - Every lab is at its start, whatever has been written in it here.
-//! - What only authors need is left out.
+//! - Of a solution's integration tests, only the score is kept. Others may contain complete answers, as those
+//!   of chapter 10 do.
+//! - Known mistakes keep their names and explanations, but not their code, which is nearly right. Mistakes
+//!   that remove a promise keep their code, sealed.
+//! - Every lab is reset to its starter.
+//! - Files that only authors need are left out.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -25,13 +25,13 @@ use crate::region;
 use crate::repo::{self, Lab, Repo};
 use crate::update::git;
 
-/// Checks for authors, which build each wrong answer, what runs them on each push, and answers of earlier releases.
+/// The CI scripts, which build every known mistake, and the answers to earlier releases.
 const LEFT_OUT: [&str; 3] = [".ci", ".github", releases::ANSWERS];
 
-/// What differs from the repository, by path from the root. None: the copy does not have it.
+/// The files that differ from the repository, keyed by relative path. `None` means that the file is left out.
 type Changes = BTreeMap<PathBuf, Option<String>>;
 
-/// How much was taken out.
+/// Statistics for the summary.
 #[derive(Default)]
 pub(crate) struct Count {
     files: usize,
@@ -39,7 +39,8 @@ pub(crate) struct Count {
     removed: usize,
 }
 
-/// Makes the copy, searches it, and builds and scores it if `try_it`. True if there is nothing to complain about.
+/// Makes the handout and searches it for leaks. If `try_it`, also builds and scores it. Returns true on
+/// success.
 pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: bool) -> Result<bool, String> {
     let target = std::path::absolute(target).map_err(|error| format!("{}: {error}", target.display()))?;
     let count = make(repo, &tracked(repo)?, &target, &Handout::with_key(key))?;
@@ -63,7 +64,7 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
     check::check(&Repo::open(&target)?, false)
 }
 
-/// Writes the copy of these files.
+/// Writes a handout of the `tracked` files to `target`.
 pub(crate) fn make(
     repo: &Repo,
     tracked: &[PathBuf],
@@ -75,7 +76,7 @@ pub(crate) fn make(
     }
     let mut count = Count::default();
     let mut changes = Changes::new();
-    // A lab in the making is none yet.
+    // Skip labs that are not committed yet.
     for lab in repo.labs.iter().filter(|lab| tracked.iter().any(|path| path.starts_with(&lab.solution))) {
         solution(repo, lab, tracked, &mut changes, &mut count)?;
         changes.extend(generate::files(repo, lab)?.into_iter().map(|(path, text)| (path, Some(text))));
@@ -85,7 +86,7 @@ pub(crate) fn make(
     for path in tracked {
         let from = repo.path(path);
         let is_left_out = LEFT_OUT.iter().any(|room| path.starts_with(room));
-        // What git tracks may be gone all the same.
+        // A tracked file may have been deleted.
         if !is_left_out && !changes.contains_key(path) && from.is_file() {
             repo::copy(&from, &target.join(path))?;
             count.files += 1;
@@ -101,14 +102,14 @@ pub(crate) fn make(
     Ok(count)
 }
 
-/// What git tracks, from the root.
+/// The files that git tracks, relative to the repository root.
 fn tracked(repo: &Repo) -> Result<Vec<PathBuf>, String> {
     let names = git::run(Command::new("git").args(["ls-files", "-z"]).current_dir(&repo.root))
         .map_err(|why| format!("a handout is a copy of what git tracks: {why}"))?;
     Ok(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from).collect())
 }
 
-/// One room of answers.
+/// Seals one lab's solution.
 fn solution(
     repo: &Repo,
     lab: &Lab,
@@ -123,7 +124,7 @@ fn solution(
             Some(room) if room.as_os_str() == "src" && !generate::is_for_tests(inside) => {
                 Some(sealed(path, &repo::read(&repo.path(path))?, count)?)
             }
-            // The score's shim is among the generated files.
+            // The score's shim is added later, with the generated files.
             Some(room) if ["src", "tests"].iter().any(|name| room.as_os_str() == *name) => None,
             _ if inside == Path::new("Cargo.toml") => Some(with_dependency(&repo::read(&repo.path(path))?)),
             _ => continue,
@@ -145,7 +146,7 @@ fn solution(
     Ok(())
 }
 
-/// A source of a solution with its bodies sealed.
+/// Seals the bodies in one source file of a solution.
 fn sealed(path: &Path, text: &str, count: &mut Count) -> Result<String, String> {
     let text = generate::without_tests(text);
     let regions = region::parse(path, &text)?;
@@ -155,7 +156,7 @@ fn sealed(path: &Path, text: &str, count: &mut Count) -> Result<String, String> 
     }))
 }
 
-/// A manifest that knows the macro.
+/// Adds the dependency on `seal` to a manifest.
 fn with_dependency(manifest: &str) -> String {
     let head = "[dependencies]\n";
     match manifest.contains(head) {
@@ -164,7 +165,7 @@ fn with_dependency(manifest: &str) -> String {
     }
 }
 
-/// The lock file with what [`with_dependency`] adds, so that `--locked` holds for the copy too.
+/// Updates the lock file to match [`with_dependency`], so that `--locked` works in the handout.
 fn with_seals(lock: &str, labs: &[Lab]) -> String {
     let mut out = lock.to_string();
     for lab in labs {
@@ -228,7 +229,7 @@ mod tests {
         assert_eq!(count.sealed, 1);
     }
 
-    /// The whole repository, as a class would get it. Where there is no git, or in a handout, there is none to make.
+    /// Skipped without git and inside a handout, where no handout can be made.
     #[test]
     fn a_handout_of_this_repository_gives_no_answer_away() {
         let repo = Repo::find().expect("a repository");
@@ -243,9 +244,9 @@ mod tests {
         assert!(count.sealed >= declared && declared > 0, "{} of {declared}", count.sealed);
         assert_eq!(leaks::find(&repo, folder.path()), Ok(Vec::new()));
         assert!(!folder.path().join(".git").exists() && !folder.path().join(".ci").exists());
-        // Another one is not made over it.
+        // An existing handout is not overwritten.
         assert!(make(&repo, &files, folder.path(), &Handout::with_key(None)).is_err());
-        // And it is a repository like any other, with the same exercises and the same starters.
+        // The handout is a valid workbook with the same exercises and starters.
         let copy = Repo::open(folder.path()).expect("the copy is a repository");
         assert!(Handout::load(&copy).expect("readable").is_some());
         for (ours, theirs) in repo.labs.iter().zip(&copy.labs) {

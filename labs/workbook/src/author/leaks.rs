@@ -1,8 +1,8 @@
 //! `cargo workbook author search DIR`: searches DIR for the answers of this repository.
 //!
-//! It searches for the lines of every marked region, and of every known mistake. A line such as `let mut out =
-//! Vec::new();` gives nothing away, so only long lines count, and pairs of lines that follow each other in an
-//! answer. Indentation, empty lines, and the marks of comments, quotations and diffs are ignored.
+//! It looks for the lines of every marked region and every known mistake. A line such as
+//! `let mut out = Vec::new();` gives nothing away, so only long lines and pairs of consecutive lines count.
+//! Indentation, empty lines, and comment, quote and diff prefixes are ignored.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,34 +12,34 @@ use crate::exercises;
 use crate::region;
 use crate::repo::{self, Repo};
 
-/// A line of so many letters is telling by itself: measured, those that stand elsewhere by coincidence are shorter.
+/// A line of this length is a leak on its own. In our measurements, lines that match by chance are shorter.
 const LONG: usize = 60;
-/// One that is shorter than this tells nothing, whatever follows it.
+/// A shorter line never counts, even as part of a pair.
 const SHORT: usize = 12;
-/// Two lines that follow each other are telling from so many letters on: "is it a digit, else return None" is not.
+/// Two consecutive lines count from this combined length. A typical "if not a digit, return None" is shorter.
 const TOGETHER: usize = 52;
 
 /// A place where an answer can be read.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Leak {
     file: PathBuf,
-    /// From 1.
+    /// The line number, from 1.
     line: usize,
     text: String,
-    /// Which answer it is of.
+    /// The answer that is leaked.
     answer: String,
 }
 
-/// The telling lines and pairs of lines of all answers, with the answer they are of.
+/// The distinctive lines and pairs of lines of all answers, each with the answer that it belongs to.
 #[derive(Default)]
 struct Answers {
     lines: BTreeMap<String, String>,
     pairs: BTreeMap<(String, String), String>,
-    /// How many answers were taken in.
+    /// The number of answers indexed.
     number: usize,
 }
 
-/// Prints what was found; true if nothing.
+/// Prints the leaks, and returns true if there are none.
 pub(crate) fn report(repo: &Repo, directory: &Path) -> Result<bool, String> {
     let leaks = find(repo, directory)?;
     for leak in &leaks {
@@ -57,7 +57,7 @@ pub(crate) fn report(repo: &Repo, directory: &Path) -> Result<bool, String> {
     Ok(leaks.is_empty())
 }
 
-/// Every place below a directory where an answer can be read. What was built there is not searched.
+/// Finds all leaks below a directory, except in `target` and `.git`.
 pub(crate) fn find(repo: &Repo, directory: &Path) -> Result<Vec<Leak>, String> {
     let answers = Answers::of(repo)?;
     if answers.lines.is_empty() {
@@ -91,7 +91,7 @@ impl Answers {
                 let text = repo::read(&repo.path(&path))?;
                 for region in region::parse(&path, &text)? {
                     let body = region.body(&text);
-                    // What the starter of a design task has as well is given, and so is its interface.
+                    // A design task's interface, and the lines that its starter also has, are not secret.
                     let is_given = |line: &&&str| {
                         region.indent.is_empty() && (is_prescribed(line) || starter.contains(line.trim()))
                     };
@@ -150,8 +150,7 @@ fn is_telling(first: &str, second: &str) -> bool {
     first >= SHORT && second >= SHORT && first + second >= TOGETHER
 }
 
-/// The lines that are not blank, with their numbers, without what stands around them. A `\n` in a string is a
-/// line's end as well.
+/// The non-blank lines with their numbers, stripped of prefixes. A `\n` in a string also ends a line.
 fn bare(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let decoration = |letter: char| letter.is_whitespace() || "/>*+-|#".contains(letter);
     let parts = text.lines().zip(1..).flat_map(|(line, at)| line.split("\\n").map(move |part| (at, part)));

@@ -1,11 +1,12 @@
 //! `cargo workbook author mistakes`: proof that each known wrong answer is caught and named.
 //!
 //! For each lab, a crate is generated under `target/mistakes`. It is the solution, but each region has
-//! [choices](crate::author::choices). The crate is built once. A first run without a mistake must pass. Then there is a
-//! run for each mistake, in which exactly its exercise must fail, with the recorded fingerprint.
+//! [choices](crate::author::choices). The crate is built once. A first run without a mistake must pass. Then
+//! there is a run for each mistake, in which exactly its exercise must fail, with the recorded fingerprint.
 //!
-//! The first run also records which exercises use which regions. A mistake cannot change an exercise that does not
-//! use its region, so such exercises are skipped. In a lab with independent answers, this saves most of the work.
+//! The first run also records which exercises use which regions. A mistake cannot change an exercise that
+//! does not use its region, so such exercises are skipped. In a lab with independent answers, this saves most
+//! of the work.
 
 use std::collections::BTreeMap;
 
@@ -19,11 +20,11 @@ use crate::copies::Purpose;
 use crate::exercises;
 use crate::repo::{self, Lab, Repo};
 
-/// A mistake that loops is waited for this long, each time. There is none at present, and whole nodes are slow
-/// beside other work: what is only slow must not look like a loop.
+/// How long to wait for a mistake that loops. None does at present. The limit is high so that whole nodes on
+/// a busy machine are not mistaken for a loop.
 const TIMEOUT_MS: &str = "60000";
 
-/// True if every mistake is caught and named, and does what the questions say.
+/// Returns true if every mistake is caught, is recognised, and behaves as the questions claim.
 pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, String> {
     let exercises = exercises::load(repo, lab)?;
     println!("\n  Lab {} · {}", lab.id, lab.title);
@@ -108,7 +109,7 @@ fn caught(report: &Report, id: &str) -> Result<String, String> {
     }
 }
 
-/// Another mistake of the exercise that leaves the same fingerprint.
+/// Reports another mistake of the exercise that has the same fingerprint.
 fn same_fingerprint(
     found: &BTreeMap<(String, String), String>,
     id: &str,

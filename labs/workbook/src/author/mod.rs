@@ -22,7 +22,7 @@ use crate::handout::Handout;
 use crate::name::Name;
 use crate::repo::{Lab, Repo};
 
-/// What authors do.
+/// The `author` subcommands.
 #[derive(Subcommand)]
 pub(crate) enum Task {
     /// Write starters, shims and catalogues from the solutions
@@ -61,8 +61,8 @@ pub(crate) enum Task {
     Handout {
         /// An empty directory, or one that does not exist yet
         directory: PathBuf,
-        /// Let learners give up and see an answer if they have this word; without a word, a new one is made (without --key,
-        /// nobody can give up)
+        /// Let learners give up and see an answer if they have this word; without a word, a new one is made
+        /// (without --key, nobody can give up)
         #[arg(long, value_name = "WORD", num_args = 0..=1, default_missing_value = "")]
         key: Option<String>,
         /// Build the copy and score every lab and solution in it
@@ -76,8 +76,8 @@ pub(crate) enum Task {
     },
     /// Show the scores of a class in one table
     ///
-    /// Each file has the output of `cargo workbook score --all --json` for one learner, and the learner's name. A folder
-    /// stands for all its `.json` files.
+    /// Each file has the output of `cargo workbook score --all --json` for one learner, and the learner's
+    /// name. A folder stands for all its `.json` files.
     Class {
         /// anna.json, ben.json, … or their folder
         #[arg(required = true)]
@@ -88,7 +88,7 @@ pub(crate) enum Task {
     },
 }
 
-/// True if there is nothing to complain about.
+/// Runs a subcommand. Returns false if it found problems.
 pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool, String> {
     let is_for_a_handout = matches!(task, Task::Check { .. } | Task::Class { .. });
     if !is_for_a_handout && Handout::load(repo)?.is_some() {
@@ -128,7 +128,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool, String> {
     }
 }
 
-/// The lab of that name, or all.
+/// The named lab, or all labs.
 fn chosen(repo: &Repo, name: Option<&Name>) -> Result<Vec<Lab>, String> {
     name.map_or_else(|| Ok(repo.labs.clone()), |name| Ok(vec![repo.lab(name.lab)?.clone()]))
 }

@@ -1,8 +1,8 @@
-//! `cargo workbook author mutants`: what the suites do not notice.
+//! `cargo workbook author mutants`: finds changes to an answer that the suite does not detect.
 //!
-//! `cargo mutants` names every small change to a solution that could matter: a `<` for a `<=`, a field left out, an answer that
-//! is always the same. Those inside the marked regions are what a learner might write, so the lab's suite should notice
-//! each. All of them are built into one crate, as the [choices](crate::author::choices) of their regions.
+//! `cargo mutants` lists small changes to a solution: `<` for `<=`, a missing field, a constant result. A
+//! learner might write those that are inside the marked regions, so the lab's suite should detect each. All
+//! of them are built into one crate, as the [choices](crate::author::choices) of their regions.
 
 use regions::copy::{self, Choice, Source};
 use serde::Deserialize;
@@ -14,35 +14,35 @@ use crate::region::Region;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::cargo;
 
-/// A mutant that loops is waited for this long, twice.
+/// How long to wait for a mutant that loops. The suite may run twice per mutant.
 const TIMEOUT_MS: &str = "5000";
 
-/// What `cargo mutants --list --json` says of a change.
+/// One entry of `cargo mutants --list --json`.
 #[derive(Deserialize)]
 struct Mutant {
     /// `solutions/wire/src/line.rs:12:9: replace < with <= in find_line`
     name: String,
-    /// From the repository's root.
+    /// The path, relative to the repository root.
     file: String,
     span: Span,
     replacement: String,
 }
 
-/// The text that is replaced; the end is not part of it.
+/// The replaced text. The end is exclusive.
 #[derive(Deserialize)]
 struct Span {
     start: Place,
     end: Place,
 }
 
-/// Both count from 1.
+/// Line and column both count from 1.
 #[derive(Deserialize, Clone, Copy)]
 struct Place {
     line: usize,
     column: usize,
 }
 
-/// Prints the mutants that nothing notices, of a lab's regions or of one exercise's, and how many there are.
+/// Prints the undetected mutants of a lab or of one exercise, and the totals.
 pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<(), String> {
     println!("\n  Lab {} · {}", lab.id, lab.title);
     let all = list(repo, lab)?;
@@ -57,7 +57,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<(), 
     for (choice, mutant) in &built {
         let own = exercise_of(choice);
         let comes_here = |id: &str| reached.contains(&(id.to_string(), own.to_string()));
-        // Its own exercise nearly always notices, and that is quick.
+        // Try the mutant's own exercise first: it is quick, and nearly always detects the change.
         let noticed = is_noticed(&runner, choice, &ids, |id| id == own)?
             || is_noticed(&runner, choice, &ids, |id| id != own && comes_here(id))?;
         if !noticed {
@@ -69,12 +69,12 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<(), 
     Ok(())
 }
 
-/// `9.5`, of the choice `9.5/17`.
+/// The exercise of a choice: `9.5` for `9.5/17`.
 fn exercise_of(choice: &str) -> &str {
     choice.split('/').next().unwrap_or_default()
 }
 
-/// Whether one of these exercises fails.
+/// Whether any selected exercise fails with this choice.
 fn is_noticed(
     runner: &Runner,
     choice: &str,
@@ -98,10 +98,10 @@ fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>, String> {
     serde_json::from_slice(&output.stdout).map_err(|error| format!("cargo mutants: {error}"))
 }
 
-/// The mutants that are built in, by the names of their choices.
+/// The compiled mutants, each with the name of its choice.
 type Built<'a> = Vec<(String, &'a Mutant)>;
 
-/// Builds the mutants in, without those that do not compile.
+/// Builds the suite with the mutants, dropping those that do not compile.
 fn build<'a>(
     repo: &Repo,
     lab: &Lab,
@@ -140,14 +140,14 @@ fn build<'a>(
 }
 
 fn is_in(mutant: &Mutant, source: &Source, region: &Region) -> bool {
-    // Lines of a region count from 0.
+    // A region's lines count from 0.
     let (first, last) = (mutant.span.start.line - 1, mutant.span.end.line - 1);
     mutant.file.ends_with(&format!("/src/{}", repo::slashes(&source.file)))
         && region.open < first
         && last < region.close
 }
 
-/// The region's body with the change made.
+/// The region's body with the mutation applied.
 fn mutated(text: &str, region: &Region, mutant: &Mutant) -> String {
     let body = region.body(text).join("\n");
     let at = |place: Place| -> usize {

@@ -1,9 +1,9 @@
-//! `cargo workbook author release` and `releases`: they check that every release keeps what learners have written.
+//! `cargo workbook author release` and `releases`: they check that updates preserve learners' answers.
 //!
-//! `tests/releases/` has the starters of each release, which an update needs as its base. It also has answers to
-//! them: the reference's, and some in another style in `answers/COMMIT/`. The check updates these answers to the
-//! current tree in both ways that a learner can choose, `git merge` and `cargo workbook update`. Afterwards they
-//! must have the same score.
+//! `tests/releases/` has the starters of each release, which an update needs as its base. It also has answers
+//! to them: the reference's, and some in another style in `answers/COMMIT/`. The check updates these answers
+//! to the current tree in both ways that a learner can choose, `git merge` and `cargo workbook update`.
+//! Afterwards they must have the same score.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -18,10 +18,10 @@ use crate::update::tree::{File, Tree};
 use crate::update::{answers, carried, git, plan};
 use crate::{region, scoring};
 
-/// Answers of earlier releases, from the root. A handout does not have them.
+/// The answers to earlier releases, relative to the repository root. Handouts omit them.
 pub(super) const ANSWERS: &str = "tests/releases/answers";
 
-/// Keeps what later updates need of a commit.
+/// Stores the files that later updates from this commit need.
 pub(super) fn record(repo: &Repo, commit: &str) -> Result<(), String> {
     let git = git::Git::of(&repo.root).ok_or("a release is a commit, and this folder is not a git clone")?;
     let tree = git.tree(commit)?;
@@ -46,7 +46,7 @@ fn solved_labs(tree: &Tree) -> Result<Tree, String> {
         tree.0.keys().filter(|path| is_learners(path) && path.extension().is_some_and(|end| end == "rs"))
     {
         let starter = tree.text(path).unwrap_or_default();
-        // labs/lab-5-failover/src/ballot.rs is made from solutions/failover/src/ballot.rs.
+        // labs/lab-5-failover/src/ballot.rs is generated from solutions/failover/src/ballot.rs.
         let mut parts = path.iter().skip(1);
         let lab = parts.next().map(|lab| lab.to_string_lossy().into_owned()).unwrap_or_default();
         let room = lab.splitn(3, '-').nth(2).unwrap_or_default();
@@ -58,15 +58,16 @@ fn solved_labs(tree: &Tree) -> Result<Tree, String> {
     Ok(solved)
 }
 
-/// One learner's labs: whose release they began with, and their sources.
+/// A simulated learner: the release that they started with, and their labs.
 struct Learner {
     name: String,
     base: Base,
     labs: Tree,
 }
 
-/// Plays every known learner through this release in `folder`, a copy of this tree that is made and left there with the
-/// last release's reference answers in its labs. True if every exercise passes that is not declared to have changed.
+/// Updates each simulated learner to this release in `folder`, a copy of this tree. The copy is kept, with
+/// the last release's reference answers in its labs. Returns true if all exercises pass, except those
+/// declared as changed.
 pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool, String> {
     let release = carried::around(repo)?;
     release.write_changes(folder)?;
@@ -89,7 +90,7 @@ pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool, String> {
     Ok(good)
 }
 
-/// Who begins with a release: one with the reference's answers, and one who thinks otherwise.
+/// The two learners of a release: one with the reference answers, and one with different correct answers.
 fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>, String> {
     let base = Base::released(release, commit)?;
     let archive = Path::new(ANSWERS).join(format!("{commit}.tar.gz"));
@@ -143,7 +144,7 @@ fn only(tree: &Tree, wanted: impl Fn(&Path) -> bool) -> Tree {
     Tree(kept.map(|(path, file)| (path.clone(), file.clone())).collect())
 }
 
-/// The exercises that a release had.
+/// The IDs of the exercises in a release's starters.
 fn had(starters: &Tree) -> Result<BTreeSet<String>, String> {
     let mut had = BTreeSet::new();
     for path in starters.0.keys().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
@@ -153,8 +154,8 @@ fn had(starters: &Tree) -> Result<BTreeSet<String>, String> {
     Ok(had)
 }
 
-/// Scores the labs whose sources were not scored before. Every exercise passes, or is declared to have changed, or is new:
-/// learners who began before it have yet to write it.
+/// Scores the labs whose sources have not been scored yet. Every exercise must pass, unless it is declared as
+/// changed or was added after the learner's release.
 fn score(
     copy: &Repo,
     labs: &Tree,
@@ -195,7 +196,7 @@ fn score(
     Ok(good)
 }
 
-/// Where the copy is if nobody says otherwise.
+/// The default folder for the copy.
 pub(super) fn usual_folder(repo: &Repo) -> PathBuf {
     env::var_os("CARGO_TARGET_DIR").map_or_else(|| repo.path("target"), PathBuf::from).join("releases")
 }

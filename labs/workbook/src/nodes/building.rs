@@ -16,21 +16,20 @@ use crate::scoring::cargo;
 /// Programs of one package.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Target<'a> {
-    /// "the nodes"
+    /// What progress messages call the target, such as "the nodes".
     pub(super) what: &'a str,
     pub(super) package: &'a str,
     pub(super) binaries: &'a [&'a str],
-    /// More of what cargo shall know.
+    /// Additional arguments for cargo.
     pub(super) options: &'a [&'a str],
-    /// And what it shall find in its environment.
+    /// Additional environment variables for cargo.
     pub(super) environment: &'a [(&'a str, &'a Path)],
 }
 
-/// Builds programs and returns where they are, in the order in which they were named.
+/// Builds the target's binaries, and returns their paths in the same order.
 ///
-/// The `dev` profile, unless the options say otherwise: measured, its first build takes half as long as that of the
-/// release profile, and a change of the node is built in seconds where the other optimises the whole program anew. A
-/// reader's commands do not come at a rate at which the difference in speed matters.
+/// Uses the `dev` profile unless the options override it. Its first build takes half as long as a release
+/// build, and rebuilds take seconds. A reader's commands are too few for the node's speed to matter.
 pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>, String> {
     let mut command = cargo();
     command.current_dir(&repo.root).args(["build", "--package", target.package]);
@@ -41,7 +40,7 @@ pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>, St
     target.binaries.iter().map(|binary| executable(&messages, binary)).collect()
 }
 
-/// Where cargo has put a program, according to its messages in JSON.
+/// Finds the path of a binary in cargo's JSON messages.
 pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf, String> {
     let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let mut own = messages.filter(|message| message["target"]["name"] == name);
@@ -49,19 +48,19 @@ pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf, String> 
     path.ok_or_else(|| format!("cargo did not say where {name} is"))
 }
 
-/// What a command does, while it does and when it has.
+/// The verb for a running command, and for a finished one.
 pub(super) type Verbs = [&'static str; 2];
 pub(super) const BUILD: Verbs = ["Building", "Built"];
 
-/// Runs a command of cargo, and shows how far it is. Where there is nothing to do it says nothing. Returns what cargo wrote
-/// to standard output. `binaries` are the programs that it makes.
+/// Runs a cargo command, shows its progress, and returns its standard output. Prints nothing if there is no
+/// work. `binaries` are the programs that the command builds.
 pub(super) fn follow(
     mut command: Command,
     verbs: Verbs,
     what: &str,
     binaries: &[&str],
 ) -> Result<String, String> {
-    // So that it says how far it is although it does not write to a terminal.
+    // Force progress output, although cargo writes to a pipe.
     command.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "200");
     if io::stderr().is_terminal() {
         command.args(["--color", "always"]);
@@ -88,17 +87,17 @@ pub(super) fn follow(
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// The program that could not be written because it runs: Windows lets nobody replace its file. Cargo or the linker names
-/// the file; the words around it depend on the system's language.
+/// The binary that could not be replaced because it is running, which Windows forbids. Only the file name in
+/// cargo's or the linker's message is reliable: the rest depends on the system's language.
 fn kept_by_a_process<'a>(stderr: &str, binaries: &[&'a str]) -> Option<&'a str> {
     let refusals = ["failed to remove file", "LNK1104", "cannot open output file"];
     let refused = stderr.lines().filter(|line| refusals.iter().any(|refusal| line.contains(refusal)));
-    // The linker's file has underscores, and perhaps a number behind the name.
+    // The linker's file name has underscores, and may have a hash appended.
     let mut files = refused.filter_map(|line| line.rsplit_once(".exe")?.0.rsplit('\\').next());
     files.find_map(|file| binaries.iter().copied().find(|binary| file.replace('_', "-").starts_with(binary)))
 }
 
-/// What to do about a program whose file cannot be replaced.
+/// The advice for a binary that cannot be replaced because it is running.
 pub(super) fn ways_to_end(program: &str) -> String {
     format!(
         "{program} is running, and Windows replaces no program that runs. End it by `cargo workbook cluster down`, or by \
@@ -106,24 +105,24 @@ pub(super) fn ways_to_end(program: &str) -> String {
     )
 }
 
-/// What cargo says, as far as it is worth a look.
+/// The kinds of line on cargo's standard error.
 #[derive(Debug, PartialEq, Eq)]
 enum CargoLine {
-    /// So many parts of so many are done.
+    /// The number of finished units, and their total.
     Progress(u32, u32),
-    /// Something is fetched or compiled: it is not all there.
+    /// Cargo is fetching or compiling, so the build is not up to date.
     Work(String),
-    /// Cargo's own words that nobody needs.
+    /// A status line that is not shown.
     Noise,
-    /// A complaint of the compiler, say.
+    /// Anything else, such as a compiler error.
     Message,
 }
 
-/// The line that moves.
+/// A progress line that is redrawn in place.
 struct ProgressLine {
     verbs: Verbs,
     what: String,
-    /// Else only the beginning and the end are printed.
+    /// If false, only the start and the end are printed.
     moves: bool,
     began: Instant,
     works: bool,
@@ -136,7 +135,7 @@ impl ProgressLine {
         ProgressLine { verbs, what: what.to_string(), moves, began: now(), works: false, drawn: false }
     }
 
-    /// Reads until cargo ends. Returns what it said that is not about its progress.
+    /// Reads until cargo exits, and returns the lines that are not about progress.
     fn follow(&mut self, errors: ChildStderr) -> String {
         let mut words = String::new();
         for line in pieces(errors) {
@@ -163,7 +162,7 @@ impl ProgressLine {
     fn draw(&mut self, text: &str) {
         if self.moves {
             let line = format!("  {} {}: {text}, {}", self.verbs[0], self.what, shown(now() - self.began));
-            // A line that goes on in the next one could not be written over.
+            // A line that wraps could not be overwritten.
             let columns = terminal::columns().map_or(79, |columns| columns - 1);
             print!("\r\x1b[K{}", line.chars().take(columns).collect::<String>());
             let _ = io::stdout().flush();
@@ -181,7 +180,7 @@ impl ProgressLine {
     }
 }
 
-/// "41 s", "2 min 5 s".
+/// Formats a duration as "41 s" or "2 min 5 s".
 fn shown(time: Duration) -> String {
     match (time.as_secs() / 60, time.as_secs() % 60) {
         (0, seconds) => format!("{seconds} s"),
@@ -189,7 +188,7 @@ fn shown(time: Duration) -> String {
     }
 }
 
-/// What stands between line ends, and between the returns by which a terminal's line is written over.
+/// Splits the input at line feeds, and at the carriage returns that redraw a line.
 fn pieces(from: impl Read) -> impl Iterator<Item = String> {
     let mut bytes = BufReader::new(from).bytes().map_while(Result::ok).peekable();
     std::iter::from_fn(move || {

@@ -1,4 +1,4 @@
-//! `cargo workbook cluster up | down | status | kill | partition | heal`: nodes that go on running after the command.
+//! `cargo workbook cluster up | down | status | kill | partition | heal`: nodes that outlive the command.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,12 +18,13 @@ use super::{
 };
 use crate::repo::{self, Repo};
 
-/// What to do with the nodes.
+/// The `cluster` subcommands.
 #[derive(Subcommand)]
 pub(crate) enum Task {
     /// Start the nodes that do not run
     ///
-    /// The first node listens on port 7000, or on that of `--port`, the others on the ports after it. These are the shapes:
+    /// The first node listens on port 7000, or on that of `--port`, the others on the ports after it. These
+    /// are the shapes:
     ///
     ///   pair           master ── replica
     ///   star           master ── replica-1, replica-2, replica-3, replica-4
@@ -34,15 +35,16 @@ pub(crate) enum Task {
     ///   sentinel-tree  the same, and replica-3 follows replica-1
     ///   cluster        node-0 … node-5: three masters that share the slots, and a replica of each
     ///
-    /// Without an option, `up` starts the nodes of the current shape that are down, or a pair if there is no shape yet.
-    /// Before you start another shape, stop the current one with `down`.
+    /// Without an option, `up` starts the nodes of the current shape that are down, or a pair if there is no
+    /// shape yet. Before you start another shape, stop the current one with `down`.
     ///
-    /// `--mine 7,9` runs your code of labs 7 and 9 in all nodes that are not real Redis, and `--mine 7,9 --nodes 1,3`
-    /// only in these two. The reference stands in for what you have not written. The logs say which decisions were yours.
-    /// `--mine` alone means all labs in which you have written something. Without `--shape`, the highest lab chooses it.
+    /// `--mine 7,9` runs your code of labs 7 and 9 in all nodes that are not real Redis, and
+    /// `--mine 7,9 --nodes 1,3` only in these two. The reference stands in for what you have not written. The
+    /// logs say which decisions were yours. `--mine` alone means all labs in which you have written
+    /// something. Without `--shape`, the highest lab chooses it.
     ///
-    /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known wrong answer that
-    /// breaks it. A name that does not exist gets you a list.
+    /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known wrong answer
+    /// that breaks it. A name that does not exist gets you a list.
     #[command(verbatim_doc_comment)]
     Up(UpOptions),
     /// Stop the nodes that `up` has started
@@ -60,21 +62,23 @@ pub(crate) enum Task {
     },
     /// Crash a node (`up` starts it again)
     Kill {
-        /// Its name (`master`, `replica-1`, `node-2`, …) or its number: 0 listens on 7000, 1 on 7001, and so on
+        /// Its name (`master`, `replica-1`, `node-2`, …) or its number: 0 listens on 7000, 1 on 7001, and so
+        /// on
         name: String,
         #[command(flatten)]
         then: WatchOption,
     },
     /// Cut nodes off from each other, as if cables were cut: `partition 0,3 1,2,4,5`
     ///
-    /// Each group is a list of names or numbers, separated by commas. Nothing gets through between two groups, in either
-    /// direction. Existing connections stay open and silent, and new ones are neither made nor refused. All nodes
-    /// that you do not name form one more group. `ha-cli` and redis-cli still reach every node.
+    /// Each group is a list of names or numbers, separated by commas. Nothing gets through between two
+    /// groups, in either direction. Existing connections stay open and silent, and new ones are neither made
+    /// nor refused. All nodes that you do not name form one more group. `ha-cli` and redis-cli still reach
+    /// every node.
     ///
     /// In a cluster, the bus is cut together with the ports for clients.
     ///
-    /// Only our nodes can do this, with a test command that Redis does not have. The connection between two real
-    /// redis-servers cannot be cut. If there is one, this command says so.
+    /// Only our nodes can do this, with a test command that Redis does not have. The connection between two
+    /// real redis-servers cannot be cut. If there is one, this command says so.
     #[command(verbatim_doc_comment)]
     Partition {
         /// The groups; one alone is cut off from all others
@@ -98,7 +102,7 @@ pub(crate) struct WatchOption {
     watch: bool,
 }
 
-/// Runs one of them.
+/// Runs a subcommand.
 pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
     match task {
         Task::Up(options) => up(repo, options),
@@ -144,11 +148,11 @@ fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<(), String> {
 }
 
 fn watch(repo: &Repo) -> Result<(), String> {
-    // Whoever cuts or heals in another terminal writes it down.
+    // Reload the plan each time: another terminal may create or heal a partition.
     watch::watch(|| picture(repo, &plan(repo)))
 }
 
-/// Makes the nodes that run keep to the plan's partition, and remembers it.
+/// Applies the plan's partition to the running nodes, and saves the plan.
 fn divide(repo: &Repo, plan: &Plan) -> Result<(), String> {
     let up: Vec<Node> = plan.nodes().into_iter().filter(|node| running(repo, node).is_some()).collect();
     if up.is_empty() {
@@ -164,7 +168,7 @@ fn divide(repo: &Repo, plan: &Plan) -> Result<(), String> {
     Ok(())
 }
 
-/// What runs, or would run if nothing is said.
+/// The saved plan, or the default one.
 pub(super) fn plan(repo: &Repo) -> Plan {
     Plan::load(repo).unwrap_or_default()
 }
@@ -174,7 +178,7 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<(), String> {
     let remembered = Plan::load(repo);
     let plan = match remembered.clone() {
         Some(plan) if is_running(repo, &plan) => Plan::beside(options, plan)?,
-        // All its nodes have crashed: they can be started again, or others instead.
+        // All nodes are down, so either restart them or start a different plan.
         Some(plan) => Plan::beside(options, plan).or_else(|_| Plan::of(options))?,
         None => Plan::of(options)?,
     };
@@ -187,12 +191,12 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<(), String> {
     if is_new { suggest(repo, &plan) } else { Ok(()) }
 }
 
-/// Whether any node of the plan runs.
+/// Whether any node of the plan is running.
 pub(super) fn is_running(repo: &Repo, plan: &Plan) -> bool {
     plan.nodes().iter().any(|node| running(repo, node).is_some())
 }
 
-/// Says how to see that a promise is away.
+/// Suggests an experiment that shows the missing promise.
 fn suggest(repo: &Repo, plan: &Plan) -> Result<(), String> {
     let Some(without @ Without::Promise { .. }) = &plan.without else { return Ok(()) };
     let missing = without.load(repo)?;
@@ -205,21 +209,21 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<(), String> {
     Ok(())
 }
 
-/// So that the logs tell of the nodes that run now, and not of all that ever had these names.
+/// Deletes the logs of earlier nodes with the same names.
 pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
     for node in nodes {
         let _ = fs::remove_file(log_path(repo, node));
     }
 }
 
-/// Removes the files that a node keeps between its runs, so that the next `up` begins without the old group and its keys.
+/// Deletes a node's persistent files, so that the next `up` starts without the old configuration and keys.
 pub(super) fn forget_state(repo: &Repo, node: &Node) {
     for file in [sentinels::FILE, "nodes.conf", "dump.rdb"] {
         let _ = fs::remove_file(nodes_folder(repo).join(&node.name).join(file));
     }
 }
 
-/// Starts the nodes of the plan that do not run.
+/// Starts the nodes of the plan that are not running.
 fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
     let nodes = plan.nodes();
     let missing: Vec<&Node> = nodes.iter().filter(|node| running(repo, node).is_none()).collect();
@@ -233,7 +237,7 @@ fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
         if plan.partition.is_empty() {
             bring_together(repo, &programs, &nodes)?;
         } else {
-            // Who comes back is where it was.
+            // A restarted node stays on its side of the partition.
             let up: Vec<Node> = nodes.iter().filter(|node| running(repo, node).is_some()).cloned().collect();
             partition::apply(&up, &plan.partition)?;
         }
@@ -247,7 +251,7 @@ pub(super) fn bring_together(repo: &Repo, programs: &Programs, nodes: &[Node]) -
         members::make_cluster(repo, programs, nodes)?;
     }
     let (watchers, data) = watchers_and_data(nodes);
-    // Sentinels know only the master's own replicas.
+    // Sentinels only know the master's direct replicas.
     let replicas = data.iter().filter(|node| node.replica_of == Some(nodes[0].port)).count();
     sentinels::wait_until_met(&watchers, replicas);
     Ok(())
@@ -266,18 +270,18 @@ pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<(), Stri
     })
 }
 
-/// Writes down that this process runs the node.
+/// Writes the node's PID file.
 pub(super) fn note_process(repo: &Repo, node: &Node, pid: u32) -> Result<(), String> {
     repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))
 }
 
-/// Ends all nodes, also those that somebody has started again meanwhile. Returns how many there were.
+/// Stops all nodes, including those that were restarted meanwhile, and returns their number.
 pub(super) fn down(repo: &Repo) -> usize {
     let mut stopped = 0;
-    // Replicas first: their masters' logs then end quietly.
+    // Stop replicas first, so that their logs do not end in connection errors.
     for node in plan(repo).nodes().iter().rev() {
         if let Some(pid) = running(repo, node) {
-            // Politely, if it is this very process that answers there.
+            // Try SHUTDOWN first, if this process is the one that listens on the port.
             let answers = talk::ask(node.port, "INFO").ok();
             let same = answers.is_some_and(|info| talk::field(&info, "process_id") == Some(&pid.to_string()));
             if same {
@@ -300,12 +304,12 @@ pub(super) fn down(repo: &Repo) -> usize {
     stopped
 }
 
-/// Waits until a process has ended, up to so many pauses.
+/// Waits at most `pauses` poll intervals for a process to exit. Returns whether it did.
 fn gone(pid: u32, pauses: u32) -> bool {
     wait_until(pauses, || !process::is_ours(pid))
 }
 
-/// Kills a node, and returns the ID of its process.
+/// Kills a node, and returns its process ID.
 pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32, String> {
     let pid = running(repo, node).ok_or_else(|| {
         format!("{} does not run, or was not started by `cargo workbook cluster up`", node.name)
@@ -325,7 +329,7 @@ fn kill(repo: &Repo, node: &Node) -> Result<(), String> {
     Ok(())
 }
 
-/// The nodes, and how they stand to each other.
+/// The nodes and their replication topology.
 pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let running = |node: &Node| running(repo, node);
@@ -338,7 +342,7 @@ pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
     picture
 }
 
-/// Who answers in place of nodes that are down.
+/// Reports other programs that listen on the ports of nodes that are down.
 fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
     let mut picture = Picture::default();
     let is_down =
@@ -352,7 +356,7 @@ fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
     picture
 }
 
-/// Everything that there is to see.
+/// The complete status: the topology, port conflicts, the learner's code, and any partition.
 pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
@@ -392,7 +396,7 @@ fn pid_path(repo: &Repo, name: &str) -> PathBuf {
     nodes_folder(repo).join(format!("{name}.pid"))
 }
 
-/// The process that `up` has started for this node, if it still runs.
+/// The ID of the process that `up` started for this node, if it is still running.
 pub(super) fn running(repo: &Repo, node: &Node) -> Option<u32> {
     let pid = fs::read_to_string(pid_path(repo, &node.name)).ok()?.trim().parse().ok()?;
     process::is_ours(pid).then_some(pid)

@@ -1,4 +1,5 @@
-//! Which of the learner's exercises have run in which node. The nodes report it in `INFO exercises` and in their logs.
+//! Which of the learner's exercises have run in which node. The nodes report it in `INFO exercises` and in
+//! their logs.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -11,7 +12,7 @@ use super::{log_path, mine, talk};
 use crate::exercises;
 use crate::repo::Repo;
 
-/// A line for each node in which code of the learner's has run, and how often each exercise did.
+/// One line for each node that has run the learner's code, with the number of calls per exercise.
 pub(super) fn probe(nodes: &[Node]) -> Picture {
     let with_layers = nodes.iter().filter(|node| !node.mine.is_empty());
     let answers = with_layers.map(|node| (node, talk::ask(node.port, "INFO exercises").unwrap_or_default()));
@@ -41,7 +42,7 @@ pub(super) fn ran(node: &Node) -> impl Iterator<Item = (u32, u32)> + use<> {
     parse(&talk::ask(node.port, "INFO exercises").unwrap_or_default()).into_iter().map(|(id, _)| id)
 }
 
-/// A line in which a log gives the learner credit. The earliest is the smallest.
+/// A log line that credits the learner's code. Credits sort by time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Credit {
     when: String,
@@ -50,7 +51,7 @@ pub(super) struct Credit {
 }
 
 impl Credit {
-    /// `8466:X 23 Dec 2026 00:50:31.149 # +sdown …, judged by your code (4.5)`
+    /// Parses a line such as `8466:X 23 Dec 2026 00:50:31.149 # +sdown …, judged by your code (4.5)`.
     pub(super) fn parse(node: &str, line: &str) -> Option<Credit> {
         let (head, message) = line.split_once(['#', '*'])?;
         let (_, when) = head.split_once(' ')?;
@@ -58,7 +59,7 @@ impl Credit {
         message.contains("by your code").then_some(Credit { when, node, message })
     }
 
-    /// The exercises whose decision the line reports. That an exercise has run for the first time is no decision.
+    /// The exercises whose decision the line reports. An exercise's first call does not count as a decision.
     pub(super) fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
         credits.filter(|(_, rest)| *rest != ", for the first time").map(|(id, _)| exercises::number(id))
@@ -74,7 +75,7 @@ pub(super) fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Credit> {
     nodes.iter().flat_map(of).collect()
 }
 
-/// `exercise_5.1:2` is `((5, 1), 2)`.
+/// Parses `INFO exercises`: `exercise_5.1:2` becomes `((5, 1), 2)`.
 fn parse(info: &str) -> Vec<((u32, u32), u64)> {
     let field = |line: &str| {
         let (id, times) = line.trim_end().strip_prefix("exercise_")?.split_once(':')?;

@@ -1,8 +1,8 @@
 //! A cluster as a table: its masters, their replicas below them, and a bar that shows the owner of each slot.
 //!
-//! Every member has its own view of the cluster, and after a crash or a partition the views differ for a while. So
-//! each line shows what that node says about itself. Only the bar, and the lines of nodes that do not answer, come
-//! from one node: the one with the greatest epoch.
+//! Every member has its own view of the cluster, and after a crash or a partition the views differ for a
+//! while. So each row shows what that node reports about itself. The bar, and the rows of nodes that do not
+//! answer, come from the node with the greatest epoch.
 
 use std::collections::BTreeMap;
 
@@ -14,18 +14,18 @@ use super::shape::Node;
 use super::talk;
 use super::watch::WELL;
 
-/// How many characters show all slots. A narrow terminal gets half as many.
+/// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
 const SLOTS: u16 = 16384;
 
-/// The masters' colours, by the number of the node.
+/// The masters' colours, indexed by node number.
 const COLORS: [Color; 6] =
     [Color::Green, Color::Cyan, Color::Magenta, Color::Blue, Color::BrightGreen, Color::BrightCyan];
 
-/// A node, and what it says if it answers.
+/// A node, and its view of the cluster if it answers.
 struct Probe<'n> {
     node: &'n Node,
-    /// The process that `cluster up` has started, if it still runs.
+    /// The process that `cluster up` started, if it is still running.
     pid: Option<u32>,
     view: Option<View>,
 }
@@ -44,7 +44,7 @@ impl Probe<'_> {
     }
 }
 
-/// Asks all nodes, at the same time: one that hangs does not hold up the others.
+/// Queries all nodes in parallel, so that a hung node does not delay the others.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
     let ask = |node| Probe { node, pid: running(node), view: View::of(node.port) };
     let seen: Vec<Probe<'_>> = std::thread::scope(|scope| {
@@ -56,19 +56,19 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
 
 struct Drawing<'s> {
     seen: &'s [Probe<'s>],
-    /// The view that decides where there are several.
+    /// The view that is used where views differ.
     best: Option<&'s View>,
 }
 
 const HEAD: [&str; 8] = ["", "port", "role", "slots", "epoch", "data", "cluster", "program"];
 
-/// The cells of a row, as [`HEAD`] names them.
+/// The cells of a row, in the order of [`HEAD`].
 type Cells = [String; HEAD.len()];
 
 impl<'s> Drawing<'s> {
     fn new(seen: &'s [Probe<'s>]) -> Drawing<'s> {
         let views = seen.iter().filter_map(|one| one.view.as_ref());
-        // The first of the best.
+        // Among equally good views, take the first.
         let best = views.reduce(|best, view| {
             let rank = |view: &View| (view.current_epoch, view.serves);
             if rank(view) > rank(best) { view } else { best }
@@ -76,12 +76,12 @@ impl<'s> Drawing<'s> {
         Drawing { seen, best }
     }
 
-    /// What is known of a node: by itself, or else by the best view.
+    /// A node's own `CLUSTER NODES` row, or else its row in the best view.
     fn row(&self, one: &'s Probe<'s>) -> Option<&'s Row> {
         one.own().or_else(|| self.best?.rows.iter().find(|row| row.port == one.node.port))
     }
 
-    /// The node with this id.
+    /// The node with this ID.
     fn by_id(&self, id: &str) -> Option<&'s Probe<'s>> {
         self.seen.iter().find(|one| self.row(one).is_some_and(|row| row.id == id))
     }
@@ -104,7 +104,7 @@ impl<'s> Drawing<'s> {
                 table.push((branch, self.cells(replica, &mut facts)));
             }
         }
-        // Who is left follows somebody who follows it, or who is a replica itself.
+        // The remaining nodes are in a replication cycle, or replicate from a replica.
         for one in self.seen {
             if !facts.contains_key(&(one.node.name.clone(), "it".to_owned())) {
                 table.push(("", self.cells(one, &mut facts)));
@@ -156,7 +156,7 @@ impl<'s> Drawing<'s> {
         fact("epoch", &row.epoch.to_string());
         fact("state", state);
         for other in view.rows.iter().filter(|other| !other.has("myself")) {
-            // Connections come and go while somebody is down; that would drown what matters.
+            // Ignore links: they flap while a node is down, and would hide the important changes.
             let trouble = other.trouble().filter(|trouble| *trouble != NO_LINK).unwrap_or(WELL);
             fact(&format!("sees {}", self.name(other)), trouble);
         }
@@ -188,7 +188,7 @@ impl<'s> Drawing<'s> {
         ]
     }
 
-    /// How far its data is, and whether its link to its master is up.
+    /// Describes the node's keys and offset, and returns whether its link to its master is up.
     fn data(&self, one: &Probe<'_>, view: &View, is_master: bool) -> (String, bool) {
         let keys = if view.keys == 1 { "1 key".to_owned() } else { format!("{} keys", view.keys) };
         let offset = one.offset().unwrap_or_default();
@@ -211,7 +211,7 @@ impl<'s> Drawing<'s> {
         (format!("{keys}, offset {offset}, link up{behind}{lag}"), true)
     }
 
-    /// With whom something is wrong, as this member sees it.
+    /// The members that this view considers unhealthy.
     fn sees(&self, view: &View) -> Option<String> {
         let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for row in &view.rows {
@@ -234,7 +234,7 @@ impl<'s> Drawing<'s> {
         known.map_or_else(|| format!("port {}", row.port), |one| one.node.name.clone())
     }
 
-    /// Members that `cluster up` has not started.
+    /// Describes the members that `cluster up` did not start.
     fn other_members(&self) -> Vec<String> {
         let rows = self.best.map(|view| &view.rows[..]).unwrap_or_default();
         let is_other = |row: &&Row| self.seen.iter().all(|one| one.node.port != row.port);
@@ -251,7 +251,7 @@ impl<'s> Drawing<'s> {
         rows.iter().filter(is_other).map(line).collect()
     }
 
-    /// Whose the slots are: the last digit of the owner's number for each 256 or 512 of them.
+    /// The slot bar: for every 256 or 512 slots, the last digit of their owner's port.
     fn bar(&self, columns: Option<usize>) -> Vec<String> {
         let Some(best) = self.best else { return vec!["No node answers.".red().to_string()] };
         let mut bar = String::new();
@@ -298,7 +298,7 @@ fn color_of(node: &Node) -> Color {
     COLORS[usize::from(node.number) % COLORS.len()]
 }
 
-/// "0-5460, 7000", and how many more.
+/// Formats the first few slot ranges, as in "0-5460, 7000", and counts the rest.
 fn ranges(slots: &[(u16, u16)]) -> String {
     const SHOWN: usize = 3;
     let show = |&(first, last): &(u16, u16)| match first == last {
@@ -317,7 +317,7 @@ fn painted(text: &str, color: Option<Color>) -> String {
     color.filter(|_| !text.is_empty()).map_or(text.to_owned(), |color| text.color(color).to_string())
 }
 
-/// Rows with columns of equal width, from branches and cells.
+/// Pads the cells so that the columns line up. Each row starts with its tree branch.
 fn aligned(table: &[(&str, Cells)]) -> Vec<picture::Row> {
     let width =
         |column: usize| table.iter().map(|(_, cells)| terminal::width(&cells[column])).max().unwrap_or(0);
@@ -339,7 +339,7 @@ mod tests {
         format!("{number:040}")
     }
 
-    /// Six nodes after the death of node-1, whose place node-5 has taken, as they say themselves.
+    /// The views of six nodes after node-1 has crashed and node-5 has replaced it.
     fn views() -> Vec<Option<View>> {
         let slots = ["0-5460", "", "10923-16383", "", "", "5461-10922"];
         let masters = [None, None, None, Some(2), Some(0), None];
@@ -409,7 +409,7 @@ mod tests {
             text.split_whitespace().filter(|word| word.len() < BAR / 2).map(String::from).collect::<Vec<_>>()
         };
         let mut wide = words(&drawn(views(), None));
-        // The columns that move below the names lose their heads.
+        // The columns that move below the names lose their headings.
         wide.drain(4..7);
         for columns in [60, 80] {
             let text = drawn(views(), Some(columns));
@@ -421,7 +421,7 @@ mod tests {
     #[test]
     fn whoever_answers_nothing_leaves_the_others_as_they_are() {
         assert!(drawn((0..6).map(|_| None).collect(), None).contains("No node answers."));
-        // Two that take each other for their master are drawn all the same.
+        // Two nodes that each replicate from the other are still drawn.
         let mut odd = views();
         for (viewer, master) in [(3, 4), (4, 3)] {
             let table =

@@ -1,12 +1,12 @@
-//! `cargo workbook drill`: runs the learner's code in real nodes under a client's writes, breaks something,
-//! and judges what follows.
+//! `cargo workbook drill`: runs the learner's code in real nodes under write load, injects faults, and checks
+//! the recovery.
 //!
 //! A drill has one or two [stages](script), each with its own nodes and a list of incidents. After each
 //! incident the [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes
 //! succeed, and every replica has them. At the end the client reads its writes back, and the [record] decides
 //! whether the promises allow what is lost.
 //!
-//! No verdict depends on how fast the nodes are, except that each wait has a generous limit.
+//! No verdict depends on the nodes' speed, except that each wait has a generous timeout.
 
 mod client;
 mod driver;
@@ -32,7 +32,7 @@ use crate::{exercises, name, scoring};
 use record::Record;
 use script::Stage;
 
-/// Set by Ctrl-C, and by the signals that ask a program to end.
+/// Set by Ctrl-C and by termination signals.
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 fn is_interrupted() -> bool {
@@ -66,7 +66,7 @@ fn scope(text: &str) -> Result<Scope, String> {
     name::lab(text).map(Scope::Lab).map_err(|_| "name a lab, such as 5 or lab-5, or type all".to_string())
 }
 
-/// Runs a drill, and prints its report. False: the nodes did not recover, or broke a promise.
+/// Runs a drill, and prints its report. Returns false if the nodes did not recover or broke a promise.
 pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
     let port = options.port.unwrap_or(Plan::default().port);
     let stages = match options.scope {
@@ -99,7 +99,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
     Ok(false)
 }
 
-/// Checks the ports, and builds the programs of all stages. Nodes that the same drill has kept are stopped.
+/// Checks the ports, and builds the programs of all stages. Stops nodes that the same drill left running.
 fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs, String> {
     if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
         let healed = Plan { partition: Vec::new(), ..running };
@@ -117,19 +117,18 @@ fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs, String> {
     Programs::make(repo, &nodes)
 }
 
-/// Starts a process that stops the nodes when this one ends, even by `kill -9` or because its output was
-/// closed.
+/// Starts a process that stops the nodes when this one ends, even after `kill -9` or a closed pipe.
 fn start_janitor(repo: &Repo) -> Result<Child, String> {
     let mut command = Command::new(env::current_exe().unwrap_or_default());
     command.args(["cluster", "down", "--after-input"]).current_dir(&repo.root);
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-    // Out of reach of the terminal's signals.
+    // A separate process group does not receive the terminal's signals.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
     command.spawn().map_err(|error| format!("cannot start the process that cleans up: {error}"))
 }
 
-/// Plays the stages in order. `--keep` keeps the nodes of the last one, or of the first one that fails.
+/// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
 fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -> Vec<Record> {
     let mut records = Vec::new();
     for (number, stage) in (1..).zip(stages) {
@@ -149,9 +148,8 @@ fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -
     records
 }
 
-/// Runs the tests of the written exercises that take part in a stage, and returns those that fail. It begins
-/// with the highest lab, and stops at the first with a failing exercise that is known to have run in the
-/// nodes.
+/// Scores the written exercises that a stage uses, and returns those that fail. Starts with the highest lab,
+/// and stops at the first lab with a failing exercise that is known to have run in the nodes.
 fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>, String> {
     let mut failing = Vec::new();
     for lab in repo.labs.iter().rev().filter(|lab| record.shape.runs(lab.id)) {

@@ -7,11 +7,11 @@ use super::shape::Node;
 use super::{READY_TRIES, log_path, log_tail, talk, wait_until};
 use crate::repo::Repo;
 
-/// The timeout is short enough to watch what follows from it.
+/// The node timeout is short, so that users can watch a failover happen.
 pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
 
-/// Makes a cluster of nodes that are none yet, and waits until each of them serves and is connected to all others, if
-/// it comes to that. Nodes that have been started again find the others by themselves.
+/// Creates the cluster if the nodes are new. Then waits, up to a timeout, until each node serves and is
+/// connected to all others. Restarted nodes reconnect without help.
 pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<(), String> {
     let is_alone = |node: &Node| info(node.port, "cluster_known_nodes").is_some_and(|known| known == "1");
     if nodes.iter().all(is_alone) {
@@ -24,7 +24,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
             .map_err(|error| format!("cannot run ha-cli: {error}"))?;
         if !output.status.success() {
             let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-            // A layer that is not written ends its node as soon as it is needed.
+            // A node exits as soon as it calls an unwritten exercise.
             let gone = nodes.iter().filter(|node| talk::ask(node.port, "PING").is_err());
             let logs: String = gone
                 .map(|node| format!("\n{} has ended.\n{}", node.name, log_tail(&log_path(repo, node))))
@@ -45,10 +45,10 @@ fn info(port: u16, field: &str) -> Option<String> {
     talk::field(&text, field).map(str::to_owned)
 }
 
-/// No connection of the bus leads there.
+/// The state of a member to which there is no bus connection.
 pub(super) const NO_LINK: &str = "no link";
 
-/// What one member says of itself and of the others.
+/// What one member reports about itself and the others.
 #[derive(Debug)]
 pub(super) struct View {
     pub(super) serves: bool,
@@ -65,20 +65,20 @@ pub(super) struct Row {
     pub(super) id: String,
     pub(super) port: u16,
     flags: String,
-    /// The id of its master.
+    /// The ID of the node's master.
     pub(super) master: Option<String>,
-    /// The epoch of its configuration.
+    /// The node's configuration epoch.
     pub(super) epoch: u64,
-    /// There is a connection of the bus to it.
+    /// Whether the bus link to the node is connected.
     connected: bool,
-    /// From the first to the last of each range.
+    /// The slot ranges, with both ends inclusive.
     pub(super) slots: Vec<(u16, u16)>,
-    /// How many slots are on their way to it or from it.
+    /// The number of slots that are migrating or importing.
     pub(super) moving: usize,
 }
 
 impl View {
-    /// Asks the member on this port. None if it does not answer, or is no member.
+    /// Queries the member on this port. `None` if it does not answer or is not in cluster mode.
     pub(super) fn of(port: u16) -> Option<View> {
         let [info, table, replication, keys] =
             talk::ask_all(port, ["CLUSTER INFO", "CLUSTER NODES", "INFO replication", "DBSIZE"]).ok()?;
@@ -95,7 +95,7 @@ impl View {
         })
     }
 
-    /// The line about itself.
+    /// The member's own row.
     pub(super) fn own(&self) -> Option<&Row> {
         self.rows.iter().find(|row| row.has("myself"))
     }
@@ -126,7 +126,7 @@ impl Row {
         self.flags.split(',').any(|other| other == flag)
     }
 
-    /// What is wrong with it, in the view of the member that reports this line.
+    /// What is wrong with the node, according to the member that reports this row.
     pub(super) fn trouble(&self) -> Option<&'static str> {
         match self.has("myself") {
             true => None,

@@ -1,10 +1,10 @@
-//! `--mine`: nodes that run a lab which is only partly written. They are built from a copy of the lab.
+//! `--mine`: nodes that run a partly written lab. They are built from a copy of the lab.
 //!
-//! In the copy, the reference stands in for each body that is not written yet, and each of the learner's bodies
-//! counts its runs (`core_types::learner`). No line moves, so the compiler's messages fit the learner's own file.
+//! In the copy, the reference replaces each unwritten body, and each of the learner's bodies counts its calls
+//! (`core_types::learner`). No line moves, so the compiler's line numbers match the learner's file.
 //!
-//! The layers of all other labs are copies, too, of the reference with its known wrong answers. So cargo keeps one build of
-//! such nodes, whichever labs are the learner's and whichever promise is [away](super::without).
+//! All other labs are copies of the reference with its known mistakes. So cargo needs only one such build,
+//! whichever labs are the learner's and whichever promise is [removed](super::without).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,8 +17,8 @@ use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
 use crate::{code, source};
 
-/// Writes the copy of a lab, and tells who has written what in it. Only the `wanted` wrong answers are built in: others
-/// might need a `use` line that the learner has removed.
+/// Writes the copy of a lab, and returns a summary of who wrote what. Only the `wanted` mistakes are compiled
+/// in: others might need an import that the learner has removed.
 pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<String>, String> {
     let exercises = exercises::load(repo, lab)?;
     let solution = repo.path(&lab.solution);
@@ -40,7 +40,7 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
         };
         let is_mine = !is_unwritten(&own[&region.name()], &region.id);
         authorship.add(region, is_mine);
-        // The log must not call a wrong answer's decision the learner's.
+        // The log must not credit the learner with a known mistake's decision.
         let is_replaced = wanted.iter().any(|name| name.starts_with(&format!("{}/", region.id)));
         match (is_mine, is_replaced) {
             (true, false) => Usual::After(note(exercise)),
@@ -59,7 +59,7 @@ pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>,
     let author = |id: &str| {
         let bodies = own.iter().filter(|(name, _)| name.split(' ').next() == Some(id));
         let unwritten: Vec<bool> = bodies.map(|(_, body)| is_unwritten(body, id)).collect();
-        // Code whose markers are lost is built as it stands, so it is the learner's.
+        // Code without markers is compiled unchanged, so it counts as the learner's.
         match (unwritten.contains(&true), unwritten.contains(&false)) {
             (false, _) => Author::Learner,
             (true, true) => Author::Both,
@@ -92,7 +92,7 @@ pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>, String> {
     Ok(labs)
 }
 
-/// Writes the reference in the place of a lab's copy: whatever the learner has in that lab, it is not wanted now.
+/// Writes the reference as a lab's copy, ignoring the learner's code.
 pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<(), String> {
     let solution = repo.path(&lab.solution);
     let sources = copy::reference(&solution)?;
@@ -110,13 +110,13 @@ fn learners(repo: &Repo, lab: &Lab) -> Result<Vec<Source>, String> {
     repo::rust_files(&repo.path(&folder))?.into_iter().map(read).collect()
 }
 
-/// The bodies by the names of their regions.
+/// The bodies, keyed by the names of their regions.
 fn bodies(sources: &[Source]) -> BTreeMap<String, String> {
     let all = sources.iter().flat_map(|source| source.regions.iter().map(move |region| (source, region)));
     all.map(|(source, region)| (region.name(), region.body(&source.text).join("\n"))).collect()
 }
 
-/// The statement by which a body says that it runs.
+/// The statement with which a body records that it was called.
 fn note(exercise: &Exercise) -> String {
     let (phrase, log) = match &exercise.credit {
         Some(credit) => (credit.phrase.as_str(), &credit.log[..]),
@@ -128,7 +128,7 @@ fn note(exercise: &Exercise) -> String {
     )
 }
 
-/// Whether the starter's `todo!` is still there, as code: a comment may speak of it.
+/// Whether the body still has the starter's `todo!` outside of comments.
 fn is_unwritten(body: &str, id: &str) -> bool {
     let code: String = code::without_comments(body).split_whitespace().collect();
     code.contains(&format!("todo!(\"lab{id}:"))
@@ -137,7 +137,7 @@ fn is_unwritten(body: &str, id: &str) -> bool {
 /// Who has written what.
 #[derive(Default)]
 struct Authorship {
-    /// How many bodies of each exercise are the learner's, and how many the reference's.
+    /// For each exercise, the number of the learner's bodies and of the reference's.
     bodies: BTreeMap<(u32, u32), (usize, usize)>,
     /// The names of all regions.
     found: BTreeSet<String>,
@@ -150,7 +150,7 @@ impl Authorship {
         self.found.insert(region.name());
     }
 
-    /// A line or two for the learner. `all` are the names of the regions that there should be.
+    /// A summary of one or two lines for the learner. `all` are the names of the expected regions.
     fn summary<'a>(&self, lab: &Lab, all: impl Iterator<Item = &'a String>) -> Vec<String> {
         let chosen = |is_it: fn(usize, usize) -> bool| {
             let rows = self.bodies.iter().filter(|(_, (mine, others))| is_it(*mine, *others));
@@ -182,7 +182,7 @@ impl Authorship {
     }
 }
 
-/// `5.1, 5.3 to 5.8`
+/// Formats exercise IDs as `5.1, 5.3 to 5.8`.
 pub(super) fn listed(ids: &[(u32, u32)]) -> String {
     let runs = ids.chunk_by(|one, next| one.1 + 1 == next.1);
     let text = |run: &[(u32, u32)]| match run {
@@ -192,8 +192,8 @@ pub(super) fn listed(ids: &[(u32, u32)]) -> String {
     runs.map(text).collect::<Vec<_>>().join(", ")
 }
 
-/// What cargo is told to build nodes with the copies of these labs. The node is not optimised: it is built anew with
-/// every change of a lab, and a reader waits for that.
+/// The cargo options that build nodes with the copies of these labs. The node is not optimised, because the
+/// learner waits for a rebuild after every change.
 pub(super) fn options<'a>(labs: impl Iterator<Item = &'a Lab>) -> Vec<String> {
     let of = |lab: &Lab| [format!("--features=mine,{}", lab.package()), Purpose::Nodes.option(lab)];
     labs.flat_map(of).chain(["--config=profile.dev.package.node.opt-level=0".to_string()]).collect()
@@ -230,7 +230,7 @@ pub fn three() -> u8 {
 }
 ";
 
-    /// As a handout has it.
+    /// The solution as it appears in a handout.
     fn sealed_solution() -> String {
         let regions = region::parse(Path::new(""), SOLUTION).expect("good regions");
         region::replace(SOLUTION, &regions, |region| {

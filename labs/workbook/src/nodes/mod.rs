@@ -32,14 +32,14 @@ use shape::Node;
 
 use crate::repo::Repo;
 
-/// Set to end a node, a client or this program when standard input ends.
+/// If this variable is set, a node, a client or this program exits when its standard input closes.
 const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
-/// How often a node is asked whether it is ready, and how long to wait in between.
+/// How many times to poll a node for readiness, and the interval between polls.
 const READY_TRIES: u32 = 150;
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Logs, process ids and the nodes' own files. Tests name a folder of their own in `WORKBOOK_NODES`.
+/// The folder for logs, PID files and the nodes' data. Tests override it with `WORKBOOK_NODES`.
 fn nodes_folder(repo: &Repo) -> PathBuf {
     std::env::var_os("WORKBOOK_NODES")
         .map_or_else(|| repo.path("target").join("cluster"), |nodes_folder| repo.path(nodes_folder))
@@ -49,12 +49,12 @@ fn log_path(repo: &Repo, node: &Node) -> PathBuf {
     nodes_folder(repo).join(format!("{}.log", node.name))
 }
 
-/// A node's command, with its log and a directory of its own.
+/// The command that starts a node, with its own log and working directory.
 fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> {
     let directory = nodes_folder(repo).join(&node.name);
     let complain = |error: io::Error| format!("cannot prepare {}: {error}", directory.display());
     fs::create_dir_all(&directory).map_err(complain)?;
-    // Appended: what a node said before it crashed is worth reading.
+    // Append, to keep what the node logged before a crash.
     let log = File::options().create(true).append(true).open(log_path(repo, node)).map_err(complain)?;
     let mut command = Command::new(program);
     command.current_dir(&directory).env(regions::copy::CHOSEN, node.mistakes(repo)?.join(","));
@@ -71,7 +71,7 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
     if !node.is_redis {
         command.args(["--enable-test-partition", "yes"]);
     }
-    // By default a master waits 5 s for more replicas that want the same snapshot. Nobody else comes here.
+    // By default a master waits 5 s for more replicas before it starts a snapshot. That is pointless here.
     command.args(["--repl-diskless-sync-delay", "0"]);
     if node.in_cluster {
         command.args(members::FLAGS);
@@ -82,7 +82,7 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
     Ok(command)
 }
 
-/// Waits until the node answers and, if it is a replica, has its master's data. An error holds the end of its log.
+/// Waits until the node answers and, if it is a replica, has synchronised. Errors include the end of its log.
 fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), String> {
     // On a busy machine a new process may need many seconds for its first answer.
     for attempt in 0..4 * READY_TRIES {
@@ -98,7 +98,7 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), S
             Ok(info) if talk::field(&info, "master_link_status").is_none_or(|link| link == "up") => {
                 return Ok(());
             }
-            // The node runs, which is what counts, also if its master does not answer.
+            // The node itself is running. Stop waiting for its master, which may be down.
             Ok(_) if attempt > 2 * READY_TRIES / 3 => return Ok(()),
             Ok(_) | Err(_) => pause(),
         }
@@ -106,7 +106,7 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), S
     Err(format!("{} does not answer on port {}.\n{}", node.name, node.port, log_tail(&log_path(repo, node))))
 }
 
-/// Asks until `is_done` is true, with up to so many pauses in between. False if it never was.
+/// Polls `is_done`, with at most `pauses` pauses in between. Returns false on timeout.
 fn wait_until(pauses: u32, mut is_done: impl FnMut() -> bool) -> bool {
     for _ in 0..pauses {
         if is_done() {
@@ -127,7 +127,7 @@ fn pause() {
     std::thread::sleep(PAUSE);
 }
 
-/// Waits until standard input ends, and discards what it reads.
+/// Reads and discards standard input until it closes.
 fn end_of_input() {
     let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
 }

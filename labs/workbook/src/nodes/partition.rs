@@ -1,12 +1,12 @@
-//! Cutting nodes off from each other. Our nodes do it themselves, for tests: see the module `partition` of the crate
-//! `node`. Real Redis cannot, so what is between two of them stays.
+//! Network partitions. Our nodes simulate them: see the module `partition` of the crate `node`. Real Redis
+//! cannot, so the link between two real servers stays up.
 
 use std::collections::BTreeSet;
 
 use super::shape::Node;
 use super::talk;
 
-/// The sides that these groups of names and numbers mean. Nodes that are in none are together on one more side.
+/// Resolves groups of node names and numbers into sides. All unnamed nodes form one more side.
 pub(super) fn sides(
     nodes: &[Node],
     groups: &[String],
@@ -38,7 +38,8 @@ pub(super) fn sides(
     Ok(sides)
 }
 
-/// Tells each of our nodes that runs whom it cannot reach. Returns what could not be cut. Without sides all is healed.
+/// Tells each of our nodes which others it cannot reach, and returns the links that could not be cut. An
+/// empty `sides` heals the partition.
 pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>, String> {
     let ids: Vec<Option<String>> = nodes.iter().map(name_on_connections).collect();
     for node in nodes.iter().filter(|node| !node.is_redis) {
@@ -58,7 +59,7 @@ pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>, S
     Ok(left_whole(nodes, sides))
 }
 
-/// A real sentinel that connects to us is known by the name that it gives to its connections.
+/// The client name of a real sentinel's connections, by which our nodes recognise them.
 fn name_on_connections(node: &Node) -> Option<String> {
     if !node.is_redis || node.watches.is_none() {
         return None;
@@ -67,7 +68,7 @@ fn name_on_connections(node: &Node) -> Option<String> {
     Some(format!("sentinel-{}", id.get(..8)?))
 }
 
-/// On different sides.
+/// Whether two nodes are on different sides.
 fn are_apart(sides: &[Vec<u16>], one: &Node, other: &Node) -> bool {
     let side = |node: &Node| sides.iter().position(|side| side.contains(&node.number));
     side(one) != side(other)
@@ -87,7 +88,7 @@ fn left_whole(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     lines
 }
 
-/// Who is on which side.
+/// Lists the nodes on each side.
 pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     if sides.is_empty() {
         return vec!["All nodes reach each other.".to_string()];

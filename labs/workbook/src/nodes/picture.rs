@@ -1,8 +1,9 @@
-//! The nodes at one moment, as `cluster status` shows them: one row for each node, in a terminal of any width.
+//! The nodes at one moment, as `cluster status` shows them: one row for each node, in a terminal of any
+//! width.
 
 use std::collections::BTreeMap;
 
-/// What is true of each node at the moment, by its name and an aspect such as "role". `--watch` reports changes of these.
+/// The current state of each node, keyed by its name and an aspect. `--watch` reports changes to it.
 pub(super) type Facts = BTreeMap<(String, String), String>;
 
 /// The nodes at one moment.
@@ -14,16 +15,16 @@ pub(super) struct Picture {
     pub(super) facts: Facts,
 }
 
-/// One node, or the heads of the columns. Texts may have colours.
+/// One node, or the column headings. Texts may have colours.
 #[derive(Debug, Default)]
 pub(super) struct Row {
-    /// Its place in the tree: `│  └─ `.
+    /// The tree branch before the name: `│  └─ `.
     pub(super) branch: String,
-    /// Empty in the row of heads.
+    /// Empty in the heading row.
     pub(super) name: String,
-    /// The columns that always stand beside the name.
+    /// The columns that always stay on the name's line.
     pub(super) summary: String,
-    /// The columns that move below the name in a narrow terminal. They must be clear without their heads.
+    /// The columns that move below the name in a narrow terminal. They must be clear without headings.
     pub(super) details: Vec<String>,
 }
 
@@ -39,7 +40,7 @@ impl Picture {
         println!("{}", self.lines(terminal::columns()).join("\n"));
     }
 
-    /// The indented lines for a terminal of this width. In a pipe (None) each node has one line, so that `grep` finds it.
+    /// The lines for a terminal of this width. In a pipe (`None`), each node has one line, for `grep`.
     pub(super) fn lines(&self, columns: Option<usize>) -> Vec<String> {
         let label = |row: &Row| format!("{}{}", row.branch, row.name);
         let widest = self.rows.iter().map(|row| terminal::width(&label(row))).max().unwrap_or(0);
@@ -59,7 +60,7 @@ impl Picture {
         terminal::fit(&lines.join("\n"), columns).split('\n').map(str::to_string).collect()
     }
 
-    /// The lines below a node's name. The branches that lead to the next node pass at their left.
+    /// The lines below a node's name. The tree branches to the next node continue on their left.
     fn details(&self, index: usize, columns: usize) -> Vec<String> {
         let row = &self.rows[index];
         let cells: Vec<&str> =
@@ -75,7 +76,7 @@ impl Picture {
     }
 }
 
-/// The text with spaces after it, so that it takes `columns`. Unlike `format!`, this does not count colours.
+/// Pads the text to `columns`. Unlike `format!`, this ignores colour codes.
 pub(super) fn padded(text: &str, columns: usize) -> String {
     format!("{text}{}", " ".repeat(columns.saturating_sub(terminal::width(text))))
 }

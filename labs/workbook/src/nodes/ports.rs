@@ -1,4 +1,4 @@
-//! Before anything is started: whether the ports are free, and who has them if they are not.
+//! Checks that ports are free before anything is started, and identifies the programs that use them.
 
 use std::net::TcpListener;
 
@@ -7,14 +7,14 @@ use terminal::say;
 use super::shape::Node;
 use super::talk::{self, Listener};
 
-/// Where the book is unless somebody wishes for another port.
+/// The book's default port.
 const BOOK_PORT: u16 = 3000;
 
-/// How many ports are tried for the book, and how many hundreds for the nodes.
+/// How many alternative ports to try: in steps of 1 for the book, and of 100 for the nodes.
 const TRIES: u16 = 20;
 
-/// Complains if somebody else has a port that these nodes need, and names other ports. Where others of the same plan run, all
-/// would have to move.
+/// Fails if a port that these nodes need is in use, and suggests free ports. If `others_run`, the plan's
+/// running nodes would have to move too.
 pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<(), String> {
     let needs =
         |node: &&Node| node.ports().into_iter().map(|port| (port, node.name.clone())).collect::<Vec<_>>();
@@ -40,7 +40,7 @@ pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<(), Stri
     Ok(())
 }
 
-/// The port for the book: the one that was wished for, or else the first that is free.
+/// The book's port: the requested one, or else the first free one.
 pub(super) fn for_book(requested: Option<u16>) -> Result<u16, String> {
     let first = requested.unwrap_or(BOOK_PORT);
     let Some(holder) = holder(first) else { return Ok(first) };
@@ -61,13 +61,14 @@ fn holder_after(port: u16, more: u16) -> Option<String> {
     port.checked_add(more).map_or_else(|| Some(String::new()), holder)
 }
 
-/// Who has the port, and how to end that. `None`: it is free.
+/// Describes the program that uses the port, and how to stop it. `None` if the port is free.
 fn holder(port: u16) -> Option<String> {
     let error = TcpListener::bind(("127.0.0.1", port)).err();
     if error.is_none() && !cfg!(target_os = "macos") {
         return None;
     }
-    // On a Mac the port of 127.0.0.1 can be had although somebody listens on all addresses. That AirPlay does is fine.
+    // macOS allows binding 127.0.0.1 while another program listens on all addresses. AirPlay does,
+    // harmlessly.
     match talk::listener(port) {
         Listener::Web(found) if error.is_none() && found.is_airplay() => None,
         Listener::Web(found) => Some(format!("{} answers there", found.name())),

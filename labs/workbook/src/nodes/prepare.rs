@@ -1,4 +1,5 @@
-//! `cargo workbook prepare`: builds all that learners run, so that a class neither waits nor needs the network.
+//! `cargo workbook prepare`: builds everything that learners run, so that a class needs no network and no
+//! wait.
 
 use terminal::say;
 
@@ -7,7 +8,7 @@ use super::{programs, start};
 use crate::repo::{Lab, Repo};
 use crate::scoring::cargo;
 
-/// Prepares these labs; without any, those on the way through.
+/// Prepares these labs, or by default those on the main path.
 pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
     let labs = chosen(repo, labs)?;
     say!("\n  This takes some minutes the first time. What is there already is not built again.\n");
@@ -19,10 +20,10 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
     follow(run(&["fetch", "--locked"]), ["Fetching", "Fetched"], "the crates", &[])?;
     start::press(repo)?;
     programs::build_reference(repo)?;
-    // Drills, riddles and `--without` share this one, whichever lab they are about.
+    // Drills, riddles and `--without` share this build for all labs.
     programs::build_mine(repo, &[], &[])?;
     for lab in &labs {
-        // Each alone, as learners run them: cargo may build crates in another way for several together.
+        // Build each lab separately, as learners do: a joint build may enable different features.
         let tests = run(&["test", "--package", &lab.package(), "--no-run"]);
         follow(tests, BUILD, &format!("the tests of lab {}", lab.id), &[])?;
     }

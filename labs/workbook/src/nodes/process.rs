@@ -1,9 +1,8 @@
-//! Processes that an earlier call of `cargo workbook` has started: whether they still run, and how to stop them.
+//! Checks and kills processes that an earlier run of `cargo workbook` started.
 
 use std::process::{Command, Stdio};
 
-/// True if the process `pid` exists and runs one of our nodes: a number alone may belong to somebody else
-/// by now.
+/// Whether process `pid` exists and is a node. The ID may have been reused by another program.
 pub(super) fn is_ours(pid: u32) -> bool {
     let output = if cfg!(windows) {
         Command::new("tasklist").args(["/NH", "/FO", "CSV", "/FI", &format!("PID eq {pid}")]).output()
@@ -12,18 +11,18 @@ pub(super) fn is_ours(pid: u32) -> bool {
     };
     match output {
         Ok(output) => is_node(&output.stdout),
-        // A system without `ps`; Linux at least tells by a file.
+        // Without `ps`, fall back on Linux's `/proc`.
         Err(_) => std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| is_node(&line)),
     }
 }
 
-/// A process that has ended stays in the list, marked, until its parent asks for it. In a container that may take long.
+/// A zombie stays in the process list until its parent reaps it, which may take long in a container.
 fn is_node(command_line: &[u8]) -> bool {
     let text = String::from_utf8_lossy(command_line);
     !text.contains("<defunct>") && ["ha-server", "redis-server"].iter().any(|program| text.contains(program))
 }
 
-/// Ends a process at once, as a crash would. Ask [`is_ours`] first.
+/// Kills a process, as a crash would. Check [`is_ours`] first.
 pub(super) fn kill(pid: u32) -> Result<(), String> {
     let pid_text = pid.to_string();
     let mut command = if cfg!(windows) { Command::new("taskkill") } else { Command::new("kill") };

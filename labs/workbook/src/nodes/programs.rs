@@ -1,4 +1,5 @@
-//! The programs that nodes run: `ha-server` as the reference or with the learner's layers, and real `redis-server`.
+//! The programs that nodes run: `ha-server` as the reference or with the learner's layers, and real
+//! `redis-server`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,14 +12,14 @@ use super::{mine, nodes_folder};
 use crate::copies::Purpose;
 use crate::repo::Repo;
 
-/// Where each of them is, as far as it is needed.
+/// The paths of the programs. Those that are not needed are `None`.
 #[derive(Default)]
 pub(super) struct Programs {
     redis: Option<PathBuf>,
     reference: Option<PathBuf>,
-    /// With the learner's layers, and the known wrong answers.
+    /// The server with the learner's layers and the known mistakes.
     mine: Option<PathBuf>,
-    /// `ha-cli`, where any of our nodes is among them.
+    /// `ha-cli`, if any node is one of ours.
     client: Option<PathBuf>,
 }
 
@@ -34,14 +35,14 @@ impl Programs {
             (programs.reference, programs.client) = (Some(server), Some(client));
         }
         if let Some(node) = nodes.iter().find(|node| !node.is_plain) {
-            // Cargo puts both in the same place.
+            // Cargo writes both servers to the same path.
             if let Some(reference) = &mut programs.reference {
                 *reference = keep_aside(repo, reference)?;
             }
             let (server, client) = build_mine(repo, &node.mine, &node.mistakes(repo)?)?;
             (programs.mine, programs.client) = (Some(server), Some(client));
         }
-        // The book says `target/debug`, where cargo puts them unless it is told otherwise.
+        // The book assumes `target/debug`, cargo's default.
         let folder = programs.client.as_deref().and_then(Path::parent);
         if let Some(folder) = folder.filter(|folder| *folder != repo.path("target/debug")) {
             say!("  ha-server and ha-cli are in {}.", folder.display());
@@ -49,12 +50,12 @@ impl Programs {
         Ok(programs)
     }
 
-    /// The client that makes a cluster of them.
+    /// The client that creates the cluster.
     pub(super) fn client(&self) -> Result<&Path, String> {
         self.client.as_deref().ok_or_else(|| "no client was made".to_string())
     }
 
-    /// The program of a node that was among those named to [`Programs::make`].
+    /// The program for a node that was passed to [`Programs::make`].
     pub(super) fn of(&self, node: &Node) -> Result<&Path, String> {
         let program = match (node.is_redis, node.is_plain) {
             (true, _) => &self.redis,
@@ -65,16 +66,16 @@ impl Programs {
     }
 }
 
-/// Another name for a program, which the next build leaves alone.
+/// Links or copies a program to a path that the next build does not overwrite.
 fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf, String> {
     let name = program.file_name().ok_or("a program has a name")?;
     let directory = nodes_folder(repo).join("reference");
     let kept = directory.join(name);
     let complain = |error: std::io::Error| format!("cannot keep {}: {error}", kept.display());
     fs::create_dir_all(&directory).map_err(complain)?;
-    // Gone first, and not written over: a node may be running it.
+    // Unlink the old file instead of overwriting it: a node may be running it.
     let _ = fs::remove_file(&kept);
-    // A second name costs no space; on another disk it must be a copy.
+    // A hard link takes no space, but does not work across file systems.
     if fs::hard_link(program, &kept).is_err() {
         let in_use = cfg!(windows) && kept.exists();
         fs::copy(program, &kept).map_err(|error| match in_use {
@@ -85,12 +86,12 @@ fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf, String> {
     Ok(kept)
 }
 
-/// Builds `ha-server` with the reference's layers, and the client that makes a cluster.
+/// Builds `ha-server` with the reference layers, and `ha-cli`.
 pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf), String> {
     build_server(repo, &Target { what: "the nodes", ..SERVER })
 }
 
-/// Builds both with the learner's layers of these labs, and at least these wrong answers.
+/// Builds both programs with the learner's layers of these labs, and at least these known mistakes.
 pub(super) fn build_mine(
     repo: &Repo,
     mine: &[u32],
@@ -123,7 +124,7 @@ fn build_server(repo: &Repo, target: &Target<'_>) -> Result<(PathBuf, PathBuf), 
     Ok((server, client))
 }
 
-/// Complains if a lab has no layer that a node could run: of some, the answers are no part of a node.
+/// Fails if one of the labs has no code that a node can run.
 pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<(), String> {
     for &id in mine {
         if !repo.lab(id)?.layer {
@@ -139,7 +140,7 @@ pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<(), String> {
     Ok(())
 }
 
-/// Where the real `redis-server` is.
+/// Finds the real `redis-server` in `PATH`.
 pub(super) fn find_redis() -> Result<PathBuf, String> {
     let name = format!("redis-server{}", std::env::consts::EXE_SUFFIX);
     let path = std::env::var_os("PATH").unwrap_or_default();

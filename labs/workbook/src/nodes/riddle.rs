@@ -35,7 +35,7 @@ pub(crate) struct Options {
     port: Option<u16>,
 }
 
-/// One riddle. Its answer follows from the two numbers.
+/// One riddle. The two numbers determine its answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Riddle {
     pub(super) chapter: u32,
@@ -48,12 +48,12 @@ impl Riddle {
         Ok(candidates.swap_remove(self.place(candidates.len())))
     }
 
-    /// The answer's place among so many candidates.
+    /// The answer's index among this many candidates.
     fn place(self, candidates: usize) -> usize {
         Rng::new(u64::from(self.chapter) << 32 | u64::from(self.number)).below(candidates as u64) as usize
     }
 
-    /// The first riddle from this one on whose answer is not that of `last`.
+    /// The first riddle, from this one on, whose answer differs from that of `last`.
     fn unlike(self, last: Option<Riddle>, candidates: usize) -> Riddle {
         let taken = last.map(|last| last.place(candidates));
         let mut riddles = (self.number..).take(100).map(|number| Riddle { number, ..self });
@@ -87,7 +87,7 @@ fn candidates(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, String> {
     Ok(all)
 }
 
-/// Starts a riddle, or answers a guess. False: the guess is wrong.
+/// Starts a riddle, or checks a guess. Returns false if the guess is wrong.
 pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
     let chapter = options.chapter;
     let candidates = candidates(repo, chapter)?;
@@ -129,7 +129,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
     Ok(is_right)
 }
 
-/// Starts the nodes. They replace those of an earlier riddle, but no others.
+/// Starts the nodes. Running nodes are replaced only if they belong to an earlier riddle.
 fn start(repo: &Repo, riddle: Riddle, port: Option<u16>) -> Result<(), String> {
     let earlier = Plan::load(repo).filter(|plan| matches!(plan.without, Some(Without::Riddle(_))));
     if earlier.is_some() {
@@ -175,7 +175,7 @@ fn guessed<'a>(guess: &str, candidates: &'a [Missing]) -> Result<&'a Missing, St
     })
 }
 
-/// A sentence of Markdown without emphasis and without the targets of links.
+/// Strips emphasis and link targets from a sentence of Markdown.
 fn plain(markdown: &str) -> String {
     let mut parts = markdown.split("](");
     let first = parts.next().unwrap_or_default();

@@ -10,13 +10,13 @@ use super::picture::Picture;
 use super::shape::Node;
 use super::{READY_TRIES, status, talk, wait_until};
 
-/// The name under which they watch the master; clients ask for it.
+/// The master's name in the sentinels' configuration.
 pub(super) const WATCHED: &str = "mymaster";
 
-/// Votes that are needed to call the master down.
+/// The number of sentinels that must agree that the master is down.
 const QUORUM: usize = 2;
 
-/// How long a node must be silent to be down, in milliseconds: short enough to watch it happen.
+/// `down-after-milliseconds`: short, so that users can watch a failover happen.
 const DOWN_AFTER: u32 = 3000;
 
 /// How long a failover may take, in milliseconds.
@@ -25,7 +25,7 @@ const FAILOVER_TIMEOUT: u32 = 20_000;
 /// A sentinel's configuration, in its directory.
 pub(super) const FILE: &str = "sentinel.conf";
 
-/// Writes the sentinel's file, unless it has one already: then it goes on with what it has learnt.
+/// Writes the sentinel's configuration, unless it exists: a restarted sentinel keeps its state.
 pub(super) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<PathBuf> {
     let file = directory.join(FILE);
     if !file.exists() {
@@ -41,8 +41,8 @@ pub(super) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<
     Ok(file)
 }
 
-/// Waits until each of them knows the others and the replicas, if it comes to that: they hear of each other within
-/// a few seconds.
+/// Waits, up to a timeout, until each sentinel knows the others and the replicas. Discovery takes a few
+/// seconds.
 pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
     let knows_all = |node: &Node| {
         let fields = talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}")).unwrap_or_default();
@@ -52,7 +52,7 @@ pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
     wait_until(READY_TRIES, || sentinels.iter().all(knows_all));
 }
 
-/// One line for each sentinel: whom it watches, and what it thinks of it.
+/// One row for each sentinel: the master that it monitors, and that master's state.
 pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let mut picture = Picture::default();
     for node in sentinels {
@@ -77,7 +77,7 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
     picture
 }
 
-/// The greatest epoch that it has heard of stands in its file only.
+/// The sentinel's current epoch, which is only available from its configuration file.
 fn epoch(node: &Node) -> Option<String> {
     let info = talk::ask(node.port, "INFO server").ok()?;
     let text = fs::read_to_string(talk::field(&info, "config_file")?).ok()?;
@@ -85,7 +85,7 @@ fn epoch(node: &Node) -> Option<String> {
     Some(line.trim().to_string())
 }
 
-/// What a sentinel says of its master, in parts that change one by one.
+/// What a sentinel reports about its master, in parts that change independently.
 struct SentinelView {
     master: String,
     health: String,
@@ -134,7 +134,7 @@ impl SentinelView {
         )
     }
 
-    /// Each under a name of its own, so that only what has changed is reported.
+    /// One fact for each part, so that only the changed parts are reported.
     fn facts(&self) -> Vec<(&'static str, String)> {
         let [replicas, sentinels, quorum] = self.knows.clone();
         let failover = self.failover.clone().unwrap_or_else(|| "no failover".to_string());

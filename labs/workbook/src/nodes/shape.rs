@@ -1,4 +1,4 @@
-//! Which nodes there are, and which of them follows which. `cluster up` stores this until `cluster down`.
+//! The nodes and their replication topology. `cluster up` stores this plan until `cluster down`.
 
 use std::fs;
 use std::path::PathBuf;
@@ -16,27 +16,27 @@ use crate::repo::{self, Repo};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Node {
     pub(crate) name: String,
-    /// How many ports it is after the first node.
+    /// The offset of its port from the first node's port.
     pub(crate) number: u16,
     pub(crate) port: u16,
     /// The port of its master.
     pub(crate) replica_of: Option<u16>,
-    /// It is a sentinel, and watches the master on this port.
+    /// For a sentinel, the port of the master that it monitors.
     pub(crate) watches: Option<u16>,
-    /// It is a member of a cluster.
+    /// Whether it is a member of a cluster.
     pub(crate) in_cluster: bool,
-    /// A real `redis-server`.
+    /// Whether it is a real `redis-server`.
     pub(crate) is_redis: bool,
-    /// The labs whose layers in it are the learner's.
+    /// The labs for which it runs the learner's code.
     pub(crate) mine: Vec<u32>,
-    /// The promise that it breaks. In a riddle all nodes have this, so that none stands out.
+    /// The promise that it breaks. In a riddle this is set for all nodes, so that they look alike.
     pub(crate) without: Option<Without>,
-    /// It runs the ordinary build, which has neither the learner's code nor wrong answers.
+    /// Whether it runs the ordinary build, which has neither the learner's code nor known mistakes.
     pub(crate) is_plain: bool,
 }
 
 impl Node {
-    /// The names of the wrong answers that it gives.
+    /// The names of the known mistakes that the node makes.
     pub(crate) fn mistakes(&self, repo: &Repo) -> Result<Vec<String>, String> {
         let Some(without) = &self.without else { return Ok(Vec::new()) };
         let missing = without.load(repo)?;
@@ -48,7 +48,7 @@ impl Node {
         })
     }
 
-    /// What it runs: `redis-server`, `ha-server`, or `ha-server, your 7,9`.
+    /// The program's label: `redis-server`, `ha-server`, or `ha-server, your 7,9`.
     pub(crate) fn program(&self) -> String {
         match (self.is_redis, &self.mine[..]) {
             (true, _) => "redis-server".to_string(),
@@ -62,7 +62,7 @@ impl Node {
         }
     }
 
-    /// Where it listens: for clients, and in a cluster for the other members too.
+    /// The node's client port and, in a cluster, its bus port.
     pub(crate) fn ports(&self) -> Vec<u16> {
         let bus = self.in_cluster.then_some(self.port + BUS_PORT_OFFSET);
         [self.port].into_iter().chain(bus).collect()
@@ -73,20 +73,20 @@ fn listed(numbers: &[impl ToString], between: &str) -> String {
     numbers.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
 }
 
-/// Where the first node listens unless somebody wishes for another port; the others follow.
+/// The default port of the first node. The others use the following ports.
 const FIRST_PORT: u16 = 7000;
 
-/// How far the port of the cluster bus is from that for clients.
+/// The offset of the cluster bus port from the client port.
 const BUS_PORT_OFFSET: u16 = 10_000;
 
-/// Reads the first node's port: the others, and the ports of their bus, come after it.
+/// Parses the first node's port. It must leave room for the other nodes and their bus ports.
 pub(crate) fn first_port(text: &str) -> Result<u16, String> {
     let last = u16::MAX - BUS_PORT_OFFSET - Shape::Cluster.members();
     let port = text.parse().ok().filter(|port| (1..=last).contains(port));
     port.ok_or_else(|| format!("the first node's port is a number from 1 to {last}"))
 }
 
-/// Who follows whom at the start.
+/// The initial topology.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Shape {
@@ -108,7 +108,7 @@ pub(crate) enum Shape {
 }
 
 impl Shape {
-    /// The nodes that a chapter is about.
+    /// The shape that a chapter is about.
     pub(crate) fn of_chapter(chapter: u32) -> Shape {
         match chapter {
             0..=2 => Shape::Pair,
@@ -118,8 +118,8 @@ impl Shape {
         }
     }
 
-    /// Whether these nodes run code of this chapter. Sentinels and clusters run that of chapters 0 to 3, too, but not
-    /// that of each other.
+    /// Whether these nodes run this chapter's code. All shapes run chapters 0 to 3, but sentinels run no
+    /// cluster code, and clusters no sentinel code.
     pub(crate) fn runs(self, chapter: u32) -> bool {
         match Shape::of_chapter(chapter) {
             Shape::Sentinel => self.sentinels() > 0,
@@ -128,13 +128,13 @@ impl Shape {
         }
     }
 
-    /// The shape in which the highest of these labs runs: the `preferred` one, if it will do.
+    /// A shape that runs the highest of these labs: the `preferred` one, if possible.
     fn of_labs(labs: &[u32], preferred: Option<Shape>) -> Option<Shape> {
         let Some(&highest) = labs.iter().max() else { return preferred };
         Some(preferred.filter(|shape| shape.runs(highest)).unwrap_or(Shape::of_chapter(highest)))
     }
 
-    /// For each replica, the number of the node that it follows. The master is number 0.
+    /// For each replica, the number of its master. The top-level master is number 0.
     fn masters(self) -> &'static [u16] {
         match self {
             Shape::Pair => &[0],
@@ -143,7 +143,7 @@ impl Shape {
             Shape::Chain => &[0, 1, 2, 3],
             Shape::Sentinel => &[0, 0],
             Shape::SentinelTree => &[0, 0, 1],
-            // Nobody follows anybody until the cluster is made.
+            // Roles are assigned when the cluster is created.
             Shape::Cluster => &[],
         }
     }
@@ -181,14 +181,14 @@ pub(crate) struct UpOptions {
     /// Make every other node a real redis-server, beginning with the first replica
     #[arg(long)]
     with_redis: bool,
-    /// Run what you have written in these labs, for example 1,2, or without numbers in all labs; the reference
-    /// stands in for the rest
+    /// Run what you have written in these labs, for example 1,2, or without numbers in all labs; the
+    /// reference stands in for the rest
     #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = crate::name::lab)]
     mine: Option<Vec<u32>>,
     /// Take a promise of the book away, for example "a majority of all"
     #[arg(long = "without")]
     promise: Option<String>,
-    /// What `promise` means, once it is looked up.
+    /// The result of looking up `promise`.
     #[arg(skip)]
     without: Option<Without>,
     /// Apply --mine and --without only to these nodes, for example 1,3; the reference runs in the others
@@ -200,14 +200,14 @@ pub(crate) struct UpOptions {
 }
 
 impl UpOptions {
-    /// The nodes of a riddle.
+    /// The options for a riddle's nodes.
     pub(crate) fn for_riddle(riddle: Riddle, port: Option<u16>) -> UpOptions {
         let shape = Some(Shape::of_chapter(riddle.chapter));
         UpOptions { shape, without: Some(Without::Riddle(riddle)), port, ..UpOptions::default() }
     }
 
-    /// Fills in what the user has left open: the labs of a bare `--mine`, the promise, the shape and the nodes.
-    /// `preferred` is the shape to use if no option needs another.
+    /// Fills in what the user left unspecified: the labs of a bare `--mine`, the promise, the shape and the
+    /// nodes. `preferred` is the shape to use if no option needs another.
     pub(crate) fn resolved(&self, repo: &Repo, preferred: Option<Shape>) -> Result<UpOptions, String> {
         let mut options = self.clone();
         if let Some(labs) = options.mine.as_mut().filter(|labs| labs.is_empty()) {
@@ -236,24 +236,24 @@ impl UpOptions {
     }
 }
 
-/// The nodes of `cluster up`, as they were asked for.
+/// The nodes that `cluster up` was asked to run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Plan {
     pub(crate) shape: Shape,
     pub(crate) with_redis: bool,
     /// The number of the one node that is a real redis-server in `drill all`.
     pub(crate) redis_node: Option<u16>,
-    /// Labs whose layers are the learner's.
+    /// The labs for which the nodes run the learner's code.
     pub(crate) mine: Vec<u32>,
-    /// The promise that is away.
+    /// The promise that is removed.
     pub(crate) without: Option<Without>,
-    /// The numbers of the nodes to which `mine` and `without` apply. None: all of ours.
+    /// The numbers of the nodes to which `mine` and `without` apply. Empty means all of our nodes.
     #[serde(default)]
     pub(crate) mine_in: Vec<u16>,
-    /// The sides of a partition, as the numbers of the nodes on each. None: nobody is cut off.
+    /// The node numbers on each side of the partition. Empty if there is no partition.
     #[serde(default)]
     pub(crate) partition: Vec<Vec<u16>>,
-    /// Where the first node listens.
+    /// The first node's port.
     #[serde(default = "usual_port")]
     pub(crate) port: u16,
 }
@@ -278,7 +278,7 @@ impl Default for Plan {
 }
 
 impl Plan {
-    /// What the options mean where nothing runs yet.
+    /// The plan for these options when no nodes are running.
     pub(crate) fn of(options: &UpOptions) -> Result<Plan, String> {
         let mut mine = options.mine.clone().unwrap_or_default();
         mine.sort_unstable();
@@ -305,7 +305,7 @@ impl Plan {
         Ok(plan)
     }
 
-    /// What the options mean beside what runs: without any, more of the same.
+    /// Returns the `running` plan if the options are absent or match it, and fails otherwise.
     pub(crate) fn beside(options: &UpOptions, running: Plan) -> Result<Plan, String> {
         let here = options.port.unwrap_or(running.port) == running.port;
         let says_nothing = options.shape.is_none() && !options.with_redis && options.mine.is_none();
@@ -324,7 +324,7 @@ impl Plan {
         ))
     }
 
-    /// "a tree with redis-server".
+    /// A description such as "a tree with redis-server".
     pub(crate) fn describe(&self) -> String {
         let mut text = format!("a {}", self.shape.word());
         if self.with_redis || self.redis_node.is_some() {
@@ -345,10 +345,10 @@ impl Plan {
         text
     }
 
-    /// The node of this name or number, or an explanation that names those there are.
+    /// Finds a node by name or number. The error lists the nodes.
     pub(crate) fn find(&self, name: &str) -> Result<Node, String> {
         let nodes = self.nodes();
-        // In a cluster no node is called so, but the first one begins as a master, too.
+        // No cluster node is named "master", but the first one starts as a master.
         let number = if name == "master" { Some(0) } else { name.parse().ok() };
         let is_it = |node: &&Node| node.name == name || number == Some(node.number);
         nodes.iter().find(is_it).cloned().ok_or_else(|| {
@@ -357,7 +357,7 @@ impl Plan {
         })
     }
 
-    /// The nodes, each behind its master.
+    /// The nodes, each listed after its master.
     pub(crate) fn nodes(&self) -> Vec<Node> {
         let masters = self.shape.masters();
         let name = |number: u16| match number {
@@ -378,7 +378,8 @@ impl Plan {
                 is_redis,
                 mine: if is_mine { self.mine.clone() } else { Vec::new() },
                 without: self.without.clone().filter(|_| is_mine),
-                // Nodes that keep the promise share the build of those that break it, unless that has the learner's code.
+                // Nodes that keep the promise share a build with those that break it, unless it has the
+                // learner's code.
                 is_plain: if self.mine.is_empty() { is_redis || self.without.is_none() } else { !is_mine },
             }
         };
@@ -396,7 +397,7 @@ impl Plan {
         nodes
     }
 
-    /// What `up` was told last, unless `down` came after it.
+    /// The plan of the last `up`, unless `down` has deleted it.
     pub(crate) fn load(repo: &Repo) -> Option<Plan> {
         toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()
     }
@@ -488,7 +489,7 @@ mod tests {
         assert_eq!(programs(&["4"], true), [ours, real, ours, real, yours, real]);
         assert!(Plan::of(&options(&["1"], true)).expect_err("a real one").contains("redis-server"));
         assert!(Plan::of(&options(&["6"], false)).expect_err("there are six").contains("node-5"));
-        // Remembered, and the same again.
+        // The plan survives being stored, and the same options match it again.
         let some = Plan::of(&options(&["1", "3"], false)).expect("it can be had");
         assert_eq!(toml::from_str(&toml::to_string(&some).expect("text")), Ok(some.clone()));
         assert_eq!(Plan::beside(&options(&["3", "1"], false), some.clone()), Ok(some.clone()));
@@ -525,10 +526,10 @@ mod tests {
         assert_eq!(plan.find("1").map(|node| node.port), Ok(7101));
         let cluster = Plan { shape: Shape::Cluster, ..plan.clone() };
         assert_eq!(cluster.find("master").map(|node| node.name).as_deref(), Ok("node-0"));
-        // Remembered, and not said again.
+        // The stored port is used if `--port` is not repeated.
         assert_eq!(Plan::beside(&at(None), plan.clone()), Ok(plan.clone()));
         assert!(Plan::beside(&at(Some(7200)), plan).is_err_and(|refusal| refusal.contains("on port 7100")));
-        // What an earlier release has stored knows no port.
+        // Plans stored by earlier releases have no port.
         let stored = "shape = \"pair\"\nwith_redis = false\nmine = []\n";
         assert_eq!(toml::from_str::<Plan>(stored).map(|plan| plan.port), Ok(7000));
         assert_eq!((first_port("7100"), first_port("60000").is_err()), (Ok(7100), true));

@@ -1,8 +1,8 @@
 //! `cargo workbook start`: serves the book and runs its nodes, until Ctrl-C.
 //!
-//! No process is left behind. A node ends when the pipe to its standard input closes (`HA_EXIT_WITH_PARENT`), and
-//! the operating system closes the pipe even if this process is killed. The program that serves the book has no
-//! such setting, so it is started by [`tend`], which waits for the end of the pipe and then stops it.
+//! No process is left behind. A node exits when the pipe to its standard input closes
+//! (`HA_EXIT_WITH_PARENT`), and the operating system closes the pipe even if this process is killed. The
+//! book's server has no such setting, so it runs under [`tend`], which stops it when the pipe closes.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -28,23 +28,23 @@ use crate::repo::Repo;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// A child and the log it writes.
+/// A child process and its log.
 struct Process {
     name: String,
     child: Child,
     log: PathBuf,
-    /// A node may crash: that is what it is there for. Without the book there is nothing to go on with.
+    /// Nodes are expected to crash. If the book's server exits, `start` fails.
     is_node: bool,
 }
 
-/// Everything that was started; stopped when it goes out of scope, however that comes.
+/// All child processes. They are stopped when this value is dropped.
 #[derive(Default)]
 struct Processes(Vec<Process>);
 
 impl Drop for Processes {
     fn drop(&mut self) {
         for process in &mut self.0 {
-            // Closing its standard input is the signal.
+            // Closing standard input tells the child to exit.
             drop(process.child.stdin.take());
         }
         for process in self.0.iter_mut().rev() {
@@ -65,13 +65,13 @@ pub(crate) struct Options {
     book_port: Option<u16>,
 }
 
-/// Serves the book and runs the nodes: a cluster of six if nothing else is wished for.
+/// Serves the book and runs the nodes, by default a cluster of six.
 pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
     let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
     ports::require_free(&plan.nodes().iter().collect::<Vec<_>>(), false)?;
     let book_port = ports::for_book(options.book_port)?;
     let (stop, stopped) = mpsc::channel();
-    // A program that started this one has no keys to press.
+    // A parent program cannot press Ctrl-C, so it closes standard input instead.
     if env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1") {
         let stop = stop.clone();
         thread::spawn(move || {
@@ -90,13 +90,13 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
         say!("\n  Stopping the nodes and the book.");
     }
     drop(processes);
-    // And the nodes that `cluster up` has started again meanwhile.
+    // Also stop the nodes that `cluster up` has restarted meanwhile.
     cluster::down(repo);
-    // Ctrl-C while something was being built or started: the rest is only its echo.
+    // Ignore errors caused by Ctrl-C during a build or a start.
     served.or_else(|complaint| if was_stopped { Ok(()) } else { Err(complaint) })
 }
 
-/// The book comes first: there is something to read while the nodes are built.
+/// Serves the book first, so that there is something to read while the nodes are built.
 fn serve(
     repo: &Repo,
     plan: &Plan,
@@ -115,11 +115,11 @@ fn serve(
     let nodes = plan.nodes();
     let programs = Programs::make(repo, &nodes.iter().collect::<Vec<_>>())?;
     say!("  Starting {} nodes …", nodes.len());
-    // From now on the other commands know these nodes.
+    // Save the plan, so that the other commands find these nodes.
     plan.save(repo)?;
     cluster::forget_logs(repo, &nodes);
     for node in &nodes {
-        // What an earlier run has left, if it was ended by force.
+        // An earlier run may have left files behind if it was killed.
         cluster::forget_state(repo, node);
         let program = programs.of(node)?;
         let child = command(repo, program, node)?
@@ -143,13 +143,13 @@ fn serve(
     }
 }
 
-/// The program that draws the book's pages and serves them, built if need be.
+/// Builds the program that renders and serves the book, and returns its path.
 pub(crate) fn press(repo: &Repo) -> Result<PathBuf, String> {
     let press = Target {
         what: "the book's press",
         package: "book",
         binaries: &["book"],
-        // As `cargo workbook` itself: much of it is there already.
+        // Use the profile of `cargo workbook`, whose dependencies are already built.
         options: &["--profile", "reader"],
         ..Target::default()
     };
@@ -159,7 +159,6 @@ pub(crate) fn press(repo: &Repo) -> Result<PathBuf, String> {
 fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Process, String> {
     let log = nodes_folder(repo).join("book.log");
     let complain = |error: io::Error| format!("cannot start the book: {error}");
-    // The book is the first to live there.
     fs::create_dir_all(nodes_folder(repo)).map_err(complain)?;
     let file = File::create(&log).map_err(complain)?;
     let tender = env::current_exe().map_err(complain)?;
@@ -176,7 +175,7 @@ fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Process, String
     Ok(Process { name: "the book".into(), child, log, is_node: false })
 }
 
-/// Waits for the first page. False: somebody has lost patience.
+/// Waits for the first page. Returns false if the user interrupts.
 fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool, String> {
     // A first rendering of all chapters takes a while on a small machine.
     for _ in 0..1500 {
@@ -191,7 +190,7 @@ fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -
     Err(format!("the book is not served on port {port}"))
 }
 
-/// The press listens before it has pages: what counts is an answer.
+/// The server listens before it has rendered the pages, so wait for a response.
 fn book_answers(port: u16) -> bool {
     let ask = || -> io::Result<usize> {
         let mut stream = TcpStream::connect(("127.0.0.1", port))?;
@@ -202,13 +201,13 @@ fn book_answers(port: u16) -> bool {
     ask().is_ok_and(|length| length > 0)
 }
 
-/// Says which nodes have ended. That the book has is an error.
+/// Reports nodes that have exited. Fails if the book's server has exited.
 fn report_ended(processes: &mut Processes) -> Result<(), String> {
     let mut complaint = None;
     processes.0.retain_mut(|process| {
         let Ok(Some(status)) = process.child.try_wait() else { return true };
         let what = format!("{} has ended ({status}).", process.name);
-        // Nobody sends a signal by accident, but a node that ends by itself has a reason.
+        // A node that was killed by a signal needs no explanation. Otherwise show its log.
         let log =
             if status.code().is_some_and(|code| code != 0) { log_tail(&process.log) } else { String::new() };
         match process.is_node {
@@ -237,7 +236,7 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
     say!("  Logs are in {}. Ctrl-C stops everything.", nodes_folder(repo).display());
 }
 
-/// Who listens where.
+/// Describes the nodes and their ports.
 fn described(plan: &Plan, last: u16) -> String {
     let first = plan.port;
     let what = match plan.shape {
@@ -252,7 +251,7 @@ fn described(plan: &Plan, last: u16) -> String {
     format!("It is {what}: the master listens on {first}, the others on the ports after it.")
 }
 
-/// Runs a command, and ends it when standard input closes. So it never outlives this program.
+/// Runs a command and kills it when standard input closes, so that it never outlives the parent.
 pub(crate) fn tend(words: &[String]) -> Result<bool, String> {
     let (program, arguments) = words.split_first().ok_or("tend needs a command")?;
     let mut child = Command::new(program)

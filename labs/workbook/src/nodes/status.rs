@@ -8,10 +8,10 @@ use super::picture::{Facts, Picture, Row};
 use super::shape::Node;
 use super::talk;
 
-/// A node, and what it says of itself if it answers.
+/// A node, and its `INFO` if it answers.
 struct Probe<'n> {
     node: &'n Node,
-    /// What `cluster up` has started and still runs.
+    /// The process that `cluster up` started, if it is still running.
     pid: Option<u32>,
     info: Option<String>,
 }
@@ -21,7 +21,7 @@ impl Probe<'_> {
         talk::field(self.info.as_deref()?, name)
     }
 
-    /// Whom it follows: as it says, or as it was started if it says nothing.
+    /// The port of the node's master: as reported, or as configured if the node does not answer.
     fn master(&self) -> Option<u16> {
         match self.info {
             Some(_) => self.field("master_port")?.parse().ok(),
@@ -34,7 +34,7 @@ impl Probe<'_> {
     }
 }
 
-/// One line for each node, below the one it follows. `running` tells the process of a node that was started.
+/// One row for each node, below its master. `running` returns a node's process ID.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let info =
         |node: &Node| Some(talk::ask_all(node.port, ["INFO replication", "INFO stats"]).ok()?.concat());
@@ -78,7 +78,7 @@ fn tree(seen: &[Probe<'_>]) -> Vec<Row> {
     for one in seen.iter().filter(|one| one.master().is_none_or(|master| !ports.contains(&master))) {
         drawing.add(one, one.offset(), "", "");
     }
-    // Who is left follows somebody who follows it.
+    // The remaining nodes are in a replication cycle.
     for one in seen {
         drawing.add(one, one.offset(), "", "");
     }
@@ -92,7 +92,7 @@ struct Drawing<'s> {
 }
 
 impl Drawing<'_> {
-    /// Adds a node and all below it. `top` is the offset of the node they all get their data from.
+    /// Adds a node and its descendants. `top` is the offset of their top-level master.
     fn add(&mut self, one: &Probe<'_>, top: Option<u64>, branch: &str, below: &str) {
         let port = one.node.port;
         if !self.drawn.insert(port) {
@@ -110,7 +110,7 @@ impl Drawing<'_> {
     }
 }
 
-/// The row of a node outside of a cluster.
+/// The row of a node that is not in a cluster.
 pub(super) fn row(branch: &str, node: &Node, details: String) -> Row {
     let summary = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
     Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details: vec![details] }

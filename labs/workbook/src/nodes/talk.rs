@@ -13,19 +13,19 @@ pub(super) fn ask(port: u16, command: &str) -> Result<String, String> {
     read_text(&mut send(port, command)?)
 }
 
-/// Who answers on a port.
+/// The kind of program that listens on a port.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Listener {
-    /// A Redis server, ours or a real one, and its process if it tells.
+    /// A Redis server, ours or a real one, with its process ID if it reports one.
     Redis(Option<String>),
     Web(NotRedis),
-    /// Nobody, or nobody who says a word.
+    /// Nothing listens, or the reply is missing or unrecognised.
     Silence,
 }
 
-/// Asks who answers there.
+/// Identifies the program that listens on a port.
 pub(super) fn listener(port: u16) -> Listener {
-    // The empty line ends the request that a web server takes it for.
+    // The extra empty line completes the request for a web server.
     let answer = send(port, "PING\r\n")
         .and_then(|mut reader| reader.fill_buf().map(<[u8]>::to_vec).map_err(|error| error.to_string()));
     match answer {
@@ -53,7 +53,7 @@ pub(super) fn ask_list(port: u16, command: &str) -> Result<Vec<String>, String> 
     read_list(&mut send(port, command)?)
 }
 
-/// The same after `READONLY`, without which a replica in a cluster redirects reads to its master.
+/// Like [`ask_list`], but sends `READONLY` first, so that a cluster replica does not redirect the read.
 pub(super) fn ask_list_read_only(port: u16, command: &str) -> Result<Vec<String>, String> {
     let mut reader = send(port, &format!("READONLY\r\n{command}"))?;
     read_text(&mut reader)?;
@@ -90,28 +90,28 @@ fn read_text(reader: &mut BufReader<TcpStream>) -> Result<String, String> {
     }
     let none = || format!("not a reply: {line}");
     let Some(length) = line.strip_prefix('$') else {
-        // What answers need not be a node.
+        // The program on this port may not be a Redis server.
         return if line.starts_with(['+', ':', '*']) { Ok(line.to_string()) } else { Err(none()) };
     };
     let length: u64 = length.parse().map_err(|_| none())?;
     let mut bulk = String::new();
     reader.take(length.min(1 << 20)).read_to_string(&mut bulk).map_err(say)?;
-    // The line's end behind it.
+    // Consume the line ending after the bulk string.
     reader.read_line(&mut String::new()).map_err(say)?;
     Ok(bulk)
 }
 
-/// A value of a flat list of names and values.
+/// Looks up a value in a flat list of names and values.
 pub(super) fn value<'a>(list: &'a [String], name: &str) -> Option<&'a str> {
     list.chunks(2).find(|pair| pair[0] == name)?.get(1).map(String::as_str)
 }
 
-/// A field of INFO.
+/// Looks up a field of `INFO`.
 pub(super) fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.trim_end().strip_prefix(name)?.strip_prefix(':'))
 }
 
-/// Seconds since the replica on this port was heard of last, as its master's INFO counts them.
+/// The seconds since the last acknowledgement of the replica on this port, from its master's `INFO`.
 pub(super) fn lag(info: &str, replica: u16) -> Option<&str> {
     let port = format!(",port={replica},");
     let row = info.lines().find(|line| line.starts_with("slave") && line.contains(&port))?;
@@ -124,7 +124,7 @@ mod tests {
 
     use super::*;
 
-    /// Answers one connection with these bytes.
+    /// Starts a server that answers each connection with this text, and returns its port.
     fn answering(text: &'static str) -> u16 {
         let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
         let port = listener.local_addr().expect("an address").port();

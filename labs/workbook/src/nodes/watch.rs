@@ -1,4 +1,4 @@
-//! `cluster status --watch`: the drawing again and again, and below it what has changed.
+//! `cluster status --watch`: redraws the status continuously, with a list of changes below it.
 
 use std::io::{self, IsTerminal, Write};
 use std::sync::mpsc;
@@ -7,17 +7,18 @@ use std::time::Duration;
 use super::now;
 use super::picture::{Facts, Picture};
 
-/// How often it is looked.
+/// The polling interval.
 const EVERY: Duration = Duration::from_millis(250);
 
-/// How many lines of changes the screen shows at most, and at least: in a low terminal they cover the end of the drawing.
+/// The maximum and minimum number of changes shown. In a short terminal they replace the end of the status.
 const MOST_CHANGES: usize = 12;
 const FEWEST_CHANGES: usize = 3;
 
-/// How a node is seen that has no trouble.
+/// How a healthy node is described.
 pub(super) const WELL: &str = "well";
 
-/// Looks until Ctrl-C. On a terminal the drawing stays in its place; elsewhere it comes once, and then the changes.
+/// Polls until Ctrl-C. A terminal is redrawn in place. Otherwise the status is printed once, then the
+/// changes.
 pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<(), String> {
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
@@ -50,7 +51,7 @@ pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<(), String> {
     }
 }
 
-/// The drawing, and below it the latest changes, for a terminal of this size.
+/// The status followed by the latest changes, for a terminal of this size.
 fn screen_lines(
     picture: &Picture,
     history: &[String],
@@ -61,7 +62,7 @@ fn screen_lines(
         if history.is_empty() { "  Ctrl-C ends this." } else { "  What has changed (Ctrl-C ends this):" };
     let history = terminal::fit(&history.join("\n"), columns);
     let history: Vec<&str> = history.lines().collect();
-    // The heading and an empty line take two rows, and the cursor rests in a third.
+    // The heading, an empty line and the cursor take three rows.
     let height = rows.unwrap_or(usize::MAX).saturating_sub(3);
     let mut lines = picture.lines(columns);
     let shown = height.saturating_sub(lines.len()).clamp(FEWEST_CHANGES, MOST_CHANGES).min(history.len());
@@ -70,9 +71,9 @@ fn screen_lines(
     lines
 }
 
-/// What is different. What happened to several nodes alike is said once.
+/// Describes the differences. The same change in several nodes is reported once.
 pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
-    // A fact "sees node-1" is about two nodes.
+    // Each group has the observed node (if any), the change, and the nodes that report it.
     let mut groups: Vec<(Option<&str>, String, Vec<&str>)> = Vec::new();
     for (what @ (name, aspect), now) in after {
         let word = |text: &str| match aspect.as_str() {
@@ -84,7 +85,7 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
         let text = match before.get(what) {
             Some(then) if then == now => continue,
             Some(then) => format!("{} → {}", word(then), word(now)),
-            // Who did not answer, and is back, begins with what it says now; that all is well goes without saying.
+            // A node that has come back reports all facts again. Skip its healthy peers.
             None if seen.is_some() && now == WELL => continue,
             None => word(now),
         };
@@ -101,18 +102,18 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
     groups.into_iter().map(line).collect()
 }
 
-/// The terminal while it is drawn on. Left as it was.
+/// The terminal's alternate screen. The normal screen is restored on drop.
 struct Screen;
 
 impl Screen {
     fn open() -> Screen {
-        // A screen of our own, without a cursor, on which long lines are cut and not wrapped.
+        // Switch to the alternate screen, hide the cursor, and turn off line wrapping.
         print!("\x1b[?1049h\x1b[?25l\x1b[?7l");
         Screen
     }
 
     fn draw(&self, lines: &[String]) {
-        // Each line clears what is left of the one before it: nothing flickers.
+        // Clear line by line instead of the whole screen, to avoid flicker.
         let text: String = lines.iter().map(|line| format!("\x1b[K{line}\n")).collect();
         print!("\x1b[H{text}\x1b[J");
         let _ = io::stdout().flush();

@@ -1,5 +1,5 @@
-//! `--without`: nodes that break a promise. They are the nodes of [`super::mine`], started with the names of the wrong
-//! answers that take it away.
+//! `--without`: nodes that break a promise. They are built by [`super::mine`], and started with the names of
+//! the known mistakes that remove the promise.
 
 use lessons::promises::{self, Promise};
 use lessons::terminal::Experiment;
@@ -18,7 +18,7 @@ const OUTSIDE: [(&[&str], &str); 3] = [
     (&["8.7", "8.8", "8.9", "8.10"], "the tool that moves slots"),
 ];
 
-/// Which promise is away, as it is stored while the nodes run.
+/// The removed promise, as stored while the nodes run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Without {
@@ -26,7 +26,7 @@ pub(crate) enum Without {
         chapter: u32,
         name: String,
     },
-    /// The stored file lies beside the logs, so it must not name the answer.
+    /// The plan is stored next to the logs, so it must not reveal a riddle's answer.
     Riddle(Riddle),
 }
 
@@ -45,7 +45,7 @@ impl Without {
         }
     }
 
-    /// `without the promise "a majority of all" (chapter 5)`
+    /// A description such as `without the promise "a majority of all" (chapter 5)`.
     pub(super) fn describe(&self) -> String {
         match self {
             Without::Promise { chapter, name } => {
@@ -56,7 +56,7 @@ impl Without {
     }
 }
 
-/// A promise, with all that is needed to take it away from real processes.
+/// A promise, with everything needed to remove it from real processes.
 pub(super) struct Missing {
     pub(super) chapter: u32,
     pub(super) promise: Promise,
@@ -64,34 +64,34 @@ pub(super) struct Missing {
 }
 
 impl Missing {
-    /// The wrong answers that take it away.
+    /// The known mistakes that remove the promise.
     pub(super) fn mistakes(&self) -> &[String] {
         let own = self.experiment.as_ref().and_then(|experiment| experiment.mistakes.as_ref());
         own.unwrap_or(&self.promise.mistakes)
     }
 
-    /// The numbers of the nodes that break it unless the user names others. Empty: all of them.
+    /// The numbers of the nodes that break the promise by default. Empty means all nodes.
     pub(super) fn nodes(&self) -> Vec<u16> {
         self.experiment.as_ref().and_then(|experiment| experiment.nodes.clone()).unwrap_or_default()
     }
 
-    /// Whether this is its name or its id. Case and punctuation do not count.
+    /// Whether this is the promise's name or ID, ignoring case and punctuation.
     pub(super) fn is_called(&self, name: &str) -> bool {
         let letters = |text: &str| text.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "");
         [&self.promise.name, &self.promise.id].iter().any(|own| letters(own) == letters(name))
     }
 
-    /// Its name, without the marks that a shell would read inside double quotes.
+    /// The promise's name, without characters that are special inside a shell's double quotes.
     pub(super) fn name(&self) -> String {
         self.promise.name.replace(['`', '"'], "")
     }
 
-    /// Where the book takes it away.
+    /// The place in the book that shows a run without the promise.
     pub(super) fn address(&self, repo: &Repo) -> Result<String, String> {
         exercises::address_without(repo, repo.lab(self.chapter)?, &self.promise.id)
     }
 
-    /// Who keeps it, if the nodes do not.
+    /// Who keeps the promise, if it is not the nodes.
     fn keeper(&self) -> Option<&'static str> {
         let keeper = |mistake: &String| {
             let (exercise, _) = mistake.split_once('/')?;
@@ -103,7 +103,7 @@ impl Missing {
         }
     }
 
-    /// Prints the commands that show whether new nodes keep it.
+    /// Prints the commands that show whether freshly started nodes keep the promise.
     pub(super) fn print_experiment(&self, port: u16) {
         let Some(experiment) = &self.experiment else { return };
         experiment.commands(port).iter().for_each(|command| println!("      {command}"));
@@ -127,7 +127,7 @@ fn all(repo: &Repo) -> Result<Vec<Missing>, String> {
     Ok(chapters.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
-/// The names of all wrong answers that take a promise away, in a page or in a terminal.
+/// The names of all known mistakes that remove a promise, in a page or in a terminal.
 pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>, String> {
     Ok(all(repo)?
         .iter()
@@ -135,7 +135,7 @@ pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>, String> {
         .collect())
 }
 
-/// The promise of this name. If two chapters have one, the shape decides, then the labs in `mine`, then the book's order.
+/// Finds a promise by name. If two chapters have it, the shape decides, then `mine`, then the book's order.
 pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing, String> {
     let (named, others): (Vec<_>, Vec<_>) =
         all(repo)?.into_iter().partition(|missing| missing.is_called(name));
@@ -163,7 +163,7 @@ pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) 
     Ok(missing)
 }
 
-/// Lists the promises whose names contain what was typed, or else all that nodes can break.
+/// The error for an unknown promise. It lists partial matches, or else all promises that nodes can break.
 fn unknown<'a>(typed: &str, all: impl Iterator<Item = &'a Missing>) -> String {
     let (like, rest): (Vec<_>, Vec<_>) = all
         .filter(|missing| missing.keeper().is_none())

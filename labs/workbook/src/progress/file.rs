@@ -6,17 +6,17 @@ use std::{fs, io};
 use super::Progress;
 use crate::source;
 
-/// The format that this program writes. A file without the key `version` has it.
+/// The format version that this program writes. It is implied if the key `version` is absent.
 const VERSION: i64 = 1;
 
-/// What a file holds, and whether some of it could not be read.
+/// The parsed file, and whether part of it was unreadable.
 #[derive(Default)]
 pub(super) struct Contents {
     pub(super) progress: Progress,
     pub(super) is_damaged: bool,
 }
 
-/// A missing file is empty. One in a newer format is an error, because writing it again would lose what is new in it.
+/// A missing file counts as empty. A newer format is an error, because rewriting the file would lose data.
 pub(super) fn read(path: &Path) -> Result<Contents, String> {
     let text = match fs::read(path) {
         Ok(bytes) => source::text(&bytes),
@@ -36,7 +36,7 @@ pub(super) fn read(path: &Path) -> Result<Contents, String> {
     })
 }
 
-/// Found line by line, so that it does not depend on the rest of the file.
+/// Finds the version line by line, so that damage elsewhere in the file does not hide it.
 fn version(text: &str) -> Option<i64> {
     let mut top_level = text.lines().take_while(|line| !is_header(line));
     top_level.find_map(|line| line.parse::<toml::Table>().ok()?.get("version")?.as_integer())
@@ -46,7 +46,7 @@ fn is_header(line: &str) -> bool {
     line.trim_start().starts_with('[')
 }
 
-/// Reads each table by itself, and of a damaged table the lines that are valid.
+/// Parses each table separately, and keeps the valid lines of a damaged table.
 fn salvage(text: &str) -> Progress {
     let parse = |lines: &[&str]| toml::from_str::<Progress>(&lines.join("\n")).ok();
     let lines: Vec<&str> = text.lines().collect();
@@ -54,7 +54,7 @@ fn salvage(text: &str) -> Progress {
     for table in lines.chunk_by(|_, next| !is_header(next)) {
         let valid_lines = || {
             let mut kept = vec![table[0]];
-            // After a blank line may come another table, whose header is what is damaged.
+            // Stop at a blank line: it may be followed by another table with a damaged header.
             for line in table[1..].iter().take_while(|line| !line.trim().is_empty()) {
                 kept.push(line);
                 if parse(&kept).is_none() {

@@ -1,4 +1,5 @@
-//! `progress.toml`: what a learner has done so far. Learners can read and change the file, and git ignores it.
+//! `progress.toml`: what a learner has done so far. Learners can read and change the file, and git ignores
+//! it.
 
 mod file;
 
@@ -21,30 +22,30 @@ const HEAD: &str = "\
 
 ";
 
-/// The file.
+/// The contents of `progress.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Progress {
-    /// By exercise: `0.3`.
+    /// Keyed by exercise ID.
     #[serde(default)]
     pub(crate) exercises: BTreeMap<String, Exercise>,
-    /// The answers in `cargo workbook quiz`, by the id of the question.
+    /// The results of `cargo workbook quiz`, keyed by question ID.
     #[serde(default)]
     pub(crate) questions: BTreeMap<String, Record>,
 }
 
-/// How one exercise stands.
+/// The learner's progress on one exercise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Exercise {
-    /// `passed`, `failed` or `not-started`, as last scored.
+    /// The result of the last score.
     #[serde(default)]
     pub(crate) state: String,
     /// How many hints were read.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) hints: usize,
-    /// What a design has earned: `safe`, `live`, `lean`.
+    /// The stars that a design has earned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) stars: Vec<String>,
-    /// The answer was looked at before it passed.
+    /// Whether the learner looked at the reference before the exercise passed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) gave_up: bool,
 }
@@ -54,7 +55,8 @@ fn is_zero(number: &usize) -> bool {
 }
 
 impl Progress {
-    /// Reads the file, and what `cargo test -p lab-N` has found since. Of a damaged file, it reads what it can.
+    /// Reads the file, and adds newer results of `cargo test -p lab-N`. A damaged file is read as far as
+    /// possible.
     pub(crate) fn load(repo: &Repo) -> Result<Progress, String> {
         Ok(file::read(&path(repo))?.progress.with_last_scores(repo))
     }
@@ -66,7 +68,7 @@ impl Progress {
         self
     }
 
-    /// Takes over the states of a score report.
+    /// Records the results of a score report.
     pub(crate) fn absorb(&mut self, report: &Report) {
         for score in &report.exercises {
             self.exercise(&score.id).state = score.state.to_string();
@@ -79,22 +81,22 @@ impl Progress {
         }
     }
 
-    /// Whether the learner may go on: a design that keeps its promise is good enough for that, lean or not.
+    /// Whether the learner can move on. A design needs two stars for that: it does not have to be lean.
     pub(crate) fn done(&self, id: &str) -> bool {
         self.passed(id) || self.exercises.get(id).is_some_and(|exercise| exercise.stars.len() >= 2)
     }
 
-    /// The entry of an exercise, made if it is not there.
+    /// The entry of an exercise, which is created if it is missing.
     pub(crate) fn exercise(&mut self, id: &str) -> &mut Exercise {
         self.exercises.entry(id.to_string()).or_default()
     }
 
-    /// True if it passed when it was last scored.
+    /// Whether the exercise passed when it was last scored.
     pub(crate) fn passed(&self, id: &str) -> bool {
         self.exercises.get(id).is_some_and(|exercise| exercise.state == "passed")
     }
 
-    /// True if an exercise of this lab has passed or failed.
+    /// Whether any exercise of this lab has passed or failed.
     pub(crate) fn has_begun(&self, lab: &Lab) -> bool {
         let mut of_lab = self.exercises.iter().filter(|(id, _)| exercises::number(id).0 == lab.id);
         of_lab.any(|(_, exercise)| ["passed", "failed"].contains(&exercise.state.as_str()))
@@ -111,20 +113,21 @@ impl Progress {
         Tally { understood, of: questions.len() }
     }
 
-    /// Whether all questions about an exercise are understood. None: it has no questions.
+    /// Whether all questions about an exercise are understood. `None` if it has no questions.
     pub(crate) fn understood(&self, id: &str, questions: &[Question]) -> Option<bool> {
         let mut own = questions.iter().filter(|question| question.exercise == id).peekable();
         own.peek().is_some().then(|| own.all(|question| self.record(question).is_understood()))
     }
 
-    /// Reads the file, changes it and writes it, all under a lock: a quiz may run beside `watch`. Returns what was written.
+    /// Reads, changes and writes the file, and returns the result. Takes a lock, because a quiz may run
+    /// alongside `watch`.
     pub(crate) fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress, String> {
-        // A link to the file stays a link.
+        // Resolve symbolic links, so that the rename does not replace one.
         let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
         let complain = |error: io::Error| format!("cannot write {}: {error}", path.display());
         fs::create_dir_all(repo.path("target")).map_err(complain)?;
         let lock = fs::File::create(repo.path("target/progress.lock")).map_err(complain)?;
-        // Some network drives have no locks. There, progress is saved without one.
+        // Some network drives do not support locks. Save the progress anyway.
         let _ = lock.lock();
         let contents = file::read(&path)?;
         if contents.is_damaged {
@@ -136,16 +139,16 @@ impl Progress {
         }
         let mut progress = contents.progress.with_last_scores(repo);
         change(&mut progress);
-        // Only the summary needs the questions, so a broken file of questions must not cost a result.
+        // Only the summary needs the questions, so an invalid `questions.toml` must not lose a result.
         let labs = repo.labs.iter().filter_map(|lab| questions::load(&repo.root, lab.id).ok());
         let text = progress.to_text(&labs.flatten().collect::<Vec<_>>());
-        // After a rename the file is whole, whenever Ctrl-C comes.
+        // Write and rename, so that Ctrl-C cannot leave a partial file.
         let new = path.with_extension("toml.new");
         fs::write(&new, text).and_then(|()| fs::rename(&new, &path)).map_err(complain)?;
         Ok(progress)
     }
 
-    /// Written and understood side by side, for people who read the file.
+    /// A table of what is written and understood, for people who read the file.
     fn summary(&self, questions: &[Question]) -> String {
         let is_begun = |one: &&Question| self.passed(&one.exercise) || self.questions.contains_key(&one.id);
         let mut ids: Vec<_> = questions.iter().filter(is_begun).map(|question| &question.exercise).collect();
@@ -183,7 +186,7 @@ impl Progress {
     }
 }
 
-/// Where a whole run of `cargo test -p lab-N` leaves its result.
+/// The file in which `cargo test -p lab-N` stores its result.
 pub(crate) fn last_score(repo: &Repo, lab: &Lab) -> PathBuf {
     repo.path("target").join("score").join(format!("{}.json", lab.package()))
 }

@@ -1,7 +1,8 @@
-//! Divides a learner's source into the answers, by the names of their regions, and the rest.
+//! Splits a learner's source file into the answers, keyed by region name, and the surrounding code.
 //!
-//! Learners delete, copy or indent markers by accident. So a region is found by its markers if they are in order, and
-//! otherwise by the function around it. That works because markers enclose a whole body, and the signature is given.
+//! Learners delete, copy or indent markers by accident. So a region is found by its markers if they are
+//! intact, and otherwise by its enclosing function. That works because a region is a whole body, and the
+//! signature is given.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,27 +11,27 @@ use std::path::Path;
 use crate::code::Code;
 use crate::region::{self, Marker, Region};
 
-/// A source whose regions are folded: of each, only the line that opens it is left.
+/// A source file with folded regions: each region is reduced to its opening marker.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Parts {
     pub(crate) folded: String,
-    /// What stood between the markers, line ends included.
+    /// The text between each region's markers, including line endings.
     pub(crate) answers: BTreeMap<String, String>,
-    /// Regions that cannot be found any more.
+    /// The regions that could not be found.
     pub(crate) lost: Vec<String>,
 }
 
-/// Where a region is in a text, with its markers, and what it holds.
+/// A region's byte range, including its markers, and its body.
 struct Found {
     name: String,
     indent: String,
     place: Range<usize>,
     body: String,
-    /// The place is what a function's braces hold: the line ends around it are missing.
+    /// If true, the range is the inside of a function's braces, without the surrounding line endings.
     by_function: bool,
 }
 
-/// Takes a learner's source apart. `starter` is what it began as.
+/// Splits a learner's source file. `starter` is the file's original text.
 pub(crate) fn take_apart(path: &Path, text: &str, starter: &str) -> Result<Parts, String> {
     let (code, lines) = (Code::of(text), Lines::of(text));
     let markers = markers(&code, &lines);
@@ -57,7 +58,7 @@ fn overlap(a: &Range<usize>, b: &Range<usize>) -> bool {
     a.start < b.end && b.start < a.end
 }
 
-/// The lines of a text with their line ends, and where each begins.
+/// A text, and the byte offset at which each line starts.
 struct Lines<'t> {
     text: &'t str,
     starts: Vec<usize>,
@@ -86,13 +87,13 @@ impl<'t> Lines<'t> {
     }
 }
 
-/// Lines that are markers, and not part of a string that looks like one.
+/// The marker lines, excluding lookalikes inside strings.
 fn markers(code: &Code, lines: &Lines<'_>) -> BTreeMap<usize, Marker> {
     let marker = |line| Some((line, region::marker(lines.get(line))?));
     (0..lines.count()).filter(|line| code.begins(*line)).filter_map(marker).collect()
 }
 
-/// The region between its two markers, if each is there once and nothing opens in between.
+/// Finds a region by its markers. The opening marker must be unique, and the next marker must close it.
 fn by_markers(region: &Region, lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>) -> Option<Found> {
     let opens = |marker: &Marker| matches!(marker, Marker::Open(name) if *name == region.name());
     let mut opening = markers.iter().filter(|(_, marker)| opens(marker)).map(|(line, _)| *line);
@@ -108,7 +109,7 @@ fn by_markers(region: &Region, lines: &Lines<'_>, markers: &BTreeMap<usize, Mark
     })
 }
 
-/// What the function around the region holds now.
+/// Finds a region as the current body of its enclosing function.
 fn by_function(
     region: &Region,
     starter: &str,
@@ -133,13 +134,13 @@ fn by_function(
         from = lines.place(at).end.min(place.end);
     }
     body += &lines.text[from..place.end];
-    // The first line's end belongs to the brace before it, the last line's blanks to the brace behind it.
+    // Trim the line ending after the opening brace, and the indentation before the closing one.
     let body = body.trim_start_matches([' ', '\t']).trim_start_matches('\n').trim_end();
     let body = if body.is_empty() { String::new() } else { format!("{body}\n") };
     Some(Found { name: region.name(), indent: region.indent.clone(), place, body, by_function: true })
 }
 
-/// `pub(crate) const fn name(`: the name.
+/// The function's name, if the line is a signature such as `pub(crate) const fn name(`.
 fn function(line: &str) -> Option<&str> {
     let line = line.trim_start();
     let before = line.find("fn ").filter(|_| !line.starts_with("//"))?;
@@ -154,7 +155,7 @@ fn function(line: &str) -> Option<&str> {
 
 fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found]) -> String {
     let mut out = String::new();
-    // Markers that are left over mark nothing.
+    // Copy the text without stray markers.
     let copy = |out: &mut String, place: Range<usize>| {
         let mut from = place.start;
         for at in
@@ -181,12 +182,12 @@ fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found])
     out
 }
 
-/// The line that stands for a region.
+/// The placeholder line of a folded region.
 fn fold(indent: &str, name: &str) -> String {
     format!("{indent}// <exercise {name}>\n")
 }
 
-/// A folded source with other names for its regions.
+/// Renames the regions of a folded source file.
 pub(crate) fn rename(folded: &str, names: &BTreeMap<String, String>) -> String {
     let line = |line: &str| match region::marker(line) {
         Some(Marker::Open(name)) => line.replace(&name, names.get(&name).unwrap_or(&name)),
@@ -195,7 +196,7 @@ pub(crate) fn rename(folded: &str, names: &BTreeMap<String, String>) -> String {
     folded.split_inclusive('\n').map(line).collect()
 }
 
-/// The opposite: each folded region gets its body from `body`. The error names a region that is not there exactly once.
+/// Unfolds each region with the text from `body`. Fails if an expected region is not there exactly once.
 pub(crate) fn unfold(
     folded: &str,
     expected: &[Region],
@@ -215,7 +216,7 @@ pub(crate) fn unfold(
     left.first().map_or(Ok(out), |region| Err(region.name()))
 }
 
-/// A starter with answers in its regions; what is not answered stays as it is.
+/// Fills a starter's regions with answers. Unanswered regions are left unchanged.
 pub(crate) fn filled(
     path: &Path,
     starter: &str,

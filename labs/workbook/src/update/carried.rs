@@ -1,7 +1,8 @@
-//! The release that is built into this program, so that an installed `workbook` needs neither a network nor git.
+//! The release that is embedded in this program, so that an installed `workbook` needs neither a network nor
+//! git.
 //!
-//! Only a release build has one, as `cargo install` makes it. `cargo workbook` does not need it, because it runs
-//! inside a copy.
+//! Only a release build has one, as `cargo install` makes it. `cargo workbook` does not need it, because it
+//! runs inside a copy.
 
 use super::tree::{File, Tree};
 use crate::author::generate;
@@ -9,12 +10,12 @@ use crate::repo::Repo;
 
 static ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/workbook.tar.gz"));
 
-/// The tree, if this program has one.
+/// The embedded release, if this program has one.
 pub(crate) fn tree() -> Result<Option<Tree>, String> {
     if ARCHIVE.is_empty() { Ok(None) } else { Tree::unpacked(ARCHIVE).map(Some) }
 }
 
-/// The workbook around a folder, with every lab at its start.
+/// The files of this repository, with every lab reset to its starter.
 pub(crate) fn around(repo: &Repo) -> Result<Tree, String> {
     let mut tree = Tree::of_folder(&repo.root)?;
     for lab in &repo.labs {

@@ -1,5 +1,4 @@
-//! Copies of what a learner has written, in `progress-backup/N`. They also make it possible to finish an update
-//! that was stopped in the middle.
+//! Backups of the learner's files in `progress-backup/N`. They also allow finishing an interrupted update.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
@@ -11,15 +10,15 @@ use super::tree::Tree;
 use crate::backup;
 use crate::repo::{self, Repo};
 
-/// What the learner's folder came from, from the first step of an update to its last.
+/// The release that the learner's folder was based on. This file exists only while an update is in progress.
 const BASE: &str = "base.tar.gz";
-/// Where new files lie until all of them are there: from here each takes one step that needs no space.
+/// The staging folder. Once all new files are in it, each is moved by a rename, which needs no disk space.
 const NEW: &str = "new";
 
-/// Held by the one update that may run.
+/// An exclusive lock, held for the duration of an update.
 pub(super) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
 
-/// Makes sure that nobody else updates this folder, and that it can be written.
+/// Takes the update lock, which also checks that the folder is writable.
 pub(super) fn lock(repo: &Repo) -> Result<Lock, String> {
     let room = repo.path(backup::FOLDER);
     let complain = |error: &dyn std::fmt::Display| {
@@ -34,14 +33,14 @@ pub(super) fn lock(repo: &Repo) -> Result<Lock, String> {
     }
 }
 
-/// One folder of copies.
+/// One numbered backup folder.
 pub(super) struct Copies {
     root: PathBuf,
     folder: PathBuf,
 }
 
 impl Copies {
-    /// What an update left that was stopped, with what the copy came from.
+    /// The backup of an interrupted update, and the release that the update started from.
     pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Copies, Base)>, String> {
         if !repo.path(backup::FOLDER).is_dir() {
             return Ok(None);
@@ -55,18 +54,18 @@ impl Copies {
         Ok(None)
     }
 
-    /// Copies files to the first number that is free.
+    /// Copies the files to a new backup folder.
     pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Copies, String> {
         Ok(Copies { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
     }
 
-    /// Nothing has been touched yet, and nothing is left of the attempt.
+    /// Removes the backup after a failure that happened before any file was changed.
     fn given_up(&self, why: &str) -> String {
         let _ = fs::remove_dir_all(&self.folder);
         format!("{why}. Nothing was changed")
     }
 
-    /// A file as the learner left it: the copy, unless they have written in the file since the update was stopped.
+    /// Reads the learner's version of a file: the backup, unless the file was edited after the interruption.
     pub(super) fn read(&self, path: &Path) -> Option<Vec<u8>> {
         let written = |path: &Path| fs::metadata(path).and_then(|found| found.modified()).ok();
         let (copy, file) = (self.folder.join(path), self.root.join(path));
@@ -74,7 +73,7 @@ impl Copies {
         fs::read(if copy.exists() && !is_newer { copy } else { file }).ok()
     }
 
-    /// Writes an update. All new files are on the disk before the first old one goes.
+    /// Applies an update. All new files are on disk before the first old one is replaced.
     pub(super) fn replace(&self, base: &Base, write: &Tree, remove: &[PathBuf]) -> Result<(), String> {
         let (new, record) = (self.folder.join(NEW), self.folder.join(BASE));
         let is_again = record.exists();
@@ -111,11 +110,11 @@ impl Copies {
         Ok(())
     }
 
-    /// The update is complete. Returns the folder, from the root, if there is anything in it.
+    /// Marks the update as complete. Returns the backup folder's relative path, unless it is empty.
     pub(super) fn finish(self) -> Result<Option<PathBuf>, String> {
         let record = self.folder.join(BASE);
         fs::remove_file(&record).map_err(|error| format!("cannot remove {}: {error}", record.display()))?;
-        // It goes only if it is empty.
+        // `remove_dir` only succeeds if the folder is empty.
         if fs::remove_dir(&self.folder).is_ok() {
             return Ok(None);
         }

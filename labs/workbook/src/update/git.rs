@@ -7,13 +7,13 @@ use std::process::{Command, Stdio};
 
 use super::tree::Tree;
 
-/// A clone whose root is the workbook's.
+/// A git clone whose root is the workbook's root.
 pub(crate) struct Git {
     root: PathBuf,
 }
 
 impl Git {
-    /// None: no git, or the folder only lies in somebody's repository.
+    /// Returns `None` if git is unusable, or if `root` is only a subfolder of a repository.
     pub(crate) fn of(root: &Path) -> Option<Git> {
         let git = Git { root: root.to_path_buf() };
         let prefix = git.ask(&["rev-parse", "--show-prefix"]).ok()?;
@@ -26,12 +26,12 @@ impl Git {
             .current_dir(&self.root)
             .args(["-c", "core.autocrlf=false", "-c", "core.quotePath=false"])
             .args(words);
-        // A question for a password would wait behind our own lines.
+        // Fail instead of prompting for a password, which the user might not notice.
         command.env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null());
         command
     }
 
-    /// What a git command prints, without the last line end. The error is git's own last line.
+    /// Runs a git command, and returns its output without the final line ending.
     fn ask(&self, words: &[&str]) -> Result<String, String> {
         let bytes = run(&mut self.command(words))?;
         Ok(String::from_utf8_lossy(&bytes).trim_end().to_string())
@@ -44,7 +44,7 @@ impl Git {
         named("upstream").or_else(|| named("origin")).or_else(|| all.lines().next()).map(str::to_string)
     }
 
-    /// Complains about a merge or a rebase that waits for its end.
+    /// Fails if a merge, rebase or cherry-pick is in progress.
     pub(crate) fn require_quiet(&self) -> Result<(), String> {
         for (file, what, end) in [
             ("MERGE_HEAD", "merge", "git merge --abort"),
@@ -84,7 +84,7 @@ impl Git {
         self.ask(&["rev-parse", "HEAD"])
     }
 
-    /// The last commit that both have. None: a shallow clone does not reach it.
+    /// The latest common ancestor. `None` if a shallow clone does not include it.
     pub(crate) fn merge_base(&self, one: &str, other: &str) -> Option<String> {
         self.ask(&["merge-base", one, other]).ok()
     }
@@ -94,7 +94,8 @@ impl Git {
         Tree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
     }
 
-    /// Moves the branch to the release. A learner's own commits get a merge with it, which holds `files`.
+    /// Fast-forwards the branch to the release. If the learner has commits, creates a merge commit with
+    /// `files`.
     pub(crate) fn record(
         &self,
         release: &str,
@@ -110,13 +111,13 @@ impl Git {
             self.merge(&head, release, &files(&head)?)?
         };
         self.ask(&["update-ref", "-m", "workbook: update", "HEAD", &next, &head])?;
-        // The index becomes the commit's; what the learner has not committed is so again.
+        // Reset the index to the new commit, so that uncommitted work stays uncommitted.
         self.ask(&["read-tree", &next])?;
         let _ = self.ask(&["update-index", "-q", "--refresh"]);
         Ok(())
     }
 
-    /// A commit of these files, with two parents.
+    /// Creates a merge commit with these files.
     fn merge(&self, head: &str, release: &str, files: &Tree) -> Result<String, String> {
         let git = PathBuf::from(self.ask(&["rev-parse", "--absolute-git-dir"])?);
         let (folder, index) = (git.join("workbook-update"), git.join("workbook-update-index"));
@@ -154,7 +155,7 @@ pub(crate) fn why_unusable(root: &Path) -> String {
     }
 }
 
-/// What a git command prints. The error is the last thing that git says.
+/// Runs a git command, and returns its output. The error is the last line of git's error output.
 pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>, String> {
     let output = command.output().map_err(|error| format!("git does not run: {error}"))?;
     if output.status.success() {

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// Where the private imports at the top level stand, from the first to the last, if nothing else is between them.
+/// The byte range of the first contiguous block of private top-level imports.
 pub(super) fn block(text: &str) -> Option<Range<usize>> {
     let mut found: Option<Range<usize>> = None;
     let (mut at, mut open) = (0, false);
@@ -21,7 +21,7 @@ pub(super) fn block(text: &str) -> Option<Range<usize>> {
     found.filter(|_| !open)
 }
 
-/// The imports of a block, each as a path of its own: `a::{b, c::*}` is `a::b` and `a::c::*`.
+/// Flattens a block of imports into paths: `a::{b, c::*}` becomes `a::b` and `a::c::*`.
 pub(super) fn paths(block: &str) -> BTreeSet<String> {
     let code: String =
         block.lines().map(|line| line.split("//").next().unwrap_or_default()).collect::<Vec<_>>().join(" ");
@@ -59,7 +59,7 @@ fn flatten(before: &str, tree: &str, paths: &mut BTreeSet<String>) {
     }
 }
 
-/// The name by which the code knows an import; None for all of a module.
+/// The name that an import brings into scope. `None` for `*` and `_`.
 pub(super) fn name(path: &str) -> Option<&str> {
     let last = path.rsplit("::").next()?;
     let name = last.rsplit(' ').next()?;

@@ -1,7 +1,8 @@
 //! Merges what a learner has written outside of the regions with the changes of a release.
 //!
-//! Learners never have to solve a conflict. If both have changed the same lines, the additions of both stay. Of two
-//! versions of a given line, the release's version stays, because the tests and the node are written for it.
+//! Learners never have to resolve a conflict. If both sides changed the same lines, the additions of both are
+//! kept. If both changed a given line, the release's version wins, because the tests and the node depend on
+//! it.
 
 use std::fmt::Write;
 
@@ -9,18 +10,18 @@ use diffy::{ConflictStyle, MergeOptions};
 
 use super::imports;
 
-/// Longer than any line of signs in a source.
+/// The length of conflict markers: longer than any run of these characters in a source file.
 const MARKER: usize = 71;
 
-/// The outcome, and the learner's own lines that did not find a place in it.
+/// The merged text, and the learner's lines that were dropped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Merged {
     pub(super) text: String,
     pub(super) dropped: Vec<String>,
 }
 
-/// Merges three versions of a source, or of any other text. `answered`: the learner has written in its regions, which
-/// may need an import that the release has given up.
+/// A three-way merge of a text file. `answered` means that the learner has written in its regions, and may
+/// need an import that the release has removed.
 pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -> Merged {
     if learners == base && !answered {
         return Merged { text: release.to_string(), dropped: Vec::new() };
@@ -86,7 +87,7 @@ fn merge_lines(base: &str, learners: &str, release: &str) -> Merged {
     merged
 }
 
-/// The lines that somebody added to `base`, if they did nothing else.
+/// The lines added to `base`, or `None` if any line was changed or removed.
 fn added<'t>(base: &[&'t str], changed: &[&'t str]) -> Option<Vec<&'t str>> {
     let mut left = base.iter().peekable();
     let mut added = Vec::new();

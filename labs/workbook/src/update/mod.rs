@@ -1,9 +1,9 @@
 //! `cargo workbook update`: replaces everything with a newer release, except the learner's answers.
 //!
-//! An update needs three versions of the workbook: the release that the copy was made from (the *base*), the copy
-//! as it is now, and the newest release. [`plan`] decides what to write. [`copies`] keeps a copy of the old files
-//! and writes the new ones. No old file is changed before all new files are on the disk, and the next update
-//! finishes one that was stopped.
+//! An update needs three versions of the workbook: the release that the copy was made from (the *base*), the
+//! copy as it is now, and the newest release. [`plan`] decides what to write. [`copies`] backs up the old
+//! files and writes the new ones. No old file is changed before all new files are on disk, and the next
+//! update finishes an interrupted one.
 
 pub(crate) mod answers;
 pub(crate) mod carried;
@@ -37,16 +37,16 @@ use crate::repo::Repo;
 const INSTALL: &str = "The newest `workbook` program brings the newest release along: run `cargo install --git URL workbook`, and \
                        then `workbook update` in this folder";
 
-/// A release that can be had.
+/// An available release.
 struct Release {
     tree: Tree,
-    /// Its commit, if it came by git.
+    /// Its commit, if it was fetched with git.
     commit: Option<String>,
-    /// What to say if the copy already has this release: where we looked, and where a newer one may be.
+    /// The message for a copy that already has this release: where we looked, and where a newer one may be.
     up_to_date: String,
 }
 
-/// Brings the copy to the newest release, or only tells what would happen.
+/// Updates the copy to the newest release. With `check`, only reports what would happen.
 pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
     let git = Git::of(&repo.root);
     if let Some(git) = &git {
@@ -101,13 +101,13 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
     Ok(())
 }
 
-/// The newest release: by git where there is a remote, else what this program brings along.
+/// The newest release: fetched with git if there is a remote, or else the one embedded in this program.
 fn newest(git: Option<&Git>, root: &Path) -> Result<Release, String> {
     let carried = carried::tree()?;
     if let Some((git, remote)) = git.and_then(|git| Some((git, git.remote()?))) {
         let commit = git.fetch(&remote)?;
         let tree = git.tree(&commit)?;
-        // The remote may be the learner's own, which nobody updates.
+        // The remote may be the learner's own fork, which is never updated.
         let is_behind =
             |carried: &Tree| Ok::<_, String>(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
         if !carried.as_ref().map(is_behind).transpose()?.unwrap_or(false) {
@@ -133,7 +133,7 @@ fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
     }
 }
 
-/// What the copy came from: by git's history, or by its files.
+/// Finds the release that the copy is based on, from git's history or else from its files.
 fn base(git: Option<&Git>, release: &Release, read: plan::Read<'_>) -> Result<Base, String> {
     if let (Some(git), Some(commit)) = (git, &release.commit)
         && let Some(base) = git.merge_base(&git.head()?, commit)
@@ -144,7 +144,7 @@ fn base(git: Option<&Git>, release: &Release, read: plan::Read<'_>) -> Result<Ba
     Base::recognised(&release.tree, &Releases::of(&release.tree)?, read)
 }
 
-/// What the learner's last commit becomes with a release. Their own files stay.
+/// Applies the update to the learner's last commit. Files that the learner added are kept.
 fn committed(head: &Tree, release: &Tree, base: &Base) -> Result<Tree, String> {
     let read = |path: &Path| head.0.get(path).map(|file| file.bytes.clone());
     let plan = plan::plan(release, base, false, &read)?;
@@ -173,7 +173,7 @@ fn print_plan(base: &Base, since: &Releases, plan: &Plan, check: bool) {
     }
 }
 
-/// Gives the exercises in the progress the numbers that they have in the release.
+/// Renumbers the exercises in the progress to match the release.
 fn renumber(progress: &mut Progress, plan: &Plan) {
     for (id, mut entry) in std::mem::take(&mut progress.exercises) {
         let now = plan.renamed.get(&id).cloned().unwrap_or(Some(id));
@@ -186,7 +186,7 @@ fn renumber(progress: &mut Progress, plan: &Plan) {
     }
 }
 
-/// Old results of `cargo test` are in `progress.toml` by now, and speak of old numbers.
+/// Deletes the old results of `cargo test`. They are saved in `progress.toml`, and use the old numbers.
 fn forget_scores(repo: &Repo) {
     for lab in &repo.labs {
         let _ = std::fs::remove_file(crate::progress::last_score(repo, lab));

@@ -10,7 +10,7 @@ use crate::author::handout::make as seal_all;
 use crate::handout::{self, Handout};
 use crate::repo::Repo;
 
-/// Writes the workbook into a folder that is empty, or not there yet.
+/// Writes the workbook into an empty or new folder.
 pub(crate) fn new(folder: &Path) -> Result<(), String> {
     if folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
         return Err(format!("{} is not empty; the workbook needs a folder of its own", folder.display()));
@@ -30,7 +30,7 @@ pub(crate) fn new(folder: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// A release as a handout has it. One that came from the teacher's own copy is one already.
+/// Turns a release into a handout. A release from the teacher's handout is already sealed.
 pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree, String> {
     if release.0.contains_key(Path::new(handout::FILE)) {
         return Ok(release.clone());

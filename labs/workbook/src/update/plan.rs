@@ -11,7 +11,7 @@ use super::tree::{File, Tree};
 use crate::region::{self, Region};
 use crate::repo;
 
-/// Reads a file of the learner's copy. None: it is not there.
+/// Reads a file of the learner's copy. Returns `None` if it is missing.
 pub(crate) type Read<'r> = &'r dyn Fn(&Path) -> Option<Vec<u8>>;
 
 /// An update, ready to be written.
@@ -19,29 +19,29 @@ pub(crate) type Read<'r> = &'r dyn Fn(&Path) -> Option<Vec<u8>>;
 pub(crate) struct Plan {
     /// Files that change or are new.
     pub(crate) write: Tree,
-    /// Files that the release has no more.
+    /// Files that the release no longer has.
     pub(crate) remove: Vec<PathBuf>,
-    /// Files of the learner's making that are written over or removed: a copy of them comes first.
+    /// Files with the learner's changes that will be overwritten or removed. They are backed up first.
     pub(crate) keep: BTreeSet<PathBuf>,
-    /// What became of exercises: their old number and their new one, if they are still there.
+    /// Maps the old number of each renumbered exercise to its new one, or to `None` if it was removed.
     pub(crate) renamed: BTreeMap<String, Option<String>>,
     /// Exercises that have to be written again.
     pub(crate) again: BTreeSet<String>,
-    /// How many answers went over.
+    /// The number of answers carried over.
     pub(crate) answers: usize,
-    /// What the learner should know, a sentence each.
+    /// Notes for the learner, one sentence each.
     pub(crate) notes: Vec<String>,
 }
 
-/// Where an answer goes.
+/// What happens to an answer.
 enum Fate {
     Stays(String),
-    /// To the exercise of that number, as a comment, for that reason.
+    /// The exercise has changed, so the answer becomes a comment. Holds the new number and the reason.
     Again(String, String),
     Gone,
 }
 
-/// What became of an exercise, release by release.
+/// Follows an exercise through the changes of each release.
 fn fate(exercise: &str, since: &Releases) -> Fate {
     let (mut now, mut reason) = (exercise.to_string(), None);
     for release in &since.all {
@@ -56,23 +56,23 @@ fn fate(exercise: &str, since: &Releases) -> Fate {
     }
 }
 
-/// A learner's answer on its way.
+/// A learner's answer that is being carried over.
 struct Answer {
     body: String,
     indent: String,
-    /// Why it no longer fits.
+    /// Why the answer no longer fits, if the exercise has changed.
     why: Option<String>,
 }
 
-/// A lab's file with its regions folded, and named as they are now.
+/// A lab's file with its regions folded and renamed to their new numbers.
 struct Source {
     learners: String,
-    /// The starter that it began as.
+    /// The starter that the file was based on.
     base: String,
     answered: bool,
 }
 
-/// Plans the way of a copy, which came from `base`, to `release`.
+/// Plans the update of a copy from `base` to `release`.
 pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan, String> {
     let since = Releases::of(release)?.since(&Releases::of(&base.texts)?);
     let mut plan = Plan::default();
@@ -118,14 +118,13 @@ pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>
     Ok(plan)
 }
 
-/// Whether the learner has changed a file that is not theirs to write in. In a handout the solutions differ by
-/// themselves.
+/// Whether the learner has changed a file. In a handout, sealed files always differ from the release.
 fn is_changed(path: &Path, mine: &[u8], base: &Base, is_handout: bool) -> bool {
     let sealed = is_handout && (path.starts_with("solutions") || path == Path::new("Cargo.lock"));
     !sealed && base.sums.get(path).is_none_or(|released| *released != sum(mine))
 }
 
-/// Takes one file of a lab apart and notes each answer where it is going.
+/// Splits one file of a lab, and stores each answer under its new name.
 fn take(
     path: &Path,
     text: &str,
@@ -179,7 +178,7 @@ fn take(
     })
 }
 
-/// A file of a lab: the release's, with what the learner has written in it.
+/// Merges the release's version of a lab's file with the learner's answers and other changes.
 fn lab_file(
     path: &Path,
     release: &str,
@@ -214,10 +213,10 @@ fn lab_file(
 }
 
 impl Answer {
-    /// What stands between the markers now.
+    /// The new body of the region.
     fn text(&self, region: &Region, unwritten: &str) -> String {
         let Some(why) = &self.why else {
-            // As it is, where it can be: a string may hold line starts.
+            // Avoid reindenting: it would change multi-line strings.
             let stays = self.indent == region.indent;
             return if stays { self.body.clone() } else { region::reindent(&self.body, &region.indent) };
         };

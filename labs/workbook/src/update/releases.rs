@@ -8,11 +8,11 @@ use sha1::{Digest, Sha1};
 
 use super::tree::{File, Tree};
 
-/// Where they are, from the root.
+/// The folder of the releases, relative to the repository root.
 pub(crate) const FOLDER: &str = "tests/releases";
-/// What is new since each of them, and which exercises had to change.
+/// Lists the news and the changed exercises since each release.
 const LIST: &str = "tests/releases/releases.toml";
-/// In a release's record: the sums of all its files.
+/// The file in a release's record that has the checksums of all its files.
 const SUMS: &str = "sums";
 
 /// `releases.toml`, the oldest release first.
@@ -27,37 +27,37 @@ pub(crate) struct Releases {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Release {
-    /// The commit, as its folder is called.
+    /// The commit's short hash, which is also the name of its folder.
     pub(crate) commit: String,
-    /// What a learner gains by an update from here.
+    /// What a learner gains by updating from this release.
     #[serde(default)]
     pub(crate) news: Vec<String>,
-    /// Exercises whose old answers do not simply go on.
+    /// The exercises whose old answers cannot be carried over unchanged.
     #[serde(default, rename = "exercise")]
     pub(crate) changes: Vec<Change>,
 }
 
-/// What became of an exercise.
+/// A change to an exercise.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Change {
-    /// Its number in that release.
+    /// The exercise's number in the old release.
     pub(crate) was: String,
-    /// Its number now. None: there is no such exercise any more.
+    /// Its new number, or `None` if it was removed.
     pub(crate) now: Option<String>,
-    /// Why an old answer does not fit, in a sentence. None: it does.
+    /// Why an old answer no longer fits, or `None` if it still does.
     pub(crate) why: Option<String>,
 }
 
 impl Releases {
-    /// The list that a tree has. A tree without one is older than all lists.
+    /// Reads a tree's list of releases. The oldest trees have none.
     pub(crate) fn of(tree: &Tree) -> Result<Releases, String> {
         tree.text(LIST).map_or(Ok(Releases::default()), |text| {
             toml::from_str(&text).map_err(|error| format!("{LIST}: {error}"))
         })
     }
 
-    /// What this list tells beyond an older one: what has changed for a copy that the older one came with.
+    /// The entries that `older` lacks: the changes for a copy that came with that list.
     pub(crate) fn since(&self, older: &Releases) -> Releases {
         let known = |commit: &str| older.all.iter().find(|release| release.commit == commit);
         let newer = |release: &Release| {
@@ -68,20 +68,20 @@ impl Releases {
                 changes: release.changes.iter().filter(|one| !known.changes.contains(one)).cloned().collect(),
             }
         };
-        // A release that the older list ends before is where the copy comes from, or lies behind it.
+        // A release that the older list lacks is the copy's own release, or a later one.
         Releases { all: self.all.iter().map(newer).collect() }
     }
 
-    /// Whether this list knows a release that the other does not.
+    /// Whether this list has a release that the other lacks.
     pub(crate) fn is_after(&self, other: &Releases) -> bool {
         self.all.iter().any(|one| other.all.iter().all(|known| known.commit != one.commit))
     }
 }
 
-/// What a learner's copy was before they wrote in it.
+/// The original state of a learner's copy.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Base {
-    /// A few words for people: "the release 57d0aef".
+    /// A description for messages: "the release 57d0aef".
     pub(crate) name: String,
     pub(crate) sums: BTreeMap<PathBuf, String>,
     /// Sources and manifests of the labs, and the list of releases.
@@ -89,7 +89,7 @@ pub(crate) struct Base {
 }
 
 impl Tree {
-    /// A file's text. None: there is no such file.
+    /// A file's text, or `None` if there is no such file.
     pub(crate) fn text(&self, path: impl AsRef<Path>) -> Option<String> {
         self.0.get(path.as_ref()).map(|file| crate::source::text(&file.bytes))
     }
@@ -101,14 +101,14 @@ impl File {
     }
 }
 
-/// Tells files apart. Windows line ends do not count: they are an editor's or git's.
+/// A file's checksum. It ignores Windows line endings, which an editor or git may have added.
 pub(crate) fn sum(bytes: &[u8]) -> String {
     let is_left = |at: &usize| !bytes[*at..].starts_with(b"\r\n");
     let unix: Vec<u8> = (0..bytes.len()).filter(is_left).map(|at| bytes[at]).collect();
     Sha1::digest(unix).iter().take(8).map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Whether a file is one that learners write in: a lab's source or manifest.
+/// Whether learners edit this file: a lab's source or manifest.
 pub(crate) fn is_learners(path: &Path) -> bool {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     match &parts[..] {
@@ -122,14 +122,14 @@ pub(crate) fn is_learners(path: &Path) -> bool {
 }
 
 impl Base {
-    /// From all files of a commit.
+    /// Creates a base from all files of a commit.
     pub(crate) fn of_tree(name: String, tree: &Tree) -> Base {
         let sums = tree.0.iter().map(|(path, file)| (path.clone(), sum(&file.bytes))).collect();
         let kept = tree.0.iter().filter(|(path, _)| is_learners(path) || *path == Path::new(LIST));
         Base { name, sums, texts: Tree(kept.map(|(path, file)| (path.clone(), file.clone())).collect()) }
     }
 
-    /// What `tests/releases/COMMIT/starters.tar.gz` holds.
+    /// The contents of `tests/releases/COMMIT/starters.tar.gz`.
     pub(crate) fn record(&self) -> Tree {
         let mut record = self.texts.clone();
         let line = |(path, sum): (&PathBuf, &String)| format!("{sum} {}\n", crate::repo::slashes(path));
@@ -144,7 +144,7 @@ impl Base {
         Base { name, sums: text.lines().filter_map(pair).collect(), texts: record }
     }
 
-    /// The release that most files of a copy are from, among those that a newer tree knows.
+    /// Among the releases that a newer tree knows, the one that matches most files of a copy.
     pub(crate) fn recognised(
         newer: &Tree,
         releases: &Releases,
@@ -166,7 +166,7 @@ impl Base {
             .ok_or_else(|| "this folder has nothing in common with any release of the workbook".to_string())
     }
 
-    /// A release by the name of its folder.
+    /// Loads the record of a release.
     pub(crate) fn released(newer: &Tree, commit: &str) -> Result<Base, String> {
         let path = Path::new(FOLDER).join(commit).join("starters.tar.gz");
         let file = newer.0.get(&path).ok_or_else(|| format!("{} is missing", path.display()))?;

@@ -1,4 +1,4 @@
-//! Whole updates of small workbooks, in clones and without git.
+//! End-to-end updates of small workbooks, with and without git.
 
 use std::fs;
 use std::path::PathBuf;
@@ -79,7 +79,7 @@ impl World {
         update(&Repo::open(&self.path("mine"))?, false)
     }
 
-    /// The learner's lab is the new release's with the answer in it.
+    /// Asserts that the learner's lab is the new release's, with the answer in it.
     #[track_caller]
     fn is_new_and_answered(&self) {
         let text = repo::read(&self.path("mine").join(LAB)).expect("the lab");
@@ -98,7 +98,7 @@ fn answers_that_are_not_committed_stay_so() {
     assert_eq!(world.git("mine", &["rev-parse", "HEAD"]), world.git("remote", &["rev-parse", "HEAD"]));
     let copy = repo::read(&world.path("mine/progress-backup/001").join(LAB)).expect("a copy");
     assert!(copy.starts_with("//! Docs."));
-    // And again, with nothing to do.
+    // A second update has nothing to do.
     world.update().expect("an update");
     assert!(!world.path("mine/progress-backup/002").exists());
 }
@@ -156,7 +156,7 @@ fn without_a_network_nothing_is_touched() {
     assert_eq!(world.git("mine", &["status", "--short"]), format!("M {LAB}"));
 }
 
-/// An update that came as far as its first file: the lab is half new, and the rest is as it was.
+/// Simulates an update that was interrupted while it replaced the first file.
 fn stopped(world: &World) -> Repo {
     world.answer();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");

@@ -1,6 +1,6 @@
 //! A release as files in memory: from a folder, from git, or from an archive.
 //!
-//! `build.rs` uses this module, too, so it needs nothing else of this crate.
+//! `build.rs` also uses this module, so it must not depend on the rest of this crate.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,18 +11,18 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 
-/// A file's bytes, and whether it can be run.
+/// A file's contents, and whether it is executable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct File {
     pub(crate) bytes: Vec<u8>,
     pub(crate) runs: bool,
 }
 
-/// Files by their path from the root.
+/// Files, keyed by path relative to the repository root.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Tree(pub(crate) BTreeMap<PathBuf, File>);
 
-/// What no release holds: git's own, what is built, and what belongs to one learner.
+/// Names that are never part of a release: git's data, build output, and a learner's progress.
 const NOT_OURS: [&str; 5] = [".git", "target", "progress.toml", "progress-backup", ".cargo-ok"];
 
 impl Tree {
@@ -72,7 +72,7 @@ impl Tree {
         Tree::of_tar(GzDecoder::new(archive))
     }
 
-    /// A compressed archive, the same for the same files.
+    /// Packs the files into a compressed archive. The result is reproducible.
     pub(crate) fn packed(&self) -> Result<Vec<u8>, String> {
         let complain = |error: std::io::Error| format!("cannot pack a release: {error}");
         let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
@@ -90,7 +90,7 @@ impl Tree {
         self.0.iter().try_for_each(|(path, file)| file.write(&root.join(path)))
     }
 
-    /// The same, but files that are there already keep their time, by which cargo knows what to build.
+    /// Writes only the files that differ, so that cargo does not rebuild the others.
     pub(crate) fn write_changes(&self, root: &Path) -> Result<(), String> {
         let differs = |path: &Path, file: &File| fs::read(root.join(path)).ok().as_ref() != Some(&file.bytes);
         let mut changed = self.0.iter().filter(|(path, file)| differs(path, file));

@@ -1,11 +1,11 @@
 //! Text that fits the terminal, for `cargo workbook` and the score harness.
 //!
-//! A terminal breaks a long line in the middle of a word, and continues at its left edge. [`say!`] breaks it where a
-//! reader would. It never breaks a command, which must work when it is copied, and it changes nothing in a pipe.
+//! A terminal wraps a long line in the middle of a word. [`say!`] wraps it between columns, phrases or words.
+//! It never wraps a command, which must work when copied, and it leaves piped output unchanged.
 
 use std::{env, io};
 
-/// `println!` for prose and for rows of a few columns. Code and JSON need the real one.
+/// Like `println!`, but wraps prose and table rows to the terminal's width. Do not use it for code or JSON.
 #[macro_export]
 macro_rules! say {
     ($($format:tt)+) => {
@@ -13,24 +13,24 @@ macro_rules! say {
     };
 }
 
-/// Turns colours off if the terminal cannot show them. `colored` itself only heeds `NO_COLOR` and its like.
+/// Turns colours off in a dumb terminal. `colored` itself only checks `NO_COLOR` and similar variables.
 pub fn init_colors() {
     if is_dumb() && env::var_os("CLICOLOR_FORCE").is_none() {
         colored::control::set_override(false);
     }
 }
 
-/// True if the terminal has no colours and cannot be cleared.
+/// Whether the terminal lacks colours and cannot be cleared.
 pub fn is_dumb() -> bool {
     env::var_os("TERM").is_some_and(|name| name == "dumb")
 }
 
-/// The width of the terminal. None if standard output is no terminal, or its size is unknown.
+/// The width of the terminal. `None` if standard output is not a terminal, or its size is unknown.
 pub fn columns() -> Option<usize> {
     terminal_size::terminal_size_of(io::stdout()).map(|(width, _)| width.0.into())
 }
 
-/// Its height.
+/// The height of the terminal, if known.
 pub fn rows() -> Option<usize> {
     terminal_size::terminal_size_of(io::stdout()).map(|(_, height)| height.0.into())
 }
@@ -45,22 +45,22 @@ pub fn plain(text: &str) -> String {
         .collect()
 }
 
-/// How many columns the text takes.
+/// The number of columns that the text takes.
 pub fn width(text: &str) -> usize {
     plain(text).chars().count()
 }
 
-/// A paragraph in lines of at most `columns`, with single spaces between its words.
+/// Wraps a paragraph to `columns`, with single spaces between words.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     fill(text.split_whitespace().map(|word| format!("{word} ")), 0, columns)
 }
 
-/// The same in lines that fit the terminal after an indentation, and are not too long to read.
+/// Wraps a paragraph to fit the terminal after `indent`, with lines of at most 84 columns.
 pub fn paragraph(text: &str, indent: usize) -> Vec<String> {
     wrap(text, columns().map_or(84, |columns| columns.saturating_sub(indent).clamp(30, 84)))
 }
 
-/// Breaks each line that is wider than `columns`. The rest of it continues below the column in which it began.
+/// Wraps each line that is wider than `columns`. The continuation is aligned with the cell that was broken.
 pub fn fit(text: &str, columns: Option<usize>) -> String {
     let Some(columns) = columns else { return text.to_string() };
     let fit_line = |line: &str| {
@@ -71,8 +71,8 @@ pub fn fit(text: &str, columns: Option<usize>) -> String {
     text.split('\n').map(fit_line).collect::<Vec<_>>().join("\n")
 }
 
-/// Breaks a line between its cells. A cell that is too wide is broken between phrases, and such a phrase between words.
-/// All lines but the first are indented.
+/// Breaks a line between cells, or else between phrases, or else between words. All lines but the first are
+/// indented.
 pub fn break_line(line: &str, indent: usize, columns: usize) -> Vec<String> {
     let stays_whole = |piece: &str| {
         indent + width(piece.trim_end()) <= columns
@@ -95,7 +95,7 @@ fn fill(pieces: impl IntoIterator<Item = impl AsRef<str>>, indent: usize, column
         let needed = width(piece.as_ref().trim_end());
         if !line.trim().is_empty() && width(&line) + needed > columns {
             lines.push(line.trim_end().to_string());
-            // A long command or address moves to the left.
+            // Reduce the indent to make room for a long command or URL.
             line = " ".repeat(indent.min(columns.saturating_sub(needed).max(2)));
         }
         line += piece.as_ref();
@@ -104,23 +104,23 @@ fn fill(pieces: impl IntoIterator<Item = impl AsRef<str>>, indent: usize, column
     lines
 }
 
-/// The parts of a line that have two spaces or more between them. An indentation is a cell, too.
+/// Splits a line into cells, which are separated by two or more spaces. The indentation is a cell too.
 fn cells(line: &str) -> impl Iterator<Item = &str> {
     split_where(line, |before, after| before.ends_with("  ") && !after.starts_with(' ')).into_iter()
 }
 
-/// Text in quotes is not split into phrases.
+/// Splits a cell at punctuation, except inside quotes.
 fn phrases(cell: &str) -> Vec<&str> {
     let ends_phrase = |text: &str| [". ", ", ", ": ", "; ", "? "].iter().any(|end| text.ends_with(end));
     split_where(cell, |before, _| ends_phrase(before) && before.matches(['"', '`']).count().is_multiple_of(2))
 }
 
-/// Code in backticks counts as one word.
+/// Splits a phrase into words. Code in backticks counts as one word.
 fn words(phrase: &str) -> Vec<&str> {
     split_where(phrase, |before, _| before.ends_with(' ') && before.matches('`').count().is_multiple_of(2))
 }
 
-/// Splits at each place that `is_break` accepts. It gets the text before that place, and the text after it.
+/// Splits wherever `is_break` returns true for the text before and after the position.
 fn split_where(text: &str, is_break: impl Fn(&str, &str) -> bool) -> Vec<&str> {
     let breaks = text.char_indices().map(|(at, _)| at).filter(|at| is_break(&text[..*at], &text[*at..]));
     breaks.chain([text.len()]).scan(0, |start, end| Some(&text[std::mem::replace(start, end)..end])).collect()

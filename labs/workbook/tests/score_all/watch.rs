@@ -17,7 +17,7 @@ struct Terminal {
 }
 
 impl Terminal {
-    /// Waits until the screen has all of these texts, and returns it: the last 24 rows since it was cleared.
+    /// Waits until the screen (the last 24 rows since it was cleared) has all of these texts, and returns it.
     fn wait_for(&mut self, texts: &[&str]) -> String {
         loop {
             let all = String::from_utf8_lossy(&self.received);
@@ -46,7 +46,7 @@ impl Drop for Terminal {
 #[test]
 fn compile_errors_stay_on_the_screen_and_keys_need_no_enter() {
     let copy = untouched_copy();
-    // Cargo's stand-in prints a short screen, or, while a file says so, errors that fill several screens.
+    // The fake cargo prints a short score, or several screens of errors while `broken.rs` exists.
     let cargo =
         "if [ -e labs/lab-2-offsets/src/broken.rs ]; then seq -f 'error: number %g.' 100 >&2; exit 101; fi
         cp lab-2.json \"$SCORE_JSON\"; echo 'warning: unused result\n --> src/a.rs:7:9' >&2

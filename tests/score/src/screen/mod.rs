@@ -18,7 +18,7 @@ pub(crate) struct Row {
     pub(crate) outcome: Outcome,
     /// The run reaches a `todo!`, but the learner has written some of the exercise.
     pub(crate) is_started: bool,
-    /// An extra that is not started, and that nobody has asked for.
+    /// Whether this is an extra that is neither started nor explicitly requested.
     pub(crate) is_ignored: bool,
 }
 
@@ -32,18 +32,18 @@ pub(crate) struct Screen<'a> {
     pub(crate) rows: &'a [Row],
     /// The design task.
     pub(crate) task: Option<&'a Row>,
-    /// The core passes for the first time.
+    /// Whether to offer the quiz, because the core passes for the first time.
     pub(crate) offers_quiz: bool,
     pub(crate) filtered_out: usize,
     pub(crate) seed: Option<u64>,
     pub(crate) seconds: f64,
-    /// How many characters a line has; `usize::MAX` where the output is no terminal.
+    /// The screen's width, or `usize::MAX` if the output is not a terminal.
     pub(crate) columns: usize,
     /// How many lines the screen may have, if there is a limit.
     pub(crate) height: Option<usize>,
 }
 
-/// Longer lines of a timeline are cut: the screen stays readable.
+/// Longer lines of a timeline are truncated, so that the screen stays readable.
 const WIDEST: usize = 150;
 
 /// With fewer columns than this, titles take only the space that they need.
@@ -53,12 +53,12 @@ const NARROW: usize = 90;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Layout {
     Full,
-    /// All exercises share a line, and a verdict has at most so many lines of context and of printed output.
+    /// All exercises share one line, and a verdict has at most this many lines of context and of output.
     Compact(usize),
 }
 
 impl Screen<'_> {
-    /// The fullest layout that fits.
+    /// Renders the most detailed layout that fits.
     pub(crate) fn render(&self) -> String {
         let fits = |text: &String| self.height.is_none_or(|height| text.lines().count() <= height);
         let layouts = [Layout::Full].into_iter().chain((2..=20).rev().map(Layout::Compact));
@@ -68,12 +68,12 @@ impl Screen<'_> {
         })
     }
 
-    /// The exit code, as a `bool`.
+    /// Whether the run succeeds.
     pub(crate) fn passes(&self) -> bool {
         self.own_tests != Some(false) && self.deciding().all(|row| passed(row) || row.is_ignored)
     }
 
-    /// The stars are beside the points: a design decides only where it is all that was asked for.
+    /// The rows that decide the result. A design task counts only if it is scored alone.
     fn deciding(&self) -> impl Iterator<Item = &Row> {
         self.rows.iter().chain(self.task.filter(|_| self.rows.is_empty()))
     }
@@ -82,7 +82,7 @@ impl Screen<'_> {
         let mut out = String::new();
         self.header(&mut out);
         self.list(&mut out, layout);
-        // A design is worth a look when nothing else is open.
+        // Show the design's verdict only once all exercises are done.
         let is_finished = self.rows.iter().all(|row| passed(row) || row.is_ignored);
         let failed =
             self.rows.iter().chain(self.task.filter(|_| is_finished)).find_map(|row| match &row.outcome {
@@ -110,7 +110,7 @@ impl Screen<'_> {
         if self.height.is_some() {
             return format!("{}\n", out.trim_matches('\n'));
         }
-        // Tools look for the last line, so it is never broken.
+        // Tools parse the last line, so it is never wrapped.
         self.result_line(&mut out);
         out
     }
@@ -138,7 +138,7 @@ impl Screen<'_> {
         }
     }
 
-    /// How many core exercises pass, and how many there are. None unless all of them were scored.
+    /// The number of passing core exercises, and their total. `None` unless all of them were scored.
     fn core(&self) -> Option<(usize, usize)> {
         let all = self.catalog.exercises.iter().filter(|exercise| exercise.core).count();
         let scored = || self.rows.iter().filter(|row| row.exercise.core);
@@ -186,7 +186,7 @@ impl Screen<'_> {
         }
         printed(out, verdict, context.max(3));
         out.push('\n');
-        // A fingerprint is a symptom, which other mistakes can have, too.
+        // Other mistakes can have the same fingerprint, so the cause is only a suggestion.
         if let Some(mistake) = exercise.mistake(&verdict.fingerprint) {
             let known = format!("This often means: {}.", mistake.why.trim().trim_end_matches('.'));
             self.paragraph(out, "Cause", &known.yellow().to_string(), &known);
@@ -216,7 +216,7 @@ impl Screen<'_> {
         format!("cargo test -p {} -- {id}{seed}", self.package)
     }
 
-    /// `--seed N` shows whole runs, also those that pass.
+    /// Shows the complete passing runs for `--seed N`.
     fn replays(&self, out: &mut String) {
         for row in self.rows {
             let Outcome::Passed { timeline: lines } = &row.outcome else { continue };
@@ -247,21 +247,21 @@ impl Screen<'_> {
         let width = if is_narrow { titles.max().unwrap_or(0).min(44) } else { 44 };
         let title = format!("{:<width$}", exercise.title);
         let points = format!("{:>3}", exercise.points);
-        // In a narrow window the mark says enough.
+        // In a narrow window, the mark alone means "not started".
         let note =
             if is_narrow { note.replace("not started, ", "").replace("not started", "") } else { note };
         let line = format!("  {} {:<5} {title} {points}   {}", mark(row), exercise.id, note.dimmed());
         let _ = writeln!(out, "{}", line.trim_end());
     }
 
-    /// The design: its stars, and what it costs as soon as it does its work.
+    /// Prints the design's stars and, if it works, its costs.
     fn task_lines(&self, out: &mut String, row: &Row) {
         let exercise = &row.exercise;
         let (stars, words, costs) = match &row.outcome {
             Outcome::Judged(stars, _) => {
                 let all = stars.named();
                 let marks = all.map(|(_, has_it)| if has_it { '★' } else { '☆' });
-                // Whether a design is lean is a question for one that does its work.
+                // Only a safe and live design is judged on being lean.
                 let judged = if stars.safe && stars.live { &all[..] } else { &all[..2] };
                 let word = |(word, has_it): &(&str, bool)| {
                     if *has_it { (*word).into() } else { format!("not {word}") }
@@ -315,9 +315,9 @@ impl Screen<'_> {
         }
     }
 
-    /// A field whose text may need several lines. `plain` is the text without colours.
+    /// Prints a field whose text may wrap. `plain` is the text without colours.
     fn paragraph(&self, out: &mut String, name: &str, coloured: &str, plain: &str) {
-        // Words keep the colour of the whole: it is switched on again on each line.
+        // Repeat the colour codes on each wrapped line.
         let (on, off) = coloured.split_once(plain).unwrap_or(("", ""));
         for (index, line) in terminal::wrap(plain, self.columns.saturating_sub(12).min(84)).iter().enumerate()
         {
@@ -325,7 +325,7 @@ impl Screen<'_> {
         }
     }
 
-    /// As cargo's own harness ends, for people and tools that look for it.
+    /// Prints libtest's summary line, for people and tools that look for it.
     fn result_line(&self, out: &mut String) {
         let passed = self.deciding().filter(|row| passed(row)).count();
         let ignored = self.deciding().filter(|row| row.is_ignored).count();
@@ -352,7 +352,7 @@ fn mark(row: &Row) -> colored::ColoredString {
     }
 }
 
-/// The lines with an arrow, and at most `context` lines before them. All of it, if it is no longer than that.
+/// The lines with an arrow, and at most `context` lines before them. A short timeline is kept whole.
 fn shortened(timeline: &Timeline, context: usize) -> Timeline {
     let has_arrow = |(gutter, _): &(Gutter, String)| !matches!(gutter, Gutter::Plain | Gutter::Remark);
     match timeline.iter().position(has_arrow).zip(timeline.iter().rposition(has_arrow)) {
@@ -363,7 +363,7 @@ fn shortened(timeline: &Timeline, context: usize) -> Timeline {
     }
 }
 
-/// The last `limit` lines that the answer printed where it fails.
+/// Shows the last `limit` lines that the answer printed in the failing case.
 fn printed(out: &mut String, verdict: &Verdict, limit: usize) {
     let printed = &verdict.printed;
     let scope = if matches!(verdict.case, Case::Row(_)) { "in this case" } else { "in this run" };
@@ -385,7 +385,7 @@ fn common_prefix(a: &str, b: &str) -> usize {
     a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count()
 }
 
-/// A long line that differs far to the right: the part around the difference.
+/// Truncates a long line so that the first difference, at column `common`, stays visible.
 fn around(line: &str, common: Option<usize>) -> String {
     match common {
         Some(at) if at + 20 > WIDEST => {

@@ -1,4 +1,4 @@
-//! The end of a screen on which nothing is wrong: the next exercise, or the next chapter.
+//! The end of a screen without failures: the next exercise, or the next chapter.
 
 use std::fmt::Write;
 use std::fs;
@@ -35,7 +35,7 @@ impl Screen<'_> {
                 .for_each(|line| indented(out, "  ", line));
             out.push('\n');
         }
-        // An exercise may have to wait for another one.
+        // An exercise may need another one to be written first.
         let id = match &next.outcome {
             Outcome::NotStarted { reached, .. } => reached,
             _ => &next.exercise.id,

@@ -1,14 +1,14 @@
-//! Readers who only guess. Authors tend to make the right choice the longest, and to ask questions whose answer is "no".
-//! Over the whole book, no such rule may do much better or much worse than chance.
+//! Checks that guessing does not pay. Authors tend to make the right choice the longest, and to ask questions
+//! whose answer is "no". Over the whole book, no such strategy may do much better or worse than chance.
 
 use lessons::questions::Question;
 
 use crate::author::check::Complaints;
 
-/// How far a rule may be from chance, in standard deviations.
+/// How far a strategy may be from chance, in standard deviations.
 const TOLERANCE: f64 = 2.0;
 
-/// True if a guesser would take this text, which is one of all the texts of a question.
+/// A guessing strategy: whether it picks this choice, given all choices of the question.
 type Rule = fn(&str, &[&str]) -> bool;
 
 const RULES: [(&str, Rule); 6] = [
@@ -24,7 +24,7 @@ fn begins_with(text: &str, words: &[&str]) -> bool {
     text.split(|letter: char| !letter.is_alphabetic()).next().is_some_and(|word| words.contains(&word))
 }
 
-/// The rules that tell a guesser something.
+/// Reports the strategies that differ too much from chance.
 pub(super) fn clues(questions: &[Question]) -> Complaints {
     let clue = |(name, takes): &(&str, Rule)| {
         let (mut right, mut expected, mut variance) = (0.0, 0.0, 0.0);

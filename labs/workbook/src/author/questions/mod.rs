@@ -1,5 +1,5 @@
-//! What `author check --files` requires of the questions: there are enough of them, all that they refer to exists, and
-//! guessing does not pay. `author mistakes` adds the [`Proof`] of their wrong choices.
+//! The checks of `author check --files` on the questions: there are enough of them, everything that they
+//! refer to exists, and guessing does not pay. `author mistakes` adds the [`Proof`] of their wrong choices.
 
 mod guessing;
 mod proof;
@@ -14,7 +14,7 @@ use crate::author::check::Complaints;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};
 
-/// The fewest questions that a core exercise may have.
+/// The minimum number of questions for a core exercise.
 const PER_CORE_EXERCISE: usize = 3;
 
 /// Checks the questions of all chapters.
@@ -49,7 +49,7 @@ pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<(), Stri
     Ok(())
 }
 
-/// What the questions of one chapter refer to.
+/// The exercises and promises that a chapter's questions may refer to.
 struct Chapter {
     exercises: Vec<Exercise>,
     promises: Vec<String>,
@@ -73,7 +73,7 @@ impl Chapter {
         gaps
     }
 
-    /// The exercise, mistakes and promises that a question names and the chapter does not have.
+    /// Reports the exercise, mistakes and promises that a question names but the chapter lacks.
     fn unknown_names(&self, question: &Question) -> Complaints {
         let Some(exercise) = self.exercises.iter().find(|exercise| exercise.id == question.exercise) else {
             return vec![format!("the chapter has no exercise {}", question.exercise)];

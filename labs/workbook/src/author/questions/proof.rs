@@ -1,7 +1,9 @@
-//! The proof of a question: in its case, the reference gives the right choice, and each named mistake its wrong one.
+//! Proves a question: in its case, the reference gives the right choice, and each named mistake gives its
+//! wrong one.
 //!
-//! The proof needs no runs of its own. The reference's transcript is the exercise's snapshot, which every score compares
-//! with a real run. A mistake's transcript comes from the run in which `author mistakes` takes its fingerprint.
+//! The proof needs no runs of its own. The reference's transcript is the exercise's snapshot, which every
+//! score compares with a real run. A mistake's transcript comes from the run in which `author mistakes` takes
+//! its fingerprint.
 
 use std::path::Path;
 
@@ -21,7 +23,7 @@ impl Proof {
         lessons::questions::load(&repo.root, lab.id).map(|questions| Proof { questions })
     }
 
-    /// Compares each choice that names this mistake with the mistake's run, which is in the file `run`.
+    /// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
     pub(crate) fn check(&self, exercise: &str, mistake: &str, run: &Path) -> Complaints {
         let complaint = |question: &Question| {
             let choice = question.choices.iter().find(|choice| choice.mistake.as_deref() == Some(mistake))?;
@@ -38,8 +40,8 @@ pub(super) fn right_choice(repo: &Repo, lab: &Lab, question: &Question) -> Resul
     Transcript::new(snapshot.lines(), "passed").gives(question, &question.choices[question.answer()])
 }
 
-/// The lines of a fixed scenario without their alignment, and a last line `verdict ⇒ …`. Each line has a line break
-/// before and after it.
+/// The lines of a fixed scenario with white space collapsed, followed by a line `verdict ⇒ …`. Every line has
+/// a line break before and after it.
 struct Transcript(String);
 
 impl Transcript {
@@ -88,7 +90,7 @@ mod tests {
     use super::*;
     use crate::author::questions::tests::question;
 
-    /// What the proof says if the mistake `half` leaves this run.
+    /// The problems that the proof reports if the mistake `half` produces this run.
     fn complaints(question: Question, lines: &[&str], seed: Option<u64>) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();
         let yours = lines.iter().map(|line| line.to_string()).collect();

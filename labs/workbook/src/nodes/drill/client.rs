@@ -1,4 +1,4 @@
-//! The client of a drill: `ha-cli --tally --json`, which writes numbers to lists, and reads them back at the
+//! The client of a drill: `ha-cli --tally --json`, which appends numbers to lists and reads them back at the
 //! end.
 
 use std::fs::File;
@@ -14,7 +14,7 @@ use super::record::{Account, Record, Write};
 use crate::nodes::shape::Node;
 use crate::nodes::{EXIT_WITH_PARENT, sentinels};
 
-/// How many lists it writes to, in turn.
+/// The number of lists that the client writes to in turn.
 pub(super) const LISTS: usize = 16;
 
 /// Seconds between two writes.
@@ -43,7 +43,7 @@ pub(super) struct Client {
 }
 
 impl Client {
-    /// Starts to write to these nodes. Errors go to `log`.
+    /// Starts writing to these nodes. Errors go to `log`.
     pub(super) fn start(program: &Path, nodes: &[Node], log: &Path) -> io::Result<Client> {
         let sentinel = nodes.iter().find(|node| node.watches.is_some());
         let mut command = Command::new(program);
@@ -54,14 +54,14 @@ impl Client {
         } else if nodes[0].in_cluster {
             command.arg("-c");
         }
-        // The nodes have no password, whatever the learner's own servers have.
+        // The nodes have no password, so ignore one that the learner has set for other servers.
         command.env(EXIT_WITH_PARENT, "1").env_remove("REDISCLI_AUTH");
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(log)?).spawn()?;
         let output = BufReader::new(child.stdout.take().expect("standard output is piped"));
         let (sender, lines) = mpsc::channel();
         thread::spawn(move || {
-            // Other lines are from a `println!` in the learner's code.
+            // Lines that are not JSON come from a `println!` in the learner's code.
             let parsed =
                 output.lines().map_while(Result::ok).filter_map(|line| serde_json::from_str(&line).ok());
             parsed.into_iter().try_for_each(|line| sender.send(line))
@@ -69,7 +69,7 @@ impl Client {
         Ok(Client { process: Process(child), lines })
     }
 
-    /// Adds what the client has reported to the record. False if it has ended without an account.
+    /// Adds the client's reports to the record. Returns false if it exited without its final account.
     pub(super) fn report(&self, record: &mut Record) -> bool {
         loop {
             match self.lines.try_recv() {
@@ -81,7 +81,7 @@ impl Client {
         }
     }
 
-    /// Tells it to stop writing, and to read everything back.
+    /// Tells the client to stop writing and read everything back.
     pub(super) fn finish(&mut self) {
         drop(self.process.0.stdin.take());
     }

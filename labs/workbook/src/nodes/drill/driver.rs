@@ -1,4 +1,4 @@
-//! Plays one stage with real processes, and records what happens.
+//! Runs one stage with real processes, and records what happens.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -22,29 +22,28 @@ use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{cluster, log_path, log_tail, nodes_folder, now, partition, talk, wait_until, watch};
 use crate::repo::Repo;
 
-/// How long the nodes get for one step. After a split vote, sentinels try again in 40 s and a cluster in 20
-/// s, so both get three elections.
+/// The timeout of one step. After a split vote, sentinels retry in 40 s and a cluster in 20 s, so the two
+/// timeouts allow three elections.
 const LIMIT: Duration = Duration::from_secs(70);
 const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
 
 /// A reshard saves `nodes.conf` hundreds of times, which takes long on a slow disk.
 const RESHARD_LIMIT: Duration = Duration::from_secs(300);
 
-/// A wait also lasts at least so many polls, which makes it longer on a machine that is overloaded or was
-/// suspended.
+/// The minimum number of polls before a timeout. It extends the wait on an overloaded or suspended machine.
 const MIN_POLLS: u32 = 100;
 
-/// The client has a list in each run of so many slots, so a reshard moves one.
+/// The client has one list in each slot range of this size, so a reshard moves one list.
 const MOVED_SLOTS: usize = 16384 / LISTS;
 
-/// The exercises that run in `ha-cli`, which does not count runs: its redirections and its reshard.
+/// The exercises that run in `ha-cli`, which does not count calls: redirections and resharding.
 const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
 
 /// The facts whose changes `drill all` prints.
 const BRIEF_ASPECTS: [&str; 5] = ["it", "role", "health", "state", "synchronisations"];
 
-/// Starts the nodes of a stage, and plays its incidents until one is not overcome. The nodes are left
-/// running. If `is_brief`, only the main changes are printed.
+/// Starts the nodes of a stage, and runs its incidents until the nodes fail to recover from one. The nodes
+/// are left running. If `is_brief`, only the main changes are printed.
 pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, is_brief: bool) -> Record {
     let nodes = stage.plan.nodes();
     let redis = nodes.iter().find(|node| node.is_redis).zip(stage.redis.as_ref());
@@ -82,9 +81,9 @@ struct Driver<'a> {
     victim: Option<Node>,
     /// The roles at the last checkpoint.
     members: Vec<Member>,
-    /// What was printed last. None until the first checkpoint.
+    /// The facts that were printed last. `None` until the first checkpoint.
     facts: Option<Facts>,
-    /// The credits that are in the record.
+    /// The credits that are already in the record.
     credits: BTreeSet<Credit>,
     record: Record,
 }
@@ -169,8 +168,7 @@ impl Driver<'_> {
         }
     }
 
-    /// The current master of a node's shard. On an overloaded machine there may have been a failover that
-    /// nobody planned.
+    /// The current master of a node's shard. An overloaded machine may have caused an unplanned failover.
     fn master_of(&self, number: usize) -> Node {
         let node = &self.nodes[number];
         health::master_of(&self.members, node.port).unwrap_or(node).clone()
@@ -230,7 +228,7 @@ impl Driver<'_> {
             if let Some(node) = driver.victim.as_ref().filter(|_| !driver.plan.partition.is_empty()) {
                 health::check_stopped(node)?;
             }
-            // The latest writes, two to each list, went to the current masters.
+            // The latest writes, two per list, must have gone to the current masters.
             let is_served = |write: &&Write| {
                 write.outcome == Outcome::Acknowledged
                     && members.iter().any(|member| member.node.port == write.port)
@@ -249,8 +247,8 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Adds the writes and credits so far to the current phase. A node's counts end with it, so they are read
-    /// each time.
+    /// Adds the new writes and credits to the current phase. A node's call counts are lost when it crashes,
+    /// so they are read each time.
     fn update_record(&mut self) {
         let with_layers = self.nodes.iter().filter(|node| !node.mine.is_empty());
         self.record.ran.extend(with_layers.flat_map(credit::ran));
@@ -269,8 +267,7 @@ impl Driver<'_> {
         self.wait_within(if has_sentinels { SENTINEL_LIMIT } else { LIMIT }, check)
     }
 
-    /// Polls until `check` succeeds, and returns its last error at the limit. A process that ends is an
-    /// error at once.
+    /// Polls until `check` succeeds, and returns its last error on timeout. Fails at once if a process exits.
     fn wait_within<T>(
         &mut self,
         limit: Duration,

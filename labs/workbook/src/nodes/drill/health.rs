@@ -6,7 +6,7 @@ use crate::nodes::members::{Row, View};
 use crate::nodes::shape::Node;
 use crate::nodes::{sentinels, talk};
 
-/// Why the nodes are not healthy. Nodes are given by name.
+/// Why the nodes are not healthy. Nodes are identified by name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Problem {
     Silent(String),
@@ -24,9 +24,9 @@ pub(super) enum Problem {
         master: String,
     },
     Unfinished(&'static str),
-    /// A process has ended by itself. The second text is the end of its log.
+    /// A process exited unexpectedly: its name, and the end of its log.
     Ended(String, String),
-    /// The drill could not do its own part, such as starting a node.
+    /// An operation of the drill itself failed, such as starting a node.
     Operation(String),
     Interrupted,
 }
@@ -62,11 +62,11 @@ impl fmt::Display for Problem {
     }
 }
 
-/// A node with data, and its role.
+/// A data node and its role.
 #[derive(Clone, Debug)]
 pub(super) struct Member {
     pub(super) node: Node,
-    /// The port of the node that it follows.
+    /// The port of its master, if it is a replica.
     pub(super) follows: Option<u16>,
     is_link_up: bool,
 }
@@ -75,7 +75,7 @@ fn silent(node: &Node) -> Problem {
     Problem::Silent(node.name.clone())
 }
 
-/// Checks the roles of the nodes that should be working, and returns those with data.
+/// Checks the roles of the nodes that should be working, and returns the data nodes among them.
 pub(super) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
     let member = |node: &Node| {
         let info = talk::ask(node.port, "INFO replication").map_err(|_| silent(node))?;
@@ -95,7 +95,7 @@ pub(super) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
     Ok(members)
 }
 
-/// There is one master for each shard, and every replica is connected to one, directly or through relays.
+/// Checks that each shard has one master, and that every replica is connected to one, directly or via relays.
 fn check_roles(members: &[Member], shards: usize) -> Result<(), Problem> {
     let masters = members.iter().filter(|member| member.follows.is_none());
     let names: Vec<String> = masters.map(|master| master.node.name.clone()).collect();
@@ -108,7 +108,8 @@ fn check_roles(members: &[Member], shards: usize) -> Result<(), Problem> {
     }
 }
 
-/// The master whose data the node on this port has. None if a link on the way is down, or the way is a cycle.
+/// The top-level master of the node on this port. `None` if a link on the path is down, or the path is a
+/// cycle.
 pub(super) fn master_of(members: &[Member], mut port: u16) -> Option<&Node> {
     for _ in members {
         let member = members.iter().find(|member| member.node.port == port)?;
@@ -121,7 +122,8 @@ pub(super) fn master_of(members: &[Member], mut port: u16) -> Option<&Node> {
     None
 }
 
-/// Every sentinel watches the master, has finished its failover, and knows enough for the next one.
+/// Checks that every sentinel monitors the master, has finished its failover, and knows its peers and
+/// replicas.
 fn check_sentinels(nodes: &[Node], members: &[Member]) -> Result<(), Problem> {
     let master = master_of(members, members[0].node.port).map(|master| master.port);
     let replicas = members.iter().filter(|member| member.follows == master).count();
@@ -141,7 +143,7 @@ fn check_sentinels(nodes: &[Node], members: &[Member]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Every node serves, and all have the same table of the working nodes. A master votes only for a replica
+/// Checks that every node serves, and that all agree on the working nodes. A master only votes for a replica
 /// that it knows.
 fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
     let mut first = None;
@@ -164,14 +166,14 @@ fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// A master that is cut off from the majority has stopped by itself.
+/// Checks that a master that is cut off from the majority has stopped serving.
 pub(super) fn check_stopped(node: &Node) -> Result<(), Problem> {
     let view = View::of(node.port).ok_or_else(|| silent(node))?;
     if view.serves { Err(Problem::StillServing(node.name.clone())) } else { Ok(()) }
 }
 
-/// Every replica has all that its master had a moment ago. The client only appends, so each of the master's
-/// lists must be a prefix of the replica's list, which is read later.
+/// Checks that every replica has all the data that its master had a moment ago. The client only appends, so
+/// each of the master's lists must be a prefix of the replica's list, which is read later.
 pub(super) fn check_data(members: &[Member]) -> Result<(), Problem> {
     let read = |node: &Node, command: &str| {
         let ask = if node.in_cluster { talk::ask_list_read_only } else { talk::ask_list };
@@ -201,7 +203,7 @@ mod tests {
     use super::*;
     use crate::nodes::shape::{Plan, Shape};
 
-    /// For each node from port 7000 on: the port that it follows, or 0, and whether its link is up.
+    /// `links` has, for each node from port 7000 on, its master's port (or 0) and whether its link is up.
     fn roles(links: &[(u16, bool)]) -> Result<(), Problem> {
         let member = |(node, &(port, is_link_up)): (Node, &(u16, bool))| Member {
             node,

@@ -1,4 +1,4 @@
-//! The facts of one stage, and what follows from them.
+//! What happened in one stage, and whether it is acceptable.
 //!
 //! Replication is asynchronous, so a failover may lose acknowledged writes (chapters 5 and 9, "What is
 //! lost"). But at a checkpoint every replica has all earlier writes. So a write may be lost only if the
@@ -24,7 +24,7 @@ pub(super) struct Write {
     pub(super) sent_ms: u64,
     pub(super) done_ms: u64,
     pub(super) outcome: Outcome,
-    /// The node that it went to.
+    /// The port of the node that received the write.
     pub(super) port: u16,
 }
 
@@ -41,41 +41,41 @@ pub(super) enum Outcome {
 pub(super) struct Account {
     /// The numbers of acknowledged writes that are missing.
     pub(super) lost: Vec<usize>,
-    /// How many elements were refused or never sent, and are there.
+    /// The number of stored elements that were refused or never sent.
     pub(super) unexpected: usize,
-    /// How many elements are there twice, or out of order.
+    /// The number of elements that are duplicated or out of order.
     pub(super) misordered: usize,
 }
 
 /// The time from one checkpoint to the next: the start, or an incident and the recovery from it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Phase {
-    /// "node-0 crashes"
+    /// The title, such as "node-0 crashes".
     pub(super) title: String,
     /// The numbers of its writes.
     pub(super) writes: Range<usize>,
-    /// The ports and names of the masters at its checkpoint. Empty if it had none.
+    /// The ports and names of the masters at its checkpoint. Empty if the checkpoint was not reached.
     pub(super) masters: Vec<(u16, String)>,
-    /// What the nodes logged about the learner's code meanwhile.
+    /// The log lines about the learner's code during the phase.
     pub(super) credits: Vec<Credit>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Record {
     pub(super) shape: Shape,
-    /// "node-5 is Redis 7.0.15"
+    /// The real server among the nodes, as in "node-5 is Redis 7.0.15".
     pub(super) redis: Option<String>,
     pub(super) phases: Vec<Phase>,
     pub(super) writes: Vec<Write>,
     pub(super) account: Option<Account>,
-    /// Why the last phase had no checkpoint, or why there is no account.
+    /// Why the last checkpoint was not reached, or why there is no account.
     pub(super) problem: Option<Problem>,
-    /// The exercises whose code by the learner has run.
+    /// The exercises in which the learner's code has run.
     pub(super) ran: BTreeSet<(u32, u32)>,
 }
 
 impl Record {
-    /// The nodes recovered from every incident, and their data keep the promises.
+    /// Whether the nodes recovered from every incident with their data as promised.
     pub(super) fn passes(&self) -> bool {
         let is_intact = |account: &Account| account.unexpected + account.misordered == 0;
         self.problem.is_none() && self.account.as_ref().is_some_and(is_intact) && self.forbidden_losses() == 0
@@ -89,7 +89,7 @@ impl Record {
         self.writes[writes].iter().filter(|write| write.outcome == Outcome::Acknowledged).count()
     }
 
-    /// The lost writes among these.
+    /// The lost writes in this range.
     pub(super) fn lost(&self, writes: Range<usize>) -> impl Iterator<Item = &Write> {
         let numbers = self.account.iter().flat_map(|account| &account.lost);
         numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
@@ -117,7 +117,7 @@ impl Record {
         losses
     }
 
-    /// How many writes are lost although no failover explains it.
+    /// The number of lost writes that no failover explains.
     pub(super) fn forbidden_losses(&self) -> usize {
         let allowed: usize = self.allowed_losses().iter().map(|(_, lost)| lost.len()).sum();
         self.account.as_ref().map_or(0, |account| account.lost.len()) - allowed
@@ -126,7 +126,7 @@ impl Record {
 
 #[cfg(test)]
 impl Record {
-    /// Nine writes, 100 ms apart. The master crashes after write 3, write 4 fails, and the replica takes
+    /// Nine writes, 100 ms apart. The master crashes after write 3, write 4 fails, and the replica accepts
     /// write 5.
     pub(super) fn example(lost: &[usize]) -> Record {
         let write = |number: u64| Write {

@@ -1,4 +1,4 @@
-//! The text with which a drill ends.
+//! The report at the end of a drill.
 
 use std::collections::BTreeSet;
 
@@ -10,13 +10,13 @@ use crate::exercises::{self, Exercise};
 use crate::nodes::credit::Credit;
 use crate::nodes::mine::{Author, listed};
 
-/// "A cluster of six (node-5 is Redis 7.0.15)"
+/// A stage's title, such as "A cluster of six (node-5 is Redis 7.0.15)".
 pub(super) fn title(record: &Record) -> String {
     let redis = record.redis.as_ref().map_or(String::new(), |redis| format!(" ({redis})"));
     format!("A {}{redis}", record.shape.word())
 }
 
-/// The log lines that give the learner credit, in order. The same words from several nodes are one line.
+/// The log lines that credit the learner's code, in order. Identical messages from several nodes are merged.
 pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
     let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
     for Credit { node, message, .. } in credits {
@@ -53,7 +53,7 @@ fn table(record: &Record) -> String {
     };
     let mut text = row(["what happened", "no service", "acknowledged", "lost", "new master"]);
     for (index, phase) in record.phases.iter().enumerate() {
-        // The client goes on for a moment after the last checkpoint.
+        // The client keeps writing for a moment after the last checkpoint.
         let is_last = index + 1 == record.phases.len();
         let writes = phase.writes.start..if is_last { record.writes.len() } else { phase.writes.end };
         let outage = match record.outage(writes.clone()) {
@@ -78,7 +78,7 @@ fn table(record: &Record) -> String {
     text
 }
 
-/// Says of each loss why the promises allow it.
+/// Explains why the promises allow each loss.
 fn losses(record: &Record) -> String {
     let mut text = String::new();
     for (master, lost) in record.allowed_losses() {
@@ -108,7 +108,7 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
     if lines.is_empty() { lines } else { format!("\n    Your code decided:\n{lines}") }
 }
 
-/// For each lab: what ran of the learner's, what did not, and what the reference stood in for.
+/// For each lab: which of the learner's exercises ran, which did not, and where the reference was used.
 fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
     let has_run = |exercise: &Exercise| records.iter().any(|record| record.has_run(&exercise.id));
     let heading = format!("\n  {}\n\n", "Whose code ran".bold());

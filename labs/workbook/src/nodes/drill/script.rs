@@ -7,12 +7,12 @@ use terminal::say;
 use crate::nodes::programs::find_redis;
 use crate::nodes::shape::{Plan, Shape};
 
-/// Some nodes, and what happens to them.
+/// A group of nodes, and the incidents that happen to them.
 pub(super) struct Stage {
     pub(super) plan: Plan,
     /// The real server among the nodes: "Redis 7.0.15".
     pub(super) redis: Option<String>,
-    /// Each with the sentence that announces it.
+    /// The incidents, each with the sentence that announces it.
     pub(super) incidents: Vec<(Incident, &'static str)>,
 }
 
@@ -22,7 +22,7 @@ pub(super) enum Incident {
     Disconnect,
     /// This replica crashes, and starts again at once.
     Restart(&'static str),
-    /// The master of the first node's data crashes.
+    /// The master of the first node's shard crashes.
     Crash,
     /// Slots move from the first node's shard to the third node's.
     Reshard,
@@ -87,9 +87,9 @@ pub(super) fn capstone(labs: &[u32], port: u16) -> Vec<Stage> {
         "A master is cut off from all other nodes. It has to stop taking writes, and its replica has to take over.",
     );
     let heal = (Incident::Repair, "The partition heals. The old master has to give up its slots.");
-    // Redis takes places in which it depends on the learner's decisions: it follows the relay, and in the
-    // cluster it is the replica that asks for votes in the partition. Any version from 7.0 on can follow our
-    // nodes and be followed by them.
+    // Redis gets roles that depend on the learner's decisions: it replicates from the relay, and in the
+    // cluster it is the replica that asks for votes during the partition. Any version from 7.0 on can
+    // replicate from our nodes and to them.
     vec![
         stage(Shape::SentinelTree, 3, vec![disconnect, SENTINEL_FAILOVER, REJOIN]),
         stage(Shape::Cluster, 5, vec![RESHARD, CLUSTER_FAILOVER, REJOIN, partition, heal]),
@@ -106,7 +106,7 @@ fn installed_redis() -> Option<String> {
     found
 }
 
-/// Reads `Redis server v=7.0.15 sha=…`. Older versions cannot load our snapshots.
+/// Parses `Redis server v=7.0.15 sha=…`. Returns `None` below version 7, which cannot load our snapshots.
 fn compatible(banner: &str) -> Option<String> {
     let name = banner.split(' ').next()?;
     let version = banner.split(' ').find_map(|word| word.strip_prefix("v="))?;

@@ -1,4 +1,4 @@
-//! A trial release in which everything happens at once that can happen to an exercise.
+//! Tests with a release that renumbers, moves, changes and removes exercises at once.
 
 use super::*;
 
@@ -36,7 +36,7 @@ pub fn removed(n: u8) -> u8 {
 }
 ";
 
-/// 0.2 and 0.3 have changed their numbers with each other, and 0.3 lives elsewhere.
+/// 0.2 and 0.3 have swapped numbers, and the old 0.3 has moved to another file.
 const NEW: &str = "\
 use core_types::{Epoch, Millis};
 
@@ -132,7 +132,7 @@ fn a_trial_release_renames_moves_changes_and_removes_exercises() {
     );
     assert_eq!(plan.renamed["0.2"], Some("0.3".into()));
     assert_eq!(plan.renamed["0.5"], None);
-    // What is in no release is nobody's business; what is in no release any more goes.
+    // Files that the learner added are left alone. Files that the release dropped are removed.
     assert_eq!(plan.remove, [PathBuf::from("tests/a.rs")]);
     assert_eq!(plan.keep, [PathBuf::from(SOURCE)].into());
     assert_eq!(plan.write.0.len(), 3);
