@@ -4,16 +4,18 @@
 use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, bail, ensure};
 use colored::Colorize;
 use diffy::{DiffOptions, Line};
+use formats::report::State;
 use terminal::say;
 
 use crate::author::generate;
 use crate::exercises;
 use crate::handout::{self, Handout};
 use crate::name::Name;
-use crate::progress::{self, Progress};
-use crate::region::{self, Region};
+use crate::progress::{self, LastScore, Progress};
+use crate::region;
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, source};
 
@@ -22,18 +24,16 @@ const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
 
 /// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
-pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
+pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<()> {
     let progress = Progress::load(repo)?;
     let exercise = match name.exercise {
         Some(_) => exercises::find(repo, &name.to_string())?.1,
         None => {
             let mut exercises = exercises::load(repo, repo.lab(name.lab)?)?;
             exercises.retain(|exercise| !progress.passed(&exercise.id));
-            let has_failed =
-                |id: &str| progress.exercises.get(id).is_some_and(|entry| entry.state == "failed");
             let next =
-                exercises.into_iter().min_by_key(|exercise| (!has_failed(&exercise.id), !exercise.core));
-            next.ok_or_else(|| {
+                exercises.into_iter().min_by_key(|exercise| (!progress.failed(&exercise.id), !exercise.core));
+            next.with_context(|| {
                 format!("lab {name} is done. To see an old hint, name the exercise, as in {name}.1")
             })?
         }
@@ -69,7 +69,7 @@ fn laid_out(line: &str) -> Vec<String> {
 }
 
 /// Resets one exercise (`0.3`) or a whole lab (`0`) to its starter.
-pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<(), String> {
+pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<()> {
     if name.exercise.is_none() {
         let lab = repo.lab(name.lab)?;
         let files = generate::files(repo, lab)?;
@@ -83,7 +83,7 @@ pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<(), String> {
     let text = source::read(&repo.path(&path))?;
     let regions = region::parse(&path, &text)?;
     if !regions.iter().any(|region| region.id == *what) {
-        return Err(missing_marker(&path, what));
+        bail!(missing_marker(&path, what));
     }
     let text = region::replace(&text, &regions, |region| {
         (region.id == *what).then(|| format!("{}{}\n", region.indent, generate::unwritten(&exercise)))
@@ -107,7 +107,7 @@ fn restore_starter(
     ids: Vec<String>,
     files: Vec<(PathBuf, String)>,
     yes: bool,
-) -> Result<(), String> {
+) -> Result<()> {
     let changed: Vec<_> =
         files.into_iter().filter(|(path, text)| !source::has_text(&repo.path(path), text)).collect();
     if changed.is_empty() {
@@ -127,20 +127,21 @@ fn restore_starter(
     }
     Progress::edit(repo, |progress| {
         for id in ids {
-            progress.exercise(&id).state = "not-started".to_string();
+            progress.exercise(&id).state = LastScore::Was(State::NotStarted);
         }
+        progress.current_lab = Some(lab.id);
         // Discard the last score, which no longer applies.
-        let _ = repo::write(&progress::last_score(repo, lab), "{}");
+        let _ = std::fs::remove_file(progress::last_score(repo, lab));
     })?;
     say!("  Reset {what}. Your code is in {}", backup.display());
     Ok(())
 }
 
-fn confirm(question: &str) -> Result<bool, String> {
+fn confirm(question: &str) -> Result<bool> {
     print!("  {question}");
-    io::stdout().flush().map_err(|error| error.to_string())?;
+    io::stdout().flush()?;
     let mut answer = String::new();
-    io::stdin().lock().read_line(&mut answer).map_err(|error| format!("cannot read your answer: {error}"))?;
+    io::stdin().lock().read_line(&mut answer).context("cannot read your answer")?;
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
@@ -148,15 +149,15 @@ fn confirm(question: &str) -> Result<bool, String> {
 pub(crate) type GivesUp<'a> = Option<Option<&'a str>>;
 
 /// Shows the reference answer if the exercise passes or the learner gives up.
-pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result<(), String> {
+pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result<()> {
     let id = &name.to_string();
     let (lab, exercise) = exercises::find(repo, id)?;
     if !Progress::load(repo)?.passed(id) {
         let Some(key) = gives_up else {
-            return Err(format!(
+            bail!(
                 "{id} does not pass yet, or was not scored after your last change. A hint helps more: cargo workbook hint {id}. \
                  To see the answer anyway: cargo workbook solution {id} --give-up"
-            ));
+            );
         };
         may_give_up(repo, key)?;
         Progress::edit(repo, |progress| progress.exercise(id).gave_up = true)?;
@@ -170,7 +171,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
 }
 
 /// Giving up is only restricted in a handout.
-fn may_give_up(repo: &Repo, key: Option<&str>) -> Result<(), String> {
+fn may_give_up(repo: &Repo, key: Option<&str>) -> Result<()> {
     Handout::load(repo)?.map_or(Ok(()), |handout| handout.may_give_up(key))
 }
 
@@ -183,7 +184,7 @@ pub(crate) enum Other<'a> {
 }
 
 /// Compares the learner's regions of one exercise or a whole lab with the starter or the reference.
-pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), String> {
+pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<()> {
     let lab = repo.lab(name.lab)?;
     let exercises = match name.exercise {
         Some(_) => vec![exercises::find(repo, &name.to_string())?.1],
@@ -220,16 +221,15 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), Stri
 type Bodies = Vec<(String, String)>;
 
 /// The bodies of an exercise in a file, with the names of their regions.
-pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, String> {
+pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies> {
     let text = source::read(&repo.path(path))?;
     let regions = region::parse(path, &text)?;
-    let body = |region: &Region| {
-        let body = handout::unsealed(&region.body(&text).join("\n"))?;
-        Ok::<_, String>((region.name(), body))
-    };
-    let bodies: Bodies =
-        regions.iter().filter(|region| region.id == id).map(body).collect::<Result<_, _>>()?;
-    if bodies.is_empty() { Err(missing_marker(path, id)) } else { Ok(bodies) }
+    let mut bodies = Bodies::new();
+    for region in regions.iter().filter(|region| region.id == id) {
+        bodies.push((region.name(), handout::unsealed(&region.body(&text).join("\n"))?));
+    }
+    ensure!(!bodies.is_empty(), missing_marker(path, id));
+    Ok(bodies)
 }
 
 /// A full diff: lines only in `old` are red and start with `-`, lines only in `new` are green and start with
@@ -303,7 +303,7 @@ mod tests {
     #[test]
     fn what_does_not_exist_is_explained() {
         let (_folder, repo) = small_workbook();
-        let error = |result: Result<(), String>| result.unwrap_err();
+        let error = |result: Result<()>| result.unwrap_err().to_string();
         assert_eq!(error(hint(&repo, name("7.1"), false)), "there is no lab 7. The labs so far: 0");
         assert_eq!(error(hint(&repo, name("0.9"), false)), "lab 0 has no exercise 0.9. It has: 0.1");
         assert_eq!(error(solution(&repo, name("0"), None)), "0 is a whole lab; name an exercise of it: 0.1");

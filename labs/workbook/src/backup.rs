@@ -3,30 +3,32 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, anyhow};
+
 use crate::repo::{self, Repo};
 
 /// The backup folder, relative to the repository root.
 pub(crate) const FOLDER: &str = "progress-backup";
 
 /// Creates the backup folder with its own `.gitignore`.
-pub(crate) fn prepare(repo: &Repo) -> Result<(), String> {
-    repo::write(&repo.path(FOLDER).join(".gitignore"), "*\n")
+pub(crate) fn prepare(repo: &Repo) -> Result<()> {
+    Ok(repo::write(&repo.path(FOLDER).join(".gitignore"), "*\n")?)
 }
 
 /// Copies the files that exist to the first unused numbered folder, and returns its relative path. On
 /// failure, the folder is removed.
-pub(crate) fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<PathBuf, String> {
+pub(crate) fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<PathBuf> {
     prepare(repo)?;
     let mut numbered = (1..).map(|number| Path::new(FOLDER).join(format!("{number:03}")));
     let folder =
-        numbered.find(|path| !repo.path(path).exists()).ok_or("no free number in progress-backup")?;
+        numbered.find(|path| !repo.path(path).exists()).context("no free number in progress-backup")?;
     let target = repo.path(&folder);
     let mut files = files.into_iter().filter(|file| repo.path(file).is_file());
     let copied = fs::create_dir(&target)
-        .map_err(|error| error.to_string())
+        .map_err(anyhow::Error::from)
         .and_then(|()| files.try_for_each(|file| repo::copy(&repo.path(file), &target.join(file))));
     copied.map(|()| folder).map_err(|why| {
         let _ = fs::remove_dir_all(&target);
-        format!("cannot keep a copy of your files: {why}. Nothing was changed")
+        anyhow!("cannot keep a copy of your files: {why:#}. Nothing was changed")
     })
 }

@@ -6,6 +6,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, anyhow, bail};
 use terminal::say;
 
 use crate::name::Name;
@@ -18,7 +19,7 @@ fn pointer(repo: &Repo, id: &str) -> PathBuf {
 }
 
 /// Saves the learner's answer to an exercise.
-pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
+pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
     // Fail before the experiment if the markers are missing: `undo` needs them.
@@ -33,19 +34,17 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
 }
 
 /// Restores an answer and removes its checkpoint, so that an old checkpoint cannot overwrite later work.
-pub(crate) fn undo(repo: &Repo, name: Name) -> Result<(), String> {
+pub(crate) fn undo(repo: &Repo, name: Name) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
-    let copy = fs::read_to_string(pointer(repo, id)).map_err(|_| {
-        format!("{id} has no checkpoint, so nothing was changed. Before an experiment, type: cargo workbook checkpoint {id}")
+    let copy = fs::read_to_string(pointer(repo, id)).ok().with_context(|| { format!("{id} has no checkpoint, so nothing was changed. Before an experiment, type: cargo workbook checkpoint {id}")
     })?;
     let text = restored(repo, &path, Path::new(&copy), id)
-        .map_err(|why| format!("{why}\nNothing was changed. Your checkpoint is {copy}"))?;
+        .map_err(|why| anyhow!("{why:#}\nNothing was changed. Your checkpoint is {copy}"))?;
     let is_whole = text.lines().eq(source::read(&repo.path(&copy))?.lines());
     let experiment = backup::make(repo, [&path])?;
     repo::write(&repo.path(&path), &text)?;
-    fs::remove_file(pointer(repo, id))
-        .map_err(|error| format!("cannot end the checkpoint of {id}: {error}"))?;
+    fs::remove_file(pointer(repo, id)).with_context(|| format!("cannot end the checkpoint of {id}"))?;
     say!("  Your answer to {id} is back. The experiment is in {}", repo::slashes(&experiment));
     if !is_whole {
         say!("  Changes outside of {id} were kept. The whole file from before is {copy}");
@@ -54,7 +53,7 @@ pub(crate) fn undo(repo: &Repo, name: Name) -> Result<(), String> {
 }
 
 /// The file at `path`, with the exercise's regions from `copy`.
-fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String, String> {
+fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String> {
     let mut saved = answers::regions_of(repo, copy, id)?;
     let text = source::read(&repo.path(path))?;
     let text = region::replace(&text, &region::parse(path, &text)?, |region| {
@@ -62,7 +61,7 @@ fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String, S
         Some(saved.remove(index).1)
     });
     match saved.first() {
-        Some((name, _)) => Err(format!("{} has lost the marker `// <exercise {name}>`", repo::slashes(path))),
+        Some((name, _)) => bail!("{} has lost the marker `// <exercise {name}>`", repo::slashes(path)),
         None => Ok(text),
     }
 }
@@ -83,9 +82,9 @@ mod tests {
         let experiment = later.replace("    2\n", "    3\n");
         repo::write(&repo.path(FILE), &experiment).unwrap();
         undo(&repo, NAME).unwrap();
-        assert_eq!(repo::read(&repo.path(FILE)), Ok(later));
-        assert_eq!(repo::read(&repo.path("progress-backup/002").join(FILE)), Ok(experiment));
-        assert!(undo(&repo, NAME).unwrap_err().starts_with("0.1 has no checkpoint"));
+        assert_eq!(repo::read(&repo.path(FILE)).unwrap(), later);
+        assert_eq!(repo::read(&repo.path("progress-backup/002").join(FILE)).unwrap(), experiment);
+        assert!(undo(&repo, NAME).unwrap_err().to_string().starts_with("0.1 has no checkpoint"));
     }
 
     #[test]
@@ -94,7 +93,7 @@ mod tests {
         checkpoint(&repo, NAME).unwrap();
         repo::write(&repo.path(FILE), "fn mine() {}\n").unwrap();
         assert!(checkpoint(&repo, NAME).is_err());
-        assert!(undo(&repo, NAME).unwrap_err().ends_with(&format!("progress-backup/001/{FILE}")));
+        assert!(undo(&repo, NAME).unwrap_err().to_string().ends_with(&format!("progress-backup/001/{FILE}")));
         assert_eq!(repo::read(&repo.path(FILE)).unwrap(), "fn mine() {}\n");
     }
 }

@@ -11,6 +11,7 @@
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 
+use anyhow::{Context, Result, bail};
 use regions::seals::sum;
 pub(crate) use regions::seals::{sealed, unsealed};
 use serde::{Deserialize, Serialize};
@@ -39,9 +40,9 @@ pub(crate) struct Handout {
 
 impl Handout {
     /// Returns `None` in the full repository.
-    pub(crate) fn load(repo: &Repo) -> Result<Option<Handout>, String> {
+    pub(crate) fn load(repo: &Repo) -> Result<Option<Handout>> {
         let path = repo.path(FILE);
-        path.is_file().then(|| repo::read_toml(&path)).transpose()
+        Ok(path.is_file().then(|| repo::read_toml(&path)).transpose()?)
     }
 
     /// A handout in which this key lets learners give up. Without a key, nobody can.
@@ -50,21 +51,21 @@ impl Handout {
     }
 
     /// The text of `handout.toml`.
-    pub(crate) fn text(&self) -> Result<String, String> {
-        let body = toml::to_string(self).map_err(|error| format!("cannot write down the key: {error}"))?;
+    pub(crate) fn text(&self) -> Result<String> {
+        let body = toml::to_string(self).context("cannot write down the key")?;
         Ok(format!("{HEAD}{body}"))
     }
 
     /// Checks whether the answer to an exercise that does not pass may be shown.
-    pub(crate) fn may_give_up(&self, word: Option<&str>) -> Result<(), String> {
+    pub(crate) fn may_give_up(&self, word: Option<&str>) -> Result<()> {
         let first = "This is a handout: an answer opens when your own passes";
         match (&self.key, word) {
-            (None, _) => Err(format!("{first}, and not before. A hint helps: cargo workbook hint N.M")),
+            (None, _) => bail!("{first}, and not before. A hint helps: cargo workbook hint N.M"),
             (Some(_), None) => {
-                Err(format!("{first}. To give up, add --key and the word that your teacher has"))
+                bail!("{first}. To give up, add --key and the word that your teacher has")
             }
             (Some(key), Some(word)) if *key == sum(word) => Ok(()),
-            (Some(_), Some(_)) => Err("that is not the key of this handout".to_string()),
+            (Some(_), Some(_)) => bail!("that is not the key of this handout"),
         }
     }
 }
@@ -89,15 +90,15 @@ mod tests {
     #[test]
     fn giving_up_takes_the_key_and_some_handouts_have_none() {
         let none = Handout::with_key(None);
-        assert!(none.may_give_up(Some("x")).is_err_and(|complaint| complaint.contains("and not before")));
+        assert!(none.may_give_up(Some("x")).is_err_and(|error| error.to_string().contains("and not before")));
         let some = Handout::with_key(Some("open sesame"));
-        assert!(some.may_give_up(None).is_err_and(|complaint| complaint.contains("--key")));
+        assert!(some.may_give_up(None).is_err_and(|error| error.to_string().contains("--key")));
         assert!(some.may_give_up(Some("sesame")).is_err());
-        assert_eq!(some.may_give_up(Some("open sesame ")), Ok(()));
+        assert!(some.may_give_up(Some("open sesame ")).is_ok());
         for handout in [none, some] {
             let text = handout.text().expect("it can be written");
             assert!(!text.contains("sesame"));
-            assert_eq!(toml::from_str(&text), Ok(handout));
+            assert_eq!(toml::from_str::<Handout>(&text).unwrap(), handout);
         }
     }
 }

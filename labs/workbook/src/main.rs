@@ -28,6 +28,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use answers::Other;
+use anyhow::Result;
 use clap::{Parser, Subcommand};
 use name::Name;
 use regions::{code, region};
@@ -185,8 +186,8 @@ fn main() -> ExitCode {
     match done {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
-        Err(complaint) => {
-            eprintln!("{}", terminal::fit(&format!("error: {complaint}"), terminal::columns()));
+        Err(error) => {
+            eprintln!("{}", terminal::fit(&format!("error: {error:#}"), terminal::columns()));
             ExitCode::from(2)
         }
     }
@@ -216,7 +217,7 @@ fn quiet_when_nobody_reads() {
 }
 
 /// Runs a command. Returns false if it found a failure, which gives exit code 1.
-fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
+fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
     let done = |()| true;
     match task {
         None => overview::overview(repo).map(done),

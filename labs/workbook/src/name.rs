@@ -4,6 +4,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use anyhow::{Context, Result};
+
 /// A lab, or one of its exercises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Name {
@@ -21,17 +23,17 @@ impl fmt::Display for Name {
 }
 
 impl FromStr for Name {
-    type Err = String;
+    type Err = anyhow::Error;
 
-    fn from_str(text: &str) -> Result<Name, String> {
+    fn from_str(text: &str) -> Result<Name> {
         let parts = text.split(['/', '\\']).map(str::trim);
         let name = parts.filter(|part| !part.is_empty()).find_map(read);
-        name.ok_or_else(|| "a lab looks like 5 or lab-5, an exercise like 5.1".to_string())
+        name.context("a lab looks like 5 or lab-5, an exercise like 5.1")
     }
 }
 
 /// Parses any name of a lab, and returns its number.
-pub(crate) fn lab(text: &str) -> Result<u32, String> {
+pub(crate) fn lab(text: &str) -> Result<u32> {
     text.parse().map(|name: Name| name.lab)
 }
 
@@ -77,10 +79,10 @@ mod tests {
             ("5,1", "5.1"),
             ("5.1:", "5.1"),
         ] {
-            assert_eq!(text.parse().map(|name: Name| name.to_string()).as_deref(), Ok(expected), "{text:?}");
+            assert_eq!(text.parse::<Name>().unwrap().to_string(), expected, "{text:?}");
         }
         for text in ["", "x", "five", "solutions", "5x", "5.1x", "5.1.2", "99999999999", "tests"] {
-            let name: Result<Name, String> = text.parse();
+            let name: Result<Name> = text.parse();
             assert!(name.is_err(), "{text:?} is {name:?}");
         }
     }

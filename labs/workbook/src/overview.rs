@@ -1,7 +1,8 @@
 //! `cargo workbook` without a command: what is written, what is understood, and what comes next.
 
+use anyhow::Result;
 use colored::Colorize;
-use formats::report::{Cost, Report};
+use formats::report::{Cost, Report, Star};
 use lessons::questions;
 use terminal::say;
 
@@ -11,7 +12,7 @@ use crate::repo::{self, Lab, Repo};
 use crate::scoring::{current, next};
 
 /// Prints the overview.
-pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
+pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
     let progress = Progress::edit(repo, |_| ())?;
     say!("\n  {}\n", "Redis High Availability by Hand".bold());
@@ -62,7 +63,7 @@ fn core(exercises: &[Exercise], progress: &Progress) -> (u64, u64) {
 }
 
 /// Suggests what else to do in a lab whose core passes.
-fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<(), String> {
+fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
     say!("  {}  with the core of lab {}", "Done".green().bold(), lab.id);
     if lab.layer {
         say!("        run      cargo workbook drill {}    your code in real nodes", lab.id);
@@ -78,7 +79,7 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<(), String> {
 }
 
 /// A row for each lab: its core, its points, its questions and its stars.
-fn labs(repo: &Repo, progress: &Progress) -> Result<(), String> {
+fn labs(repo: &Repo, progress: &Progress) -> Result<()> {
     let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
     // A row is 49 columns wide without its title.
     let width = terminal::columns().map_or(widest, |columns| columns.saturating_sub(49).min(widest));
@@ -115,8 +116,8 @@ fn labs(repo: &Repo, progress: &Progress) -> Result<(), String> {
 /// The stars that a design task has earned.
 fn stars(progress: &Progress, id: &str) -> String {
     let earned = progress.exercises.get(id).map_or(&[][..], |exercise| &exercise.stars);
-    let mark = |star: &str| if earned.iter().any(|one| one == star) { '★' } else { '☆' };
-    ["safe", "live", "lean"].map(mark).iter().collect::<String>().yellow().to_string()
+    let mark = |star| if earned.contains(&star) { '★' } else { '☆' };
+    [Star::Safe, Star::Live, Star::Lean].map(mark).iter().collect::<String>().yellow().to_string()
 }
 
 /// Prints the costs of the learner's design next to the reference's.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Write};
 use std::time::SystemTime;
 
+use anyhow::{Context, Result, ensure};
 use colored::Colorize;
 use lessons::questions::{self, Question};
 use lessons::review::{Priority, ROUND};
@@ -17,7 +18,7 @@ use crate::repo::Repo;
 const LETTERS: [&str; 4] = ["a", "b", "c", "d"];
 
 /// Asks about an exercise, a lab, or all labs that the learner has begun.
-pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<(), String> {
+pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<()> {
     #[expect(clippy::disallowed_methods, reason = "questions come back after hours of real time")]
     let clock = || SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
     let print = &mut |text: &str| {
@@ -28,7 +29,7 @@ pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<(), String> {
 }
 
 /// The questions that `name` selects.
-fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Question>, String> {
+fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Question>> {
     let Some(name) = name else {
         let mut pool = Vec::new();
         for lab in &repo.labs {
@@ -39,7 +40,7 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Ques
             }
         }
         return match repo.labs.iter().find(|lab| !lab.detour) {
-            Some(first) if pool.is_empty() => questions::load(&repo.root, first.id),
+            Some(first) if pool.is_empty() => Ok(questions::load(&repo.root, first.id)?),
             _ => Ok(pool),
         };
     };
@@ -47,12 +48,11 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Ques
     if name.exercise.is_some() {
         let (_, exercise) = exercises::find(repo, &name.to_string())?;
         pool.retain(|question| question.exercise == exercise.id);
-        if pool.is_empty() {
-            return Err(format!(
-                "{name} has no questions. For those of its lab: cargo workbook quiz {}",
-                name.lab
-            ));
-        }
+        ensure!(
+            !pool.is_empty(),
+            "{name} has no questions. For those of its lab: cargo workbook quiz {}",
+            name.lab
+        );
     }
     Ok(pool)
 }
@@ -83,7 +83,7 @@ struct Dialogue<'a> {
 }
 
 impl Dialogue<'_> {
-    fn run(&mut self, repo: &Repo, name: Option<Name>) -> Result<(), String> {
+    fn run(&mut self, repo: &Repo, name: Option<Name>) -> Result<()> {
         let mut progress = Progress::load(repo)?;
         let pool = pool(repo, &progress, name)?;
         let round = round(&pool, &progress, (self.clock)());
@@ -111,7 +111,7 @@ impl Dialogue<'_> {
     }
 
     /// Returns the index of the learner's choice, or `None` if the learner quits or the input ends.
-    fn ask(&mut self, question: &Question) -> Result<Option<usize>, String> {
+    fn ask(&mut self, question: &Question) -> Result<Option<usize>> {
         self.paragraph("  ", &question.situation);
         (self.print)("\n");
         let letters = &LETTERS[..question.choices.len()];
@@ -121,9 +121,7 @@ impl Dialogue<'_> {
         loop {
             (self.print)(&format!("\n  Your answer ({}; q stops): ", letters.join(", ")));
             let mut line = Vec::new();
-            self.input
-                .read_until(b'\n', &mut line)
-                .map_err(|error| format!("cannot read your answer: {error}"))?;
+            self.input.read_until(b'\n', &mut line).context("cannot read your answer")?;
             let typed = String::from_utf8_lossy(&line).trim().trim_end_matches(')').to_lowercase();
             if line.is_empty() || ["q", "quit", "exit"].contains(&typed.as_str()) {
                 return Ok(None);
@@ -160,9 +158,10 @@ impl Dialogue<'_> {
 mod tests {
     use super::*;
     use crate::fixture::small_workbook;
+    use crate::progress::LastScore;
 
     /// What a quiz prints when the learner types this.
-    fn play(repo: &Repo, name: &str, mut typed: &[u8], now: u64) -> Result<String, String> {
+    fn play(repo: &Repo, name: &str, mut typed: &[u8], now: u64) -> Result<String> {
         let mut screen = String::new();
         let print = &mut |text: &str| screen.push_str(text);
         Dialogue { input: &mut typed, print, clock: &|| now }.run(repo, name.parse().ok())?;
@@ -195,8 +194,14 @@ mod tests {
         let screen = play(&repo, "0", b"", 1).unwrap();
         assert!(screen.contains("Question 1 of 1") && screen.contains("1 of 2 questions"), "{screen}");
         assert!(!screen.contains("first?") && !screen.contains("the rule"), "{screen}");
-        assert_eq!(play(&repo, "7", b"", 0).unwrap_err(), "there is no lab 7. The labs so far: 0");
-        assert_eq!(play(&repo, "0.9", b"", 0).unwrap_err(), "lab 0 has no exercise 0.9. It has: 0.1");
+        assert_eq!(
+            play(&repo, "7", b"", 0).unwrap_err().to_string(),
+            "there is no lab 7. The labs so far: 0"
+        );
+        assert_eq!(
+            play(&repo, "0.9", b"", 0).unwrap_err().to_string(),
+            "lab 0 has no exercise 0.9. It has: 0.1"
+        );
     }
 
     #[test]
@@ -204,7 +209,7 @@ mod tests {
         let repo = Repo::find().unwrap();
         let hard = questions::load(&repo.root, 5).unwrap().pop().unwrap();
         let mut progress = Progress::default();
-        progress.exercise("2.1").state = "failed".into();
+        progress.exercise("2.1").state = LastScore::Was(formats::report::State::Failed);
         progress.questions.insert(hard.id.clone(), progress.record(&hard).answered(false, 0));
         let pool = pool(&repo, &progress, None).unwrap();
         let later = round(&pool, &progress, 3600);

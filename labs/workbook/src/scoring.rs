@@ -1,10 +1,10 @@
 //! `score`, and which exercise comes next.
 
+use std::env;
 use std::process::{Command, Stdio};
-use std::time::SystemTime;
-use std::{env, fs};
 
-use formats::report::{Report, State, Understanding};
+use anyhow::{Context, Result};
+use formats::report::{HISTORY, Report, State, Understanding};
 use lessons::questions::{self, Question};
 use serde_json::Value;
 use tempfile::{NamedTempFile, TempPath};
@@ -19,48 +19,24 @@ pub(crate) fn cargo() -> Command {
     Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// The lab that the learner is in: the one scored last, or else the last with a result. `None`: nothing has
-/// begun.
+/// The index of the learner's current lab: the one scored last, or else the last one with a result.
 pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
-    let scored = repo.labs.iter().enumerate().filter_map(|(index, lab)| Some((scored_at(repo, lab)?, index)));
-    let last = scored.max().map(|(_, index)| index);
-    last.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab)))
-}
-
-/// When the learner has last scored a lab.
-fn scored_at(repo: &Repo, lab: &Lab) -> Option<SystemTime> {
-    let time = fs::metadata(progress::last_score(repo, lab)).and_then(|file| file.modified()).ok()?;
-    (time != SystemTime::UNIX_EPOCH).then_some(time)
-}
-
-/// Keeps a result in the place of an older one of `cargo test`. The file's time tells where the learner is,
-/// and a run of all labs does not change that. The result is in the progress, too, so a failure does no harm.
-fn keep(repo: &Repo, lab: &Lab, report: &Report, all: bool) {
-    let before = scored_at(repo, lab).unwrap_or(SystemTime::UNIX_EPOCH);
-    let path = progress::last_score(repo, lab);
-    // Keep the exercises that were not scored this time: the harness checks here whether the core passes.
-    let report = report.clone().merged(Report::read(&path));
-    let written = repo::write(&path, &report.to_json().to_string());
-    if written.is_ok() && all {
-        let _ = fs::File::options().append(true).open(path).and_then(|file| file.set_modified(before));
-    }
+    let scored = repo.labs.iter().position(|lab| Some(lab.id) == progress.current_lab);
+    scored.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab)))
 }
 
 /// The first failing exercise in this lab, or by default in the learner's current lab.
-pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>, String> {
+pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>> {
     let progress = Progress::load(repo)?;
     let lab = match lab {
         Some(lab) => repo.lab(lab)?,
         None => &repo.labs[current(repo, &progress).unwrap_or(0)],
     };
-    let failed = |exercise: &Exercise| {
-        progress.exercises.get(&exercise.id).is_some_and(|result| result.state == "failed")
-    };
-    Ok(exercises::load_all(repo, lab)?.into_iter().find(failed))
+    Ok(exercises::load_all(repo, lab)?.into_iter().find(|exercise| progress.failed(&exercise.id)))
 }
 
 /// The default lab of `score` and `watch`: the current one until its core and design are done, then the next.
-pub(crate) fn default_lab(repo: &Repo) -> Result<Lab, String> {
+pub(crate) fn default_lab(repo: &Repo) -> Result<Lab> {
     let progress = Progress::load(repo)?;
     if let Some(lab) = current(repo, &progress).map(|index| &repo.labs[index]) {
         let is_open = |one: &Exercise| (one.core || one.world.is_some()) && !progress.done(&one.id);
@@ -69,21 +45,17 @@ pub(crate) fn default_lab(repo: &Repo) -> Result<Lab, String> {
         }
     }
     let next = next(repo, &progress)?.map(|(lab, _)| lab);
-    next.or_else(|| repo.labs.last().cloned()).ok_or_else(|| "there are no labs".to_string())
+    next.or_else(|| repo.labs.last().cloned()).context("there are no labs")
 }
 
 /// The next exercise to do: in the current lab, then in later labs, then in skipped ones. Core exercises come
 /// first, except those of detours that the learner has not taken. Then come design tasks, the detours' core
 /// exercises, and the extras.
-pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>, String> {
+pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>> {
     next_from(repo, progress, current(repo, progress))
 }
 
-fn next_from(
-    repo: &Repo,
-    progress: &Progress,
-    here: Option<usize>,
-) -> Result<Option<(Lab, Exercise)>, String> {
+fn next_from(repo: &Repo, progress: &Progress, here: Option<usize>) -> Result<Option<(Lab, Exercise)>> {
     let (before, after) = repo.labs.split_at(here.unwrap_or(0));
     type Filter = fn(&Exercise) -> bool;
     let passes: [(bool, Filter); 4] = [
@@ -108,7 +80,7 @@ fn next_from(
 
 /// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
 /// `all`, most labs are usually not started, so it is enough that nothing fails.
-pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> Result<bool, String> {
+pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> Result<bool> {
     names.iter().try_for_each(|name| require(repo, *name))?;
     let labs = match names {
         [_, ..] => {
@@ -141,7 +113,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
 }
 
 /// Fails if the lab or exercise does not exist.
-pub(crate) fn require(repo: &Repo, name: Name) -> Result<(), String> {
+pub(crate) fn require(repo: &Repo, name: Name) -> Result<()> {
     match name.exercise {
         Some(_) => exercises::find(repo, &name.to_string()).map(drop),
         None => repo.lab(name.lab).map(drop),
@@ -165,7 +137,7 @@ fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
 
 /// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
 /// `error` instead of exercises.
-fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report, String> {
+fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report> {
     let Some(report) = run_suite(repo, &lab.package(), &named_exercises(names, lab.id), show)? else {
         let of: u64 = exercises::load(repo, lab)?.iter().map(|exercise| exercise.points).sum();
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
@@ -176,12 +148,7 @@ fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Resul
 }
 
 /// Scores a lab or exercise and saves the result, without printing. The screen is limited to `rows`.
-pub(crate) fn score_for_watch(
-    repo: &Repo,
-    lab: &Lab,
-    name: Name,
-    rows: Option<usize>,
-) -> Result<Output, String> {
+pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: Name, rows: Option<usize>) -> Result<Output> {
     let mut command = suite_for_reader(repo, &lab.package());
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
     let output = capture(command, &named_exercises(&[name], lab.id))?;
@@ -189,10 +156,16 @@ pub(crate) fn score_for_watch(
     Ok(output)
 }
 
-fn remember(repo: &Repo, lab: &Lab, report: &Report, all: bool) -> Result<(), String> {
+/// Saves a result. Scoring `all` labs does not change the current lab.
+fn remember(repo: &Repo, lab: &Lab, report: &Report, all: bool) -> Result<()> {
     let change = |progress: &mut Progress| {
         progress.absorb(report);
-        keep(repo, lab, report, all);
+        if !all {
+            progress.current_lab = Some(lab.id);
+        }
+        // Update the result of `cargo test`, in which the harness checks whether the core passes.
+        let path = progress::last_score(repo, lab);
+        let _ = repo::write(&path, &report.clone().merged(Report::read(&path)).to_json().to_string());
     };
     Progress::edit(repo, change).map(drop)
 }
@@ -209,12 +182,7 @@ pub(crate) struct Output {
 
 /// Builds and runs a package's suite, or only some exercises. Returns `None` if there is no score, usually
 /// because of a compile error.
-pub(crate) fn run_suite(
-    repo: &Repo,
-    package: &str,
-    only: &[String],
-    show: bool,
-) -> Result<Option<Report>, String> {
+pub(crate) fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool) -> Result<Option<Report>> {
     let command = if show { suite_for_reader(repo, package) } else { suite(repo, package) };
     let Output { report, compiler, screen } = capture(command, only)?;
     if show || report.is_none() {
@@ -229,7 +197,7 @@ pub(crate) fn run_suite(
 /// The suite's command, set up to use this terminal's colours and width although its output is captured.
 fn suite_for_reader(repo: &Repo, package: &str) -> Command {
     let mut command = suite(repo, package);
-    command.env("SCORE_HISTORY", repo.path("target/score"));
+    command.env("SCORE_HISTORY", repo.path(HISTORY));
     if colored::control::SHOULD_COLORIZE.should_colorize() {
         command.args(["--color", "always"]).env("CLICOLOR_FORCE", "1");
     }
@@ -237,10 +205,10 @@ fn suite_for_reader(repo: &Repo, package: &str) -> Command {
     command
 }
 
-fn capture(mut suite: Command, only: &[String]) -> Result<Output, String> {
+fn capture(mut suite: Command, only: &[String]) -> Result<Output> {
     let path = temporary_file()?;
     suite.env("SCORE_JSON", &path).arg("--").args(only);
-    let output = suite.output().map_err(|error| format!("cannot run cargo: {error}"))?;
+    let output = suite.output().context("cannot run cargo")?;
     let report = Report::read(&path);
     // Drop cargo's "test failed" line: the score screen already shows that.
     let is_needed = |line: &&str| report.is_none() || !line.contains("test failed, to rerun pass");
@@ -257,8 +225,8 @@ pub(crate) fn suite(repo: &Repo, package: &str) -> Command {
 }
 
 /// An empty file for the harness to write. It is removed when the path is dropped.
-pub(crate) fn temporary_file() -> Result<TempPath, String> {
-    let file = NamedTempFile::with_suffix(".json").map_err(|error| format!("no temporary file: {error}"))?;
+pub(crate) fn temporary_file() -> Result<TempPath> {
+    let file = NamedTempFile::with_suffix(".json").context("no temporary file")?;
     Ok(file.into_temp_path())
 }
 
@@ -275,7 +243,7 @@ mod tests {
         let mut progress = Progress::default();
         let all = finished.into_iter().flat_map(|lab| exercises::load(&repo, &repo.labs[lab]).unwrap());
         all.filter(|exercise| exercise.core)
-            .for_each(|core| progress.exercise(&core.id).state = "passed".into());
+            .for_each(|core| progress.exercise(&core.id).state = progress::LastScore::Was(State::Passed));
         next_from(&repo, &progress, here).unwrap().unwrap().1
     }
 

@@ -8,6 +8,7 @@ use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::run::FailedRun;
 use terminal::say;
@@ -23,19 +24,19 @@ const BEFORE: usize = 12;
 const AFTER: usize = 24;
 
 /// Scores the exercise, and shows both runs. With `open`, a playable run opens in the browser.
-pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Result<(), String> {
+pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Result<()> {
     let exercise = match name {
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?.1,
         _ => {
             let failing = scoring::failing(repo, name.map(|name| name.lab))?;
-            failing.ok_or("no exercise of this lab failed when it was last scored. To score it again: cargo workbook score")?
+            failing.context("no exercise of this lab failed when it was last scored. To score it again: cargo workbook score")?
         }
     };
     let lab = repo.lab(exercises::number(&exercise.id).0)?;
     let file = scoring::temporary_file()?;
     let mut suite = scoring::suite(repo, &lab.package());
     suite.env("SCORE_RUNS", &file).args(["--", &exercise.id]);
-    let output = suite.output().map_err(|error| format!("cannot run cargo: {error}"))?;
+    let output = suite.output().context("cannot run cargo")?;
     let Some(run) = FailedRun::read(&file) else {
         // The exercise passes, is unwritten, crashed or does not compile. The output says which.
         eprint!("{}", String::from_utf8_lossy(&output.stderr));
@@ -86,20 +87,20 @@ fn can_be_watched(run: &FailedRun) -> bool {
 }
 
 /// Serves the book with a page for this run until Ctrl-C.
-fn watch(repo: &Repo, run: &Path, open: bool) -> Result<(), String> {
+fn watch(repo: &Repo, run: &Path, open: bool) -> Result<()> {
     // Let Ctrl-C stop only the book's server, so that this program can clean up.
-    ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
+    ctrlc::set_handler(|| {}).context("cannot listen for Ctrl-C")?;
     let press = start::press(repo)?;
-    let complain = |error: io::Error| format!("cannot serve the run: {error}");
-    let mut command = Command::new(env::current_exe().map_err(complain)?);
+    let context = || "cannot serve the run";
+    let mut command = Command::new(env::current_exe().with_context(context)?);
     command.arg("tend").arg(press).args(["serve", "--port", "0", "--run"]).arg(run);
     command.args(open.then_some("--open")).current_dir(&repo.root).stdin(Stdio::piped());
-    let mut child = command.spawn().map_err(complain)?;
+    let mut child = command.spawn().with_context(context)?;
     // The server exits when this pipe closes, even if this program is killed.
     let pipe = child.stdin.take();
     let ended = child.wait();
     drop(pipe);
-    ended.map(drop).map_err(complain)
+    ended.map(drop).with_context(context)
 }
 
 /// Lays out two runs in columns, and marks the rows from `divergence` on that differ.

@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use anyhow::{Context, Result};
+
 /// Decodes a source file, and converts its line endings to `\n`.
 ///
 /// A byte-order mark determines the encoding. Without one, invalid UTF-8 is read as Windows-1252, in which
@@ -17,8 +19,8 @@ pub(crate) fn text(bytes: &[u8]) -> String {
 }
 
 /// Reads and decodes a learner's source file.
-pub(crate) fn read(path: &Path) -> Result<String, String> {
-    let bytes = fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+pub(crate) fn read(path: &Path) -> Result<String> {
+    let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(text(&bytes))
 }
 

@@ -5,6 +5,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
 
+use anyhow::{Context, Result};
 use colored::Colorize;
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use terminal::say;
@@ -31,7 +32,7 @@ enum Event {
 }
 
 /// Watches the named lab or exercise, or by default the learner's current lab.
-pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<(), String> {
+pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<()> {
     let name = match name {
         Some(name) => name,
         None => Name { lab: scoring::default_lab(repo)?.id, exercise: None },
@@ -40,7 +41,7 @@ pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<(), String> {
     let lab = repo.lab(name.lab)?;
     let (sender, events) = mpsc::channel();
     let _watcher = watch_sources(repo, lab, sender.clone())
-        .map_err(|error| format!("cannot watch {}: {error}", lab.lab.display()))?;
+        .with_context(|| format!("cannot watch {}", lab.lab.display()))?;
     let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();
     let _keys = is_interactive.then(|| read_keys(sender));
     let mut hint_for = name;
@@ -55,7 +56,7 @@ pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<(), String> {
             }
             Event::Key(b'h') => {
                 if let Err(error) = answers::hint(repo, hint_for, false) {
-                    say!("\n  {error}\n");
+                    say!("\n  {error:#}\n");
                 }
                 footer(lab, is_interactive);
             }
@@ -92,7 +93,7 @@ fn next_event(events: &Receiver<Event>) -> Event {
 }
 
 /// Scores and draws the screen. Returns the exercise for which the screen offers a hint.
-fn score(repo: &Repo, lab: &Lab, name: Name) -> Result<Option<Name>, String> {
+fn score(repo: &Repo, lab: &Lab, name: Name) -> Result<Option<Name>> {
     let can_clear = io::stdout().is_terminal() && !terminal::is_dumb();
     let rows = terminal::rows().filter(|_| can_clear).map(|rows| rows.saturating_sub(FOOTER_ROWS));
     if can_clear {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, thread};
 
+use lessons::exercises::{self, Exercise};
 use lessons::terminal::{self, Experiment};
 use regions::{files, region};
 
@@ -165,32 +166,32 @@ fn capstone_passes_with_right_answers_and_names_a_wrong_one() {
     drill(&["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
     write_answers(&tree, |_| true);
     drill(&["Your code decided", "Recovered.", "exit 0"]);
-    write_answers(&tree, |exercise| exercise.contains_key("core"));
+    write_answers(&tree, |exercise| exercise.core);
     drill(&["Your code decided", "reference: ", "Recovered.", "exit 0"]);
     write_answers(&tree, |_| false);
     drill(&["You have written nothing yet", "Recovered.", "exit 0"]);
 }
 
 /// Writes this repository's labs into `tree`, with the reference answers to the chosen exercises.
-fn write_answers(tree: &Path, is_chosen: fn(&toml::Table) -> bool) {
+fn write_answers(tree: &Path, is_chosen: fn(&Exercise) -> bool) {
     assert_ne!(tree.canonicalize().ok(), root().canonicalize().ok(), "these labs are somebody's work");
     let read = |path: PathBuf| {
         let text = files::read(&path).ok()?;
         Some((region::parse(&path, &text).expect("regions"), text))
     };
-    for lab in files::sorted_entries(&root().join("labs")).expect("labs") {
-        let name = lab.file_name().expect("a name").to_string_lossy();
-        let Some(topic) = name.splitn(3, '-').nth(2) else { continue };
-        let solution = root().join("solutions").join(topic);
+    for lab in lessons::labs::load(&root()).expect("labs") {
+        let (target, solution, lab) =
+            (tree.join(&lab.lab), root().join(&lab.solution), root().join(&lab.lab));
+        let exercises = exercises::load(&solution).expect("exercises");
         for file in files::rust_files(&lab.join("src")).expect("sources") {
             let (regions, starter) = read(lab.join("src").join(&file)).expect("a starter");
             let (answers, reference) = read(solution.join("src").join(&file)).unwrap_or_default();
             let text = region::replace(&starter, &regions, |region| {
-                let exercise = files::read(&solution.join(format!("exercises/{}.toml", region.id))).ok()?;
+                let exercise = exercises.iter().find(|exercise| exercise.id == region.id)?;
                 let answer = answers.iter().find(|answer| answer.name() == region.name())?;
-                is_chosen(&exercise.parse().expect("TOML")).then(|| answer.body(&reference).join("\n"))
+                is_chosen(exercise).then(|| answer.body(&reference).join("\n"))
             });
-            files::write(&tree.join("labs").join(&*name).join("src").join(file), &text).expect("a copy");
+            files::write(&target.join("src").join(file), &text).expect("a copy");
         }
     }
 }

@@ -3,6 +3,9 @@
 use std::ffi::OsString;
 
 use libtest_mimic::Arguments;
+use regions::region::is_id;
+
+use crate::error::Error;
 
 /// The parsed command line.
 pub(crate) struct Request {
@@ -26,22 +29,17 @@ impl Request {
     }
 }
 
-fn is_id(word: &str) -> bool {
-    word.split_once('.')
-        .is_some_and(|(lab, number)| [lab, number].iter().all(|part| part.parse::<u32>().is_ok()))
-}
-
 /// Removes `--seed N` or `--seed=N` from the arguments, and returns the rest for libtest.
 pub(crate) fn take_seed(
     arguments: impl IntoIterator<Item = OsString>,
-) -> Result<(Vec<OsString>, Option<u64>), String> {
+) -> Result<(Vec<OsString>, Option<u64>), Error> {
     let mut rest = Vec::new();
     let mut seed = None;
     let mut arguments = arguments.into_iter();
     while let Some(argument) = arguments.next() {
         let text = argument.to_string_lossy();
         if text == "--seed" {
-            let value = arguments.next().ok_or("--seed needs a number: --seed 7")?;
+            let value = arguments.next().ok_or(Error::Seed(None))?;
             seed = Some(parse_seed(&value.to_string_lossy())?);
         } else if let Some(value) = text.strip_prefix("--seed=") {
             seed = Some(parse_seed(value)?);
@@ -55,8 +53,8 @@ pub(crate) fn take_seed(
     Ok((rest, seed))
 }
 
-fn parse_seed(text: &str) -> Result<u64, String> {
-    text.parse().map_err(|_| format!("--seed needs a number, not \"{text}\""))
+fn parse_seed(text: &str) -> Result<u64, Error> {
+    text.parse().map_err(|_| Error::Seed(Some(text.into())))
 }
 
 /// Removes and returns the exercise IDs if there are several, as in `5.1 5.2 5.4`.
@@ -96,19 +94,14 @@ pub(crate) fn select(arguments: &Arguments, ids: &[String], exercises: &[(String
 mod tests {
     use super::*;
 
-    fn parse(line: &str) -> Result<(Vec<String>, Option<u64>), String> {
-        let words = line.split_whitespace().map(OsString::from);
-        let (rest, seed) = take_seed(words)?;
-        Ok((rest.into_iter().map(|word| word.into_string().unwrap()).collect(), seed))
-    }
-
     #[test]
-    fn the_seed_is_taken_out_wherever_it_stands() {
-        assert_eq!(parse("score 1.2 --seed 7"), Ok((vec!["score".into(), "1.2".into()], Some(7))));
-        assert_eq!(parse("score --seed=0 --list"), Ok((vec!["score".into(), "--list".into()], Some(0))));
-        assert_eq!(parse("score"), Ok((vec!["score".into()], None)));
-        assert_eq!(parse("score --seed"), Err("--seed needs a number: --seed 7".into()));
-        assert_eq!(parse("score --seed x"), Err("--seed needs a number, not \"x\"".into()));
+    fn the_seed_is_removed_from_any_position() {
+        let parse = |line: &str| take_seed(line.split_whitespace().map(OsString::from));
+        assert_eq!(parse("score 1.2 --seed 7").unwrap(), (vec!["score".into(), "1.2".into()], Some(7)));
+        assert_eq!(parse("score --seed=0 --list").unwrap(), (vec!["score".into(), "--list".into()], Some(0)));
+        assert_eq!(parse("score").unwrap(), (vec!["score".into()], None));
+        assert!(matches!(parse("score --seed"), Err(Error::Seed(None))));
+        assert!(matches!(parse("score --seed x"), Err(Error::Seed(Some(text))) if text == "x"));
     }
 
     fn selected(line: &str) -> Vec<usize> {

@@ -8,6 +8,7 @@ use std::fs::File;
 use std::io::Write;
 use std::ops::Range;
 use std::panic;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -15,10 +16,10 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
-use formats::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 use crate::compare::Window;
+use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
 use crate::{Lab, bound, knobs, printed, snapshot, task};
@@ -31,6 +32,23 @@ static EVENTS: AtomicUsize = AtomicUsize::new(0);
 static CAREFUL: OnceLock<Mutex<File>> = OnceLock::new();
 /// The range of events whose output is wanted. Set when the answer's first run starts.
 static CASE: OnceLock<Option<Range<usize>>> = OnceLock::new();
+
+/// What a child is asked to do. The parent passes this as JSON in the child's only argument.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Job {
+    /// The file to which the child appends its report.
+    pub(crate) report: PathBuf,
+    /// Run only the scenario with this seed.
+    pub(crate) seed: Option<u64>,
+    /// Show whole timelines.
+    pub(crate) full: bool,
+    /// Write a line for each event, to find out where the process dies.
+    pub(crate) log_events: bool,
+    /// Run a design only up to this call.
+    pub(crate) until: Option<usize>,
+    /// Keep only the output between these events, and stop after them.
+    pub(crate) case: Option<Range<usize>>,
+}
 
 /// The result of a child that did not crash.
 #[derive(Serialize, Deserialize)]
@@ -54,18 +72,12 @@ enum Message {
 
 /// The child's entry point. `id` is the exercise to score.
 pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
-    let Some(path) = env::var_os(knobs::REPORT) else {
-        eprintln!("{} is set without {}", knobs::CHILD, knobs::REPORT);
+    let job = env::args().nth(1).and_then(|job| serde_json::from_str::<Job>(&job).ok());
+    let Some((Ok(report), job)) = job.map(|job| (File::options().append(true).open(&job.report), job)) else {
+        eprintln!("{} is set without a job whose report can be written", knobs::CHILD);
         return ExitCode::from(2);
     };
-    let report = match File::options().append(true).open(&path) {
-        Ok(file) => file,
-        Err(error) => {
-            eprintln!("cannot write the report {}: {error}", path.to_string_lossy());
-            return ExitCode::from(2);
-        }
-    };
-    if env::var_os(knobs::CAREFUL).is_some()
+    if job.log_events
         && let Ok(file) = report.try_clone()
     {
         let _ = CAREFUL.set(Mutex::new(file));
@@ -73,7 +85,7 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     sim::trace::watch(count_event);
     panic::set_hook(Box::new(judge::remember_panic));
     let report = Arc::new(Mutex::new(report));
-    let end = supervise(lab, id, &report);
+    let end = supervise(lab, id, job, &report);
     line(&report, &format!("end {}", serde_json::to_string(&end).unwrap_or_default()));
     // Exit instead of returning: the answer's thread may be in an endless loop.
     std::process::exit(0)
@@ -82,12 +94,6 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
 /// The number of events in the current run.
 pub(crate) fn events() -> usize {
     EVENTS.load(Relaxed)
-}
-
-fn requested_case() -> Option<Range<usize>> {
-    let text = env::var(knobs::CASE).ok()?;
-    let (start, end) = text.split_once("..")?;
-    Some(start.parse().ok()?..end.parse().ok()?)
 }
 
 fn count_event() {
@@ -105,18 +111,20 @@ fn count_event() {
 }
 
 /// Scores the exercise on a separate thread, and enforces the timeouts.
-fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
+fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<Mutex<File>>) -> End {
     let (sender, inbox) = mpsc::channel();
     let (id, report) = (id.to_string(), Arc::clone(report));
     let spawned = thread::Builder::new().name("answer".into()).stack_size(STACK).spawn(move || {
         let begin = |seed: Option<u64>| {
             EVENTS.store(0, Relaxed);
-            CASE.get_or_init(requested_case);
+            CASE.get_or_init(|| job.case.clone());
             printed::mark(&seed.map_or("fixed scenario".to_string(), |seed| format!("seed {seed}")));
             line(&report, &seed.map_or("run fixed".to_string(), |seed| format!("run {seed}")));
             let _ = sender.send(Message::RunStarts);
         };
-        let _ = sender.send(Message::Ended(score(&lab, &id, begin).map_or_else(End::Error, End::Scored)));
+        let end =
+            score(&lab, &id, &job, begin).map_or_else(|error| End::Error(error.to_string()), End::Scored);
+        let _ = sender.send(Message::Ended(end));
     });
     if let Err(error) = spawned {
         return End::Error(format!("cannot start a thread: {error}"));
@@ -144,23 +152,24 @@ fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
 }
 
 /// Scores an exercise or the design task. `begin` is called before each run of the answer.
-fn score(lab: &Lab, id: &str, begin: impl Fn(Option<u64>)) -> Result<Outcome, String> {
-    let catalog = Catalog::parse(lab.catalog)?;
-    let window = if env::var_os(knobs::FULL).is_some() { Window::FULL } else { Window::SHORT };
-    let only = knobs::number(knobs::SEED);
+fn score(lab: &Lab, id: &str, job: &Job, begin: impl Fn(Option<u64>)) -> Result<Outcome, Error> {
+    let catalog = lab.parse_catalog()?;
+    let window = if job.full { Window::FULL } else { Window::SHORT };
     bound::cap_memory(knobs::memory());
     if let Some(task) = lab.task.as_ref().filter(|_| catalog.task.as_ref().is_some_and(|task| task.id == id))
     {
-        let (stars, verdict) = task::judge(id, task, only, window, &mut |seed| begin(Some(seed)));
+        let (stars, verdict) = task::judge(id, task, job, window, &mut |seed| begin(Some(seed)));
         return Ok(Outcome::Judged(stars, verdict.map(Box::new)));
     }
     let subject = lab.subject.iter().find(|check| check.id == id);
     let reference = lab.reference.iter().find(|check| check.id == id);
-    let (subject, reference) =
-        subject.zip(reference).ok_or(format!("there is no exercise {id} in this suite"))?;
+    let (subject, reference) = subject.zip(reference).ok_or_else(|| Error::NoExercise(lab.id, id.into()))?;
     let snapshots = snapshot::directory(lab.id)?;
     let needs = catalog.exercise(id).and_then(|exercise| exercise.needs.as_deref());
-    Ok(judge::judge(&Plan { subject, reference, needs, snapshots: &snapshots, only, window }, begin))
+    Ok(judge::judge(
+        &Plan { subject, reference, needs, snapshots: &snapshots, only: job.seed, window },
+        begin,
+    ))
 }
 
 fn line(report: &Arc<Mutex<File>>, text: &str) {

@@ -77,9 +77,9 @@ fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outco
     if let Some(outcome) = failure_of_reference(end, None) {
         return Some(outcome);
     }
-    if let Err(complaint) = snapshot::check(plan.snapshots, plan.reference.id, &expected.to_text()) {
+    if let Err(error) = snapshot::check(plan.snapshots, plan.reference.id, &expected.to_text()) {
         let advice = "Authors write it by: INSTA_UPDATE=always cargo test -p solution-N".to_string();
-        return Some(Outcome::Failed(Box::new(Verdict::workbook(complaint, vec![advice]))));
+        return Some(Outcome::Failed(Box::new(Verdict::workbook(error.to_string(), vec![advice]))));
     }
     starting(None);
     let (yours, end) = run(plan.subject.scenario);
@@ -152,8 +152,7 @@ fn compare_runs(
                     )];
                 }
                 None => {
-                    verdict.happened = format!("Your code panicked at {place}:");
-                    verdict.details = message.lines().map(str::to_string).collect();
+                    explain_panic(&mut verdict, "code", &message, &place);
                     verdict.fingerprint = fingerprint::of_panic(&message);
                 }
             }
@@ -238,15 +237,10 @@ pub(crate) fn last_panic() -> Option<(String, String)> {
 /// A panic hook that prints nothing, and stores the message and the location.
 pub(crate) fn remember_panic(info: &PanicHookInfo<'_>) {
     let message = text_of(info.payload());
-    let mut place = info.location().map_or("an unknown place".into(), |at| tidy(&at.to_string()));
-    if !is_ours(&place) {
-        // The panic happened inside a library, so report the code that called it.
-        let backtrace = bound::without_cap(|| Backtrace::force_capture().to_string());
-        if let Some(caller) = caller_in(&backtrace) {
-            place = caller;
-        }
-    }
-    LAST_PANIC.set(Some((message, place)));
+    let location = info.location().map_or("an unknown place".into(), |at| at.to_string().replace('\\', "/"));
+    // For a panic inside a library, report the code that called it. `{:#}` prints absolute paths.
+    let caller = || caller_in(&bound::without_cap(|| format!("{:#}", Backtrace::force_capture())));
+    LAST_PANIC.set(Some((message, in_repository(&location).or_else(caller).unwrap_or(location))));
 }
 
 fn text_of(payload: &(dyn Any + Send)) -> String {
@@ -259,29 +253,35 @@ fn text_of(payload: &(dyn Any + Send)) -> String {
 fn unwritten(message: &str) -> Option<&str> {
     let (_, rest) = message.split_once("not yet implemented: lab ")?;
     let id = &rest[..rest.find(':').unwrap_or(rest.len())];
-    id.split_once('.').filter(|(lab, number)| is_number(lab) && is_number(number)).map(|_| id)
+    regions::region::is_id(id).then_some(id)
 }
 
-fn is_number(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+/// Describes a panic in a verdict. `subject` is what the learner wrote: "code" or "design".
+///
+/// A lab never calls into `solutions/`. So a panic there, in the simulator or the node, is the workbook's bug.
+pub(crate) fn explain_panic(verdict: &mut Verdict, subject: &str, message: &str, location: &str) {
+    verdict.details = message.lines().map(str::to_string).collect();
+    if location.starts_with(SOLUTIONS) {
+        verdict.rule = Verdict::WORKBOOK.into();
+        verdict.happened = format!("The workbook's code panicked at {location}:");
+    } else {
+        verdict.happened = format!("Your {subject} panicked at {location}:");
+    }
 }
 
-/// Rooms in which an answer can be: a lab, or a solution while authors try it.
-fn is_ours(place: &str) -> bool {
-    ["labs/lab-", "solutions/", "mistakes/"].iter().any(|room| place.starts_with(room))
+const SOLUTIONS: &str = "solutions/";
+
+/// The location relative to the repository root, if it is in a lab, in a known mistake or in `solutions/`.
+fn in_repository(location: &str) -> Option<String> {
+    let location = location.trim().replace('\\', "/");
+    // `solutions/` comes last, because the repository itself may be in a folder of that name.
+    let start = ["labs/lab-", "mistakes/", SOLUTIONS].iter().find_map(|folder| location.rfind(folder))?;
+    Some(location[start..].to_string())
 }
 
-/// With forward slashes, and from the repository's root on if it lies below it.
-fn tidy(place: &str) -> String {
-    let place = place.trim().replace('\\', "/");
-    let start = ["labs/lab-", "solutions/", "mistakes/"].iter().filter_map(|room| place.find(room)).min();
-    start.map_or(place.clone(), |start| place[start..].to_string())
-}
-
-/// The first frame of a printed backtrace that lies in an answer.
+/// The first frame of a printed backtrace that is [`in_repository`].
 fn caller_in(backtrace: &str) -> Option<String> {
-    let places = backtrace.lines().filter_map(|line| line.trim().strip_prefix("at "));
-    places.map(tidy).find(|place| is_ours(place))
+    backtrace.lines().filter_map(|line| line.trim().strip_prefix("at ")).find_map(in_repository)
 }
 
 #[cfg(test)]
@@ -341,10 +341,26 @@ mod tests {
     }
 
     #[test]
-    fn places_start_at_the_repository() {
-        assert_eq!(tidy("/home/x/repo/labs/lab-0-wire/src/a.rs:3:4"), "labs/lab-0-wire/src/a.rs:3:4");
-        assert_eq!(tidy(r"C:\x\labs\lab-0-wire\src\a.rs:3:4"), "labs/lab-0-wire/src/a.rs:3:4");
-        assert_eq!(tidy("/elsewhere/bytes/src/b.rs:1:2"), "/elsewhere/bytes/src/b.rs:1:2");
+    fn a_panic_in_the_simulator_or_the_node_is_not_blamed_on_the_answer() {
+        for (location, blames_workbook) in [
+            ("solutions/sim/src/world.rs:3:4", true),
+            ("/home/x/repo/solutions/node/src/lib.rs:3:4", true),
+            ("/home/x/solutions/repo/labs/lab-0-wire/src/a.rs:3:4", false),
+        ] {
+            let mut verdict = Verdict::default();
+            explain_panic(&mut verdict, "code", "message", &in_repository(location).unwrap());
+            assert_eq!(verdict.blames_workbook(), blames_workbook, "{location}");
+            assert_eq!(verdict.happened.starts_with("Your code"), !blames_workbook, "{location}");
+        }
+    }
+
+    #[test]
+    fn panic_locations_are_relative_to_the_repository() {
+        assert_eq!(
+            in_repository(r"C:\x\labs\lab-0-wire\src\a.rs:3:4").unwrap(),
+            "labs/lab-0-wire/src/a.rs:3:4"
+        );
+        assert_eq!(in_repository("/elsewhere/bytes/src/b.rs:1:2"), None);
         let backtrace = "   0: bytes::panic\n             at /x/bytes/src/b.rs:1:2\n   1: lab_0::f\n             \
             at ./labs/lab-0-wire/src/a.rs:9:5\n   2: lab_0::g\n             at ./labs/lab-0-wire/src/g.rs:1:1\n";
         assert_eq!(caller_in(backtrace).as_deref(), Some("labs/lab-0-wire/src/a.rs:9:5"));

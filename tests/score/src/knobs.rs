@@ -3,22 +3,8 @@
 use std::env;
 use std::time::Duration;
 
-/// Internal: marks a child process, and names the exercise that it scores.
+/// Internal: marks a child process, and names the exercise that it scores. Its options are its argument.
 pub(crate) const CHILD: &str = "SCORE_CHILD";
-/// Private: the file to which the child writes.
-pub(crate) const REPORT: &str = "SCORE_CHILD_REPORT";
-/// Private: the child writes a line for each event, to find out where a process dies.
-pub(crate) const CAREFUL: &str = "SCORE_CHILD_CAREFUL";
-/// Private: the one seed to run.
-pub(crate) const SEED: &str = "SCORE_CHILD_SEED";
-/// Private: show whole timelines.
-pub(crate) const FULL: &str = "SCORE_CHILD_FULL";
-
-/// Private: play a design only up to this call of a member.
-pub(crate) const UNTIL: &str = "SCORE_CHILD_UNTIL";
-
-/// Private: `3..4`, the events between which the child's output matters.
-pub(crate) const CASE: &str = "SCORE_CHILD_CASE";
 
 /// Set by `cargo workbook watch`: the maximum number of rows on the screen.
 pub(crate) const ROWS: &str = "SCORE_ROWS";

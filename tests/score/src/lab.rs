@@ -1,7 +1,9 @@
 use core_types::Broken;
+use formats::catalog::Catalog;
 use sim::trace::Trace;
 
 use crate::Task;
+use crate::error::Error;
 
 /// A lab to score, as described by its `tests/score.rs`.
 pub struct Lab {
@@ -20,6 +22,10 @@ pub struct Lab {
 }
 
 impl Lab {
+    pub(crate) fn parse_catalog(&self) -> Result<Catalog, Error> {
+        Catalog::parse(self.catalog).map_err(|error| Error::Catalog(self.id, error))
+    }
+
     /// Whether the answers under test are a learner's, rather than the reference.
     pub(crate) fn is_learners(&self) -> bool {
         self.package.starts_with("lab-")

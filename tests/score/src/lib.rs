@@ -26,6 +26,7 @@ mod args;
 mod bound;
 mod child;
 mod compare;
+mod error;
 mod fingerprint;
 mod judge;
 mod knobs;
@@ -47,7 +48,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 use std::{env, thread};
 
-use formats::catalog::{Catalog, Exercise};
+use formats::catalog::Exercise;
 use libtest_mimic::{Arguments, ColorSetting, FormatSetting};
 
 pub use bound::peak_bytes;
@@ -56,26 +57,24 @@ pub use storm;
 pub use task::Task;
 use verdict::Outcome;
 
+use crate::error::Error;
+
 /// Scores `lab` according to the command line, and prints one screen. Succeeds if no exercise fails.
 pub fn main(lab: Lab) -> ExitCode {
     if let Ok(id) = env::var(knobs::CHILD) {
         return child::main(lab, &id);
     }
-    let (mut rest, seed) = match args::take_seed(env::args_os()) {
-        Ok(taken) => taken,
-        Err(complaint) => return refuse(&complaint),
-    };
-    let ids = args::take_ids(&mut rest);
-    let request = args::Request { arguments: Arguments::from_iter(rest), ids, seed };
-    let catalog = match Catalog::parse(lab.catalog) {
-        Ok(catalog) => catalog,
-        Err(error) => return refuse(&format!("tests/lab-{}/catalog.json: {error}", lab.id)),
-    };
-    run(&lab, &catalog, &request)
+    run(&lab).unwrap_or_else(|error| {
+        eprintln!("error: {error}");
+        ExitCode::from(2)
+    })
 }
 
-fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
-    let arguments = &request.arguments;
+fn run(lab: &Lab) -> Result<ExitCode, Error> {
+    let (mut rest, seed) = args::take_seed(env::args_os())?;
+    let ids = args::take_ids(&mut rest);
+    let request = &args::Request { arguments: Arguments::from_iter(rest), ids, seed };
+    let (arguments, catalog) = (&request.arguments, &lab.parse_catalog()?);
     let exercise = |check: &Check| {
         let title = "(not in the catalogue yet)".to_string();
         catalog.exercise(check.id).cloned().unwrap_or(Exercise {
@@ -90,7 +89,7 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
         exercises.iter().map(|exercise| (exercise.id.clone(), exercise.title.clone())).collect();
     // Reject unknown IDs. Otherwise the other exercises would pass and hide the typo.
     if let Some(id) = request.ids.iter().find(|id| names.iter().all(|(known, _)| known != *id)) {
-        return refuse(&format!("lab {} has no exercise {id}. `-- --list` names them all", lab.id));
+        return Err(Error::NoExercise(lab.id, id.clone()));
     }
     let has_core = catalog.exercises.iter().any(|exercise| exercise.core);
     let is_untouched_extra = |index: usize| {
@@ -101,7 +100,7 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     let mut chosen = args::select(arguments, &request.ids, &names);
     chosen.retain(|&index| !arguments.ignored || is_untouched_extra(index));
     if arguments.list {
-        return list(arguments, &names, &chosen);
+        return Ok(list(arguments, &names, &chosen));
     }
     match arguments.color {
         Some(ColorSetting::Always) => colored::control::set_override(true),
@@ -113,13 +112,12 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     let begun = Instant::now();
     let echo = arguments.nocapture || arguments.show_output;
     let threads = arguments.test_threads.or_else(|| thread::available_parallelism().ok().map(usize::from));
+    let full = request.seed.is_some() || (chosen.len() == 1 && lab.subject.len() > 1);
     let options = parent::Options {
-        seed: request.seed,
-        full: request.seed.is_some() || (chosen.len() == 1 && lab.subject.len() > 1),
+        job: child::Job { seed: request.seed, full, ..child::Job::default() },
         // Run one exercise at a time when echoing, so that their output is not interleaved.
         threads: threads.filter(|_| !echo).unwrap_or(1),
         echo,
-        ..parent::Options::default()
     };
     // An unchanged starter design counts as not started. It is judged, and fails, only if scored alone.
     let waits = |index: usize| {
@@ -158,10 +156,8 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     };
     // `print!` would panic when the pipe closes, as in `cargo test -p lab-0 | head`.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
-    if let Err(complaint) = report::write(&screen) {
-        return refuse(&complaint);
-    }
-    if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) }
+    report::write(&screen)?;
+    Ok(if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) })
 }
 
 /// The screen's width: from `COLUMNS`, which `cargo workbook` sets, or else from the terminal.
@@ -182,9 +178,4 @@ fn list(arguments: &Arguments, names: &[(String, String)], chosen: &[usize]) -> 
         println!("\n{} tests, 0 benchmarks", chosen.len());
     }
     ExitCode::SUCCESS
-}
-
-fn refuse(complaint: &str) -> ExitCode {
-    eprintln!("error: {complaint}");
-    ExitCode::from(2)
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::{env, fs};
 
 use formats::catalog::Catalog;
-use formats::report::{Report, State};
+use formats::report::{HISTORY, Report, State};
 
 use crate::screen::Row;
 use crate::{Lab, knobs, snapshot};
@@ -28,6 +28,6 @@ fn history(lab: &Lab) -> Option<PathBuf> {
     match env::var_os(knobs::HISTORY) {
         Some(folder) => Some(folder.into()),
         None if !knobs::has_reader() => None,
-        None => Some(snapshot::root(lab.id)?.join("target/score")),
+        None => Some(snapshot::root(lab.id)?.join(HISTORY)),
     }
 }

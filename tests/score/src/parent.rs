@@ -1,7 +1,6 @@
 //! The parent process: starts a child for each exercise, and reports why a child has died.
 
 use std::io::{self, PipeReader};
-use std::ops::Range;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, mpsc};
@@ -11,24 +10,19 @@ use formats::report::Stars;
 use sim::trace::Trace;
 use tempfile::NamedTempFile;
 
-use crate::child::End;
+use crate::child::{End, Job};
 use crate::compare::{self, Window};
+use crate::error::Error;
 use crate::printed::Printed;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, Lab, fingerprint, knobs, snapshot};
 
 /// How to run the children.
-#[derive(Clone, Default)]
 pub(crate) struct Options {
-    pub(crate) seed: Option<u64>,
-    pub(crate) full: bool,
+    pub(crate) job: Job,
     pub(crate) threads: usize,
-    /// Run a design only up to this call.
-    pub(crate) until: Option<usize>,
     /// Forward everything that the answers print.
     pub(crate) echo: bool,
-    /// Keep only the output between these events, and stop after them.
-    pub(crate) case: Option<Range<usize>>,
 }
 
 /// Scores these exercises in parallel, and returns their outcomes in the same order. An ID that is not in the
@@ -42,11 +36,9 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Out
                 loop {
                     let turn = next.fetch_add(1, Relaxed);
                     let Some(id) = ids.get(turn) else { return };
-                    let outcome = score(lab, id, options).unwrap_or_else(|complaint| {
-                        Outcome::Failed(Box::new(Verdict::workbook(
-                            "The scoring did not work:",
-                            vec![complaint],
-                        )))
+                    let outcome = score(lab, id, options).unwrap_or_else(|error| {
+                        let verdict = Verdict::workbook("The scoring did not work:", vec![error.to_string()]);
+                        Outcome::Failed(Box::new(verdict))
                     });
                     if let Ok(mut outcomes) = outcomes.lock() {
                         outcomes[turn] = Some(outcome);
@@ -61,8 +53,8 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Out
     outcomes.into_iter().map(|outcome| outcome.unwrap_or_else(missing)).collect()
 }
 
-fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
-    let first = attempt(lab, id, options, false)?;
+fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
+    let first = attempt(lab, id, options.job.clone(), options.echo)?;
     let events = match first.report.end {
         Some(End::Scored(mut outcome)) => {
             if let Some(verdict) = verdict_of(&mut outcome).filter(|_| first.printed.any && !options.echo) {
@@ -70,36 +62,31 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
             }
             return Ok(outcome);
         }
-        Some(End::Error(complaint)) => return Err(complaint),
+        Some(End::Error(message)) => return Err(Error::Child(message)),
         Some(End::TimedOut { events, .. }) => Some(events),
         None => None,
     };
     let Some(seed) = first.report.run else {
         return Err(match events {
-            Some(_) => format!(
-                "{id} could not even start, because this machine is too busy. Try again, or allow more time with SCORE_TIMEOUT_MS"
-            ),
-            None => {
-                let printed = Vec::from(first.printed.lines).join("\n");
-                format!("the process for {id} ended before its first run. It printed: {printed}")
-            }
+            Some(_) => Error::Overloaded(id.into()),
+            None => Error::EarlyExit(id.into(), first.printed.lines.into()),
         });
     };
     let reference = lab.reference.iter().find(|check| check.id == id);
     // For a design, repeat only the storm in which it crashed.
-    let only = if reference.is_some() { options.seed } else { seed };
-    let (echo, options) = (options.echo, Options { seed: only, full: options.full, ..Options::default() });
+    let only = if reference.is_some() { options.job.seed } else { seed };
+    let job = Job { seed: only, ..options.job.clone() };
     // The trace is lost in a crash. Run again and log each event, to find out where it happens.
     let events = match events {
         Some(events) => events,
-        None => attempt(lab, id, &options, true)?.report.events,
+        None => attempt(lab, id, Job { log_events: true, ..job.clone() }, false)?.report.events,
     };
     let death = Death::of(&first);
     let mut outcome = match reference {
-        Some(reference) => death_of_exercise(reference, &death, seed, events, options.full),
+        Some(reference) => death_of_exercise(reference, &death, seed, events, job.full),
         None => {
             // Replay the storm up to the call that never returned.
-            let replay = attempt(lab, id, &Options { until: Some(events), ..options }, false)?;
+            let replay = attempt(lab, id, Job { until: Some(events), ..job }, false)?;
             let mut verdict = match replay.report.end {
                 Some(End::Scored(Outcome::Judged(_, Some(verdict)))) => verdict,
                 _ => Box::new(Verdict { seed, ..Verdict::default() }),
@@ -108,7 +95,7 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
             Outcome::Judged(Stars::default(), Some(verdict))
         }
     };
-    if let Some(verdict) = verdict_of(&mut outcome).filter(|_| !echo) {
+    if let Some(verdict) = verdict_of(&mut outcome).filter(|_| !options.echo) {
         verdict.printed = Printed { any: false, ..first.printed };
         verdict.printed.lines.retain(|line| !is_runtime_noise(line));
     }
@@ -123,10 +110,10 @@ fn verdict_of(outcome: &mut Outcome) -> Option<&mut Verdict> {
 }
 
 /// Repeats the run that failed, to find out what the answer prints during the failing case.
-fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<Printed, String> {
+fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<Printed, Error> {
     for range in verdict.case.ranges() {
-        let options = Options { seed: verdict.seed, case: Some(range), ..Options::default() };
-        let printed = attempt(lab, id, &options, false)?.printed;
+        let job = Job { seed: verdict.seed, case: Some(range), ..Job::default() };
+        let printed = attempt(lab, id, job, false)?.printed;
         if !printed.lines.is_empty() {
             return Ok(printed);
         }
@@ -169,21 +156,21 @@ impl Report {
     }
 }
 
-fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Attempt, String> {
-    let complain = |error: io::Error| format!("cannot start a process for {id}: {error}");
-    let report = NamedTempFile::new().map_err(complain)?.into_temp_path();
-    let (output, writer) = io::pipe().map_err(complain)?;
-    let program = env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
-    let mut command = Command::new(program);
+fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> {
+    let spawn_error = |error: io::Error| Error::Spawn(id.into(), error);
+    let report = NamedTempFile::new().map_err(spawn_error)?.into_temp_path();
+    let job = serde_json::to_string(&Job { report: report.to_path_buf(), ..job });
+    let (output, writer) = io::pipe().map_err(spawn_error)?;
+    let mut command = Command::new(env::current_exe().map_err(spawn_error)?);
     command
+        .arg(job.map_err(|error| spawn_error(error.into()))?)
         .env(knobs::CHILD, id)
-        .env(knobs::REPORT, &report)
         .env("INSTA_OUTPUT", "none")
         .env("INSTA_FORCE_PASS", "0")
         // The panic hook prints nothing. This shortens the runtime's own output before an abort.
         .env("RUST_BACKTRACE", "0")
         .stdin(Stdio::null())
-        .stdout(writer.try_clone().map_err(complain)?)
+        .stdout(writer.try_clone().map_err(spawn_error)?)
         .stderr(writer);
     if let Some(root) = snapshot::root(lab.id) {
         command.env("INSTA_WORKSPACE_ROOT", root);
@@ -192,24 +179,10 @@ fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Atte
     if !lab.package.starts_with("solution-") {
         command.env("INSTA_UPDATE", "no");
     }
-    for (name, set) in [(knobs::CAREFUL, careful), (knobs::FULL, options.full)] {
-        if set {
-            command.env(name, "1");
-        }
-    }
-    if let Some(until) = options.until {
-        command.env(knobs::UNTIL, until.to_string());
-    }
-    if let Some(case) = &options.case {
-        command.env(knobs::CASE, format!("{}..{}", case.start, case.end));
-    }
-    if let Some(seed) = options.seed {
-        command.env(knobs::SEED, seed.to_string());
-    }
-    let child = command.spawn().map_err(complain)?;
+    let child = command.spawn().map_err(spawn_error)?;
     // The command holds the pipe's write end. Drop it, or the reader would never see the end of the output.
     drop(command);
-    let (status, printed) = wait(child, output, options.echo.then(|| id.to_string()));
+    let (status, printed) = wait(child, output, echo.then(|| id.to_string()));
     let text = fs::read_to_string(&report).unwrap_or_default();
     Ok(Attempt { report: Report::parse(&text), status, printed })
 }

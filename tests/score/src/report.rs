@@ -3,19 +3,20 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
-use formats::report::{Design, Diagnosis, Report, Score, Stars};
+use formats::report::{CURRENT_LAB, Design, Diagnosis, HISTORY, Report, Score, Stars};
 
+use crate::error::Error;
 use crate::screen::{Row, Screen};
 use crate::verdict::Outcome;
 use crate::{knobs, snapshot};
 
 /// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
-pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
+pub(crate) fn write(screen: &Screen<'_>) -> Result<(), Error> {
     let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
     if let Some(path) = env::var_os(knobs::JSON) {
         let path = PathBuf::from(path);
         return fs::write(&path, format!("{:#}\n", report.to_json()))
-            .map_err(|error| format!("cannot write {}: {error}", path.display()));
+            .map_err(|error| Error::Write(path, error));
     }
     // The result of a single seed is not saved.
     if screen.seed.is_none()
@@ -23,11 +24,12 @@ pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
         && let Some(root) = snapshot::root(screen.lab)
     {
         // Ignore errors: scoring must also work in a read-only checkout.
-        let directory = root.join("target").join("score");
+        let directory = root.join(HISTORY);
         let _ = fs::create_dir_all(&directory);
         let path = directory.join(format!("lab-{}.json", screen.lab));
         let report = report.merged(Report::read(&path).filter(|_| screen.filtered_out > 0));
         let _ = fs::write(path, format!("{:#}\n", report.to_json()));
+        let _ = fs::write(directory.join(CURRENT_LAB), screen.lab.to_string());
     }
     Ok(())
 }

@@ -1,62 +1,36 @@
 //! Finds out from the learner's source files which exercises are started, regardless of formatting.
 
 use std::fs;
-use std::ops::Range;
+use std::path::Path;
 
 use formats::catalog::Exercise;
+use regions::code::without_comments;
+use regions::region::{self, Region};
 
 use crate::snapshot;
 
-/// The text between `// <exercise 2.1 trim>` and `// </exercise>`.
-struct Region<'a> {
-    id: &'a str,
-    /// Empty if the exercise has only one region.
-    label: &'a str,
-    /// Counted from 1.
-    lines: Range<usize>,
-    body: String,
+/// The regions of a file, each with its normalised [`code`]. There are none if a marker is broken.
+fn regions(text: &str) -> Vec<(Region, String)> {
+    let regions = region::parse(Path::new(""), text).unwrap_or_default();
+    regions.into_iter().map(|region| (region.clone(), code(&region.body(text).join("\n")))).collect()
 }
 
-impl Region<'_> {
-    /// The body is the starter's `todo!`, and nothing else but comments.
-    fn is_untouched(&self) -> bool {
-        let code = code(&self.body);
-        let message =
-            code.trim_end_matches(';').strip_prefix("todo!(\"").and_then(|rest| rest.strip_suffix("\")"));
-        message.is_some_and(|message| !message.replace("\\\"", "").contains('"'))
-    }
-}
-
-fn regions(text: &str) -> Vec<Region<'_>> {
-    let (mut regions, mut open) = (Vec::new(), None);
-    for (number, line) in (1..).zip(text.lines().map(str::trim)) {
-        if let Some(name) = line.strip_prefix("// <exercise ").and_then(|rest| rest.strip_suffix('>')) {
-            let (id, label) = name.split_once(' ').unwrap_or((name, ""));
-            open = Some(Region { id, label, lines: number..number, body: String::new() });
-        } else if line == "// </exercise>" {
-            regions.extend(open.take());
-        } else if let Some(region) = &mut open {
-            region.lines.end = number + 1;
-            region.body.extend([line, "\n"]);
-        }
-    }
-    regions
+/// Whether a body's normalised code is only the starter's `todo!`.
+fn is_untouched(code: &str) -> bool {
+    let message =
+        code.trim_end_matches(';').strip_prefix("todo!(\"").and_then(|rest| rest.strip_suffix("\")"));
+    message.is_some_and(|message| !message.replace("\\\"", "").contains('"'))
 }
 
 /// Normalises code by removing comments and everything that rustfmt may change: white space, commas, and the
 /// braces around the body of a closure or match arm.
 pub(crate) fn code(text: &str) -> String {
-    let (mut code, mut rest) = (String::new(), text);
+    let text = without_comments(text);
+    let (mut code, mut rest) = (String::new(), text.as_str());
     // For each open brace, whether it is omitted.
     let mut braces = Vec::new();
     let mut in_string = false;
     while let Some(ch) = rest.chars().next() {
-        if !in_string
-            && let Some(end) = [("//", "\n"), ("/*", "*/")].iter().find(|(open, _)| rest.starts_with(open))
-        {
-            rest = rest.split_once(end.1).map_or("", |(_, after)| after);
-            continue;
-        }
         // An escape sequence, or a quote as a `char`, neither opens nor closes a string.
         let whole = ["\\\\", "\\\"", "'\"'"].into_iter().find(|whole| rest.starts_with(whole));
         let (token, after) = rest.split_at(whole.map_or(ch.len_utf8(), str::len));
@@ -80,13 +54,13 @@ pub(crate) fn code(text: &str) -> String {
 
 /// The code of a design task: its region, or the whole file if the markers are gone.
 pub(crate) fn design(text: &str) -> String {
-    code(regions(text).first().map_or(text, |region| &region.body))
+    regions(text).into_iter().next().map_or_else(|| code(text), |(_, code)| code)
 }
 
 /// Whether the learner has written any code in the exercise.
 pub(crate) fn is_started(exercise: &Exercise) -> bool {
     read(&exercise.id, &exercise.file).is_some_and(|text| {
-        regions(&text).iter().any(|region| region.id == exercise.id && !region.is_untouched())
+        regions(&text).iter().any(|(region, code)| region.id == exercise.id && !is_untouched(code))
     })
 }
 
@@ -98,10 +72,11 @@ pub(crate) fn missing(id: &str, place: &str) -> Option<String> {
 }
 
 fn missing_in(id: &str, text: &str, line: usize) -> Option<String> {
-    let own = regions(text).into_iter().filter(|region| region.id == id);
-    let (reached, others): (Vec<_>, Vec<_>) = own.partition(|region| region.lines.contains(&line));
-    let any_written = others.iter().any(|region| !code(&region.body).contains("todo!("));
-    reached.first().filter(|_| any_written).map(|region| region.label.to_string())
+    let own = regions(text).into_iter().filter(|(region, _)| region.id == id);
+    let (reached, others): (Vec<_>, Vec<_>) =
+        own.partition(|(region, _)| (region.open + 1..=region.close).contains(&line));
+    let any_written = others.iter().any(|(_, code)| !code.contains("todo!("));
+    reached.first().filter(|_| any_written).map(|(region, _)| region.label.clone().unwrap_or_default())
 }
 
 /// Reads a file of the lab of exercise `id`. `file` is relative to the repository root.
@@ -146,7 +121,7 @@ fn trim() {
             ("", false),
         ] {
             let text = format!("// <exercise 2.1>\n{body}\n// </exercise>\n");
-            assert_eq!(regions(&text)[0].is_untouched(), expected, "{body}");
+            assert_eq!(is_untouched(&regions(&text)[0].1), expected, "{body}");
         }
     }
 

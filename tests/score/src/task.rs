@@ -1,11 +1,10 @@
 //! The design task of a lab: judged by its outcome, and not compared with a reference.
 
-use std::env;
-
 use core_types::Broken;
 use formats::report::{Cost, Stars};
 use storm::{Figure, Judgement, Request, Shown};
 
+use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::verdict::Verdict;
 use crate::{judge, knobs, runs, source};
@@ -32,12 +31,12 @@ impl Task {
 pub(crate) fn judge(
     id: &str,
     task: &Task,
-    only: Option<u64>,
+    job: &Job,
     window: Window,
     begin: &mut dyn FnMut(u64),
 ) -> (Stars, Option<Verdict>) {
-    let until = env::var(knobs::UNTIL).ok().and_then(|call| call.parse().ok());
-    let request = Request { seeds: knobs::storms(), only, until };
+    let request =
+        Request { seeds: knobs::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
     let Judgement { safe, live, lean, figures, shown } = (task.judge)(request, begin);
     let costs = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Cost {
         name: name.into(),
@@ -72,9 +71,8 @@ fn verdict(shown: &Shown, window: Window) -> Verdict {
             verdict.happened = "What happened:".into();
             verdict.details = detail.lines().map(str::to_string).collect();
         }
-        (None, Some((message, place))) => {
-            verdict.happened = format!("Your design panicked at {place}:");
-            verdict.details = message.lines().map(str::to_string).collect();
+        (None, Some((message, location))) => {
+            judge::explain_panic(&mut verdict, "design", &message, &location)
         }
         (None, None) => {}
     }

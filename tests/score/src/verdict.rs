@@ -49,7 +49,7 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
-    const WORKBOOK: &str = "This is a fault of the workbook, not of your answer.";
+    pub(crate) const WORKBOOK: &str = "This is a fault of the workbook, not of your answer.";
 
     /// Whether the workbook is at fault, in which case neither a hint nor the chapter helps.
     pub(crate) fn blames_workbook(&self) -> bool {

@@ -85,8 +85,8 @@ fn is_zero(points: &u64) -> bool {
 
 impl Catalog {
     /// Parses the text of a catalog file.
-    pub fn parse(text: &str) -> Result<Catalog, String> {
-        serde_json::from_str(text).map_err(|error| error.to_string())
+    pub fn parse(text: &str) -> serde_json::Result<Catalog> {
+        serde_json::from_str(text)
     }
 
     /// Finds an exercise by its ID.

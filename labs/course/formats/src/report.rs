@@ -6,6 +6,13 @@ use std::{fmt, fs};
 
 use serde::{Deserialize, Serialize};
 
+/// The folder in which `cargo test -p lab-N` leaves `lab-N.json`, relative to the repository root.
+pub const HISTORY: &str = "target/score";
+
+/// The file in [`HISTORY`] with the number of the lab that `cargo test` scored last. `cargo workbook` moves
+/// the number into `progress.toml`.
+pub const CURRENT_LAB: &str = "current-lab";
+
 /// The score of a lab, or of those exercises that were run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Report {
@@ -126,6 +133,18 @@ pub struct Stars {
     pub costs: Vec<Cost>,
 }
 
+/// One of a design's three stars.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Star {
+    /// [`Stars::safe`].
+    Safe,
+    /// [`Stars::live`].
+    Live,
+    /// [`Stars::lean`].
+    Lean,
+}
+
 /// One measured cost of a design.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cost {
@@ -177,8 +196,8 @@ impl Report {
 
 impl Stars {
     /// Each star, and whether it is earned.
-    pub fn named(&self) -> [(&'static str, bool); 3] {
-        [("safe", self.safe), ("live", self.live), ("lean", self.lean)]
+    pub fn named(&self) -> [(Star, bool); 3] {
+        [(Star::Safe, self.safe), (Star::Live, self.live), (Star::Lean, self.lean)]
     }
 
     /// The number of stars earned.
@@ -189,6 +208,12 @@ impl Stars {
     /// Whether all stars are earned.
     pub fn all(&self) -> bool {
         self.safe && self.live && self.lean
+    }
+}
+
+impl fmt::Display for Star {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
     }
 }
 

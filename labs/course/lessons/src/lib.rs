@@ -1,8 +1,12 @@
-//! What each chapter teaches, as data. The files stand beside a chapter's exercises, in `solutions/*/`. The
-//! book and `cargo workbook` read them through this crate, which depends on no node, so that the first page
-//! builds fast.
+//! The course as data: its labs, and their exercises, promises and questions.
+//!
+//! The files are in `solutions/*/`. The book, `cargo workbook` and the build script of `switch` read them
+//! through this crate. It does not depend on the node, so that the book's first page builds quickly.
 
+pub mod exercises;
 pub mod forks;
+pub mod labs;
+pub mod mistakes;
 pub mod promises;
 pub mod questions;
 pub mod review;
@@ -10,20 +14,68 @@ pub mod section;
 pub mod steps;
 pub mod terminal;
 
-use std::fs;
+use std::fmt;
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
-/// The folder of a chapter's reference answers: the one that declares its first exercise.
-pub fn room(root: &Path, chapter: u32) -> Option<PathBuf> {
-    let mut rooms = fs::read_dir(root.join("solutions")).ok()?.flatten().map(|entry| entry.path());
-    rooms.find(|room| room.join(format!("exercises/{chapter}.1.toml")).is_file())
+/// Why the course's files cannot be loaded.
+#[derive(Debug)]
+pub enum Error {
+    /// A file cannot be read, or has an invalid marker or seal.
+    Source(regions::Error),
+    /// A file is not valid TOML, or does not match its schema.
+    Toml(PathBuf, Box<toml::de::Error>),
+    /// No solution has exercises with this chapter number.
+    NoChapter(u32),
+    /// A file declares the exercise with this ID, but is not named after it.
+    FileName(PathBuf, String),
+    /// A design task's starter file has no marked region.
+    NoStarter(PathBuf),
+    /// The known mistake of this name does not match exactly one region.
+    NoRegion(String),
+    /// The question with this ID, in this chapter, has an invalid set of choices.
+    Choices(String, u32),
 }
 
-/// Reads one of a chapter's files. The error names the file.
-fn read<T: DeserializeOwned>(root: &Path, chapter: u32, name: &str) -> Result<T, String> {
-    let path = room(root, chapter).ok_or_else(|| format!("there is no chapter {chapter}"))?.join(name);
-    let text = fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-    toml::from_str(&text).map_err(|error| format!("{}: {error}", path.display()))
+/// The result of this crate's operations.
+pub type Result<T> = std::result::Result<T, Error>;
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Source(error) => error.fmt(f),
+            Error::Toml(path, error) => write!(f, "{}: {error}", path.display()),
+            Error::NoChapter(chapter) => write!(f, "there is no chapter {chapter}"),
+            Error::FileName(path, id) => {
+                write!(f, "{}: holds exercise {id}, so it should be {id}.toml", path.display())
+            }
+            Error::NoStarter(path) => write!(f, "{}: no region", path.display()),
+            Error::NoRegion(name) => {
+                write!(f, "{name}: no region takes it; give `region` if the exercise has several")
+            }
+            Error::Choices(id, chapter) => write!(
+                f,
+                "question {id} of chapter {chapter} needs two to four choices, exactly one of them without a `mistake`"
+            ),
+        }
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<regions::Error> for Error {
+    fn from(error: regions::Error) -> Error {
+        Error::Source(error)
+    }
+}
+
+/// Reads and parses a TOML file.
+pub fn read_toml<T: DeserializeOwned>(path: &Path) -> Result<T> {
+    toml::from_str(&regions::files::read(path)?).map_err(|error| Error::Toml(path.into(), error.into()))
+}
+
+/// Reads one of a chapter's TOML files.
+fn read<T: DeserializeOwned>(root: &Path, chapter: u32, name: &str) -> Result<T> {
+    read_toml(&labs::solution(root, chapter).ok_or(Error::NoChapter(chapter))?.join(name))
 }

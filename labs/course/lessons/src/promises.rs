@@ -4,6 +4,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::Result;
+
 /// A rule that correct nodes keep. Texts are Markdown.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -38,11 +40,11 @@ struct File {
 }
 
 /// The scene shared by a chapter's experiments, in the engine's format. Empty if they need none.
-pub fn scene(root: &Path, chapter: u32) -> Result<toml::Table, String> {
+pub fn scene(root: &Path, chapter: u32) -> Result<toml::Table> {
     crate::read(root, chapter, "promises.toml").map(|file: File| file.scene)
 }
 
 /// The promises of a chapter, in the order of its table. `root` is the repository root.
-pub fn load(root: &Path, chapter: u32) -> Result<Vec<Promise>, String> {
+pub fn load(root: &Path, chapter: u32) -> Result<Vec<Promise>> {
     crate::read(root, chapter, "promises.toml").map(|file: File| file.promise)
 }

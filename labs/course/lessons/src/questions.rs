@@ -8,6 +8,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::{Error, Result};
+
 /// A situation and its possible outcomes. Texts are plain, except for `code` in backticks.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -66,7 +68,7 @@ impl Question {
 
 /// The questions of a chapter. `root` is the repository root. Choices are sorted by their text, so that their
 /// order does not reveal the right one.
-pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>, String> {
+pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>> {
     #[derive(Deserialize)]
     struct File {
         #[serde(default)]
@@ -76,9 +78,7 @@ pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>, String> {
     for Question { id, choices, .. } in &mut questions {
         let right = choices.iter().filter(|choice| choice.is_right()).count();
         if right != 1 || !(2..=4).contains(&choices.len()) {
-            return Err(format!(
-                "question {id} of chapter {chapter} needs two to four choices, exactly one of them without a `mistake`"
-            ));
+            return Err(Error::Choices(id.clone(), chapter));
         }
         choices.sort_by_cached_key(|choice| sort_key(&choice.text));
     }

@@ -5,6 +5,8 @@ use std::path::Path;
 
 use serde::Deserialize;
 
+use crate::{Result, labs};
+
 const FILE: &str = "terminal.toml";
 
 /// Commands for freshly started nodes, and the output that shows whether the promise holds.
@@ -47,12 +49,12 @@ impl Experiment {
 }
 
 /// The experiments of a chapter, which may have none. `root` is the repository root.
-pub fn load(root: &Path, chapter: u32) -> Result<Vec<Experiment>, String> {
+pub fn load(root: &Path, chapter: u32) -> Result<Vec<Experiment>> {
     #[derive(Deserialize)]
     struct File {
         experiment: Vec<Experiment>,
     }
-    if !crate::room(root, chapter).is_some_and(|room| room.join(FILE).is_file()) {
+    if !labs::solution(root, chapter).is_some_and(|solution| solution.join(FILE).is_file()) {
         return Ok(Vec::new());
     }
     crate::read(root, chapter, FILE).map(|file: File| file.experiment)

@@ -15,10 +15,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::region::{self, Region};
-use crate::{files, seals};
+use crate::{Result, files, seals};
 
 /// The environment variable that selects choices at run time: a comma-separated list of their names.
 pub const CHOSEN: &str = "HA_MISTAKES";
+
+/// The source of the switch. Each copy compiles it with its own table, so it cannot be a dependency.
+const SWITCH: &str = include_str!("../../../../solutions/switch/src/chosen.rs");
 
 /// A file of a lab or of its solution.
 pub struct Source {
@@ -32,14 +35,14 @@ pub struct Source {
 
 /// Reads the sources of a solution, and decodes a handout's seals. The design task is left empty: only its
 /// storm runs it, and it is slow to compile.
-pub fn reference(solution: &Path) -> Result<Vec<Source>, String> {
+pub fn reference(solution: &Path) -> Result<Vec<Source>> {
     let folder = solution.join("src");
     let read = |file: PathBuf| {
         let path = folder.join(&file);
         let text = if file == Path::new("task.rs") { String::new() } else { files::read(&path)? };
         let regions = region::parse(&path, &text)?;
         let bodies = regions.iter().map(|region| seals::unsealed(&region.body(&text).join("\n")));
-        let mut bodies = bodies.collect::<Result<Vec<_>, _>>()?.into_iter();
+        let mut bodies = bodies.collect::<Result<Vec<_>>>()?.into_iter();
         let text = region::replace(&text, &regions, |_| bodies.next());
         Ok(Source { regions: region::parse(&path, &text)?, file, text })
     };
@@ -93,7 +96,7 @@ impl Generator {
         sources: &[Source],
         choices: &[Choice],
         usual: impl FnMut(&Region) -> Usual,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let switch = self.folder.join("chosen.rs");
         // Add the module only if it is needed: its name could clash with one of the learner's.
         let module = match choices {
@@ -101,8 +104,7 @@ impl Generator {
             _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),
         };
         self.write_sources("src", sources, choices, usual, &module)?;
-        let code = include_str!("../../../../solutions/switch/src/chosen.rs")
-            .replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
+        let code = SWITCH.replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
         files::write_if_changed(&switch, &code)
     }
 
@@ -112,7 +114,7 @@ impl Generator {
         name: &str,
         mut sources: Vec<Source>,
         mut choices: Vec<Choice>,
-    ) -> Result<String, String> {
+    ) -> Result<String> {
         let texts = sources.iter_mut().map(|source| &mut source.text);
         for text in texts.chain(choices.iter_mut().map(|choice| &mut choice.body)) {
             *text = text.replace("crate::", &format!("crate::{name}::"));
@@ -136,7 +138,7 @@ impl Generator {
         choices: &[Choice],
         mut usual: impl FnMut(&Region) -> Usual,
         end_of_root: &str,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let folder = self.folder.join(folder);
         for source in sources {
             let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
@@ -161,7 +163,7 @@ impl Generator {
         region: &Region,
         choices: &[Choice],
         usual: Usual,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let [open, body @ .., close] = lines else { return Ok(()) };
         let (name, indent) = (region.name(), &region.indent);
         match usual {
@@ -192,7 +194,7 @@ impl Generator {
     }
 
     /// Writes a body to a file, and returns the expression that runs it.
-    fn include(&self, folder: &str, name: &str, body: &str) -> Result<String, String> {
+    fn include(&self, folder: &str, name: &str, body: &str) -> Result<String> {
         let path = self.folder.join(folder).join(format!("{name}.rs"));
         files::write_if_changed(&path, &format!("{{\n{body}\n}}\n"))?;
         Ok(format!("include!({path:?})"))

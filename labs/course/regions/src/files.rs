@@ -3,34 +3,36 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::{Error, Result};
+
 /// Reads a text file.
-pub fn read(path: &Path) -> Result<String, String> {
-    fs::read_to_string(path).map_err(|error| format!("cannot read {}: {error}", path.display()))
+pub fn read(path: &Path) -> Result<String> {
+    fs::read_to_string(path).map_err(|error| Error::Read(path.into(), error))
 }
 
 /// Writes a text file, and creates its parent directories.
-pub fn write(path: &Path, text: &str) -> Result<(), String> {
-    let complain = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
-    if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent).map_err(complain)?;
-    }
-    fs::write(path, text).map_err(complain)
+pub fn write(path: &Path, text: &str) -> Result<()> {
+    let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(path, text));
+    written.map_err(|error| Error::Write(path.into(), error))
 }
 
 /// The entries of a directory, sorted by name.
-pub fn sorted_entries(directory: &Path) -> Result<Vec<PathBuf>, String> {
-    let complain = |error| format!("cannot read {}: {error}", directory.display());
-    let entries = fs::read_dir(directory).map_err(complain)?;
-    let mut paths = entries
-        .map(|entry| entry.map(|entry| entry.path()))
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(complain)?;
+pub fn sorted_entries(directory: &Path) -> Result<Vec<PathBuf>> {
+    let paths = fs::read_dir(directory).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+    let mut paths: Vec<_> = paths.map_err(|error| Error::Read(directory.into(), error))?;
     paths.sort();
     Ok(paths)
 }
 
+/// The entries of a directory that have this extension, sorted by name.
+pub fn with_extension(directory: &Path, extension: &str) -> Result<Vec<PathBuf>> {
+    let mut paths = sorted_entries(directory)?;
+    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
+    Ok(paths)
+}
+
 /// All `.rs` files below a directory, as sorted relative paths.
-pub fn rust_files(directory: &Path) -> Result<Vec<PathBuf>, String> {
+pub fn rust_files(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     let mut left = vec![directory.to_path_buf()];
     while let Some(next) = left.pop() {
@@ -54,6 +56,6 @@ pub fn slashes(path: &Path) -> String {
 }
 
 /// Writes a file only if its contents differ, so that cargo does not rebuild needlessly.
-pub fn write_if_changed(path: &Path, text: &str) -> Result<(), String> {
+pub fn write_if_changed(path: &Path, text: &str) -> Result<()> {
     if fs::read_to_string(path).is_ok_and(|old| old == text) { Ok(()) } else { write(path, text) }
 }

@@ -1,10 +1,41 @@
-//! The marked regions of a lab's sources, and copies of the sources in which other bodies stand in them.
+//! The marked regions of a lab's sources, and copies of the sources with other bodies in those regions.
 //!
-//! `cargo workbook` and the build script of `switch` share this crate.
+//! This is the only parser of exercise markers. Every lab's test depends on it, so it has no dependencies.
 
 pub mod code;
 pub mod copy;
 pub mod files;
-pub mod mistakes;
 pub mod region;
 pub mod seals;
+
+use std::path::PathBuf;
+use std::{fmt, io};
+
+/// Why a source file cannot be read or written.
+#[derive(Debug)]
+pub enum Error {
+    /// A file or directory cannot be read.
+    Read(PathBuf, io::Error),
+    /// A file cannot be written.
+    Write(PathBuf, io::Error),
+    /// A marker is invalid: its file, its line (from 1), and the problem.
+    Marker(PathBuf, usize, region::MarkerError),
+    /// A handout's seal cannot be decoded.
+    Seal(seals::SealError),
+}
+
+/// The result of this crate's operations.
+pub type Result<T> = std::result::Result<T, Error>;
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Read(path, error) => write!(f, "cannot read {}: {error}", path.display()),
+            Error::Write(path, error) => write!(f, "cannot write {}: {error}", path.display()),
+            Error::Marker(path, line, error) => write!(f, "{}:{line}: {error}", path.display()),
+            Error::Seal(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for Error {}

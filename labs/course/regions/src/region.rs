@@ -11,10 +11,11 @@
 //! The label is needed only if an exercise has several regions. The markers stay in the starter, so that a
 //! region can be reset, shown and compared there, too.
 
-use std::fmt::Write;
+use std::fmt::{self, Write};
 use std::path::Path;
 
 use crate::code::Code;
+use crate::{Error, Result};
 
 /// One region of a file. Lines count from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,62 +67,82 @@ pub fn marker(line: &str) -> Option<Marker> {
     Some(Marker::Open(words.join(" ")))
 }
 
+/// What is wrong with a marker. Regions are given by name, and lines count from 1.
+#[derive(Debug)]
+pub enum MarkerError {
+    /// The opening marker, which has this name, is malformed.
+    Malformed(String),
+    /// A region opens inside this region, which starts on this line.
+    Nested(String, usize),
+    /// A closing marker has no opening marker.
+    Unopened,
+    /// This region has no closing marker.
+    Unclosed(String),
+    /// This region already exists, on this line.
+    Duplicate(String, usize),
+    /// The opening marker does not end in `>`.
+    Unterminated,
+}
+
+impl fmt::Display for MarkerError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Malformed(name) => {
+                write!(f, "`<exercise {name}>` needs an exercise such as 0.3, and at most one label")
+            }
+            Self::Nested(name, line) => {
+                write!(f, "a region opens inside the region {name} of line {line}; regions do not nest")
+            }
+            Self::Unopened => write!(f, "a region closes here, but none is open"),
+            Self::Unclosed(name) => write!(f, "the region {name} has no end: `// </exercise>` is missing"),
+            Self::Duplicate(name, line) => {
+                write!(
+                    f,
+                    "a second region {name} (the first is at line {line}); give each a label of its own"
+                )
+            }
+            Self::Unterminated => {
+                write!(f, "a marker looks like `// <exercise 0.3>` or `// <exercise 0.3 label>`")
+            }
+        }
+    }
+}
+
 /// Finds the regions of a file. `file` is only used in errors.
-pub fn parse(file: &Path, text: &str) -> Result<Vec<Region>, String> {
+pub fn parse(file: &Path, text: &str) -> Result<Vec<Region>> {
+    let fail = |line: usize, error| Err(Error::Marker(file.into(), line + 1, error));
     let mut regions: Vec<Region> = Vec::new();
     let mut pending: Option<Region> = None;
     let code = Code::of(text);
     for (number, line) in text.lines().enumerate().filter(|(number, _)| code.begins(*number)) {
-        let place = || format!("{}:{}", file.display(), number + 1);
-        let Some(comment) = line.trim().strip_prefix("//").map(str::trim) else { continue };
-        if let Some(rest) = comment.strip_prefix("<exercise") {
-            if let Some(open) = &pending {
-                return Err(format!(
-                    "{}: a region opens inside the region {} of line {}; regions do not nest",
-                    place(),
-                    open.name(),
-                    open.open + 1
-                ));
+        let Some(marker) = marker(line) else { continue };
+        match (marker, pending.take()) {
+            (Marker::Open(_), Some(open)) => {
+                return fail(number, MarkerError::Nested(open.name(), open.open + 1));
             }
-            let inside = rest.strip_suffix('>').ok_or_else(|| {
-                format!("{}: a marker looks like `// <exercise 0.3>` or `// <exercise 0.3 label>`", place())
-            })?;
-            let mut words = inside.split_whitespace();
-            let (id, label, more) = (words.next(), words.next(), words.next());
-            let Some(id) = id.filter(|id| is_id(id) && more.is_none()) else {
-                return Err(format!(
-                    "{}: `{comment}` needs an exercise such as 0.3, and at most one label",
-                    place()
-                ));
-            };
-            let indent = line[..line.len() - line.trim_start().len()].to_string();
-            let label = label.map(str::to_string);
-            pending = Some(Region { id: id.to_string(), label, open: number, close: 0, indent });
-        } else if comment.starts_with("</exercise") {
-            let Some(mut region) = pending.take() else {
-                return Err(format!("{}: a region closes here, but none is open", place()));
-            };
-            region.close = number;
-            if let Some(twin) = regions.iter().find(|other| other.name() == region.name()) {
-                return Err(format!(
-                    "{}: a second region {} (the first is at line {}); give each a label of its own",
-                    place(),
-                    region.name(),
-                    twin.open + 1
-                ));
+            (Marker::Open(_), None) if !line.trim_end().ends_with('>') => {
+                return fail(number, MarkerError::Unterminated);
             }
-            regions.push(region);
+            (Marker::Open(name), None) => {
+                let mut words = name.split(' ').map(str::to_string);
+                let (Some(id), label, None) =
+                    (words.next().filter(|id| is_id(id)), words.next(), words.next())
+                else {
+                    return fail(number, MarkerError::Malformed(name));
+                };
+                let indent = line[..line.len() - line.trim_start().len()].to_string();
+                pending = Some(Region { id, label, open: number, close: 0, indent });
+            }
+            (Marker::Close, None) => return fail(number, MarkerError::Unopened),
+            (Marker::Close, Some(region)) => {
+                if let Some(first) = regions.iter().find(|other| other.name() == region.name()) {
+                    return fail(number, MarkerError::Duplicate(region.name(), first.open + 1));
+                }
+                regions.push(Region { close: number, ..region });
+            }
         }
     }
-    match pending {
-        Some(region) => Err(format!(
-            "{}:{}: the region {} has no end: `// </exercise>` is missing",
-            file.display(),
-            region.open + 1,
-            region.name()
-        )),
-        None => Ok(regions),
-    }
+    pending.map_or(Ok(regions), |region| fail(region.open, MarkerError::Unclosed(region.name())))
 }
 
 /// Whether the text is an exercise ID, such as `0.3` or `10.12`.
@@ -198,7 +219,7 @@ impl X {
 }
 ";
 
-    fn parse_text(text: &str) -> Result<Vec<Region>, String> {
+    fn parse_text(text: &str) -> Result<Vec<Region>> {
         parse(Path::new("src/x.rs"), text)
     }
 
@@ -260,7 +281,7 @@ impl X {
                 "src/x.rs:4: a second region 0.1 (the first is at line 1); give each a label of its own",
             ),
         ] {
-            assert_eq!(parse_text(text), Err(expected.to_string()));
+            assert_eq!(parse_text(text).unwrap_err().to_string(), expected);
         }
     }
 

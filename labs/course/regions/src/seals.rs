@@ -1,7 +1,12 @@
 //! Sealed bodies in a handout, which a macro decodes at compile time.
 
+// A proc-macro crate cannot export functions, so the two crates share this file.
 #[path = "../../../workbook/seal/src/code.rs"]
 mod code;
+
+pub use code::SealError;
+
+use crate::{Error, Result};
 
 const OPENS: &str = "seal::open!(";
 /// The macro for a region outside any function, which holds types and their methods.
@@ -15,12 +20,12 @@ pub fn sealed(body: &str, indent: &str) -> String {
 }
 
 /// Decodes a sealed body. A body that is not sealed is returned unchanged.
-pub fn unsealed(body: &str) -> Result<String, String> {
+pub fn unsealed(body: &str) -> Result<String> {
     let body_of = |opens, closes| body.trim().strip_prefix(opens)?.strip_suffix(closes);
     let digits = body_of(OPENS, ")").or_else(|| body_of(OPENS_ITEMS, ");"));
     match digits {
         None => Ok(body.to_string()),
-        Some(digits) => code::open(digits.trim().trim_matches('"')),
+        Some(digits) => code::open(digits.trim().trim_matches('"')).map_err(Error::Seal),
     }
 }
 
@@ -42,9 +47,9 @@ mod tests {
                 && shut.ends_with("        \"\n    )\n")
         );
         assert!(!shut.contains("Why") && !shut.contains("text"));
-        assert_eq!(unsealed(&shut).as_deref(), Ok(body));
-        assert_eq!(unsealed(body).as_deref(), Ok(body));
-        assert_eq!(unsealed(&sealed("struct A;", "")).as_deref(), Ok("struct A;"));
+        assert_eq!(unsealed(&shut).unwrap(), body);
+        assert_eq!(unsealed(body).unwrap(), body);
+        assert_eq!(unsealed(&sealed("struct A;", "")).unwrap(), "struct A;");
         assert!(unsealed(&shut.replacen('\n', "\n00", 1)).is_err());
     }
 }

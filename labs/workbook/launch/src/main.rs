@@ -7,6 +7,7 @@
 mod fresh;
 
 use std::env;
+use std::error::Error;
 use std::ffi::{OsStr, OsString};
 use std::io;
 use std::path::Path;
@@ -26,7 +27,7 @@ fn main() -> ExitCode {
     })
 }
 
-fn run(arguments: &[OsString]) -> Result<ExitCode, String> {
+fn run(arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>> {
     outlive_ctrl_c()?;
     let here =
         env::current_exe().map_err(|error| format!("this program does not know where it is: {error}"))?;
@@ -50,7 +51,8 @@ fn run(arguments: &[OsString]) -> Result<ExitCode, String> {
         }
         stamp.set(begun);
     }
-    hand_over(&workbook, arguments).map_err(|error| format!("cannot run {}: {error}", workbook.display()))
+    hand_over(&workbook, arguments)
+        .map_err(|error| format!("cannot run {}: {error}", workbook.display()).into())
 }
 
 fn build(with_book: bool) -> io::Result<ExitStatus> {
@@ -83,14 +85,14 @@ fn hand_over(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
 /// On Unix, Ctrl-C may end this program, which only runs while cargo builds.
 #[cfg(unix)]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on Windows")]
-fn outlive_ctrl_c() -> Result<(), String> {
+fn outlive_ctrl_c() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
 /// Ignores Ctrl-C, which reaches all programs of a terminal, so that `workbook` can stop its nodes first.
 #[cfg(not(unix))]
-fn outlive_ctrl_c() -> Result<(), String> {
-    ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}"))
+fn outlive_ctrl_c() -> Result<(), Box<dyn Error>> {
+    ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}").into())
 }
 
 fn code(status: ExitStatus) -> ExitCode {

@@ -3,6 +3,28 @@
 //! A seal only prevents reading or finding an answer by accident. It is not secret: the compiler needs the
 //! decoder, so it is in the same repository. Decoding returns exactly the original text, or an error.
 
+use std::fmt;
+
+/// Why a seal cannot be decoded.
+#[derive(Debug, PartialEq, Eq)]
+pub enum SealError {
+    /// The seal contains this character, which is not a hexadecimal digit.
+    InvalidDigit(char),
+    /// The seal is truncated, or its checksum does not match.
+    Damaged,
+}
+
+impl fmt::Display for SealError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SealError::InvalidDigit(ch) => write!(f, "a seal holds no {ch:?}"),
+            SealError::Damaged => write!(f, "the seal is damaged: unpack the handout again"),
+        }
+    }
+}
+
+impl std::error::Error for SealError {}
+
 /// Digits per line.
 const WIDTH: usize = 96;
 /// The length in bytes of the trailing checksum.
@@ -17,21 +39,20 @@ pub(crate) fn close(text: &str) -> Vec<String> {
 }
 
 /// Decodes hexadecimal digits, ignoring white space.
-pub(crate) fn open(digits: &str) -> Result<String, String> {
+pub(crate) fn open(digits: &str) -> Result<String, SealError> {
     let digits: Vec<u32> = digits
         .chars()
         .filter(|letter| !letter.is_whitespace())
-        .map(|letter| letter.to_digit(16).ok_or_else(|| format!("a seal holds no {letter:?}")))
+        .map(|letter| letter.to_digit(16).ok_or(SealError::InvalidDigit(letter)))
         .collect::<Result<_, _>>()?;
     let bytes = digits.chunks(2).map(|pair| pair.iter().fold(0u8, |byte, &digit| (byte << 4) | digit as u8));
     let mut bytes: Vec<u8> = veiled(bytes).collect();
-    let broken = || "the seal is damaged: unpack the handout again".to_string();
-    let end = bytes.len().checked_sub(SUM).filter(|_| digits.len().is_multiple_of(2)).ok_or_else(broken)?;
-    let expected = bytes.split_off(end);
+    let end = bytes.len().checked_sub(SUM).filter(|_| digits.len().is_multiple_of(2));
+    let expected = bytes.split_off(end.ok_or(SealError::Damaged)?);
     if sum(&bytes).to_be_bytes() != expected[..] {
-        return Err(broken());
+        return Err(SealError::Damaged);
     }
-    String::from_utf8(bytes).map_err(|_| broken())
+    String::from_utf8(bytes).map_err(|_| SealError::Damaged)
 }
 
 /// XORs the bytes with a fixed key stream. Applying it twice restores them.
@@ -73,6 +94,6 @@ mod tests {
         }
         let turned: String = whole.chars().rev().collect();
         assert!(open(&turned).is_err());
-        assert_eq!(open("12 zz"), Err("a seal holds no 'z'".to_string()));
+        assert_eq!(open("12 zz"), Err(SealError::InvalidDigit('z')));
     }
 }

@@ -1,5 +1,7 @@
 //! Checks that the book agrees with each exercise: its box in the chapter, and its time estimate.
 
+use anyhow::Result;
+
 use crate::author::check::Complaints;
 use crate::exercises::Exercise;
 use crate::repo::{self, Repo};
@@ -8,7 +10,7 @@ use crate::repo::{self, Repo};
 const TIMES: &str = "book/src/times.toml";
 
 /// The estimated minutes for each exercise.
-pub(super) fn minutes(repo: &Repo) -> Result<toml::Table, String> {
+pub(super) fn minutes(repo: &Repo) -> Result<toml::Table> {
     let times: toml::Table = repo::read_toml(&repo.path(TIMES))?;
     Ok(times.get("exercises").and_then(|exercises| exercises.as_table()).cloned().unwrap_or_default())
 }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::{Context, Result, ensure};
 use formats::catalog::{self, Catalog, Mistake, Promise};
 
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Lab, Repo};
 
 /// Maps each known mistake of a lab to the promise that it breaks, which may belong to another chapter.
-fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<String, Promise>, String> {
+fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<String, Promise>> {
     let mut broken = BTreeMap::new();
     for chapter in repo.labs.iter().filter(|lab| repo.path(&lab.solution).join("promises.toml").is_file()) {
         for promise in lessons::promises::load(&repo.root, chapter.id)? {
@@ -20,12 +21,11 @@ fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<S
                         .iter()
                         .any(|mistake| *name == format!("{}/{}", exercise.id, mistake.name))
                 };
-                if !exercises.iter().any(has_it) {
-                    return Err(format!(
-                        "the promise {} names {name}, which is no known mistake",
-                        promise.id
-                    ));
-                }
+                ensure!(
+                    exercises.iter().any(has_it),
+                    "the promise {} names {name}, which is no known mistake",
+                    promise.id
+                );
                 let address = exercises::address_without(repo, chapter, &promise.id)?;
                 broken.insert(name.clone(), Promise { name: promise.name.replace('`', ""), address });
             }
@@ -42,16 +42,16 @@ pub(crate) fn fingerprint<'a>(catalog: &'a Catalog, id: &str, mistake: &str) -> 
 }
 
 /// Reads a lab's catalog. A missing file counts as empty.
-pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog, String> {
+pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
     let path = repo.path(lab.suite()).join("catalog.json");
     if !path.exists() {
         return Ok(Catalog::default());
     }
-    Catalog::parse(&repo::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))
+    Catalog::parse(&repo::read(&path)?).with_context(|| path.display().to_string())
 }
 
 /// The expected contents of the catalog: the declarations, plus the dependencies and fingerprints on record.
-pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String, String> {
+pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String> {
     let old = read(repo, lab)?;
     text_with(
         repo,
@@ -67,7 +67,7 @@ pub(crate) fn text_with(
     lab: &Lab,
     needs: impl Fn(&str) -> Option<Vec<String>>,
     fingerprint: impl Fn(&str, &str) -> String,
-) -> Result<String, String> {
+) -> Result<String> {
     let exercises = exercises::load_all(repo, lab)?;
     let promises = promises(repo, lab, &exercises)?;
     let file = |exercise: &Exercise| format!("{}/{}", repo::slashes(&lab.lab), exercise.file);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use anyhow::Result;
 use formats::report::State;
 
 use crate::author::{book, generate, questions};
@@ -15,7 +16,7 @@ pub(super) type Complaints = Vec<String>;
 
 /// Prints all problems, and returns true if there are none. The files are checked first. The labs are built
 /// only if that finds nothing and `only_files` is false.
-pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
+pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool> {
     let mut complaints = Complaints::new();
     let with_code = Handout::load(repo)?.is_none();
     let minutes = book::minutes(repo)?;
@@ -49,7 +50,7 @@ pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
 }
 
 /// Checks that the generated files are up to date.
-fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), String> {
+fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> {
     for (path, expected) in generate::files(repo, lab)? {
         let shown = repo::slashes(&path);
         // `source::read` normalises line endings.
@@ -141,7 +142,7 @@ fn declared_task(task: &Exercise, lab: &Lab, complaints: &mut Complaints) {
     }
 }
 
-fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), String> {
+fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> {
     let package = lab.package();
     let Some(report) = scoring::run_suite(repo, &package, &[], false)? else {
         complaints.push(format!("`cargo test -p {package}` gives no score"));
@@ -164,7 +165,7 @@ fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Resu
     Ok(())
 }
 
-fn solution_is_green(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), String> {
+fn solution_is_green(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> {
     let package = lab.solution_package();
     let Some(report) = scoring::run_suite(repo, &package, &[], false)? else {
         complaints.push(format!("`cargo test -p {package}` gives no score"));

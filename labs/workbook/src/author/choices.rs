@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::env;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use anyhow::{Context, Result, anyhow, ensure};
 use formats::report::Report;
 use regions::copy::{self, CHOSEN, Choice, Generator, Source, Usual};
 use regions::files::write_if_changed;
@@ -18,6 +19,9 @@ use crate::exercises::Exercise;
 use crate::nodes::building;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::cargo;
+
+/// The folder of the marker files, inside the copy.
+const MARKS: &str = "reached";
 
 /// Runs the built suite with different choices.
 pub(crate) struct Runner {
@@ -34,11 +38,11 @@ impl Runner {
     pub(crate) fn run_as_it_is(
         &self,
         exercises: &[Exercise],
-    ) -> Result<(Report, BTreeSet<(String, String)>), String> {
-        let marks = self.crate_dir.join("reached");
+    ) -> Result<(Report, BTreeSet<(String, String)>)> {
+        let marks = self.crate_dir.join(MARKS);
         let _ = fs::remove_dir_all(&marks);
-        fs::create_dir_all(&marks).map_err(|error| format!("{}: {error}", marks.display()))?;
-        let report = self.run(self.command().env("SCORE_REACHED", &marks))?;
+        fs::create_dir_all(&marks).with_context(|| marks.display().to_string())?;
+        let report = self.run(&mut self.command())?;
         let ids = || exercises.iter().map(|exercise| &exercise.id);
         let pairs = ids().flat_map(|runs| ids().map(move |region| (runs.clone(), region.clone())));
         let reached =
@@ -51,21 +55,18 @@ impl Runner {
         &self,
         choice: &str,
         without: impl Iterator<Item = &'a str>,
-    ) -> Result<Report, String> {
+    ) -> Result<Report> {
         let mut command = self.command();
         command.env(CHOSEN, choice);
         let _ = fs::remove_file(self.failed_run());
         command.env("SCORE_RUNS", self.failed_run());
-        without.for_each(|id| {
-            command.args(["--skip", id]);
-        });
-        self.run(&mut command)
+        self.run(command.args(without.flat_map(|id| ["--skip", id])))
     }
 
     /// Runs the suite with all of these choices, and returns whether `cargo test` would succeed.
-    pub(crate) fn passes(&self, choices: &[&str]) -> Result<bool, String> {
+    pub(crate) fn passes(&self, choices: &[&str]) -> Result<bool> {
         let status = self.command().env(CHOSEN, choices.join(",")).status();
-        Ok(status.map_err(|error| format!("cannot run {}: {error}", self.program.display()))?.success())
+        Ok(status.with_context(|| format!("cannot run {}", self.program.display()))?.success())
     }
 
     /// The file that holds the failing run of the last choice.
@@ -78,16 +79,16 @@ impl Runner {
         command.current_dir(&self.crate_dir).env("SCORE_JSON", self.report());
         command.env("SCORE_SNAPSHOTS", &self.snapshots);
         command.env("SCORE_TIMEOUT_MS", env::var_os("SCORE_TIMEOUT_MS").unwrap_or(self.timeout_ms.into()));
-        command.env_remove(CHOSEN).env_remove("SCORE_REACHED");
+        command.env_remove(CHOSEN);
         command.stdin(Stdio::null()).stdout(Stdio::null());
         command
     }
 
-    fn run(&self, command: &mut Command) -> Result<Report, String> {
+    fn run(&self, command: &mut Command) -> Result<Report> {
         let json = self.report();
         let _ = fs::remove_file(&json);
-        command.status().map_err(|error| format!("cannot run {}: {error}", self.program.display()))?;
-        Report::read(&json).ok_or_else(|| format!("the suite has left no score in {}", json.display()))
+        command.status().with_context(|| format!("cannot run {}", self.program.display()))?;
+        Report::read(&json).with_context(|| format!("the suite has left no score in {}", json.display()))
     }
 
     fn report(&self) -> PathBuf {
@@ -96,11 +97,11 @@ impl Runner {
 }
 
 /// A statement that creates a marker file the first time the scored exercise executes a body.
-fn mark(exercise: &str) -> String {
+fn mark(folder: &Path, exercise: &str) -> String {
     format!(
         "{{ static FIRST: ::std::sync::Once = ::std::sync::Once::new(); FIRST.call_once(|| \
-         if let [Ok(marks), Ok(scored)] = [\"SCORE_REACHED\", \"SCORE_CHILD\"].map(::std::env::var) {{ \
-         ::std::fs::write(marks + \"/\" + &scored + \" {exercise}\", \"\").expect(\"a mark can be left\") }}); }}"
+         if let Ok(scored) = ::std::env::var(\"SCORE_CHILD\") {{ \
+         ::std::fs::write(::std::path::Path::new({folder:?}).join(scored + \" {exercise}\"), \"\").expect(\"a mark can be left\") }}); }}"
     )
 }
 
@@ -112,6 +113,11 @@ pub(crate) struct CompileError {
     pub(crate) choice: Option<String>,
 }
 
+/// The error for `errors` in the code of the "mistakes" or the "mutants".
+pub(crate) fn compile_failure(what: &str, errors: &[CompileError]) -> anyhow::Error {
+    anyhow!("{}the {what} do not compile", errors.iter().map(|error| error.text.as_str()).collect::<String>())
+}
+
 /// Builds the suite with these choices, or returns the compiler's errors.
 pub(crate) fn build(
     repo: &Repo,
@@ -120,9 +126,11 @@ pub(crate) fn build(
     sources: &[Source],
     choices: &[Choice],
     timeout_ms: &'static str,
-) -> Result<Result<Runner, Vec<CompileError>>, String> {
+) -> Result<Result<Runner, Vec<CompileError>>> {
     let (crate_dir, package) = (purpose.folder(repo, lab), lab.package());
-    Generator::new(&crate_dir).write_crate(sources, choices, |region| Usual::After(mark(&region.id)))?;
+    let marks = crate_dir.join(MARKS);
+    Generator::new(&crate_dir)
+        .write_crate(sources, choices, |region| Usual::After(mark(&marks, &region.id)))?;
     let shim =
         generate::shim(lab, &package, None).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));
     write_if_changed(&crate_dir.join("tests/score.rs"), &shim)?;
@@ -130,12 +138,12 @@ pub(crate) fn build(
     command.current_dir(&repo.root).args(["test", "--quiet", "--no-run", "--test", "score"]);
     command.args(["--message-format", "json", "--package", &package, &purpose.option(lab)]);
     command.envs(purpose.environment(repo));
-    let output = command.output().map_err(|error| format!("cannot run cargo: {error}"))?;
+    let output = command.output().context("cannot run cargo")?;
     let messages = String::from_utf8_lossy(&output.stdout);
     if !output.status.success() {
         let errors: Vec<_> = messages.lines().filter_map(compile_error).collect();
-        let said = || String::from_utf8_lossy(&output.stderr).into_owned();
-        return if errors.is_empty() { Err(said()) } else { Ok(Err(errors)) };
+        ensure!(!errors.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
+        return Ok(Err(errors));
     }
     let program = building::executable(&messages, "score")?;
     let snapshots = repo.path(lab.suite()).join("snapshots");

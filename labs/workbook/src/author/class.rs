@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, ensure};
 use formats::report::{Design, Report, Score, State};
 use serde::Deserialize;
 
@@ -22,7 +23,7 @@ struct Learner {
 }
 
 /// Reads the named files and folders, and prints the table. Invalid files are skipped with a warning.
-pub(crate) fn class(named: &[PathBuf], csv: bool) -> Result<(), String> {
+pub(crate) fn class(named: &[PathBuf], csv: bool) -> Result<()> {
     let mut files = Vec::new();
     for path in named {
         match path.is_dir() {
@@ -47,12 +48,10 @@ pub(crate) fn class(named: &[PathBuf], csv: bool) -> Result<(), String> {
         println!("{line}");
     }
     for why in &left_out {
-        eprintln!("left out: {why}");
+        eprintln!("left out: {why:#}");
     }
-    match learners.is_empty() {
-        true => Err("no file has what `cargo workbook score --all --json` prints".to_string()),
-        false => Ok(()),
-    }
+    ensure!(!learners.is_empty(), "no file has what `cargo workbook score --all --json` prints");
+    Ok(())
 }
 
 fn is_json(path: &Path) -> bool {
@@ -60,16 +59,14 @@ fn is_json(path: &Path) -> bool {
 }
 
 impl Learner {
-    fn read(path: &Path) -> Result<Learner, String> {
+    fn read(path: &Path) -> Result<Learner> {
         let name = path.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-        Learner::parse(&name, &source::read(path)?).map_err(|why| format!("{}: {why}", path.display()))
+        Learner::parse(&name, &source::read(path)?).with_context(|| path.display().to_string())
     }
 
-    fn parse(name: &str, text: &str) -> Result<Learner, String> {
-        if text.trim().is_empty() {
-            return Err("it is empty".to_string());
-        }
-        let reports = match serde_json::from_str(text).map_err(|_| "it is not a score".to_string())? {
+    fn parse(name: &str, text: &str) -> Result<Learner> {
+        ensure!(!text.trim().is_empty(), "it is empty");
+        let reports = match serde_json::from_str(text).ok().context("it is not a score")? {
             File::Several(reports) => reports,
             File::One(report) => vec![report],
         };
@@ -339,9 +336,10 @@ mod tests {
     #[test]
     fn one_lab_alone_is_a_score_and_anything_else_is_not() {
         assert!(Learner::parse("x", "{\"lab\": 3, \"points\": 1, \"of\": 2, \"exercises\": []}").is_ok());
+        let error = |text| Learner::parse("x", text).err().unwrap().to_string();
         for text in ["[null]", "{}", "[{\"lab\": 3}]"] {
-            assert_eq!(Learner::parse("x", text).err().as_deref(), Some("it is not a score"), "{text}");
+            assert_eq!(error(text), "it is not a score", "{text}");
         }
-        assert_eq!(Learner::parse("x", " \n").err().as_deref(), Some("it is empty"));
+        assert_eq!(error(" \n"), "it is empty");
     }
 }

@@ -3,6 +3,7 @@
 //! It shares the build of `author mistakes`: there, the starter's `todo!` is one more choice for each extra's
 //! regions.
 
+use anyhow::Result;
 use regions::copy::{Choice, Source};
 
 use crate::author::choices::Runner;
@@ -25,7 +26,7 @@ pub(super) fn check(
     runner: &Runner,
     exercises: &[Exercise],
     unwritten: &[Choice],
-) -> Result<Vec<(String, bool)>, String> {
+) -> Result<Vec<(String, bool)>> {
     let names = || unwritten.iter().map(|choice| choice.name.as_str());
     let passes = runner.passes(&names().collect::<Vec<_>>())?;
     let mut results = vec![("with only the core written, the lab passes".to_string(), passes)];

@@ -5,6 +5,8 @@ use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, bail};
+
 use crate::author::catalog;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Lab, Repo};
@@ -14,7 +16,7 @@ use crate::{region, source};
 pub(crate) type Files = BTreeMap<PathBuf, String>;
 
 /// `cargo workbook author generate`.
-pub(crate) fn generate(repo: &Repo) -> Result<(), String> {
+pub(crate) fn generate(repo: &Repo) -> Result<()> {
     let mut written = 0;
     for lab in &repo.labs {
         for (path, text) in files(repo, lab)? {
@@ -27,8 +29,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<(), String> {
             written += 1;
         }
         for path in left_over(repo, lab)? {
-            fs::remove_file(repo.path(&path))
-                .map_err(|error| format!("cannot remove {}: {error}", path.display()))?;
+            fs::remove_file(repo.path(&path)).with_context(|| format!("cannot remove {}", path.display()))?;
             println!("  removed {}, which no longer has a counterpart", repo::slashes(&path));
             written += 1;
         }
@@ -40,7 +41,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<(), String> {
 }
 
 /// All generated files of one lab.
-pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files, String> {
+pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
     let task = exercises::task(repo, lab)?;
     let mut files = starters(repo, lab, &exercises::load_all(repo, lab)?)?;
     files.insert(lab.lab.join("tests/score.rs"), shim(lab, &lab.package(), task.as_ref()));
@@ -51,7 +52,7 @@ pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files, String> {
 }
 
 /// Source files in a lab that have no counterpart in the solution.
-pub(crate) fn left_over(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>, String> {
+pub(crate) fn left_over(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>> {
     let wanted = files(repo, lab)?;
     let source = lab.lab.join("src");
     let there = repo::rust_files(&repo.path(&source))?.into_iter().map(|file| source.join(file));
@@ -59,7 +60,7 @@ pub(crate) fn left_over(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>, String> 
 }
 
 /// Generates the learner's source files.
-fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files, String> {
+fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
     let mut files = Files::new();
     let mut seen = Vec::new();
     let source = lab.solution.join("src");
@@ -72,7 +73,7 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files, Str
         let regions = region::parse(&path, &text)?;
         for region in &regions {
             let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
-            let exercise = exercise.ok_or_else(|| {
+            let exercise = exercise.with_context(|| {
                 let place = format!("{}:{}", repo::slashes(&path), region.open + 1);
                 format!("{place}: no exercises/{}.toml declares this region", region.id)
             })?;
@@ -83,25 +84,20 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files, Str
     for exercise in exercises {
         let expected = lab.solution.join(&exercise.file);
         if !seen.iter().any(|(id, path)| *id == exercise.id && *path == expected) {
-            return Err(format!(
+            bail!(
                 "{}/exercises/{}.toml: no region `// <exercise {}>` in {}",
                 repo::slashes(&lab.solution),
                 exercise.id,
                 exercise.id,
                 repo::slashes(&expected)
-            ));
+            );
         }
     }
     Ok(files)
 }
 
 /// Turns one source file of a solution into its starter.
-pub(crate) fn starter(
-    lab: &Lab,
-    path: &Path,
-    solution: &str,
-    exercises: &[Exercise],
-) -> Result<String, String> {
+pub(crate) fn starter(lab: &Lab, path: &Path, solution: &str, exercises: &[Exercise]) -> Result<String> {
     let text = without_tests(solution);
     let regions = region::parse(path, &text)?;
     let text = region::replace(&text, &regions, |region| {
@@ -154,18 +150,20 @@ pub(crate) fn without_tests(text: &str) -> String {
     format!("{}\n", out.trim_end())
 }
 
-/// Adds a comment for the learner below the crate's documentation.
+/// The comment for the learner at the top of each lab.
 ///
 /// Its last line must stay as it is: earlier releases had two `allow` lines after it, and git reports a
 /// conflict if a line changes next to lines that a learner has deleted.
+const INTRODUCTION: &str = concat!(
+    "// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from\n",
+    "// generated code: `cargo workbook reset N.M` puts a body back.\n",
+    "//\n",
+    "// The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.\n",
+    "// While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.\n",
+);
+
+/// Inserts [`INTRODUCTION`] below the crate's documentation.
 fn with_introduction(text: &str) -> String {
-    const INTRODUCTION: &str = "\
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
-//
-// The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
-// While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.
-";
     let head = text.lines().take_while(|line| line.starts_with("//!")).count();
     let mut out = String::new();
     for line in text.lines().take(head) {
@@ -227,7 +225,7 @@ fn main() -> std::process::ExitCode {{
 }
 
 /// Declares the suite's files as modules for `cargo fmt`, which does not follow `include!`.
-fn formatted(repo: &Repo, lab: &Lab) -> Result<String, String> {
+fn formatted(repo: &Repo, lab: &Lab) -> Result<String> {
     let mut out = "\n// Never compiled: this is how `cargo fmt` finds the files of the suite.\n".to_string();
     for file in repo::rust_files(&repo.path(lab.suite()))? {
         let (path, name) = (repo::slashes(&lab.suite().join(&file)), file.with_extension(""));
@@ -271,12 +269,7 @@ mod tests {
         let expected = "\
 //! Chapter 0: your answers
 
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
-//
-// The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
-// While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.
-
+INTRODUCTION
 use std::fmt;
 
 /// Documented.
@@ -286,7 +279,7 @@ pub fn twice(n: u8) -> u8 {
     // </exercise>
 }
 ";
-        assert_eq!(text, expected);
+        assert_eq!(text, expected.replace("INTRODUCTION", INTRODUCTION));
         let module =
             starter(&Lab::default(), Path::new("solutions/wire/src/a.rs"), "use std::fmt;\n", &exercises)
                 .unwrap();
@@ -302,8 +295,8 @@ pub fn twice(n: u8) -> u8 {
             &[],
         );
         assert_eq!(
-            error,
-            Err("solutions/wire/src/a.rs:2: the region 0.1 has no end: `// </exercise>` is missing".into())
+            error.unwrap_err().to_string(),
+            "solutions/wire/src/a.rs:2: the region 0.1 has no end: `// </exercise>` is missing"
         );
     }
 }

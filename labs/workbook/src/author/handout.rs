@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use anyhow::{Context, Result, ensure};
 use terminal::say;
 
 use crate::author::{check, generate, leaks, releases};
@@ -41,8 +42,8 @@ pub(crate) struct Count {
 
 /// Makes the handout and searches it for leaks. If `try_it`, also builds and scores it. Returns true on
 /// success.
-pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: bool) -> Result<bool, String> {
-    let target = std::path::absolute(target).map_err(|error| format!("{}: {error}", target.display()))?;
+pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: bool) -> Result<bool> {
+    let target = std::path::absolute(target).with_context(|| target.display().to_string())?;
     let count = make(repo, &tracked(repo)?, &target, &Handout::with_key(key))?;
     say!("\n  A handout of {} files is in {}", count.files, target.display());
     say!("  {} bodies are sealed, the code of {} known mistakes is gone.", count.sealed, count.removed);
@@ -65,15 +66,12 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
 }
 
 /// Writes a handout of the `tracked` files to `target`.
-pub(crate) fn make(
-    repo: &Repo,
-    tracked: &[PathBuf],
-    target: &Path,
-    handout: &Handout,
-) -> Result<Count, String> {
-    if target.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(format!("{} is not empty; a handout needs a directory of its own", target.display()));
-    }
+pub(crate) fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Handout) -> Result<Count> {
+    ensure!(
+        !target.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
+        "{} is not empty; a handout needs a directory of its own",
+        target.display()
+    );
     let mut count = Count::default();
     let mut changes = Changes::new();
     // Skip labs that are not committed yet.
@@ -103,9 +101,9 @@ pub(crate) fn make(
 }
 
 /// The files that git tracks, relative to the repository root.
-fn tracked(repo: &Repo) -> Result<Vec<PathBuf>, String> {
+fn tracked(repo: &Repo) -> Result<Vec<PathBuf>> {
     let names = git::run(Command::new("git").args(["ls-files", "-z"]).current_dir(&repo.root))
-        .map_err(|why| format!("a handout is a copy of what git tracks: {why}"))?;
+        .context("a handout is a copy of what git tracks")?;
     Ok(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from).collect())
 }
 
@@ -116,9 +114,9 @@ fn solution(
     tracked: &[PathBuf],
     changes: &mut Changes,
     count: &mut Count,
-) -> Result<(), String> {
+) -> Result<()> {
     for path in tracked.iter().filter(|path| path.starts_with(&lab.solution)) {
-        let inside = path.strip_prefix(&lab.solution).map_err(|error| error.to_string())?;
+        let inside = path.strip_prefix(&lab.solution)?;
         let change = match inside.components().next() {
             _ if !repo.path(path).is_file() => None,
             Some(room) if room.as_os_str() == "src" && !generate::is_for_tests(inside) => {
@@ -138,8 +136,8 @@ fn solution(
             mistake.body = mistake.body.take().filter(|_| stays).map(|body| handout::sealed(&body, " "));
             *(if stays { &mut count.sealed } else { &mut count.removed }) += 1;
         }
-        let text = toml::to_string_pretty(&exercise)
-            .map_err(|error| format!("cannot write {}: {error}", exercise.id))?;
+        let text =
+            toml::to_string_pretty(&exercise).with_context(|| format!("cannot write {}", exercise.id))?;
         let path = lab.solution.join("exercises").join(format!("{}.toml", exercise.id));
         changes.insert(path, Some(text));
     }
@@ -147,7 +145,7 @@ fn solution(
 }
 
 /// Seals the bodies in one source file of a solution.
-fn sealed(path: &Path, text: &str, count: &mut Count) -> Result<String, String> {
+fn sealed(path: &Path, text: &str, count: &mut Count) -> Result<String> {
     let text = generate::without_tests(text);
     let regions = region::parse(path, &text)?;
     count.sealed += regions.len();
@@ -242,7 +240,7 @@ mod tests {
         let count = make(&repo, &files, folder.path(), &Handout::with_key(None)).expect("a handout");
         let declared: usize = repo.labs.iter().map(|lab| exercises::load(&repo, lab).unwrap().len()).sum();
         assert!(count.sealed >= declared && declared > 0, "{} of {declared}", count.sealed);
-        assert_eq!(leaks::find(&repo, folder.path()), Ok(Vec::new()));
+        assert_eq!(leaks::find(&repo, folder.path()).unwrap(), Vec::new());
         assert!(!folder.path().join(".git").exists() && !folder.path().join(".ci").exists());
         // An existing handout is not overwritten.
         assert!(make(&repo, &files, folder.path(), &Handout::with_key(None)).is_err());
@@ -250,7 +248,7 @@ mod tests {
         let copy = Repo::open(folder.path()).expect("the copy is a repository");
         assert!(Handout::load(&copy).expect("readable").is_some());
         for (ours, theirs) in repo.labs.iter().zip(&copy.labs) {
-            assert_eq!(generate::files(&copy, theirs), generate::files(&repo, ours));
+            assert_eq!(generate::files(&copy, theirs).unwrap(), generate::files(&repo, ours).unwrap());
         }
     }
 }

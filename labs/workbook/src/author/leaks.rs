@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, ensure};
+
 use crate::exercises;
 use crate::region;
 use crate::repo::{self, Repo};
@@ -40,7 +42,7 @@ struct Answers {
 }
 
 /// Prints the leaks, and returns true if there are none.
-pub(crate) fn report(repo: &Repo, directory: &Path) -> Result<bool, String> {
+pub(crate) fn report(repo: &Repo, directory: &Path) -> Result<bool> {
     let leaks = find(repo, directory)?;
     for leak in &leaks {
         println!("  ✗ {}:{}: of {}: {}", leak.file.display(), leak.line, leak.answer, leak.text);
@@ -58,20 +60,21 @@ pub(crate) fn report(repo: &Repo, directory: &Path) -> Result<bool, String> {
 }
 
 /// Finds all leaks below a directory, except in `target` and `.git`.
-pub(crate) fn find(repo: &Repo, directory: &Path) -> Result<Vec<Leak>, String> {
+pub(crate) fn find(repo: &Repo, directory: &Path) -> Result<Vec<Leak>> {
     let answers = Answers::of(repo)?;
-    if answers.lines.is_empty() {
-        return Err("this repository has no answers to search for; is it a handout itself?".to_string());
-    }
+    ensure!(
+        !answers.lines.is_empty(),
+        "this repository has no answers to search for; is it a handout itself?"
+    );
     let mut leaks = Vec::new();
     let mut left = vec![directory.to_path_buf()];
     while let Some(next) = left.pop() {
         for path in repo::sorted_entries(&next)? {
-            let is_built = next == directory && ["target", ".git"].contains(&&*repo::file_name(&path));
+            let is_built = next == directory && (path.ends_with("target") || path.ends_with(".git"));
             if path.is_dir() && !is_built {
                 left.push(path);
             } else if path.is_file() {
-                let bytes = fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+                let bytes = fs::read(&path).with_context(|| path.display().to_string())?;
                 let file = path.strip_prefix(directory).unwrap_or(&path);
                 leaks.extend(answers.within(file, &String::from_utf8_lossy(&bytes)));
             }
@@ -81,7 +84,7 @@ pub(crate) fn find(repo: &Repo, directory: &Path) -> Result<Vec<Leak>, String> {
 }
 
 impl Answers {
-    fn of(repo: &Repo) -> Result<Answers, String> {
+    fn of(repo: &Repo) -> Result<Answers> {
         let mut answers = Answers::default();
         for lab in &repo.labs {
             let source = lab.solution.join("src");

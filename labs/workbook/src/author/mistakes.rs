@@ -10,6 +10,7 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::{Context, Result, bail};
 use formats::report::{Report, State};
 use regions::copy::{Choice, Source};
 
@@ -25,7 +26,7 @@ use crate::repo::{self, Lab, Repo};
 const TIMEOUT_MS: &str = "60000";
 
 /// Returns true if every mistake is caught, is recognised, and behaves as the questions claim.
-pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, String> {
+pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
     let exercises = exercises::load(repo, lab)?;
     println!("\n  Lab {} · {}", lab.id, lab.title);
     let sources = regions::copy::reference(&repo.path(&lab.solution))?;
@@ -64,7 +65,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
             let outcome = caught(&runner.run_with(&name, untouched)?, &exercise.id);
             let expected = catalog::fingerprint(&recorded, &exercise.id, &mistake.name);
             let complaint = match &outcome {
-                Err(complaint) => Some(complaint.clone()),
+                Err(error) => Some(error.to_string()),
                 Ok(fingerprint) => same_fingerprint(&found, &exercise.id, fingerprint).or_else(|| {
                     (!record && fingerprint != expected).then(|| changed_fingerprint(expected, fingerprint))
                 }),
@@ -95,17 +96,17 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
 }
 
 /// The fingerprint of the failure, if exactly this exercise failed.
-fn caught(report: &Report, id: &str) -> Result<String, String> {
+fn caught(report: &Report, id: &str) -> Result<String> {
     let own =
-        report.exercises.iter().find(|score| score.id == id).ok_or("the exercise is not in the suite")?;
+        report.exercises.iter().find(|score| score.id == id).context("the exercise is not in the suite")?;
     if let Some(other) = report.open().find(|score| score.id != id) {
-        return Err(format!("also turns {} red ({})", other.id, other.state));
+        bail!("also turns {} red ({})", other.id, other.state);
     }
     match (own.state, &own.diagnosis) {
         (State::Failed, Some(diagnosis)) => Ok(diagnosis.fingerprint.clone()),
-        (State::Failed, None) => Err("fails without a fingerprint: a fault of the suite?".to_string()),
-        (State::Passed, _) => Err("is not caught: the exercise passes".to_string()),
-        (state, _) => Err(format!("the exercise is {state} instead of failed")),
+        (State::Failed, None) => bail!("fails without a fingerprint: a fault of the suite?"),
+        (State::Passed, _) => bail!("is not caught: the exercise passes"),
+        (state, _) => bail!("the exercise is {state} instead of failed"),
     }
 }
 
@@ -128,12 +129,11 @@ fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
     )
 }
 
-fn build(repo: &Repo, lab: &Lab, sources: &[Source], unwritten: &[Choice]) -> Result<Runner, String> {
-    let mut all = regions::mistakes::choices(&repo.path(&lab.solution), sources)?;
+fn build(repo: &Repo, lab: &Lab, sources: &[Source], unwritten: &[Choice]) -> Result<Runner> {
+    let mut all = lessons::mistakes::choices(&repo.path(&lab.solution), sources)?;
     all.extend_from_slice(unwritten);
-    choices::build(repo, lab, Purpose::Mistakes, sources, &all, TIMEOUT_MS)?.map_err(|errors| {
-        errors.into_iter().map(|error| error.text).collect::<String>() + "the mistakes do not compile"
-    })
+    let built = choices::build(repo, lab, Purpose::Mistakes, sources, &all, TIMEOUT_MS)?;
+    built.map_err(|errors| choices::compile_failure("mistakes", &errors))
 }
 
 #[cfg(test)]
@@ -150,8 +150,9 @@ mod tests {
         };
         let caught =
             |own, other| caught(&Report::new(0, vec![score("0.1", own), score("0.2", other)], None), "0.1");
-        assert_eq!(caught(State::Failed, State::Passed), Ok("of 0.1".into()));
-        assert_eq!(caught(State::Passed, State::Passed), Err("is not caught: the exercise passes".into()));
-        assert_eq!(caught(State::Failed, State::Failed), Err("also turns 0.2 red (failed)".into()));
+        assert_eq!(caught(State::Failed, State::Passed).unwrap(), "of 0.1");
+        let error = |own, other| caught(own, other).unwrap_err().to_string();
+        assert_eq!(error(State::Passed, State::Passed), "is not caught: the exercise passes");
+        assert_eq!(error(State::Failed, State::Failed), "also turns 0.2 red (failed)");
     }
 }

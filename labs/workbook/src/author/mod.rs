@@ -16,6 +16,7 @@ mod releases;
 
 use std::path::PathBuf;
 
+use anyhow::{Result, bail};
 use clap::Subcommand;
 
 use crate::handout::Handout;
@@ -89,13 +90,12 @@ pub(crate) enum Task {
 }
 
 /// Runs a subcommand. Returns false if it found problems.
-pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool, String> {
+pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
     let is_for_a_handout = matches!(task, Task::Check { .. } | Task::Class { .. });
     if !is_for_a_handout && Handout::load(repo)?.is_some() {
-        return Err(
+        bail!(
             "this is a handout: its answers are sealed, and the code of known wrong answers is gone. \
                     For this command you need the full repository"
-                .to_string(),
         );
     }
     match task {
@@ -129,6 +129,6 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool, String> {
 }
 
 /// The named lab, or all labs.
-fn chosen(repo: &Repo, name: Option<&Name>) -> Result<Vec<Lab>, String> {
+fn chosen(repo: &Repo, name: Option<&Name>) -> Result<Vec<Lab>> {
     name.map_or_else(|| Ok(repo.labs.clone()), |name| Ok(vec![repo.lab(name.lab)?.clone()]))
 }

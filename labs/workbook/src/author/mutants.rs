@@ -4,6 +4,7 @@
 //! learner might write those that are inside the marked regions, so the lab's suite should detect each. All
 //! of them are built into one crate, as the [choices](crate::author::choices) of their regions.
 
+use anyhow::{Context, Result, bail, ensure};
 use regions::copy::{self, Choice, Source};
 use serde::Deserialize;
 
@@ -43,16 +44,17 @@ struct Place {
 }
 
 /// Prints the undetected mutants of a lab or of one exercise, and the totals.
-pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<(), String> {
+pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> {
     println!("\n  Lab {} · {}", lab.id, lab.title);
     let all = list(repo, lab)?;
     let exercises = exercises::load(repo, lab)?;
     let (runner, built) = build(repo, lab, &all, only)?;
     let ids: Vec<&str> = exercises.iter().map(|exercise| exercise.id.as_str()).collect();
     let (clean, reached) = runner.run_as_it_is(&exercises)?;
-    if clean.open().next().is_some() {
-        return Err("the solution itself does not pass, so nothing can be said about its mutants".into());
-    }
+    ensure!(
+        !clean.open().next().is_some(),
+        "the solution itself does not pass, so nothing can be said about its mutants"
+    );
     let mut left = 0;
     for (choice, mutant) in &built {
         let own = exercise_of(choice);
@@ -75,39 +77,29 @@ fn exercise_of(choice: &str) -> &str {
 }
 
 /// Whether any selected exercise fails with this choice.
-fn is_noticed(
-    runner: &Runner,
-    choice: &str,
-    ids: &[&str],
-    is_asked: impl Fn(&str) -> bool,
-) -> Result<bool, String> {
+fn is_noticed(runner: &Runner, choice: &str, ids: &[&str], is_asked: impl Fn(&str) -> bool) -> Result<bool> {
     runner
         .run_with(choice, ids.iter().copied().filter(|id| !is_asked(id)))
         .map(|report| report.open().next().is_some())
 }
 
-fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>, String> {
+fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>> {
     let mut command = cargo();
     command.current_dir(&repo.root).args(["mutants", "--list", "--json", "--package"]);
     let output = command.arg(lab.solution_package()).output();
-    let output = output.map_err(|error| format!("cannot run cargo: {error}"))?;
+    let output = output.context("cannot run cargo")?;
     if !output.status.success() {
         let said = String::from_utf8_lossy(&output.stderr);
-        return Err(format!("{said}The list comes from cargo-mutants: cargo install cargo-mutants"));
+        bail!("{said}The list comes from cargo-mutants: cargo install cargo-mutants");
     }
-    serde_json::from_slice(&output.stdout).map_err(|error| format!("cargo mutants: {error}"))
+    serde_json::from_slice(&output.stdout).context("cargo mutants")
 }
 
 /// The compiled mutants, each with the name of its choice.
 type Built<'a> = Vec<(String, &'a Mutant)>;
 
 /// Builds the suite with the mutants, dropping those that do not compile.
-fn build<'a>(
-    repo: &Repo,
-    lab: &Lab,
-    all: &'a [Mutant],
-    only: Option<&str>,
-) -> Result<(Runner, Built<'a>), String> {
+fn build<'a>(repo: &Repo, lab: &Lab, all: &'a [Mutant], only: Option<&str>) -> Result<(Runner, Built<'a>)> {
     let sources = copy::reference(&repo.path(&lab.solution))?;
     let (mut built, mut bodies) = (Built::new(), Vec::new());
     for source in &sources {
@@ -130,9 +122,7 @@ fn build<'a>(
         };
         let dropped: Vec<&String> = errors.iter().filter_map(|error| error.choice.as_ref()).collect();
         if dropped.is_empty() {
-            return Err(
-                errors.into_iter().map(|error| error.text).collect::<String>() + "the mutants do not compile"
-            );
+            return Err(choices::compile_failure("mutants", &errors));
         }
         built.retain(|(name, _)| !dropped.contains(&name));
         bodies.retain(|body| !dropped.contains(&&body.name));

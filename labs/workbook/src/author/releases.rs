@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use anyhow::{Context, Result};
 use formats::report::{Score, State};
 
 use crate::repo::{self, Repo};
@@ -22,8 +23,9 @@ use crate::{region, scoring};
 pub(super) const ANSWERS: &str = "tests/releases/answers";
 
 /// Stores the files that later updates from this commit need.
-pub(super) fn record(repo: &Repo, commit: &str) -> Result<(), String> {
-    let git = git::Git::of(&repo.root).ok_or("a release is a commit, and this folder is not a git clone")?;
+pub(super) fn record(repo: &Repo, commit: &str) -> Result<()> {
+    let git =
+        git::Git::of(&repo.root).context("a release is a commit, and this folder is not a git clone")?;
     let tree = git.tree(commit)?;
     let starters = Path::new(FOLDER).join(commit).join("starters.tar.gz");
     let solved = Path::new(ANSWERS).join(format!("{commit}.tar.gz"));
@@ -40,7 +42,7 @@ pub(super) fn record(repo: &Repo, commit: &str) -> Result<(), String> {
 }
 
 /// The sources of a release's labs with the reference answers in them.
-fn solved_labs(tree: &Tree) -> Result<Tree, String> {
+fn solved_labs(tree: &Tree) -> Result<Tree> {
     let mut solved = Tree::default();
     for path in
         tree.0.keys().filter(|path| is_learners(path) && path.extension().is_some_and(|end| end == "rs"))
@@ -51,7 +53,7 @@ fn solved_labs(tree: &Tree) -> Result<Tree, String> {
         let lab = parts.next().map(|lab| lab.to_string_lossy().into_owned()).unwrap_or_default();
         let room = lab.splitn(3, '-').nth(2).unwrap_or_default();
         let source = Path::new("solutions").join(room).join(parts.collect::<PathBuf>());
-        let Some(source) = tree.text(&source) else { return Err(format!("{} is missing", source.display())) };
+        let source = tree.text(&source).with_context(|| format!("{} is missing", source.display()))?;
         let text = answers::filled(path, &starter, &answers::take_apart(path, &source, &starter)?.answers)?;
         solved.0.insert(path.clone(), File::text(text));
     }
@@ -68,10 +70,10 @@ struct Learner {
 /// Updates each simulated learner to this release in `folder`, a copy of this tree. The copy is kept, with
 /// the last release's reference answers in its labs. Returns true if all exercises pass, except those
 /// declared as changed.
-pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool, String> {
+pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool> {
     let release = carried::around(repo)?;
     release.write_changes(folder)?;
-    let copy = Repo::open(&std::path::absolute(folder).map_err(|error| error.to_string())?)?;
+    let copy = Repo::open(&std::path::absolute(folder)?)?;
     let releases = Releases::of(&release)?;
     let mut good = true;
     let mut scored = BTreeSet::new();
@@ -91,10 +93,10 @@ pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool, String> {
 }
 
 /// The two learners of a release: one with the reference answers, and one with different correct answers.
-fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>, String> {
+fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
     let base = Base::released(release, commit)?;
     let archive = Path::new(ANSWERS).join(format!("{commit}.tar.gz"));
-    let solved = release.0.get(&archive).ok_or_else(|| format!("{} is missing", archive.display()))?;
+    let solved = release.0.get(&archive).with_context(|| format!("{} is missing", archive.display()))?;
     let solved = Tree::unpacked(&solved.bytes)?;
     let folder = Path::new(ANSWERS).join(commit);
     let mut others = solved.clone();
@@ -108,8 +110,8 @@ fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>, String> {
 }
 
 /// The labs after a learner has pulled this release into a branch with their answers.
-fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree, String> {
-    let room = tempfile::tempdir().map_err(|error| format!("no temporary folder: {error}"))?;
+fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
+    let room = tempfile::tempdir().context("no temporary folder")?;
     let root = room.path();
     let git = |words: &[&str]| {
         let mut command = Command::new("git");
@@ -135,7 +137,7 @@ fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree, String> {
     commit(release, "This release")?;
     git(&["switch", "--quiet", "answers"])?;
     git(&["merge", "--quiet", "--no-edit", "main"])
-        .map_err(|why| format!("{}: `git merge` leaves conflicts to the learner: {why}", learner.name))?;
+        .with_context(|| format!("{}: `git merge` leaves conflicts to the learner", learner.name))?;
     Tree::of_folder(root)
 }
 
@@ -145,7 +147,7 @@ fn only(tree: &Tree, wanted: impl Fn(&Path) -> bool) -> Tree {
 }
 
 /// The IDs of the exercises in a release's starters.
-fn had(starters: &Tree) -> Result<BTreeSet<String>, String> {
+fn had(starters: &Tree) -> Result<BTreeSet<String>> {
     let mut had = BTreeSet::new();
     for path in starters.0.keys().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
         let text = starters.text(path).unwrap_or_default();
@@ -162,7 +164,7 @@ fn score(
     had: &BTreeSet<String>,
     since: &[Release],
     scored: &mut BTreeSet<Vec<u8>>,
-) -> Result<bool, String> {
+) -> Result<bool> {
     labs.write_changes(&copy.root)?;
     let changed = |id: &str| {
         since

@@ -6,6 +6,7 @@ use std::process::{ChildStderr, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use anyhow::{Context, Result, bail};
 use serde_json::Value;
 use terminal::say;
 
@@ -30,7 +31,7 @@ pub(super) struct Target<'a> {
 ///
 /// Uses the `dev` profile unless the options override it. Its first build takes half as long as a release
 /// build, and rebuilds take seconds. A reader's commands are too few for the node's speed to matter.
-pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>, String> {
+pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>> {
     let mut command = cargo();
     command.current_dir(&repo.root).args(["build", "--package", target.package]);
     command.args(target.binaries.iter().flat_map(|binary| ["--bin", binary]));
@@ -41,11 +42,11 @@ pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>, St
 }
 
 /// Finds the path of a binary in cargo's JSON messages.
-pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf, String> {
+pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf> {
     let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let mut own = messages.filter(|message| message["target"]["name"] == name);
     let path = own.find_map(|message| message["executable"].as_str().map(PathBuf::from));
-    path.ok_or_else(|| format!("cargo did not say where {name} is"))
+    path.with_context(|| format!("cargo did not say where {name} is"))
 }
 
 /// The verb for a running command, and for a finished one.
@@ -54,35 +55,27 @@ pub(super) const BUILD: Verbs = ["Building", "Built"];
 
 /// Runs a cargo command, shows its progress, and returns its standard output. Prints nothing if there is no
 /// work. `binaries` are the programs that the command builds.
-pub(super) fn follow(
-    mut command: Command,
-    verbs: Verbs,
-    what: &str,
-    binaries: &[&str],
-) -> Result<String, String> {
+pub(super) fn follow(mut command: Command, verbs: Verbs, what: &str, binaries: &[&str]) -> Result<String> {
     // Force progress output, although cargo writes to a pipe.
     command.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "200");
     if io::stderr().is_terminal() {
         command.args(["--color", "always"]);
     }
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let complain = |error: io::Error| format!("cannot run cargo: {error}");
-    let mut child = command.spawn().map_err(complain)?;
-    let errors = child.stderr.take().ok_or("cargo has no standard error")?;
+    let mut child = command.spawn().context("cannot run cargo")?;
+    let errors = child.stderr.take().context("cargo has no standard error")?;
     let mut progress = ProgressLine::of(verbs, what);
     let (output, stderr) = thread::scope(|scope| {
         let reader = scope.spawn(|| progress.follow(errors));
         (child.wait_with_output(), reader.join().unwrap_or_default())
     });
-    let output = output.map_err(complain)?;
+    let output = output.context("cannot run cargo")?;
     progress.end(output.status.success());
     eprint!("{stderr}");
     if !output.status.success() {
-        let mut complaint = format!("{what} could not be {}", verbs[1].to_lowercase());
-        if let Some(program) = kept_by_a_process(&stderr, binaries) {
-            complaint += &format!(": {}", ways_to_end(program));
-        }
-        return Err(complaint);
+        let advice =
+            kept_by_a_process(&stderr, binaries).map(|program| format!(": {}", ways_to_end(program)));
+        bail!("{what} could not be {}{}", verbs[1].to_lowercase(), advice.unwrap_or_default());
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

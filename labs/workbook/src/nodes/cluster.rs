@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use anyhow::{Context, Result, ensure};
 use clap::{Args, Subcommand};
 use terminal::say;
 
-use super::picture::{Facts, Picture};
+use super::picture::{Aspect, DOWN, Facts, Picture};
 use super::programs::Programs;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::talk::Listener;
@@ -103,7 +104,7 @@ pub(crate) struct WatchOption {
 }
 
 /// Runs a subcommand.
-pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
+pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
     match task {
         Task::Up(options) => up(repo, options),
         Task::Down { after_input } => {
@@ -137,7 +138,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
     }
 }
 
-fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<(), String> {
+fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<()> {
     match then.watch {
         true => watch(repo),
         false => {
@@ -147,17 +148,15 @@ fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<(), String> {
     }
 }
 
-fn watch(repo: &Repo) -> Result<(), String> {
+fn watch(repo: &Repo) -> Result<()> {
     // Reload the plan each time: another terminal may create or heal a partition.
     watch::watch(|| picture(repo, &plan(repo)))
 }
 
 /// Applies the plan's partition to the running nodes, and saves the plan.
-fn divide(repo: &Repo, plan: &Plan) -> Result<(), String> {
+fn divide(repo: &Repo, plan: &Plan) -> Result<()> {
     let up: Vec<Node> = plan.nodes().into_iter().filter(|node| running(repo, node).is_some()).collect();
-    if up.is_empty() {
-        return Err("no node is running. Start some: cargo workbook cluster up".to_string());
-    }
+    ensure!(!up.is_empty(), "no node is running. Start some: cargo workbook cluster up");
     let notes = partition::apply(&up, &plan.partition)?;
     plan.save(repo)?;
     println!();
@@ -173,7 +172,7 @@ pub(super) fn plan(repo: &Repo) -> Plan {
     Plan::load(repo).unwrap_or_default()
 }
 
-pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<(), String> {
+pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
     let options = &options.resolved(repo, None)?;
     let remembered = Plan::load(repo);
     let plan = match remembered.clone() {
@@ -197,7 +196,7 @@ pub(super) fn is_running(repo: &Repo, plan: &Plan) -> bool {
 }
 
 /// Suggests an experiment that shows the missing promise.
-fn suggest(repo: &Repo, plan: &Plan) -> Result<(), String> {
+fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
     let Some(without @ Without::Promise { .. }) = &plan.without else { return Ok(()) };
     let missing = without.load(repo)?;
     let is_usual = plan.shape == Shape::of_chapter(missing.chapter) && plan.mine_in == missing.nodes();
@@ -224,7 +223,7 @@ pub(super) fn forget_state(repo: &Repo, node: &Node) {
 }
 
 /// Starts the nodes of the plan that are not running.
-fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
+fn start_missing(repo: &Repo, plan: &Plan) -> Result<()> {
     let nodes = plan.nodes();
     let missing: Vec<&Node> = nodes.iter().filter(|node| running(repo, node).is_none()).collect();
     ports::require_free(&missing, missing.len() < nodes.len())?;
@@ -246,7 +245,7 @@ fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
 }
 
 /// Waits until nodes that have just been started know each other.
-pub(super) fn bring_together(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<(), String> {
+pub(super) fn bring_together(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     if nodes[0].in_cluster {
         members::make_cluster(repo, programs, nodes)?;
     }
@@ -257,11 +256,11 @@ pub(super) fn bring_together(repo: &Repo, programs: &Programs, nodes: &[Node]) -
     Ok(())
 }
 
-pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<(), String> {
+pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
     let mut child = command(repo, program, node)?
         .stdin(Stdio::null())
         .spawn()
-        .map_err(|error| format!("cannot start {}: {error}", program.display()))?;
+        .with_context(|| format!("cannot start {}", program.display()))?;
     note_process(repo, node, child.id())?;
     wait_until_ready(repo, node, &mut child).inspect_err(|_| {
         let _ = child.kill();
@@ -271,8 +270,8 @@ pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<(), Stri
 }
 
 /// Writes the node's PID file.
-pub(super) fn note_process(repo: &Repo, node: &Node, pid: u32) -> Result<(), String> {
-    repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))
+pub(super) fn note_process(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+    Ok(repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))?)
 }
 
 /// Stops all nodes, including those that were restarted meanwhile, and returns their number.
@@ -288,8 +287,8 @@ pub(super) fn down(repo: &Repo) -> usize {
                 let _ = talk::ask(node.port, "SHUTDOWN NOSAVE NOW");
             }
             if !gone(pid, if same { 40 } else { 0 }) {
-                if let Err(complaint) = process::kill(pid) {
-                    say!("  {}: {complaint}", node.name);
+                if let Err(error) = process::kill(pid) {
+                    say!("  {}: {error:#}", node.name);
                     continue;
                 }
                 gone(pid, 40);
@@ -310,8 +309,8 @@ fn gone(pid: u32, pauses: u32) -> bool {
 }
 
 /// Kills a node, and returns its process ID.
-pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32, String> {
-    let pid = running(repo, node).ok_or_else(|| {
+pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
+    let pid = running(repo, node).with_context(|| {
         format!("{} does not run, or was not started by `cargo workbook cluster up`", node.name)
     })?;
     process::kill(pid)?;
@@ -320,7 +319,7 @@ pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32, String> {
     Ok(pid)
 }
 
-fn kill(repo: &Repo, node: &Node) -> Result<(), String> {
+fn kill(repo: &Repo, node: &Node) -> Result<()> {
     let pid = crash(repo, node)?;
     say!("  {} (process {pid}) has crashed. Start it again: cargo workbook cluster up", node.name);
     if let Listener::Web(found) = talk::listener(node.port) {
@@ -346,11 +345,11 @@ pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
 fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
     let mut picture = Picture::default();
     let is_down =
-        |node: &&Node| facts.get(&(node.name.clone(), "it".to_owned())).is_some_and(|it| it == "down");
+        |node: &&Node| facts.get(&(node.name.clone(), Aspect::Process)).is_some_and(|state| state == DOWN);
     for node in nodes.iter().filter(is_down) {
         if let Listener::Web(found) = talk::listener(node.port) {
             picture.notes.push(format!("{}: {found}. {}.", node.name, found.advice()));
-            picture.facts.insert((node.name.clone(), "its port".to_owned()), found.to_string());
+            picture.facts.insert((node.name.clone(), Aspect::ProcessOnPort), found.to_string());
         }
     }
     picture

@@ -6,7 +6,7 @@ use std::fs;
 
 use colored::Colorize;
 
-use super::picture::Picture;
+use super::picture::{Aspect, Picture};
 use super::shape::Node;
 use super::{log_path, mine, talk};
 use crate::exercises;
@@ -29,7 +29,7 @@ pub(super) fn probe(nodes: &[Node]) -> Picture {
         picture.notes.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
         let ids: Vec<_> = runs.iter().map(|(id, _)| *id).collect();
         let fact = format!("has run your {}", mine::listed(&ids));
-        picture.facts.insert((node.name.clone(), "your code".to_string()), fact);
+        picture.facts.insert((node.name.clone(), Aspect::YourCode), fact);
     }
     if !picture.notes.is_empty() {
         picture.notes.splice(0..0, [String::new(), "Your code has run in:".to_string()]);

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use colored::{Color, ColoredString, Colorize};
 
 use super::members::{NO_LINK, Row, View};
-use super::picture::{self, Facts, Picture, padded};
+use super::picture::{self, Aspect, DOWN, Facts, Picture, padded};
 use super::shape::Node;
 use super::talk;
 use super::watch::WELL;
@@ -106,7 +106,7 @@ impl<'s> Drawing<'s> {
         }
         // The remaining nodes are in a replication cycle, or replicate from a replica.
         for one in self.seen {
-            if !facts.contains_key(&(one.node.name.clone(), "it".to_owned())) {
+            if !facts.contains_key(&(one.node.name.clone(), Aspect::Process)) {
                 table.push(("", self.cells(one, &mut facts)));
             }
         }
@@ -121,13 +121,13 @@ impl<'s> Drawing<'s> {
             None if one.view.is_some() => format!("{} (not started here)", node.program()),
             None => node.program(),
         };
-        let mut fact = |aspect: &str, text: &str| {
-            facts.insert((node.name.clone(), aspect.to_owned()), text.to_owned());
+        let mut fact = |aspect: Aspect, text: &str| {
+            facts.insert((node.name.clone(), aspect), text.to_owned());
         };
         let row = self.row(one);
         let (Some(view), Some(row)) = (&one.view, row) else {
-            let state = if one.pid.is_some() { "does not answer" } else { "down" };
-            fact("it", state);
+            let state = if one.pid.is_some() { "does not answer" } else { DOWN };
+            fact(Aspect::Process, state);
             let slots = row.map(|row| ranges(&row.slots)).unwrap_or_default();
             let [name, state, slots] =
                 [&node.name, state, &slots].map(|text| painted(text, Some(Color::Red)));
@@ -142,7 +142,7 @@ impl<'s> Drawing<'s> {
                 process,
             ];
         };
-        fact("it", "runs");
+        fact(Aspect::Process, "runs");
         let is_master = row.has("master");
         let role = match (is_master, self.master_of(one)) {
             (true, _) => "master".to_owned(),
@@ -151,18 +151,18 @@ impl<'s> Drawing<'s> {
         };
         let sees = self.sees(view);
         let state = if view.serves { "serves" } else { "does not serve" };
-        fact("role", &role);
-        fact("slots", &if row.slots.is_empty() { "no slots".to_owned() } else { ranges(&row.slots) });
-        fact("epoch", &row.epoch.to_string());
-        fact("state", state);
+        fact(Aspect::Role, &role);
+        fact(Aspect::Slots, &if row.slots.is_empty() { "no slots".to_owned() } else { ranges(&row.slots) });
+        fact(Aspect::Epoch, &row.epoch.to_string());
+        fact(Aspect::State, state);
         for other in view.rows.iter().filter(|other| !other.has("myself")) {
             // Ignore links: they flap while a node is down, and would hide the important changes.
             let trouble = other.trouble().filter(|trouble| *trouble != NO_LINK).unwrap_or(WELL);
-            fact(&format!("sees {}", self.name(other)), trouble);
+            fact(Aspect::Sees(self.name(other)), trouble);
         }
         let (data, linked) = self.data(one, view, is_master);
         if !is_master {
-            fact("link", if linked { "link up" } else { "link down" });
+            fact(Aspect::Link, if linked { "link up" } else { "link down" });
         }
         let mut slots = ranges(&row.slots);
         if row.moving > 0 {

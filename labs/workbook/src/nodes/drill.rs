@@ -19,6 +19,7 @@ use std::env;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use formats::report::{Score, State};
 use terminal::say;
@@ -59,15 +60,15 @@ enum Scope {
     All,
 }
 
-fn scope(text: &str) -> Result<Scope, String> {
+fn scope(text: &str) -> Result<Scope> {
     if text.eq_ignore_ascii_case("all") {
         return Ok(Scope::All);
     }
-    name::lab(text).map(Scope::Lab).map_err(|_| "name a lab, such as 5 or lab-5, or type all".to_string())
+    name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all")
 }
 
 /// Runs a drill, and prints its report. Returns false if the nodes did not recover or broke a promise.
-pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
+pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let port = options.port.unwrap_or(Plan::default().port);
     let stages = match options.scope {
         Scope::Lab(lab) => vec![script::of_lab(lab, port)?],
@@ -80,8 +81,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
         }
     }
     let programs = prepare(repo, &stages)?;
-    ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::SeqCst))
-        .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
+    ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::SeqCst)).context("cannot listen for Ctrl-C")?;
     let mut janitor = start_janitor(repo)?;
     let records = play(repo, &programs, &stages, options);
     let _ = janitor.kill();
@@ -100,14 +100,11 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
 }
 
 /// Checks the ports, and builds the programs of all stages. Stops nodes that the same drill left running.
-fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs, String> {
+fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs> {
     if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
         let healed = Plan { partition: Vec::new(), ..running };
         if stages.iter().all(|stage| stage.plan != healed) {
-            return Err(format!(
-                "{} is running. Stop it first: cargo workbook cluster down",
-                healed.describe()
-            ));
+            bail!("{} is running. Stop it first: cargo workbook cluster down", healed.describe());
         }
         cluster::down(repo);
     }
@@ -118,14 +115,14 @@ fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs, String> {
 }
 
 /// Starts a process that stops the nodes when this one ends, even after `kill -9` or a closed pipe.
-fn start_janitor(repo: &Repo) -> Result<Child, String> {
+fn start_janitor(repo: &Repo) -> Result<Child> {
     let mut command = Command::new(env::current_exe().unwrap_or_default());
     command.args(["cluster", "down", "--after-input"]).current_dir(&repo.root);
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
     // A separate process group does not receive the terminal's signals.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
-    command.spawn().map_err(|error| format!("cannot start the process that cleans up: {error}"))
+    command.spawn().context("cannot start the process that cleans up")
 }
 
 /// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
@@ -150,7 +147,7 @@ fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -
 
 /// Scores the written exercises that a stage uses, and returns those that fail. Starts with the highest lab,
 /// and stops at the first lab with a failing exercise that is known to have run in the nodes.
-fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>, String> {
+fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>> {
     let mut failing = Vec::new();
     for lab in repo.labs.iter().rev().filter(|lab| record.shape.runs(lab.id)) {
         let of_lab = written.iter().filter(|id| exercises::number(id).0 == lab.id);
@@ -160,7 +157,7 @@ fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<V
         }
         say!("  Running the tests of lab {} …", lab.id);
         let scores = scoring::run_suite(repo, &lab.package(), &ids, false)?;
-        let scores = scores.ok_or_else(|| format!("`cargo test -p {}` gives no score", lab.package()))?;
+        let scores = scores.with_context(|| format!("`cargo test -p {}` gives no score", lab.package()))?;
         failing.extend(scores.exercises.into_iter().filter(|score| score.state == State::Failed));
         if failing.iter().any(|score| record.has_run(&score.id)) {
             break;

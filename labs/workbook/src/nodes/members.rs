@@ -2,6 +2,8 @@
 
 use std::process::Command;
 
+use anyhow::{Context, Result, bail};
+
 use super::programs::Programs;
 use super::shape::Node;
 use super::{READY_TRIES, log_path, log_tail, talk, wait_until};
@@ -12,7 +14,7 @@ pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node
 
 /// Creates the cluster if the nodes are new. Then waits, up to a timeout, until each node serves and is
 /// connected to all others. Restarted nodes reconnect without help.
-pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<(), String> {
+pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     let is_alone = |node: &Node| info(node.port, "cluster_known_nodes").is_some_and(|known| known == "1");
     if nodes.iter().all(is_alone) {
         let places = nodes.iter().map(|node| format!("127.0.0.1:{}", node.port));
@@ -21,7 +23,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
             .args(places)
             .args(["--cluster-replicas", "1", "--cluster-yes"])
             .output()
-            .map_err(|error| format!("cannot run ha-cli: {error}"))?;
+            .context("cannot run ha-cli")?;
         if !output.status.success() {
             let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
             // A node exits as soon as it calls an unwritten exercise.
@@ -29,7 +31,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
             let logs: String = gone
                 .map(|node| format!("\n{} has ended.\n{}", node.name, log_tail(&log_path(repo, node))))
                 .collect();
-            return Err(format!("the cluster could not be created:\n{said}{logs}"));
+            bail!("the cluster could not be created:\n{said}{logs}");
         }
     }
     let is_ready = |node: &Node| {

@@ -8,8 +8,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::{Result, bail};
+use lessons::mistakes;
 use regions::copy::{self, Generator, Source, Usual};
-use regions::mistakes;
 
 use crate::copies::Purpose;
 use crate::exercises::{self, Exercise};
@@ -19,7 +20,7 @@ use crate::{code, source};
 
 /// Writes the copy of a lab, and returns a summary of who wrote what. Only the `wanted` mistakes are compiled
 /// in: others might need an import that the learner has removed.
-pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<String>, String> {
+pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<String>> {
     let exercises = exercises::load(repo, lab)?;
     let solution = repo.path(&lab.solution);
     let (sources, reference) = (learners(repo, lab)?, copy::reference(&solution)?);
@@ -27,10 +28,7 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
     choices.retain(|choice| wanted.contains(&choice.name));
     let (own, reference) = (bodies(&sources), bodies(&reference));
     if let Some(lost) = choices.iter().find(|choice| !own.contains_key(&choice.region)) {
-        return Err(format!(
-            "the promise cannot be taken away: your lab lacks the marker `// <exercise {}>`",
-            lost.region
-        ));
+        bail!("the promise cannot be taken away: your lab lacks the marker `// <exercise {}>`", lost.region);
     }
     let mut authorship = Authorship::default();
     Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |region| {
@@ -54,7 +52,7 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
 }
 
 /// The exercises of a lab, and who has written their bodies.
-pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>, String> {
+pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>> {
     let own = bodies(&learners(repo, lab)?);
     let author = |id: &str| {
         let bodies = own.iter().filter(|(name, _)| name.split(' ').next() == Some(id));
@@ -82,7 +80,7 @@ pub(super) enum Author {
 }
 
 /// The labs that a node can run, and in which the learner has written something.
-pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>, String> {
+pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>> {
     let mut labs = Vec::new();
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
         if authors(repo, lab)?.iter().any(|(_, author)| *author != Author::Reference) {
@@ -93,14 +91,14 @@ pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>, String> {
 }
 
 /// Writes the reference as a lab's copy, ignoring the learner's code.
-pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<(), String> {
+pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<()> {
     let solution = repo.path(&lab.solution);
     let sources = copy::reference(&solution)?;
     let choices = mistakes::choices(&solution, &sources)?;
-    Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |_| Usual::Own)
+    Ok(Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |_| Usual::Own)?)
 }
 
-fn learners(repo: &Repo, lab: &Lab) -> Result<Vec<Source>, String> {
+fn learners(repo: &Repo, lab: &Lab) -> Result<Vec<Source>> {
     let folder = lab.lab.join("src");
     let read = |file| {
         let path = folder.join(&file);
@@ -272,7 +270,7 @@ pub fn three() -> u8 {
             self.repo.path("labs/lab-5-x/src/lib.rs")
         }
 
-        fn copy(&self) -> Result<Vec<String>, String> {
+        fn copy(&self) -> Result<Vec<String>> {
             copy(&self.repo, &self.repo.labs[0], &[])
         }
 
@@ -291,8 +289,8 @@ pub fn three() -> u8 {
         ]);
         let own = repo::read(&sandbox.lab()).expect("the learner's");
         assert_eq!(
-            sandbox.copy(),
-            Ok(vec!["Lab 5, yours: 5.1, 5.2 in part; the reference stands in for the rest".to_string()])
+            sandbox.copy().unwrap(),
+            vec!["Lab 5, yours: 5.1, 5.2 in part; the reference stands in for the rest".to_string()]
         );
         let copied = sandbox.copied();
         assert_eq!(
@@ -305,9 +303,9 @@ pub fn three() -> u8 {
         }
         let stand_in = copy_folder(&sandbox.repo).join("reference/5.2-first.rs");
         assert_eq!(copied[place("    // <exercise 5.2 first>")], format!("    include!({stand_in:?})"));
-        assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    2\n}\n"));
+        assert_eq!(repo::read(&stand_in).unwrap(), "{\n    2\n}\n");
         assert!(!copied.iter().any(|line| line.contains("lab 5.2")));
-        assert_eq!(repo::read(&sandbox.lab()), Ok(own), "the learner's file is as it was");
+        assert_eq!(repo::read(&sandbox.lab()).unwrap(), own, "the learner's file is as it was");
     }
 
     #[test]
@@ -319,7 +317,7 @@ pub fn three() -> u8 {
             ([one, "2", two], "Lab 5, yours: 5.2 in part; the reference stands in for 5.1"),
             (["1", "2", "3"], "Lab 5: all yours"),
         ] {
-            assert_eq!(Sandbox::new(bodies).copy(), Ok(vec![expected.to_string()]));
+            assert_eq!(Sandbox::new(bodies).copy().unwrap(), vec![expected.to_string()]);
         }
         assert_eq!(listed(&[(5, 1), (5, 3), (5, 4), (5, 5), (5, 7), (5, 8)]), "5.1, 5.3 to 5.5, 5.7, 5.8");
     }
@@ -336,7 +334,7 @@ pub fn three() -> u8 {
             sandbox.repo.labs[0].layer = true;
             let found = authors(&sandbox.repo, &sandbox.repo.labs[0]).expect("a lab");
             assert_eq!(Vec::from_iter(found.into_iter().map(|(_, author)| author)), expected);
-            assert_eq!(begun(&sandbox.repo), Ok(labs));
+            assert_eq!(begun(&sandbox.repo).unwrap(), labs);
         }
     }
 
@@ -346,7 +344,7 @@ pub fn three() -> u8 {
         repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &sealed_solution()).expect("a file");
         sandbox.copy().expect("a copy");
         let stand_in = copy_folder(&sandbox.repo).join("reference/5.1.rs");
-        assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    let one = 1;\n    one\n}\n"));
+        assert_eq!(repo::read(&stand_in).unwrap(), "{\n    let one = 1;\n    one\n}\n");
     }
 
     #[test]
@@ -367,11 +365,9 @@ pub fn three() -> u8 {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         let text = repo::read(&sandbox.lab()).expect("the learner's");
         repo::write(&sandbox.lab(), &text.replacen("    // </exercise>\n", "", 1)).expect("a file");
-        assert!(
-            sandbox
-                .copy()
-                .is_err_and(|error| error.starts_with("labs/lab-5-x/src/lib.rs:7: a region opens inside"))
-        );
+        assert!(sandbox.copy().is_err_and(|error| {
+            error.to_string().starts_with("labs/lab-5-x/src/lib.rs:7: a region opens inside")
+        }));
         let without = text.replacen("    // <exercise 5.1>\n1\n    // </exercise>\n", "1\n", 1);
         repo::write(&sandbox.lab(), &without).expect("a file");
         let lines = sandbox.copy().expect("a copy");

@@ -28,6 +28,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
+use anyhow::{Context, Result, bail};
 use shape::Node;
 
 use crate::repo::Repo;
@@ -50,20 +51,20 @@ fn log_path(repo: &Repo, node: &Node) -> PathBuf {
 }
 
 /// The command that starts a node, with its own log and working directory.
-fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> {
+fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
     let directory = nodes_folder(repo).join(&node.name);
-    let complain = |error: io::Error| format!("cannot prepare {}: {error}", directory.display());
-    fs::create_dir_all(&directory).map_err(complain)?;
+    let context = || format!("cannot prepare {}", directory.display());
+    fs::create_dir_all(&directory).with_context(context)?;
     // Append, to keep what the node logged before a crash.
-    let log = File::options().create(true).append(true).open(log_path(repo, node)).map_err(complain)?;
+    let log = File::options().create(true).append(true).open(log_path(repo, node)).with_context(context)?;
     let mut command = Command::new(program);
     command.current_dir(&directory).env(regions::copy::CHOSEN, node.mistakes(repo)?.join(","));
-    command.stdout(log.try_clone().map_err(complain)?).stderr(log.try_clone().map_err(complain)?);
+    command.stdout(log.try_clone().with_context(context)?).stderr(log.try_clone().with_context(context)?);
     if let Some(without) = &node.without {
-        writeln!(&log, "This node runs {}.", without.describe()).map_err(complain)?;
+        writeln!(&log, "This node runs {}.", without.describe()).with_context(context)?;
     }
     if let Some(master) = node.watches {
-        let file = sentinels::prepare(&directory, node, master).map_err(complain)?;
+        let file = sentinels::prepare(&directory, node, master).with_context(context)?;
         command.arg(file).arg("--sentinel");
         return Ok(command);
     }
@@ -83,15 +84,11 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
 }
 
 /// Waits until the node answers and, if it is a replica, has synchronised. Errors include the end of its log.
-fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), String> {
+fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
     // On a busy machine a new process may need many seconds for its first answer.
     for attempt in 0..4 * READY_TRIES {
         if let Ok(Some(status)) = child.try_wait() {
-            return Err(format!(
-                "{} ended at once ({status}).\n{}",
-                node.name,
-                log_tail(&log_path(repo, node))
-            ));
+            bail!("{} ended at once ({status}).\n{}", node.name, log_tail(&log_path(repo, node)));
         }
         let question = if node.watches.is_some() { "INFO sentinel" } else { "INFO replication" };
         match talk::ask(node.port, question) {
@@ -103,7 +100,7 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), S
             Ok(_) | Err(_) => pause(),
         }
     }
-    Err(format!("{} does not answer on port {}.\n{}", node.name, node.port, log_tail(&log_path(repo, node))))
+    bail!("{} does not answer on port {}.\n{}", node.name, node.port, log_tail(&log_path(repo, node)))
 }
 
 /// Polls `is_done`, with at most `pauses` pauses in between. Returns false on timeout.

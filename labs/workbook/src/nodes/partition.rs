@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use anyhow::{Context, Result, bail, ensure};
+
 use super::shape::Node;
 use super::talk;
 
@@ -10,17 +12,15 @@ use super::talk;
 pub(super) fn sides(
     nodes: &[Node],
     groups: &[String],
-    find: impl Fn(&str) -> Result<Node, String>,
-) -> Result<Vec<Vec<u16>>, String> {
+    find: impl Fn(&str) -> Result<Node>,
+) -> Result<Vec<Vec<u16>>> {
     let mut sides: Vec<Vec<u16>> = Vec::new();
     let mut seen = BTreeSet::new();
     for group in groups {
         let mut side = Vec::new();
         for word in group.split(',').map(str::trim).filter(|word| !word.is_empty()) {
             let node = find(word)?;
-            if !seen.insert(node.number) {
-                return Err(format!("{} is named twice", node.name));
-            }
+            ensure!(seen.insert(node.number), "{} is named twice", node.name);
             side.push(node.number);
         }
         if !side.is_empty() {
@@ -33,14 +33,14 @@ pub(super) fn sides(
         sides.push(rest);
     }
     if sides.len() < 2 {
-        return Err("all nodes are on one side: there is nothing to cut".to_string());
+        bail!("all nodes are on one side: there is nothing to cut");
     }
     Ok(sides)
 }
 
 /// Tells each of our nodes which others it cannot reach, and returns the links that could not be cut. An
 /// empty `sides` heals the partition.
-pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>, String> {
+pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>> {
     let ids: Vec<Option<String>> = nodes.iter().map(name_on_connections).collect();
     for node in nodes.iter().filter(|node| !node.is_redis) {
         let mut words = Vec::new();
@@ -54,7 +54,7 @@ pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>, S
             format!("PARTITION CUT {}", words.join(" "))
         };
         talk::ask(node.port, &command)
-            .map_err(|why| format!("{} cannot be cut off from others: {why}", node.name))?;
+            .with_context(|| format!("{} cannot be cut off from others", node.name))?;
     }
     Ok(left_whole(nodes, sides))
 }
@@ -104,6 +104,7 @@ pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+
     use super::super::shape::{Plan, Shape};
     use super::*;
 
@@ -111,20 +112,20 @@ mod tests {
         Plan { shape: Shape::Sentinel, with_redis, ..Plan::default() }.nodes()
     }
 
-    fn read(groups: &[&str]) -> Result<Vec<Vec<u16>>, String> {
+    fn read(groups: &[&str]) -> Result<Vec<Vec<u16>>> {
         let nodes = nodes(false);
         let groups: Vec<String> = groups.iter().map(|group| group.to_string()).collect();
         sides(&nodes, &groups, |word| {
             let is_it = |node: &&Node| node.name == word || word.parse() == Ok(node.number);
-            nodes.iter().find(is_it).cloned().ok_or_else(|| format!("no {word}"))
+            nodes.iter().find(is_it).cloned().with_context(|| format!("no {word}"))
         })
     }
 
     #[test]
     fn who_is_not_named_is_together() {
-        assert_eq!(read(&["0,3", "1,2,4,5"]), Ok(vec![vec![0, 3], vec![1, 2, 4, 5]]));
-        assert_eq!(read(&["master,sentinel-1"]), Ok(vec![vec![0, 3], vec![1, 2, 4, 5]]));
-        assert_eq!(read(&["0", "1"]), Ok(vec![vec![0], vec![1], vec![2, 3, 4, 5]]));
+        assert_eq!(read(&["0,3", "1,2,4,5"]).unwrap(), vec![vec![0, 3], vec![1, 2, 4, 5]]);
+        assert_eq!(read(&["master,sentinel-1"]).unwrap(), vec![vec![0, 3], vec![1, 2, 4, 5]]);
+        assert_eq!(read(&["0", "1"]).unwrap(), vec![vec![0], vec![1], vec![2, 3, 4, 5]]);
         for wrong in [&["0,1,2,3,4,5"][..], &["0", "0,1"], &["9"], &[""]] {
             assert!(read(wrong).is_err(), "{wrong:?}");
         }

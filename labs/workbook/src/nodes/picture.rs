@@ -4,7 +4,34 @@
 use std::collections::BTreeMap;
 
 /// The current state of each node, keyed by its name and an aspect. `--watch` reports changes to it.
-pub(super) type Facts = BTreeMap<(String, String), String>;
+pub(super) type Facts = BTreeMap<(String, Aspect), String>;
+
+/// The [`Aspect::Process`] of a node that is not running.
+pub(super) const DOWN: &str = "down";
+
+/// What a fact is about. Changes are reported in this order.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Aspect {
+    Configuration,
+    Epoch,
+    Failover,
+    Health,
+    Process,
+    /// Another program that listens on the port of a node that is down.
+    ProcessOnPort,
+    Link,
+    Master,
+    Quorum,
+    Replicas,
+    Role,
+    /// The node's view of the member with this name.
+    Sees(String),
+    Sentinels,
+    Slots,
+    State,
+    Synchronisations,
+    YourCode,
+}
 
 /// The nodes at one moment.
 #[derive(Debug, Default)]

@@ -2,6 +2,7 @@
 
 use std::net::TcpListener;
 
+use anyhow::{Result, bail};
 use terminal::say;
 
 use super::shape::Node;
@@ -15,7 +16,7 @@ const TRIES: u16 = 20;
 
 /// Fails if a port that these nodes need is in use, and suggests free ports. If `others_run`, the plan's
 /// running nodes would have to move too.
-pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<(), String> {
+pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<()> {
     let needs =
         |node: &&Node| node.ports().into_iter().map(|port| (port, node.name.clone())).collect::<Vec<_>>();
     let all: Vec<(u16, String)> = nodes.iter().flat_map(needs).collect();
@@ -34,14 +35,14 @@ pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<(), Stri
                     ),
                 }
             });
-            return Err(format!("port {port}, which {name} needs, is taken: {holder}.{other}"));
+            bail!("port {port}, which {name} needs, is taken: {holder}.{other}");
         }
     }
     Ok(())
 }
 
 /// The book's port: the requested one, or else the first free one.
-pub(super) fn for_book(requested: Option<u16>) -> Result<u16, String> {
+pub(super) fn for_book(requested: Option<u16>) -> Result<u16> {
     let first = requested.unwrap_or(BOOK_PORT);
     let Some(holder) = holder(first) else { return Ok(first) };
     let other = (first..=u16::MAX).skip(1).take(TRIES.into()).find(|port| self::holder(*port).is_none());
@@ -52,7 +53,7 @@ pub(super) fn for_book(requested: Option<u16>) -> Result<u16, String> {
         }
         other => {
             let other = other.map_or_else(String::new, |port| format!(" `--book-port {port}` is free."));
-            Err(format!("port {first}, which the book needs, is taken: {holder}.{other}"))
+            bail!("port {first}, which the book needs, is taken: {holder}.{other}")
         }
     }
 }
@@ -93,8 +94,9 @@ mod tests {
         let somebody = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
         let taken = somebody.local_addr().expect("an address").port();
         let nodes = Plan { port: taken, ..Plan::default() }.nodes();
-        let refusal = require_free(&nodes.iter().collect::<Vec<_>>(), false).expect_err("it is taken");
+        let refusal =
+            require_free(&nodes.iter().collect::<Vec<_>>(), false).expect_err("it is taken").to_string();
         assert!(refusal.starts_with(&format!("port {taken}, which master needs, is taken: ")), "{refusal}");
-        assert!(for_book(Some(taken)).is_err_and(|refusal| refusal.contains("which the book needs")));
+        assert!(for_book(Some(taken)).is_err_and(|error| error.to_string().contains("which the book needs")));
     }
 }

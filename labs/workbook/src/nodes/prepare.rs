@@ -1,6 +1,7 @@
 //! `cargo workbook prepare`: builds everything that learners run, so that a class needs no network and no
 //! wait.
 
+use anyhow::Result;
 use terminal::say;
 
 use super::building::{BUILD, follow};
@@ -9,7 +10,7 @@ use crate::repo::{Lab, Repo};
 use crate::scoring::cargo;
 
 /// Prepares these labs, or by default those on the main path.
-pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
+pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
     let labs = chosen(repo, labs)?;
     say!("\n  This takes some minutes the first time. What is there already is not built again.\n");
     let run = |arguments: &[&str]| {
@@ -35,7 +36,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
     Ok(())
 }
 
-fn chosen<'a>(repo: &'a Repo, labs: &[u32]) -> Result<Vec<&'a Lab>, String> {
+fn chosen<'a>(repo: &'a Repo, labs: &[u32]) -> Result<Vec<&'a Lab>> {
     match labs {
         [] => Ok(repo.labs.iter().filter(|lab| !lab.detour).collect()),
         _ => labs.iter().map(|&lab| repo.lab(lab)).collect(),

@@ -2,6 +2,8 @@
 
 use std::process::{Command, Stdio};
 
+use anyhow::{Context, Result, ensure};
+
 /// Whether process `pid` exists and is a node. The ID may have been reused by another program.
 pub(super) fn is_ours(pid: u32) -> bool {
     let output = if cfg!(windows) {
@@ -23,20 +25,18 @@ fn is_node(command_line: &[u8]) -> bool {
 }
 
 /// Kills a process, as a crash would. Check [`is_ours`] first.
-pub(super) fn kill(pid: u32) -> Result<(), String> {
-    let pid_text = pid.to_string();
-    let mut command = if cfg!(windows) { Command::new("taskkill") } else { Command::new("kill") };
-    if cfg!(windows) {
-        command.args(["/F", "/PID", &pid_text]);
-    } else {
-        command.args(["-9", &pid_text]);
-    }
-    let status = command.stdout(Stdio::null()).stderr(Stdio::null()).status();
-    match status {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(format!("cannot end process {pid}: {status}")),
-        Err(error) => Err(format!("cannot end process {pid}: {error}")),
-    }
+pub(super) fn kill(pid: u32) -> Result<()> {
+    let (program, flags) =
+        if cfg!(windows) { ("taskkill", &["/F", "/PID"][..]) } else { ("kill", &["-9"][..]) };
+    let status = Command::new(program)
+        .args(flags)
+        .arg(pid.to_string())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status();
+    let status = status.with_context(|| format!("cannot end process {pid}"))?;
+    ensure!(status.success(), "cannot end process {pid}: {status}");
+    Ok(())
 }
 
 #[cfg(test)]

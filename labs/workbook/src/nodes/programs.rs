@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, bail, ensure};
 use terminal::say;
 
 use super::building::{Target, build, ways_to_end};
@@ -25,7 +26,7 @@ pub(super) struct Programs {
 
 impl Programs {
     /// Finds or builds what these nodes need.
-    pub(super) fn make(repo: &Repo, nodes: &[&Node]) -> Result<Programs, String> {
+    pub(super) fn make(repo: &Repo, nodes: &[&Node]) -> Result<Programs> {
         let mut programs = Programs::default();
         if nodes.iter().any(|node| node.is_redis) {
             programs.redis = Some(find_redis()?);
@@ -51,52 +52,47 @@ impl Programs {
     }
 
     /// The client that creates the cluster.
-    pub(super) fn client(&self) -> Result<&Path, String> {
-        self.client.as_deref().ok_or_else(|| "no client was made".to_string())
+    pub(super) fn client(&self) -> Result<&Path> {
+        self.client.as_deref().context("no client was made")
     }
 
     /// The program for a node that was passed to [`Programs::make`].
-    pub(super) fn of(&self, node: &Node) -> Result<&Path, String> {
+    pub(super) fn of(&self, node: &Node) -> Result<&Path> {
         let program = match (node.is_redis, node.is_plain) {
             (true, _) => &self.redis,
             (false, true) => &self.reference,
             (false, false) => &self.mine,
         };
-        program.as_deref().ok_or_else(|| format!("no program was made for {}", node.name))
+        program.as_deref().with_context(|| format!("no program was made for {}", node.name))
     }
 }
 
 /// Links or copies a program to a path that the next build does not overwrite.
-fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf, String> {
-    let name = program.file_name().ok_or("a program has a name")?;
+fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf> {
+    let name = program.file_name().context("a program has a name")?;
     let directory = nodes_folder(repo).join("reference");
     let kept = directory.join(name);
-    let complain = |error: std::io::Error| format!("cannot keep {}: {error}", kept.display());
-    fs::create_dir_all(&directory).map_err(complain)?;
+    let context = || format!("cannot keep {}", kept.display());
+    fs::create_dir_all(&directory).with_context(context)?;
     // Unlink the old file instead of overwriting it: a node may be running it.
     let _ = fs::remove_file(&kept);
     // A hard link takes no space, but does not work across file systems.
     if fs::hard_link(program, &kept).is_err() {
         let in_use = cfg!(windows) && kept.exists();
-        fs::copy(program, &kept).map_err(|error| match in_use {
-            true => ways_to_end("ha-server"),
-            false => complain(error),
-        })?;
+        let copied = fs::copy(program, &kept);
+        ensure!(copied.is_ok() || !in_use, ways_to_end("ha-server"));
+        copied.with_context(context)?;
     }
     Ok(kept)
 }
 
 /// Builds `ha-server` with the reference layers, and `ha-cli`.
-pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf), String> {
+pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf)> {
     build_server(repo, &Target { what: "the nodes", ..SERVER })
 }
 
 /// Builds both programs with the learner's layers of these labs, and at least these known mistakes.
-pub(super) fn build_mine(
-    repo: &Repo,
-    mine: &[u32],
-    mistakes: &[String],
-) -> Result<(PathBuf, PathBuf), String> {
+pub(super) fn build_mine(repo: &Repo, mine: &[u32], mistakes: &[String]) -> Result<(PathBuf, PathBuf)> {
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
         match mine.contains(&lab.id) {
             true => mine::copy(repo, lab, mistakes)?.iter().for_each(|line| say!("  {line}.")),
@@ -119,38 +115,35 @@ const SERVER: Target<'static> = Target {
     environment: &[],
 };
 
-fn build_server(repo: &Repo, target: &Target<'_>) -> Result<(PathBuf, PathBuf), String> {
-    let [server, client] = build(repo, target)?.try_into().map_err(|_| "two programs were asked for")?;
+fn build_server(repo: &Repo, target: &Target<'_>) -> Result<(PathBuf, PathBuf)> {
+    let [server, client] = build(repo, target)?.try_into().ok().context("two programs were asked for")?;
     Ok((server, client))
 }
 
 /// Fails if one of the labs has no code that a node can run.
-pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<(), String> {
+pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<()> {
     for &id in mine {
         if !repo.lab(id)?.layer {
             let layers: Vec<_> =
                 repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id.to_string()).collect();
-            return Err(format!(
+            bail!(
                 "lab {id} is not part of a node, so no node can run it: cargo test -p lab-{id} plays your answers. \
                  --mine accepts {}",
                 layers.join(", ")
-            ));
+            );
         }
     }
     Ok(())
 }
 
 /// Finds the real `redis-server` in `PATH`.
-pub(super) fn find_redis() -> Result<PathBuf, String> {
+pub(super) fn find_redis() -> Result<PathBuf> {
     let name = format!("redis-server{}", std::env::consts::EXE_SUFFIX);
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found =
         std::env::split_paths(&path).map(|directory| directory.join(&name)).find(|path| path.is_file());
-    found.ok_or_else(|| {
-        "--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
-         (`apt install redis-server`, `brew install redis`), or leave the flag out: then all nodes are ha-server"
-            .to_string()
-    })
+    found.context("--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
+         (`apt install redis-server`, `brew install redis`), or leave the flag out: then all nodes are ha-server")
 }
 
 #[cfg(test)]
@@ -160,14 +153,15 @@ mod tests {
     #[test]
     fn only_a_lab_with_a_layer_runs_in_a_node() {
         let repo = Repo::find().expect("the repository");
-        assert_eq!(require_layers(&repo, &[]), Ok(()));
-        assert_eq!(require_layers(&repo, &[3]), Ok(()));
-        let refusal = require_layers(&repo, &[3, 10]).expect_err("no layer");
+        assert!(require_layers(&repo, &[]).is_ok() && require_layers(&repo, &[3]).is_ok());
+        let refusal = require_layers(&repo, &[3, 10]).expect_err("no layer").to_string();
         assert!(
             refusal.starts_with("lab 10 is not part of a node")
                 && refusal.ends_with("--mine accepts 0, 1, 2, 3, 4, 5, 6, 7, 8, 9"),
             "{refusal}"
         );
-        assert!(require_layers(&repo, &[11]).is_err_and(|refusal| refusal.contains("there is no lab 11")));
+        assert!(
+            require_layers(&repo, &[11]).is_err_and(|error| error.to_string().contains("there is no lab 11"))
+        );
     }
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::hash::{BuildHasher, RandomState};
 use std::path::PathBuf;
 
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use colored::Colorize;
 use core_types::Rng;
@@ -43,7 +44,7 @@ pub(crate) struct Riddle {
 }
 
 impl Riddle {
-    pub(super) fn answer(self, repo: &Repo) -> Result<Missing, String> {
+    pub(super) fn answer(self, repo: &Repo) -> Result<Missing> {
         let mut candidates = candidates(repo, self.chapter)?;
         Ok(candidates.swap_remove(self.place(candidates.len())))
     }
@@ -76,19 +77,18 @@ fn latest_path(repo: &Repo, chapter: u32) -> PathBuf {
 }
 
 /// The promises of a chapter that commands in a terminal can test.
-fn candidates(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, String> {
+fn candidates(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
     let mut all = if repo.lab(chapter).is_ok() { without::of_chapter(repo, chapter)? } else { Vec::new() };
     all.retain(|missing| missing.experiment.is_some());
-    if all.is_empty() {
-        return Err(format!(
-            "chapter {chapter} has no riddle. Chapters 1 to 9 have one: cargo workbook riddle 5"
-        ));
-    }
+    ensure!(
+        !all.is_empty(),
+        "chapter {chapter} has no riddle. Chapters 1 to 9 have one: cargo workbook riddle 5"
+    );
     Ok(all)
 }
 
 /// Starts a riddle, or checks a guess. Returns false if the guess is wrong.
-pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
+pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let chapter = options.chapter;
     let candidates = candidates(repo, chapter)?;
     let latest = Riddle::latest(repo, chapter);
@@ -102,7 +102,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
         introduce(riddle, &candidates);
         return Ok(true);
     }
-    let riddle = latest.ok_or_else(|| format!("start a riddle first: cargo workbook riddle {chapter}"))?;
+    let riddle = latest.with_context(|| format!("start a riddle first: cargo workbook riddle {chapter}"))?;
     let answer = &candidates[riddle.place(candidates.len())];
     let named = options.guess.as_ref().map_or(Ok(answer), |guess| guessed(guess, &candidates))?;
     let is_right = named.promise.id == answer.promise.id;
@@ -130,13 +130,13 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
 }
 
 /// Starts the nodes. Running nodes are replaced only if they belong to an earlier riddle.
-fn start(repo: &Repo, riddle: Riddle, port: Option<u16>) -> Result<(), String> {
+fn start(repo: &Repo, riddle: Riddle, port: Option<u16>) -> Result<()> {
     let earlier = Plan::load(repo).filter(|plan| matches!(plan.without, Some(Without::Riddle(_))));
     if earlier.is_some() {
         cluster::down(repo);
     }
     cluster::up(repo, &UpOptions::for_riddle(riddle, port.or(earlier.map(|plan| plan.port))))?;
-    repo::write(&latest_path(repo, riddle.chapter), &format!("{}\n", riddle.number))
+    Ok(repo::write(&latest_path(repo, riddle.chapter), &format!("{}\n", riddle.number))?)
 }
 
 fn introduce(riddle: Riddle, candidates: &[Missing]) {
@@ -164,11 +164,11 @@ fn introduce(riddle: Riddle, candidates: &[Missing]) {
 }
 
 /// The candidate with this letter or name.
-fn guessed<'a>(guess: &str, candidates: &'a [Missing]) -> Result<&'a Missing, String> {
+fn guessed<'a>(guess: &str, candidates: &'a [Missing]) -> Result<&'a Missing> {
     let lettered = || ('a'..).zip(candidates);
     let found = lettered()
         .find(|(letter, one)| guess.eq_ignore_ascii_case(&letter.to_string()) || one.is_called(guess));
-    found.map(|(_, missing)| missing).ok_or_else(|| {
+    found.map(|(_, missing)| missing).with_context(|| {
         let lines: String =
             lettered().map(|(letter, one)| format!("\n       {letter}  {}", one.name())).collect();
         format!("{guess:?} is not among the promises of this riddle. Give one of these letters:\n{lines}")
@@ -194,7 +194,7 @@ mod tests {
         let repo = Repo::find().expect("the repository");
         for chapter in 1..=9 {
             let count = candidates(&repo, chapter).expect("a riddle").len();
-            assert_eq!(lessons::terminal::load(&repo.root, chapter).map(|all| all.len()), Ok(count));
+            assert_eq!(lessons::terminal::load(&repo.root, chapter).unwrap().len(), count);
             let riddles = || (100..150).map(|number| Riddle { chapter, number });
             assert_eq!(riddles().map(|riddle| riddle.place(count)).collect::<BTreeSet<_>>().len(), count);
             assert!(riddles().all(|last| last.unlike(Some(last), count).place(count) != last.place(count)));

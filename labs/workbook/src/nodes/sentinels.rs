@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use colored::Colorize;
 
-use super::picture::Picture;
+use super::picture::{Aspect, DOWN, Picture};
 use super::shape::Node;
 use super::{READY_TRIES, status, talk, wait_until};
 
@@ -57,16 +57,16 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
     let mut picture = Picture::default();
     for node in sentinels {
         let answer = talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}"));
-        let mut fact = |aspect: &str, text: &str| {
-            picture.facts.insert((node.name.clone(), aspect.to_owned()), text.to_owned());
+        let mut fact = |aspect: Aspect, text: &str| {
+            picture.facts.insert((node.name.clone(), aspect), text.to_owned());
         };
-        fact("it", if answer.is_ok() { "runs" } else { "down" });
+        fact(Aspect::Process, if answer.is_ok() { "runs" } else { DOWN });
         let text = match (answer, running(node)) {
             (Ok(fields), process) => {
                 let process =
                     process.map_or("not started by `cluster up`".to_string(), |pid| format!("process {pid}"));
                 let view = SentinelView::of(&fields, epoch(node), data);
-                view.facts().iter().for_each(|(aspect, text)| fact(aspect, text));
+                view.facts().into_iter().for_each(|(aspect, text)| fact(aspect, &text));
                 format!("{}  ({process})", view.line())
             }
             (Err(_), Some(pid)) => format!("does not answer (process {pid})").red().to_string(),
@@ -135,19 +135,19 @@ impl SentinelView {
     }
 
     /// One fact for each part, so that only the changed parts are reported.
-    fn facts(&self) -> Vec<(&'static str, String)> {
+    fn facts(&self) -> Vec<(Aspect, String)> {
         let [replicas, sentinels, quorum] = self.knows.clone();
         let failover = self.failover.clone().unwrap_or_else(|| "no failover".to_string());
         let mut facts = vec![
-            ("master", format!("watches {}", self.master)),
-            ("health", format!("finds its master {}", self.health)),
-            ("failover", failover),
-            ("configuration", self.configuration.clone()),
-            ("replicas", replicas),
-            ("sentinels", sentinels),
-            ("quorum", quorum),
+            (Aspect::Master, format!("watches {}", self.master)),
+            (Aspect::Health, format!("finds its master {}", self.health)),
+            (Aspect::Failover, failover),
+            (Aspect::Configuration, self.configuration.clone()),
+            (Aspect::Replicas, replicas),
+            (Aspect::Sentinels, sentinels),
+            (Aspect::Quorum, quorum),
         ];
-        facts.extend(self.epoch.clone().map(|epoch| ("epoch", epoch)));
+        facts.extend(self.epoch.clone().map(|epoch| (Aspect::Epoch, epoch)));
         facts
     }
 }

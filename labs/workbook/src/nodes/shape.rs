@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
+use anyhow::{Context, Result, bail, ensure};
 use clap::{ArgGroup, Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 use terminal::say;
@@ -37,7 +38,7 @@ pub(crate) struct Node {
 
 impl Node {
     /// The names of the known mistakes that the node makes.
-    pub(crate) fn mistakes(&self, repo: &Repo) -> Result<Vec<String>, String> {
+    pub(crate) fn mistakes(&self, repo: &Repo) -> Result<Vec<String>> {
         let Some(without) = &self.without else { return Ok(Vec::new()) };
         let missing = without.load(repo)?;
         let only = if matches!(without, Without::Riddle(_)) { missing.nodes() } else { Vec::new() };
@@ -80,10 +81,10 @@ const FIRST_PORT: u16 = 7000;
 const BUS_PORT_OFFSET: u16 = 10_000;
 
 /// Parses the first node's port. It must leave room for the other nodes and their bus ports.
-pub(crate) fn first_port(text: &str) -> Result<u16, String> {
+pub(crate) fn first_port(text: &str) -> Result<u16> {
     let last = u16::MAX - BUS_PORT_OFFSET - Shape::Cluster.members();
     let port = text.parse().ok().filter(|port| (1..=last).contains(port));
-    port.ok_or_else(|| format!("the first node's port is a number from 1 to {last}"))
+    port.with_context(|| format!("the first node's port is a number from 1 to {last}"))
 }
 
 /// The initial topology.
@@ -208,7 +209,7 @@ impl UpOptions {
 
     /// Fills in what the user left unspecified: the labs of a bare `--mine`, the promise, the shape and the
     /// nodes. `preferred` is the shape to use if no option needs another.
-    pub(crate) fn resolved(&self, repo: &Repo, preferred: Option<Shape>) -> Result<UpOptions, String> {
+    pub(crate) fn resolved(&self, repo: &Repo, preferred: Option<Shape>) -> Result<UpOptions> {
         let mut options = self.clone();
         if let Some(labs) = options.mine.as_mut().filter(|labs| labs.is_empty()) {
             *labs = mine::begun(repo)?;
@@ -279,7 +280,7 @@ impl Default for Plan {
 
 impl Plan {
     /// The plan for these options when no nodes are running.
-    pub(crate) fn of(options: &UpOptions) -> Result<Plan, String> {
+    pub(crate) fn of(options: &UpOptions) -> Result<Plan> {
         let mut mine = options.mine.clone().unwrap_or_default();
         mine.sort_unstable();
         mine.dedup();
@@ -294,9 +295,7 @@ impl Plan {
         let mut chosen = Vec::new();
         for name in &options.nodes {
             let node = plan.find(name)?;
-            if node.is_redis {
-                return Err(format!("{} is a real redis-server: its code cannot be changed", node.name));
-            }
+            ensure!(!node.is_redis, "{} is a real redis-server: its code cannot be changed", node.name);
             chosen.push(node.number);
         }
         chosen.sort_unstable();
@@ -306,22 +305,22 @@ impl Plan {
     }
 
     /// Returns the `running` plan if the options are absent or match it, and fails otherwise.
-    pub(crate) fn beside(options: &UpOptions, running: Plan) -> Result<Plan, String> {
+    pub(crate) fn beside(options: &UpOptions, running: Plan) -> Result<Plan> {
         let here = options.port.unwrap_or(running.port) == running.port;
         let says_nothing = options.shape.is_none() && !options.with_redis && options.mine.is_none();
         let same = || {
             let requested = Plan::of(options)?;
             let (partition, port) = (running.partition.clone(), running.port);
-            Ok::<_, String>(Plan { partition, port, ..requested } == running)
+            anyhow::Ok(Plan { partition, port, ..requested } == running)
         };
         if here && (says_nothing || same()?) {
             return Ok(running);
         }
-        Err(format!(
+        bail!(
             "{} is running. Stop it first: cargo workbook cluster down\n       \
              (`cargo workbook cluster up` without more starts those of its nodes that are down)",
             running.describe()
-        ))
+        )
     }
 
     /// A description such as "a tree with redis-server".
@@ -346,12 +345,12 @@ impl Plan {
     }
 
     /// Finds a node by name or number. The error lists the nodes.
-    pub(crate) fn find(&self, name: &str) -> Result<Node, String> {
+    pub(crate) fn find(&self, name: &str) -> Result<Node> {
         let nodes = self.nodes();
         // No cluster node is named "master", but the first one starts as a master.
         let number = if name == "master" { Some(0) } else { name.parse().ok() };
         let is_it = |node: &&Node| node.name == name || number == Some(node.number);
-        nodes.iter().find(is_it).cloned().ok_or_else(|| {
+        nodes.iter().find(is_it).cloned().with_context(|| {
             let names: Vec<_> = nodes.iter().map(|node| node.name.as_str()).collect();
             format!("there is no node \"{name}\". The nodes are: {}", names.join(", "))
         })
@@ -402,9 +401,9 @@ impl Plan {
         toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()
     }
 
-    pub(crate) fn save(&self, repo: &Repo) -> Result<(), String> {
-        let text = toml::to_string(self).map_err(|error| format!("cannot write down the shape: {error}"))?;
-        repo::write(&path(repo), &text)
+    pub(crate) fn save(&self, repo: &Repo) -> Result<()> {
+        let text = toml::to_string(self).context("cannot write down the shape")?;
+        Ok(repo::write(&path(repo), &text)?)
     }
 
     pub(crate) fn forget(repo: &Repo) {
@@ -487,12 +486,14 @@ mod tests {
         assert_eq!(programs(&["3", "node-1"], false), [ours, yours, ours, yours, ours, ours]);
         assert_eq!(programs(&[], true), [yours, real, yours, real, yours, real]);
         assert_eq!(programs(&["4"], true), [ours, real, ours, real, yours, real]);
-        assert!(Plan::of(&options(&["1"], true)).expect_err("a real one").contains("redis-server"));
-        assert!(Plan::of(&options(&["6"], false)).expect_err("there are six").contains("node-5"));
+        assert!(
+            Plan::of(&options(&["1"], true)).expect_err("a real one").to_string().contains("redis-server")
+        );
+        assert!(Plan::of(&options(&["6"], false)).expect_err("there are six").to_string().contains("node-5"));
         // The plan survives being stored, and the same options match it again.
         let some = Plan::of(&options(&["1", "3"], false)).expect("it can be had");
-        assert_eq!(toml::from_str(&toml::to_string(&some).expect("text")), Ok(some.clone()));
-        assert_eq!(Plan::beside(&options(&["3", "1"], false), some.clone()), Ok(some.clone()));
+        assert_eq!(toml::from_str::<Plan>(&toml::to_string(&some).expect("text")).unwrap(), some.clone());
+        assert_eq!(Plan::beside(&options(&["3", "1"], false), some.clone()).unwrap(), some.clone());
         assert!(Plan::beside(&options(&["1"], false), some).is_err());
     }
 
@@ -523,27 +524,30 @@ mod tests {
         assert!(nodes.iter().zip(7100..).all(|(node, port)| node.port == port), "{nodes:?}");
         assert!(nodes[1..3].iter().all(|node| node.replica_of == Some(7100)));
         assert!(nodes[3..].iter().all(|node| node.watches == Some(7100)));
-        assert_eq!(plan.find("1").map(|node| node.port), Ok(7101));
+        assert_eq!(plan.find("1").unwrap().port, 7101);
         let cluster = Plan { shape: Shape::Cluster, ..plan.clone() };
-        assert_eq!(cluster.find("master").map(|node| node.name).as_deref(), Ok("node-0"));
+        assert_eq!(cluster.find("master").unwrap().name, "node-0");
         // The stored port is used if `--port` is not repeated.
-        assert_eq!(Plan::beside(&at(None), plan.clone()), Ok(plan.clone()));
-        assert!(Plan::beside(&at(Some(7200)), plan).is_err_and(|refusal| refusal.contains("on port 7100")));
+        assert_eq!(Plan::beside(&at(None), plan.clone()).unwrap(), plan.clone());
+        assert!(
+            Plan::beside(&at(Some(7200)), plan)
+                .is_err_and(|error| error.to_string().contains("on port 7100"))
+        );
         // Plans stored by earlier releases have no port.
         let stored = "shape = \"pair\"\nwith_redis = false\nmine = []\n";
-        assert_eq!(toml::from_str::<Plan>(stored).map(|plan| plan.port), Ok(7000));
-        assert_eq!((first_port("7100"), first_port("60000").is_err()), (Ok(7100), true));
+        assert_eq!(toml::from_str::<Plan>(stored).unwrap().port, 7000);
+        assert_eq!((first_port("7100").ok(), first_port("60000").ok()), (Some(7100), None));
     }
 
     #[test]
     fn another_shape_is_refused_while_one_runs() {
         let tree = plan(Shape::Tree, false);
-        assert_eq!(Plan::beside(&options(None, false), tree.clone()), Ok(tree.clone()));
-        assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), tree.clone()), Ok(tree.clone()));
+        assert_eq!(Plan::beside(&options(None, false), tree.clone()).unwrap(), tree.clone());
+        assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), tree.clone()).unwrap(), tree.clone());
         let cut = Plan { partition: vec![vec![0], vec![1]], ..tree.clone() };
-        assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), cut.clone()), Ok(cut));
+        assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), cut.clone()).unwrap(), cut);
         for other in [options(Some(Shape::Star), false), options(Some(Shape::Tree), true)] {
-            let refusal = Plan::beside(&other, tree.clone()).expect_err("it is another");
+            let refusal = Plan::beside(&other, tree.clone()).expect_err("it is another").to_string();
             assert!(refusal.contains("cluster down"), "{refusal}");
         }
     }

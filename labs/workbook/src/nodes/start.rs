@@ -13,6 +13,7 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 use std::{env, fs, thread};
 
+use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use colored::Colorize;
 use terminal::say;
@@ -66,7 +67,7 @@ pub(crate) struct Options {
 }
 
 /// Serves the book and runs the nodes, by default a cluster of six.
-pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
+pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
     ports::require_free(&plan.nodes().iter().collect::<Vec<_>>(), false)?;
     let book_port = ports::for_book(options.book_port)?;
@@ -82,7 +83,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
     ctrlc::set_handler(move || {
         let _ = stop.send(());
     })
-    .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
+    .context("cannot listen for Ctrl-C")?;
     let mut processes = Processes::default();
     let served = serve(repo, &plan, book_port, &mut processes, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
@@ -93,7 +94,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
     // Also stop the nodes that `cluster up` has restarted meanwhile.
     cluster::down(repo);
     // Ignore errors caused by Ctrl-C during a build or a start.
-    served.or_else(|complaint| if was_stopped { Ok(()) } else { Err(complaint) })
+    if was_stopped { Ok(()) } else { served }
 }
 
 /// Serves the book first, so that there is something to read while the nodes are built.
@@ -103,7 +104,7 @@ fn serve(
     book_port: u16,
     processes: &mut Processes,
     stopped: &Receiver<()>,
-) -> Result<(), String> {
+) -> Result<()> {
     say!("\n  First the book, then {} beside it.", plan.describe());
     say!("  Missing parts are built first. That takes minutes the first time, and a moment later on.\n");
     processes.0.push(serve_book(repo, &press(repo)?, book_port)?);
@@ -126,11 +127,11 @@ fn serve(
             .env(EXIT_WITH_PARENT, "1")
             .stdin(Stdio::piped())
             .spawn()
-            .map_err(|error| format!("cannot start {}: {error}", program.display()))?;
+            .with_context(|| format!("cannot start {}", program.display()))?;
         cluster::note_process(repo, node, child.id())?;
         let log = log_path(repo, node);
         processes.0.push(Process { name: node.name.clone(), child, log, is_node: true });
-        let process = processes.0.last_mut().ok_or("just pushed")?;
+        let process = processes.0.last_mut().context("just pushed")?;
         wait_until_ready(repo, node, &mut process.child)?;
     }
     cluster::bring_together(repo, &programs, &nodes)?;
@@ -144,7 +145,7 @@ fn serve(
 }
 
 /// Builds the program that renders and serves the book, and returns its path.
-pub(crate) fn press(repo: &Repo) -> Result<PathBuf, String> {
+pub(crate) fn press(repo: &Repo) -> Result<PathBuf> {
     let press = Target {
         what: "the book's press",
         package: "book",
@@ -153,30 +154,30 @@ pub(crate) fn press(repo: &Repo) -> Result<PathBuf, String> {
         options: &["--profile", "reader"],
         ..Target::default()
     };
-    build(repo, &press)?.pop().ok_or_else(|| "one program was asked for".into())
+    build(repo, &press)?.pop().context("one program was asked for")
 }
 
-fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Process, String> {
+fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Process> {
     let log = nodes_folder(repo).join("book.log");
-    let complain = |error: io::Error| format!("cannot start the book: {error}");
-    fs::create_dir_all(nodes_folder(repo)).map_err(complain)?;
-    let file = File::create(&log).map_err(complain)?;
-    let tender = env::current_exe().map_err(complain)?;
+    let context = || "cannot start the book";
+    fs::create_dir_all(nodes_folder(repo)).with_context(context)?;
+    let file = File::create(&log).with_context(context)?;
+    let tender = env::current_exe().with_context(context)?;
     let child = Command::new(tender)
         .arg("tend")
         .arg(press)
         .args(["serve", "--port", &port.to_string()])
         .current_dir(&repo.root)
         .stdin(Stdio::piped())
-        .stdout(file.try_clone().map_err(complain)?)
+        .stdout(file.try_clone().with_context(context)?)
         .stderr(file)
         .spawn()
-        .map_err(complain)?;
+        .with_context(context)?;
     Ok(Process { name: "the book".into(), child, log, is_node: false })
 }
 
 /// Waits for the first page. Returns false if the user interrupts.
-fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool, String> {
+fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool> {
     // A first rendering of all chapters takes a while on a small machine.
     for _ in 0..1500 {
         report_ended(processes)?;
@@ -187,7 +188,7 @@ fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -
             return Ok(false);
         }
     }
-    Err(format!("the book is not served on port {port}"))
+    bail!("the book is not served on port {port}")
 }
 
 /// The server listens before it has rendered the pages, so wait for a response.
@@ -202,7 +203,7 @@ fn book_answers(port: u16) -> bool {
 }
 
 /// Reports nodes that have exited. Fails if the book's server has exited.
-fn report_ended(processes: &mut Processes) -> Result<(), String> {
+fn report_ended(processes: &mut Processes) -> Result<()> {
     let mut complaint = None;
     processes.0.retain_mut(|process| {
         let Ok(Some(status)) = process.child.try_wait() else { return true };
@@ -212,7 +213,7 @@ fn report_ended(processes: &mut Processes) -> Result<(), String> {
             if status.code().is_some_and(|code| code != 0) { log_tail(&process.log) } else { String::new() };
         match process.is_node {
             true => say!("\n  {what} Start it again: cargo workbook cluster up\n{log}"),
-            false => complaint = Some(format!("{what}\n{}", log_tail(&process.log))),
+            false => complaint = Some(anyhow!("{what}\n{}", log_tail(&process.log))),
         }
         false
     });
@@ -252,13 +253,13 @@ fn described(plan: &Plan, last: u16) -> String {
 }
 
 /// Runs a command and kills it when standard input closes, so that it never outlives the parent.
-pub(crate) fn tend(words: &[String]) -> Result<bool, String> {
-    let (program, arguments) = words.split_first().ok_or("tend needs a command")?;
+pub(crate) fn tend(words: &[String]) -> Result<bool> {
+    let (program, arguments) = words.split_first().context("tend needs a command")?;
     let mut child = Command::new(program)
         .args(arguments)
         .stdin(Stdio::null())
         .spawn()
-        .map_err(|error| format!("cannot start {program}: {error}"))?;
+        .with_context(|| format!("cannot start {program}"))?;
     let (closed, closes) = mpsc::channel();
     thread::spawn(move || {
         end_of_input();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use colored::Colorize;
 
-use super::picture::{Facts, Picture, Row};
+use super::picture::{Aspect, DOWN, Facts, Picture, Row};
 use super::shape::Node;
 use super::talk;
 
@@ -46,27 +46,30 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> P
 fn facts(seen: &[Probe<'_>]) -> Facts {
     let mut facts = Facts::new();
     for one in seen {
-        let mut fact = |aspect: &str, text: &str| {
-            facts.insert((one.node.name.clone(), aspect.to_owned()), text.to_owned());
+        let mut fact = |aspect: Aspect, text: &str| {
+            facts.insert((one.node.name.clone(), aspect), text.to_owned());
         };
-        fact("it", if one.info.is_some() { "runs" } else { "down" });
+        fact(Aspect::Process, if one.info.is_some() { "runs" } else { DOWN });
         let master = one.master().filter(|_| one.info.is_some());
         let name = |port: u16| {
             let known = seen.iter().find(|other| other.node.port == port);
             known.map_or_else(|| port.to_string(), |other| other.node.name.clone())
         };
         match (one.field("role"), master) {
-            (_, Some(port)) => fact("role", &format!("replica of {}", name(port))),
-            (Some("master"), None) => fact("role", "master"),
+            (_, Some(port)) => fact(Aspect::Role, &format!("replica of {}", name(port))),
+            (Some("master"), None) => fact(Aspect::Role, "master"),
             _ => {}
         }
         if let Some(link) = one.field("master_link_status") {
-            fact("link", &format!("link {link}"));
+            fact(Aspect::Link, &format!("link {link}"));
         }
         if let (Some(full), Some(partial)) = (one.field("sync_full"), one.field("sync_partial_ok"))
             && (full, partial) != ("0", "0")
         {
-            fact("synchronisations", &format!("gave {full} full and {partial} partial synchronisations"));
+            fact(
+                Aspect::Synchronisations,
+                &format!("gave {full} full and {partial} partial synchronisations"),
+            );
         }
     }
     facts

@@ -4,12 +4,13 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
+use anyhow::{Context, Result, anyhow, ensure};
 use core_types::NotRedis;
 
 const PATIENCE: Duration = Duration::from_millis(500);
 
 /// Sends one inline command and returns the reply's text: a bulk string's content, or any other reply's line.
-pub(super) fn ask(port: u16, command: &str) -> Result<String, String> {
+pub(super) fn ask(port: u16, command: &str) -> Result<String> {
     read_text(&mut send(port, command)?)
 }
 
@@ -26,8 +27,7 @@ pub(super) enum Listener {
 /// Identifies the program that listens on a port.
 pub(super) fn listener(port: u16) -> Listener {
     // The extra empty line completes the request for a web server.
-    let answer = send(port, "PING\r\n")
-        .and_then(|mut reader| reader.fill_buf().map(<[u8]>::to_vec).map_err(|error| error.to_string()));
+    let answer = send(port, "PING\r\n").and_then(|mut reader| Ok(reader.fill_buf()?.to_vec()));
     match answer {
         Ok(answer) if answer.starts_with(b"+") || answer.starts_with(b"-") => {
             let info = ask(port, "INFO server").unwrap_or_default();
@@ -39,7 +39,7 @@ pub(super) fn listener(port: u16) -> Listener {
 }
 
 /// Sends inline commands together and returns their replies' texts.
-pub(super) fn ask_all<const N: usize>(port: u16, commands: [&str; N]) -> Result<[String; N], String> {
+pub(super) fn ask_all<const N: usize>(port: u16, commands: [&str; N]) -> Result<[String; N]> {
     let mut reader = send(port, &commands.join("\r\n"))?;
     let mut texts = [const { String::new() }; N];
     for text in &mut texts {
@@ -49,55 +49,49 @@ pub(super) fn ask_all<const N: usize>(port: u16, commands: [&str; N]) -> Result<
 }
 
 /// Sends one inline command and returns its reply, a flat list.
-pub(super) fn ask_list(port: u16, command: &str) -> Result<Vec<String>, String> {
+pub(super) fn ask_list(port: u16, command: &str) -> Result<Vec<String>> {
     read_list(&mut send(port, command)?)
 }
 
 /// Like [`ask_list`], but sends `READONLY` first, so that a cluster replica does not redirect the read.
-pub(super) fn ask_list_read_only(port: u16, command: &str) -> Result<Vec<String>, String> {
+pub(super) fn ask_list_read_only(port: u16, command: &str) -> Result<Vec<String>> {
     let mut reader = send(port, &format!("READONLY\r\n{command}"))?;
     read_text(&mut reader)?;
     read_list(&mut reader)
 }
 
-fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>, String> {
+fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>> {
     let head = read_text(reader)?;
     let count = head.strip_prefix('*').and_then(|count| count.parse::<usize>().ok());
-    let count = count.ok_or_else(|| format!("not a list: {head}"))?;
+    let count = count.with_context(|| format!("not a list: {head}"))?;
     (0..count).map(|_| read_text(reader)).collect()
 }
 
-fn send(port: u16, command: &str) -> Result<BufReader<TcpStream>, String> {
-    let say = |error: std::io::Error| error.to_string();
+fn send(port: u16, command: &str) -> Result<BufReader<TcpStream>> {
     let address = SocketAddr::from(([127, 0, 0, 1], port));
-    let mut stream = TcpStream::connect_timeout(&address, PATIENCE).map_err(say)?;
-    stream.set_read_timeout(Some(PATIENCE)).map_err(say)?;
-    stream.set_write_timeout(Some(PATIENCE)).map_err(say)?;
-    stream.write_all(format!("{command}\r\n").as_bytes()).map_err(say)?;
+    let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
+    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_write_timeout(Some(PATIENCE))?;
+    stream.write_all(format!("{command}\r\n").as_bytes())?;
     Ok(BufReader::new(stream))
 }
 
-fn read_text(reader: &mut BufReader<TcpStream>) -> Result<String, String> {
-    let say = |error: std::io::Error| error.to_string();
+fn read_text(reader: &mut BufReader<TcpStream>) -> Result<String> {
     let mut line = String::new();
-    reader.read_line(&mut line).map_err(say)?;
+    reader.read_line(&mut line)?;
     let line = line.trim_end();
-    if line.is_empty() {
-        return Err("no reply".to_string());
-    }
-    if line.starts_with('-') {
-        return Err(line.to_string());
-    }
-    let none = || format!("not a reply: {line}");
+    ensure!(!line.is_empty(), "no reply");
+    ensure!(!line.starts_with('-'), "{line}");
+    let invalid = || anyhow!("not a reply: {line}");
     let Some(length) = line.strip_prefix('$') else {
         // The program on this port may not be a Redis server.
-        return if line.starts_with(['+', ':', '*']) { Ok(line.to_string()) } else { Err(none()) };
+        return if line.starts_with(['+', ':', '*']) { Ok(line.to_string()) } else { Err(invalid()) };
     };
-    let length: u64 = length.parse().map_err(|_| none())?;
+    let length: u64 = length.parse().map_err(|_| invalid())?;
     let mut bulk = String::new();
-    reader.take(length.min(1 << 20)).read_to_string(&mut bulk).map_err(say)?;
+    reader.take(length.min(1 << 20)).read_to_string(&mut bulk)?;
     // Consume the line ending after the bulk string.
-    reader.read_line(&mut String::new()).map_err(say)?;
+    reader.read_line(&mut String::new())?;
     Ok(bulk)
 }
 
@@ -141,7 +135,7 @@ mod tests {
     #[test]
     fn a_web_server_is_no_node() {
         let port = answering("HTTP/1.1 403 Forbidden\r\nServer: AirTunes/1\r\n\r\n");
-        assert_eq!(ask(port, "INFO"), Err("not a reply: HTTP/1.1 403 Forbidden".into()));
+        assert_eq!(ask(port, "INFO").unwrap_err().to_string(), "not a reply: HTTP/1.1 403 Forbidden");
         assert!(matches!(listener(port), Listener::Web(found) if found.is_airplay()));
         assert_eq!(listener(answering("$29\r\nrole:master\r\nprocess_id:17\r\n\r\n")), Listener::Silence);
         assert_eq!(listener(answering("+PONG\r\n")), Listener::Redis(None));

@@ -4,8 +4,10 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use anyhow::{Context, Result};
+
 use super::now;
-use super::picture::{Facts, Picture};
+use super::picture::{Aspect, Facts, Picture};
 
 /// The polling interval.
 const EVERY: Duration = Duration::from_millis(250);
@@ -19,12 +21,12 @@ pub(super) const WELL: &str = "well";
 
 /// Polls until Ctrl-C. A terminal is redrawn in place. Otherwise the status is printed once, then the
 /// changes.
-pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<(), String> {
+pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
         let _ = stop.send(());
     })
-    .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
+    .context("cannot listen for Ctrl-C")?;
     let screen = (io::stdout().is_terminal() && !terminal::is_dumb()).then(Screen::open);
     let began = now();
     let mut picture = probe();
@@ -76,12 +78,12 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
     // Each group has the observed node (if any), the change, and the nodes that report it.
     let mut groups: Vec<(Option<&str>, String, Vec<&str>)> = Vec::new();
     for (what @ (name, aspect), now) in after {
-        let word = |text: &str| match aspect.as_str() {
-            "epoch" => format!("epoch {text}"),
-            "slots" if text != "no slots" => format!("slots {text}"),
+        let word = |text: &str| match aspect {
+            Aspect::Epoch => format!("epoch {text}"),
+            Aspect::Slots if text != "no slots" => format!("slots {text}"),
             _ => text.to_owned(),
         };
-        let seen = aspect.strip_prefix("sees ");
+        let seen = if let Aspect::Sees(other) = aspect { Some(other.as_str()) } else { None };
         let text = match before.get(what) {
             Some(then) if then == now => continue,
             Some(then) => format!("{} → {}", word(then), word(now)),
@@ -143,30 +145,30 @@ mod tests {
 
     #[test]
     fn only_what_has_changed_is_reported() {
-        let facts = |rows: &[(&str, &str, &str)]| -> Facts {
-            let fact = |(name, aspect, text): &(&str, &str, &str)| {
-                ((name.to_string(), aspect.to_string()), text.to_string())
-            };
-            rows.iter().map(fact).collect()
+        let sees = |name: &str| Aspect::Sees(name.into());
+        let facts = |rows: &[(&str, Aspect, &str)]| -> Facts {
+            rows.iter()
+                .map(|(name, aspect, text)| ((name.to_string(), aspect.clone()), text.to_string()))
+                .collect()
         };
         let before = facts(&[
-            ("node-1", "it", "runs"),
-            ("node-1", "role", "master"),
-            ("node-4", "role", "replica of node-1"),
-            ("node-4", "slots", "no slots"),
-            ("node-4", "epoch", "2"),
-            ("node-0", "sees node-1", WELL),
-            ("node-4", "sees node-1", WELL),
-            ("node-4", "sees node-2", WELL),
+            ("node-1", Aspect::Process, "runs"),
+            ("node-1", Aspect::Role, "master"),
+            ("node-4", Aspect::Role, "replica of node-1"),
+            ("node-4", Aspect::Slots, "no slots"),
+            ("node-4", Aspect::Epoch, "2"),
+            ("node-0", sees("node-1"), WELL),
+            ("node-4", sees("node-1"), WELL),
+            ("node-4", sees("node-2"), WELL),
         ]);
         let after = facts(&[
-            ("node-1", "it", "down"),
-            ("node-4", "role", "master"),
-            ("node-4", "slots", "5461-10922"),
-            ("node-4", "epoch", "7"),
-            ("node-0", "sees node-1", "failed"),
-            ("node-4", "sees node-1", "failed"),
-            ("node-4", "sees node-2", "perhaps failed"),
+            ("node-1", Aspect::Process, "down"),
+            ("node-4", Aspect::Role, "master"),
+            ("node-4", Aspect::Slots, "5461-10922"),
+            ("node-4", Aspect::Epoch, "7"),
+            ("node-0", sees("node-1"), "failed"),
+            ("node-4", sees("node-1"), "failed"),
+            ("node-4", sees("node-2"), "perhaps failed"),
         ]);
         assert_eq!(
             changes(&before, &after),

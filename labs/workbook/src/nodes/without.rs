@@ -1,6 +1,7 @@
 //! `--without`: nodes that break a promise. They are built by [`super::mine`], and started with the names of
 //! the known mistakes that remove the promise.
 
+use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
 use lessons::terminal::Experiment;
 use serde::{Deserialize, Serialize};
@@ -31,12 +32,12 @@ pub(crate) enum Without {
 }
 
 impl Without {
-    pub(super) fn load(&self, repo: &Repo) -> Result<Missing, String> {
+    pub(super) fn load(&self, repo: &Repo) -> Result<Missing> {
         match self {
             Without::Riddle(riddle) => riddle.answer(repo),
             Without::Promise { chapter, name } => {
                 let found = of_chapter(repo, *chapter)?.into_iter().find(|missing| missing.is_called(name));
-                found.ok_or_else(|| {
+                found.with_context(|| {
                     format!(
                         "the promise {name:?} no longer exists. Stop its nodes: cargo workbook cluster down"
                     )
@@ -87,7 +88,7 @@ impl Missing {
     }
 
     /// The place in the book that shows a run without the promise.
-    pub(super) fn address(&self, repo: &Repo) -> Result<String, String> {
+    pub(super) fn address(&self, repo: &Repo) -> Result<String> {
         exercises::address_without(repo, repo.lab(self.chapter)?, &self.promise.id)
     }
 
@@ -113,7 +114,7 @@ impl Missing {
 }
 
 /// All promises of a chapter, in the order of its table.
-pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, String> {
+pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
     let experiments = lessons::terminal::load(&repo.root, chapter)?;
     let complete = |promise: Promise| {
         let experiment = experiments.iter().find(|experiment| experiment.promise == promise.id).cloned();
@@ -122,13 +123,13 @@ pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, Stri
     Ok(promises::load(&repo.root, chapter)?.into_iter().map(complete).collect())
 }
 
-fn all(repo: &Repo) -> Result<Vec<Missing>, String> {
+fn all(repo: &Repo) -> Result<Vec<Missing>> {
     let chapters = repo.labs.iter().map(|lab| of_chapter(repo, lab.id));
     Ok(chapters.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
 /// The names of all known mistakes that remove a promise, in a page or in a terminal.
-pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>, String> {
+pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>> {
     Ok(all(repo)?
         .iter()
         .flat_map(|missing| [missing.mistakes(), &missing.promise.mistakes].concat())
@@ -136,24 +137,24 @@ pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>, String> {
 }
 
 /// Finds a promise by name. If two chapters have it, the shape decides, then `mine`, then the book's order.
-pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing, String> {
+pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing> {
     let (named, others): (Vec<_>, Vec<_>) =
         all(repo)?.into_iter().partition(|missing| missing.is_called(name));
     let fits = |missing: &Missing| shape.is_none_or(|shape| shape.runs(missing.chapter));
     let is_open = named.len() > 1 && shape.is_none();
     let best = named.into_iter().min_by_key(|missing| (!fits(missing), !mine.contains(&missing.chapter)));
-    let missing = best.ok_or_else(|| unknown(name, others.iter().filter(|other| fits(other))))?;
+    let missing = best.with_context(|| unknown(name, others.iter().filter(|other| fits(other))))?;
     let (name, chapter) = (missing.name(), missing.chapter);
     if let Some(keeper) = missing.keeper() {
-        return Err(format!(
+        bail!(
             "\"{name}\" is kept by {keeper}, so the nodes cannot break it.\n       \
              See what happens without it: the book, {}",
             missing.address(repo)?
-        ));
+        );
     }
     if !fits(&missing) {
         let needed = Shape::of_chapter(chapter).word();
-        return Err(format!("\"{name}\" (chapter {chapter}) needs a {needed}. Leave out --shape to get one"));
+        bail!("\"{name}\" (chapter {chapter}) needs a {needed}. Leave out --shape to get one");
     }
     if is_open {
         say!(
@@ -179,15 +180,15 @@ fn unknown<'a>(typed: &str, all: impl Iterator<Item = &'a Missing>) -> String {
 mod tests {
     use super::*;
 
-    fn chapter(name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<u32, String> {
+    fn chapter(name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<u32> {
         find(&Repo::find()?, name, shape, mine).map(|missing| missing.chapter)
     }
 
     #[test]
     fn the_shape_or_the_learners_lab_tells_promises_of_one_name_apart() {
-        assert_eq!(chapter("A majority of all", None, &[]), Ok(5));
-        assert_eq!(chapter("a-majority-of-all", Some(Shape::Cluster), &[5]), Ok(9));
-        assert_eq!(chapter("a majority of all", None, &[9]), Ok(9));
+        assert_eq!(chapter("A majority of all", None, &[]).unwrap(), 5);
+        assert_eq!(chapter("a-majority-of-all", Some(Shape::Cluster), &[5]).unwrap(), 9);
+        assert_eq!(chapter("a majority of all", None, &[9]).unwrap(), 9);
     }
 
     #[test]
@@ -198,7 +199,7 @@ mod tests {
             ("predict-first", None, "ch10-running-it.html#without-predict-first"),
             ("moved-is-remembered-ask-is-not", None, "kept by clients"),
         ] {
-            let refusal = chapter(name, shape, &[]).expect_err(name);
+            let refusal = chapter(name, shape, &[]).expect_err(name).to_string();
             assert!(refusal.contains(expected), "{refusal}");
         }
     }

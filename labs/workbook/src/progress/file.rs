@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::{fs, io};
 
+use anyhow::{Result, bail};
+
 use super::Progress;
 use crate::source;
 
@@ -17,18 +19,18 @@ pub(super) struct Contents {
 }
 
 /// A missing file counts as empty. A newer format is an error, because rewriting the file would lose data.
-pub(super) fn read(path: &Path) -> Result<Contents, String> {
+pub(super) fn read(path: &Path) -> Result<Contents> {
     let text = match fs::read(path) {
         Ok(bytes) => source::text(&bytes),
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Contents::default()),
-        Err(error) => return Err(format!("cannot read {}: {error}", path.display())),
+        Err(error) => bail!("cannot read {}: {error}", path.display()),
     };
     if let Some(version) = version(&text).filter(|version| *version > VERSION) {
-        return Err(format!(
+        bail!(
             "{} has format version {version}, and this workbook reads version {VERSION}. The file is unchanged: \
              use the newer workbook that wrote it, or move it away to start again",
             path.display()
-        ));
+        );
     }
     Ok(match toml::from_str(&text) {
         Ok(progress) => Contents { progress, is_damaged: false },
@@ -64,6 +66,7 @@ fn salvage(text: &str) -> Progress {
             parse(&kept)
         };
         let part = parse(table).or_else(valid_lines).unwrap_or_default();
+        progress.current_lab = progress.current_lab.or(part.current_lab);
         progress.exercises.extend(part.exercises);
         progress.questions.extend(part.questions);
     }

@@ -4,10 +4,11 @@
 mod file;
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::PathBuf;
-use std::{fs, io};
 
-use formats::report::{Report, Tally};
+use anyhow::{Context, Result};
+use formats::report::{CURRENT_LAB, HISTORY, Report, Star, State, Tally};
 use lessons::questions::{self, Question};
 use lessons::review::Record;
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,8 @@ const HEAD: &str = "\
 /// The contents of `progress.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Progress {
+    /// The lab that the learner scored or reset last. Earlier releases neither write nor read this key.
+    pub(crate) current_lab: Option<u32>,
     /// Keyed by exercise ID.
     #[serde(default)]
     pub(crate) exercises: BTreeMap<String, Exercise>,
@@ -38,16 +41,27 @@ pub(crate) struct Progress {
 pub(crate) struct Exercise {
     /// The result of the last score.
     #[serde(default)]
-    pub(crate) state: String,
+    pub(crate) state: LastScore,
     /// How many hints were read.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) hints: usize,
     /// The stars that a design has earned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) stars: Vec<String>,
+    pub(crate) stars: Vec<Star>,
     /// Whether the learner looked at the reference before the exercise passed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) gave_up: bool,
+}
+
+/// The result of an exercise's last score.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum LastScore {
+    /// The exercise was never scored. It has an entry because of a hint, for example.
+    #[default]
+    #[serde(rename = "")]
+    Never,
+    #[serde(untagged)]
+    Was(State),
 }
 
 fn is_zero(number: &usize) -> bool {
@@ -57,7 +71,7 @@ fn is_zero(number: &usize) -> bool {
 impl Progress {
     /// Reads the file, and adds newer results of `cargo test -p lab-N`. A damaged file is read as far as
     /// possible.
-    pub(crate) fn load(repo: &Repo) -> Result<Progress, String> {
+    pub(crate) fn load(repo: &Repo) -> Result<Progress> {
         Ok(file::read(&path(repo))?.progress.with_last_scores(repo))
     }
 
@@ -65,19 +79,20 @@ impl Progress {
         for report in repo.labs.iter().filter_map(|lab| Report::read(&last_score(repo, lab))) {
             self.absorb(&report);
         }
-        self
+        let scored = fs::read_to_string(repo.path(HISTORY).join(CURRENT_LAB)).unwrap_or_default();
+        Progress { current_lab: scored.parse().ok().or(self.current_lab), ..self }
     }
 
     /// Records the results of a score report.
     pub(crate) fn absorb(&mut self, report: &Report) {
         for score in &report.exercises {
-            self.exercise(&score.id).state = score.state.to_string();
+            self.exercise(&score.id).state = LastScore::Was(score.state);
         }
         if let Some(task) = &report.task {
             let earned = task.stars.named().into_iter().filter(|(_, is_earned)| *is_earned);
             let entry = self.exercise(&task.id);
-            entry.state = task.state.to_string();
-            entry.stars = earned.map(|(name, _)| name.to_string()).collect();
+            entry.state = LastScore::Was(task.state);
+            entry.stars = earned.map(|(star, _)| star).collect();
         }
     }
 
@@ -93,13 +108,19 @@ impl Progress {
 
     /// Whether the exercise passed when it was last scored.
     pub(crate) fn passed(&self, id: &str) -> bool {
-        self.exercises.get(id).is_some_and(|exercise| exercise.state == "passed")
+        self.exercises.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Passed))
+    }
+
+    /// Whether the exercise failed when it was last scored.
+    pub(crate) fn failed(&self, id: &str) -> bool {
+        self.exercises.get(id).is_some_and(|exercise| exercise.state == LastScore::Was(State::Failed))
     }
 
     /// Whether any exercise of this lab has passed or failed.
     pub(crate) fn has_begun(&self, lab: &Lab) -> bool {
-        let mut of_lab = self.exercises.iter().filter(|(id, _)| exercises::number(id).0 == lab.id);
-        of_lab.any(|(_, exercise)| ["passed", "failed"].contains(&exercise.state.as_str()))
+        self.exercises
+            .keys()
+            .any(|id| exercises::number(id).0 == lab.id && (self.passed(id) || self.failed(id)))
     }
 
     /// How the learner has answered a question so far.
@@ -121,12 +142,12 @@ impl Progress {
 
     /// Reads, changes and writes the file, and returns the result. Takes a lock, because a quiz may run
     /// alongside `watch`.
-    pub(crate) fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress, String> {
+    pub(crate) fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress> {
         // Resolve symbolic links, so that the rename does not replace one.
         let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
-        let complain = |error: io::Error| format!("cannot write {}: {error}", path.display());
-        fs::create_dir_all(repo.path("target")).map_err(complain)?;
-        let lock = fs::File::create(repo.path("target/progress.lock")).map_err(complain)?;
+        let context = || format!("cannot write {}", path.display());
+        fs::create_dir_all(repo.path("target")).with_context(context)?;
+        let lock = fs::File::create(repo.path("target/progress.lock")).with_context(context)?;
         // Some network drives do not support locks. Save the progress anyway.
         let _ = lock.lock();
         let contents = file::read(&path)?;
@@ -144,7 +165,9 @@ impl Progress {
         let text = progress.to_text(&labs.flatten().collect::<Vec<_>>());
         // Write and rename, so that Ctrl-C cannot leave a partial file.
         let new = path.with_extension("toml.new");
-        fs::write(&new, text).and_then(|()| fs::rename(&new, &path)).map_err(complain)?;
+        fs::write(&new, text).and_then(|()| fs::rename(&new, &path)).with_context(context)?;
+        // The current lab is saved now, and a later change must not be overridden.
+        let _ = fs::remove_file(repo.path(HISTORY).join(CURRENT_LAB));
         Ok(progress)
     }
 
@@ -170,10 +193,12 @@ impl Progress {
     fn to_text(&self, questions: &[Question]) -> String {
         let mut ids: Vec<_> = self.exercises.keys().collect();
         ids.sort_by_key(|id| exercises::number(id));
-        let mut text = HEAD.to_string() + &self.summary(questions);
+        let current_lab = self.current_lab.map_or(String::new(), |lab| format!("current_lab = {lab}\n\n"));
+        let mut text = format!("{HEAD}{current_lab}{}", self.summary(questions));
         for id in ids {
             let exercise = &self.exercises[id];
-            if exercise.state == "not-started" && exercise.hints == 0 && !exercise.gave_up {
+            if exercise.state == LastScore::Was(State::NotStarted) && exercise.hints == 0 && !exercise.gave_up
+            {
                 continue;
             }
             let body = toml::to_string(exercise).unwrap_or_default();
@@ -188,7 +213,7 @@ impl Progress {
 
 /// The file in which `cargo test -p lab-N` stores its result.
 pub(crate) fn last_score(repo: &Repo, lab: &Lab) -> PathBuf {
-    repo.path("target").join("score").join(format!("{}.json", lab.package()))
+    repo.path(HISTORY).join(format!("{}.json", lab.package()))
 }
 
 fn path(repo: &Repo) -> PathBuf {
@@ -197,7 +222,7 @@ fn path(repo: &Repo) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
-    use formats::report::{Design, Score, Stars, State};
+    use formats::report::{Design, Score, Stars};
 
     use super::*;
     use crate::repo;
@@ -243,6 +268,15 @@ mod tests {
     }
 
     #[test]
+    fn the_lab_that_cargo_test_scored_is_current_until_another_one_is_scored() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        repo::write(&repo.path(HISTORY).join(CURRENT_LAB), "4").unwrap();
+        assert_eq!(Progress::load(&repo).unwrap().current_lab, Some(4));
+        Progress::edit(&repo, |progress| progress.current_lab = Some(2)).unwrap();
+        assert_eq!(Progress::load(&repo).unwrap().current_lab, Some(2));
+    }
+
+    #[test]
     fn a_quiz_beside_a_score_loses_neither_result() {
         let (_folder, repo) = crate::fixture::small_workbook();
         let changes: [fn(&mut Progress); 2] = [
@@ -276,7 +310,7 @@ mod tests {
         let (_folder, repo) = crate::fixture::small_workbook();
         let newer = "version = 2\nexercises = [1]\n";
         repo::write(&path(&repo), newer).unwrap();
-        assert!(Progress::edit(&repo, |_| ()).unwrap_err().contains("format version 2"));
+        assert!(Progress::edit(&repo, |_| ()).unwrap_err().to_string().contains("format version 2"));
         assert_eq!(repo::read(&path(&repo)).unwrap(), newer);
         assert!(!repo.path("progress-backup").exists());
     }

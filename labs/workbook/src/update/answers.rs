@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
+use anyhow::{Context, Result, anyhow};
+
 use crate::code::Code;
 use crate::region::{self, Marker, Region};
 
@@ -32,7 +34,7 @@ struct Found {
 }
 
 /// Splits a learner's source file. `starter` is the file's original text.
-pub(crate) fn take_apart(path: &Path, text: &str, starter: &str) -> Result<Parts, String> {
+pub(crate) fn take_apart(path: &Path, text: &str, starter: &str) -> Result<Parts> {
     let (code, lines) = (Code::of(text), Lines::of(text));
     let markers = markers(&code, &lines);
     let mut found: Vec<Found> = Vec::new();
@@ -197,36 +199,28 @@ pub(crate) fn rename(folded: &str, names: &BTreeMap<String, String>) -> String {
 }
 
 /// Unfolds each region with the text from `body`. Fails if an expected region is not there exactly once.
-pub(crate) fn unfold(
-    folded: &str,
-    expected: &[Region],
-    body: impl Fn(&Region) -> String,
-) -> Result<String, String> {
+pub(crate) fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -> String) -> Result<String> {
     let mut out = String::new();
+    let misplaced = |name: &str| format!("the region {name} is not in order");
     let mut left: Vec<&Region> = expected.iter().collect();
     for line in folded.lines() {
         out += line;
         out.push('\n');
         if let Some(Marker::Open(name)) = region::marker(line) {
             let at = left.iter().position(|region| region.name() == name);
-            let region = left.remove(at.ok_or_else(|| name.clone())?);
+            let region = left.remove(at.with_context(|| misplaced(&name))?);
             out += &format!("{}{}// </exercise>\n", body(region), region.indent);
         }
     }
-    left.first().map_or(Ok(out), |region| Err(region.name()))
+    left.first().map_or(Ok(out), |region| Err(anyhow!(misplaced(&region.name()))))
 }
 
 /// Fills a starter's regions with answers. Unanswered regions are left unchanged.
-pub(crate) fn filled(
-    path: &Path,
-    starter: &str,
-    answers: &BTreeMap<String, String>,
-) -> Result<String, String> {
+pub(crate) fn filled(path: &Path, starter: &str, answers: &BTreeMap<String, String>) -> Result<String> {
     let given = take_apart(path, starter, starter)?;
     let body =
         |region: &Region| answers.get(&region.name()).unwrap_or(&given.answers[&region.name()]).clone();
-    unfold(&given.folded, &region::parse(path, starter)?, body)
-        .map_err(|name| format!("{}: the region {name} is not in order", path.display()))
+    unfold(&given.folded, &region::parse(path, starter)?, body).with_context(|| path.display().to_string())
 }
 
 #[cfg(test)]
@@ -314,10 +308,12 @@ impl Y {
         let good = parts(&solved());
         let regions = region::parse(Path::new("a.rs"), STARTER).unwrap();
         assert_eq!(
-            unfold(&good.folded, &regions, |region| good.answers[&region.name()].clone()),
-            Ok(solved())
+            unfold(&good.folded, &regions, |region| good.answers[&region.name()].clone()).unwrap(),
+            solved()
         );
-        assert_eq!(unfold("// <exercise 0.1>\n", &regions, |_| String::new()), Err("0.2 y".into()));
-        assert_eq!(unfold("// <exercise 0.7>\n", &regions, |_| String::new()), Err("0.7".into()));
+        let error = |folded| unfold(folded, &regions, |_| String::new()).unwrap_err().to_string();
+        assert!(
+            error("// <exercise 0.1>\n").contains("0.2 y") && error("// <exercise 0.7>\n").contains("0.7")
+        );
     }
 }

@@ -4,6 +4,8 @@
 //! Only a release build has one, as `cargo install` makes it. `cargo workbook` does not need it, because it
 //! runs inside a copy.
 
+use anyhow::Result;
+
 use super::tree::{File, Tree};
 use crate::author::generate;
 use crate::repo::Repo;
@@ -11,12 +13,12 @@ use crate::repo::Repo;
 static ARCHIVE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/workbook.tar.gz"));
 
 /// The embedded release, if this program has one.
-pub(crate) fn tree() -> Result<Option<Tree>, String> {
+pub(crate) fn tree() -> Result<Option<Tree>> {
     if ARCHIVE.is_empty() { Ok(None) } else { Tree::unpacked(ARCHIVE).map(Some) }
 }
 
 /// The files of this repository, with every lab reset to its starter.
-pub(crate) fn around(repo: &Repo) -> Result<Tree, String> {
+pub(crate) fn around(repo: &Repo) -> Result<Tree> {
     let mut tree = Tree::of_folder(&repo.root)?;
     for lab in &repo.labs {
         for (path, text) in generate::files(repo, lab)? {

@@ -1,9 +1,12 @@
 //! Backups of the learner's files in `progress-backup/N`. They also allow finishing an interrupted update.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow, bail};
 
 use super::releases::Base;
 use super::tree::Tree;
@@ -19,17 +22,16 @@ const NEW: &str = "new";
 pub(super) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
 
 /// Takes the update lock, which also checks that the folder is writable.
-pub(super) fn lock(repo: &Repo) -> Result<Lock, String> {
+pub(super) fn lock(repo: &Repo) -> Result<Lock> {
     let room = repo.path(backup::FOLDER);
-    let complain = |error: &dyn std::fmt::Display| {
-        format!("cannot write in {}: {error}. Nothing was changed", room.display())
-    };
-    backup::prepare(repo).map_err(|error| complain(&error))?;
-    let file = File::create(room.join("update.lock")).map_err(|error| complain(&error))?;
+    let unwritable =
+        |error: &dyn Display| anyhow!("cannot write in {}: {error}. Nothing was changed", room.display());
+    backup::prepare(repo).map_err(|error| unwritable(&error))?;
+    let file = File::create(room.join("update.lock")).map_err(|error| unwritable(&error))?;
     match file.try_lock() {
         Ok(()) => Ok(Lock(file)),
-        Err(TryLockError::WouldBlock) => Err("another update of this folder is under way".to_string()),
-        Err(TryLockError::Error(error)) => Err(complain(&error)),
+        Err(TryLockError::WouldBlock) => bail!("another update of this folder is under way"),
+        Err(TryLockError::Error(error)) => Err(unwritable(&error)),
     }
 }
 
@@ -41,7 +43,7 @@ pub(super) struct Copies {
 
 impl Copies {
     /// The backup of an interrupted update, and the release that the update started from.
-    pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Copies, Base)>, String> {
+    pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Copies, Base)>> {
         if !repo.path(backup::FOLDER).is_dir() {
             return Ok(None);
         }
@@ -55,14 +57,14 @@ impl Copies {
     }
 
     /// Copies the files to a new backup folder.
-    pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Copies, String> {
+    pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Copies> {
         Ok(Copies { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
     }
 
     /// Removes the backup after a failure that happened before any file was changed.
-    fn given_up(&self, why: &str) -> String {
+    fn given_up(&self, why: &anyhow::Error) -> anyhow::Error {
         let _ = fs::remove_dir_all(&self.folder);
-        format!("{why}. Nothing was changed")
+        anyhow!("{why:#}. Nothing was changed")
     }
 
     /// Reads the learner's version of a file: the backup, unless the file was edited after the interruption.
@@ -74,14 +76,13 @@ impl Copies {
     }
 
     /// Applies an update. All new files are on disk before the first old one is replaced.
-    pub(super) fn replace(&self, base: &Base, write: &Tree, remove: &[PathBuf]) -> Result<(), String> {
+    pub(super) fn replace(&self, base: &Base, write: &Tree, remove: &[PathBuf]) -> Result<()> {
         let (new, record) = (self.folder.join(NEW), self.folder.join(BASE));
         let is_again = record.exists();
         let _ = fs::remove_dir_all(&new);
         let prepared = write.write(&new).and_then(|()| {
             let record_of = |bytes| {
-                fs::write(&record, bytes)
-                    .map_err(|error| format!("cannot write {}: {error}", record.display()))
+                fs::write(&record, bytes).with_context(|| format!("cannot write {}", record.display()))
             };
             if is_again { Ok(()) } else { base.record().packed().and_then(record_of) }
         });
@@ -96,11 +97,16 @@ impl Copies {
         };
         let gone = |path: &PathBuf| match fs::remove_file(self.root.join(path)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
+            _ => {
+                // Also remove the folders that this leaves empty.
+                let _ =
+                    path.ancestors().skip(1).try_for_each(|folder| fs::remove_dir(self.root.join(folder)));
+                Ok(())
+            }
         };
         write.0.keys().try_for_each(step).and_then(|()| remove.iter().try_for_each(gone)).map_err(
             |error| {
-                format!(
+                anyhow!(
                     "stopped in the middle: {error}. Your files are in {}; run the update again to finish it",
                     self.folder.display()
                 )
@@ -111,9 +117,9 @@ impl Copies {
     }
 
     /// Marks the update as complete. Returns the backup folder's relative path, unless it is empty.
-    pub(super) fn finish(self) -> Result<Option<PathBuf>, String> {
+    pub(super) fn finish(self) -> Result<Option<PathBuf>> {
         let record = self.folder.join(BASE);
-        fs::remove_file(&record).map_err(|error| format!("cannot remove {}: {error}", record.display()))?;
+        fs::remove_file(&record).with_context(|| format!("cannot remove {}", record.display()))?;
         // `remove_dir` only succeeds if the folder is empty.
         if fs::remove_dir(&self.folder).is_ok() {
             return Ok(None);

@@ -5,6 +5,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use anyhow::{Context, Result, anyhow, bail, ensure};
+
 use super::tree::Tree;
 
 /// A git clone whose root is the workbook's root.
@@ -32,7 +34,7 @@ impl Git {
     }
 
     /// Runs a git command, and returns its output without the final line ending.
-    fn ask(&self, words: &[&str]) -> Result<String, String> {
+    fn ask(&self, words: &[&str]) -> Result<String> {
         let bytes = run(&mut self.command(words))?;
         Ok(String::from_utf8_lossy(&bytes).trim_end().to_string())
     }
@@ -45,7 +47,7 @@ impl Git {
     }
 
     /// Fails if a merge, rebase or cherry-pick is in progress.
-    pub(crate) fn require_quiet(&self) -> Result<(), String> {
+    pub(crate) fn require_quiet(&self) -> Result<()> {
         for (file, what, end) in [
             ("MERGE_HEAD", "merge", "git merge --abort"),
             ("rebase-merge", "rebase", "git rebase --abort"),
@@ -53,21 +55,20 @@ impl Git {
             ("CHERRY_PICK_HEAD", "cherry-pick", "git cherry-pick --abort"),
         ] {
             let path = self.ask(&["rev-parse", "--git-path", file])?;
-            if self.root.join(path).exists() {
-                return Err(format!(
-                    "a {what} is under way in this clone. Finish it first, or end it: {end}"
-                ));
-            }
+            ensure!(
+                !self.root.join(path).exists(),
+                "a {what} is under way in this clone. Finish it first, or end it: {end}"
+            );
         }
         Ok(())
     }
 
     /// Fetches the newest commit of a remote's main branch.
-    pub(crate) fn fetch(&self, remote: &str) -> Result<String, String> {
+    pub(crate) fn fetch(&self, remote: &str) -> Result<String> {
         let fetched = self.ask(&["fetch", "--quiet", "--no-tags", remote, "HEAD"]);
         fetched.and_then(|_| self.ask(&["rev-parse", "FETCH_HEAD"])).map_err(|why| {
             let remote = self.describe(remote);
-            format!("the newest release cannot be fetched from {remote}: {why}. Nothing was changed")
+            anyhow!("the newest release cannot be fetched from {remote}: {why:#}. Nothing was changed")
         })
     }
 
@@ -80,7 +81,7 @@ impl Git {
         }
     }
 
-    pub(crate) fn head(&self) -> Result<String, String> {
+    pub(crate) fn head(&self) -> Result<String> {
         self.ask(&["rev-parse", "HEAD"])
     }
 
@@ -90,17 +91,13 @@ impl Git {
     }
 
     /// All files of a commit.
-    pub(crate) fn tree(&self, commit: &str) -> Result<Tree, String> {
+    pub(crate) fn tree(&self, commit: &str) -> Result<Tree> {
         Tree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
     }
 
     /// Fast-forwards the branch to the release. If the learner has commits, creates a merge commit with
     /// `files`.
-    pub(crate) fn record(
-        &self,
-        release: &str,
-        files: impl Fn(&str) -> Result<Tree, String>,
-    ) -> Result<(), String> {
+    pub(crate) fn record(&self, release: &str, files: impl Fn(&str) -> Result<Tree>) -> Result<()> {
         let head = self.head()?;
         let base = self.merge_base(&head, release);
         let next = if base.as_ref() == Some(&head) {
@@ -118,7 +115,7 @@ impl Git {
     }
 
     /// Creates a merge commit with these files.
-    fn merge(&self, head: &str, release: &str, files: &Tree) -> Result<String, String> {
+    fn merge(&self, head: &str, release: &str, files: &Tree) -> Result<String> {
         let git = PathBuf::from(self.ask(&["rev-parse", "--absolute-git-dir"])?);
         let (folder, index) = (git.join("workbook-update"), git.join("workbook-update-index"));
         let _ = fs::remove_dir_all(&folder);
@@ -156,12 +153,12 @@ pub(crate) fn why_unusable(root: &Path) -> String {
 }
 
 /// Runs a git command, and returns its output. The error is the last line of git's error output.
-pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>, String> {
-    let output = command.output().map_err(|error| format!("git does not run: {error}"))?;
+pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>> {
+    let output = command.output().context("git does not run")?;
     if output.status.success() {
         return Ok(output.stdout);
     }
     let said = String::from_utf8_lossy(&output.stderr);
     let line = said.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("git failed");
-    Err(line.trim_start_matches("fatal: ").trim().to_string())
+    bail!("{}", line.trim_start_matches("fatal: ").trim())
 }

@@ -20,7 +20,9 @@ pub(crate) mod tree;
 
 use std::path::Path;
 
+use anyhow::{Context, Result};
 use colored::Colorize;
+use formats::report::State;
 pub(crate) use new::new;
 use terminal::say;
 
@@ -30,7 +32,7 @@ use self::plan::Plan;
 use self::releases::{Base, Releases};
 use self::tree::Tree;
 use crate::handout::Handout;
-use crate::progress::Progress;
+use crate::progress::{LastScore, Progress};
 use crate::repo::Repo;
 
 /// How to update without a remote.
@@ -47,7 +49,7 @@ struct Release {
 }
 
 /// Updates the copy to the newest release. With `check`, only reports what would happen.
-pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
+pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
     let git = Git::of(&repo.root);
     if let Some(git) = &git {
         git.require_quiet()?;
@@ -102,14 +104,13 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
 }
 
 /// The newest release: fetched with git if there is a remote, or else the one embedded in this program.
-fn newest(git: Option<&Git>, root: &Path) -> Result<Release, String> {
+fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
     let carried = carried::tree()?;
     if let Some((git, remote)) = git.and_then(|git| Some((git, git.remote()?))) {
         let commit = git.fetch(&remote)?;
         let tree = git.tree(&commit)?;
         // The remote may be the learner's own fork, which is never updated.
-        let is_behind =
-            |carried: &Tree| Ok::<_, String>(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
+        let is_behind = |carried: &Tree| anyhow::Ok(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
         if !carried.as_ref().map(is_behind).transpose()?.unwrap_or(false) {
             let mut up_to_date = format!("{} has nothing newer.", git.describe(&remote));
             if remote != "upstream" {
@@ -119,7 +120,7 @@ fn newest(git: Option<&Git>, root: &Path) -> Result<Release, String> {
             return Ok(Release { tree, commit: Some(commit), up_to_date });
         }
     }
-    let Some(tree) = carried else { return Err(format!("{}. {INSTALL}", why_no_remote(git, root))) };
+    let tree = carried.with_context(|| format!("{}. {INSTALL}", why_no_remote(git, root)))?;
     let up_to_date = format!("The release that came with this program has nothing newer. {INSTALL}");
     Ok(Release { tree, commit: None, up_to_date })
 }
@@ -134,7 +135,7 @@ fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
 }
 
 /// Finds the release that the copy is based on, from git's history or else from its files.
-fn base(git: Option<&Git>, release: &Release, read: plan::Read<'_>) -> Result<Base, String> {
+fn base(git: Option<&Git>, release: &Release, read: plan::Read<'_>) -> Result<Base> {
     if let (Some(git), Some(commit)) = (git, &release.commit)
         && let Some(base) = git.merge_base(&git.head()?, commit)
     {
@@ -145,7 +146,7 @@ fn base(git: Option<&Git>, release: &Release, read: plan::Read<'_>) -> Result<Ba
 }
 
 /// Applies the update to the learner's last commit. Files that the learner added are kept.
-fn committed(head: &Tree, release: &Tree, base: &Base) -> Result<Tree, String> {
+fn committed(head: &Tree, release: &Tree, base: &Base) -> Result<Tree> {
     let read = |path: &Path| head.0.get(path).map(|file| file.bytes.clone());
     let plan = plan::plan(release, base, false, &read)?;
     let mut files = head.clone();
@@ -179,7 +180,7 @@ fn renumber(progress: &mut Progress, plan: &Plan) {
         let now = plan.renamed.get(&id).cloned().unwrap_or(Some(id));
         if let Some(now) = now {
             if plan.again.contains(&now) {
-                entry.state = "not-started".to_string();
+                entry.state = LastScore::Was(State::NotStarted);
             }
             progress.exercises.insert(now, entry);
         }

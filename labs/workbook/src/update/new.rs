@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, ensure};
 use terminal::say;
 
 use super::carried;
@@ -11,10 +12,12 @@ use crate::handout::{self, Handout};
 use crate::repo::Repo;
 
 /// Writes the workbook into an empty or new folder.
-pub(crate) fn new(folder: &Path) -> Result<(), String> {
-    if folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(format!("{} is not empty; the workbook needs a folder of its own", folder.display()));
-    }
+pub(crate) fn new(folder: &Path) -> Result<()> {
+    ensure!(
+        !folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
+        "{} is not empty; the workbook needs a folder of its own",
+        folder.display()
+    );
     let tree = match carried::tree()? {
         Some(tree) => tree,
         None => carried::around(&Repo::find()?)?,
@@ -31,11 +34,11 @@ pub(crate) fn new(folder: &Path) -> Result<(), String> {
 }
 
 /// Turns a release into a handout. A release from the teacher's handout is already sealed.
-pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree, String> {
+pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree> {
     if release.0.contains_key(Path::new(handout::FILE)) {
         return Ok(release.clone());
     }
-    let room = tempfile::tempdir().map_err(|error| format!("no temporary folder: {error}"))?;
+    let room = tempfile::tempdir().context("no temporary folder")?;
     let (full, shut) = (room.path().join("full"), room.path().join("handout"));
     release.write(&full)?;
     let files: Vec<PathBuf> = release.0.keys().cloned().collect();

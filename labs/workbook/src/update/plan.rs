@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result};
+
 use super::answers;
 use super::merge::merge;
 use super::releases::{Base, Releases, is_learners, sum};
@@ -73,7 +75,7 @@ struct Source {
 }
 
 /// Plans the update of a copy from `base` to `release`.
-pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan, String> {
+pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
     let since = Releases::of(release)?.since(&Releases::of(&base.texts)?);
     let mut plan = Plan::default();
     let mut answers: BTreeMap<String, Answer> = BTreeMap::new();
@@ -120,8 +122,14 @@ pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>
 
 /// Whether the learner has changed a file. In a handout, sealed files always differ from the release.
 fn is_changed(path: &Path, mine: &[u8], base: &Base, is_handout: bool) -> bool {
-    let sealed = is_handout && (path.starts_with("solutions") || path == Path::new("Cargo.lock"));
-    !sealed && base.sums.get(path).is_none_or(|released| *released != sum(mine))
+    base.sums.get(path).is_none_or(|released| *released != sum(mine))
+        && !(is_handout && is_sealed(path, base))
+}
+
+/// Whether a handout rewrites this file: the lock file, or part of a chapter's solution.
+fn is_sealed(path: &Path, base: &Base) -> bool {
+    let exercises = path.iter().take(2).collect::<PathBuf>().join("exercises");
+    path == Path::new("Cargo.lock") || base.sums.keys().any(|file| file.starts_with(&exercises))
 }
 
 /// Splits one file of a lab, and stores each answer under its new name.
@@ -132,7 +140,7 @@ fn take(
     since: &Releases,
     answers: &mut BTreeMap<String, Answer>,
     plan: &mut Plan,
-) -> Result<Source, String> {
+) -> Result<Source> {
     let parts = answers::take_apart(path, text, starter)?;
     let unwritten = answers::take_apart(path, starter, starter)?;
     let mut names: BTreeMap<String, String> = BTreeMap::new();
@@ -185,7 +193,7 @@ fn lab_file(
     source: Option<&Source>,
     answers: &BTreeMap<String, Answer>,
     plan: &mut Plan,
-) -> Result<String, String> {
+) -> Result<String> {
     let regions = region::parse(path, release)?;
     let given = answers::take_apart(path, release, release)?;
     let body = |region: &Region| {
@@ -208,8 +216,7 @@ fn lab_file(
             repo::slashes(path)
         ));
     }
-    answers::unfold(&given.folded, &regions, body)
-        .map_err(|name| format!("{}: the region {name} is not in order", path.display()))
+    answers::unfold(&given.folded, &regions, body).with_context(|| path.display().to_string())
 }
 
 impl Answer {

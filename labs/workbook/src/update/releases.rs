@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result};
 use serde::Deserialize;
 use sha1::{Digest, Sha1};
 
@@ -51,10 +52,8 @@ pub(crate) struct Change {
 
 impl Releases {
     /// Reads a tree's list of releases. The oldest trees have none.
-    pub(crate) fn of(tree: &Tree) -> Result<Releases, String> {
-        tree.text(LIST).map_or(Ok(Releases::default()), |text| {
-            toml::from_str(&text).map_err(|error| format!("{LIST}: {error}"))
-        })
+    pub(crate) fn of(tree: &Tree) -> Result<Releases> {
+        tree.text(LIST).map_or(Ok(Releases::default()), |text| toml::from_str(&text).context(LIST))
     }
 
     /// The entries that `older` lacks: the changes for a copy that came with that list.
@@ -149,7 +148,7 @@ impl Base {
         newer: &Tree,
         releases: &Releases,
         read: impl Fn(&Path) -> Option<Vec<u8>>,
-    ) -> Result<Base, String> {
+    ) -> Result<Base> {
         let mut best: Option<(usize, Base)> = None;
         for release in releases.all.iter().rev() {
             let base = Base::released(newer, &release.commit)?;
@@ -163,13 +162,13 @@ impl Base {
         }
         best.filter(|(count, _)| *count > 0)
             .map(|(_, base)| base)
-            .ok_or_else(|| "this folder has nothing in common with any release of the workbook".to_string())
+            .context("this folder has nothing in common with any release of the workbook")
     }
 
     /// Loads the record of a release.
-    pub(crate) fn released(newer: &Tree, commit: &str) -> Result<Base, String> {
+    pub(crate) fn released(newer: &Tree, commit: &str) -> Result<Base> {
         let path = Path::new(FOLDER).join(commit).join("starters.tar.gz");
-        let file = newer.0.get(&path).ok_or_else(|| format!("{} is missing", path.display()))?;
+        let file = newer.0.get(&path).with_context(|| format!("{} is missing", path.display()))?;
         Ok(Base::of_record(format!("the release {commit}"), Tree::unpacked(&file.bytes)?))
     }
 }

@@ -35,6 +35,7 @@ impl World {
             (".gitignore", "/target\n/progress.toml\n"),
             ("solutions/wire/Cargo.toml", "[package]\ndescription = \"Chapter 0, the wire: answers\"\n"),
             ("solutions/wire/src/lib.rs", STARTER),
+            ("solutions/wire/exercises/0.1.toml", ""),
             ("tests/old.rs", ""),
             ("labs/AGENTS.md", "Coach."),
             (LAB, STARTER),
@@ -75,7 +76,7 @@ impl World {
         repo::write(&self.path("mine").join(LAB), &solved).expect("a file");
     }
 
-    fn update(&self) -> Result<(), String> {
+    fn update(&self) -> Result<()> {
         update(&Repo::open(&self.path("mine"))?, false)
     }
 
@@ -150,7 +151,7 @@ fn without_a_network_nothing_is_touched() {
     let world = World::new();
     world.answer();
     fs::rename(world.path("remote"), world.path("gone")).expect("it moves");
-    let complaint = world.update().expect_err("there is no remote");
+    let complaint = world.update().expect_err("there is no remote").to_string();
     assert!(complaint.starts_with("the newest release cannot be fetched from origin ("), "{complaint}");
     assert!(complaint.ends_with("Nothing was changed"), "{complaint}");
     assert_eq!(world.git("mine", &["status", "--short"]), format!("M {LAB}"));
@@ -197,21 +198,21 @@ fn of_two_updates_at_once_one_waits_for_nothing() {
     let world = World::new();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let _lock = copies::lock(&repo).expect("the first");
-    assert_eq!(world.update(), Err("another update of this folder is under way".into()));
+    assert_eq!(world.update().unwrap_err().to_string(), "another update of this folder is under way");
 }
 
 #[test]
 fn a_merge_under_way_comes_first() {
     let world = World::new();
     fs::write(world.path("mine/.git/MERGE_HEAD"), "").expect("a file");
-    assert!(world.update().is_err_and(|complaint| complaint.contains("git merge --abort")));
+    assert!(world.update().is_err_and(|error| error.to_string().contains("git merge --abort")));
 }
 
 #[test]
 fn a_folder_that_cannot_be_written_is_named() {
     let world = World::new();
     fs::write(world.path("mine/progress-backup"), "no folder").expect("a file");
-    assert!(world.update().is_err_and(|complaint| complaint.ends_with("Nothing was changed")));
+    assert!(world.update().is_err_and(|error| error.to_string().ends_with("Nothing was changed")));
 }
 
 #[test]
@@ -221,7 +222,7 @@ fn the_answers_of_a_quiz_stay_and_the_page_for_assistants_moves() {
     let before =
         Progress::edit(&repo, |progress| progress.questions.entry("first".into()).or_default().streak = 1);
     world.update().expect("an update");
-    assert_eq!(Progress::load(&repo), Ok(before.expect("it is saved")));
+    assert_eq!(Progress::load(&repo).unwrap(), before.expect("it is saved"));
     assert!(repo.path("AGENTS.md").exists() && !repo.path("labs/AGENTS.md").exists());
 }
 

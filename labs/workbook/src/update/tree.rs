@@ -7,6 +7,7 @@ use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result};
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
@@ -23,25 +24,25 @@ pub(crate) struct File {
 pub(crate) struct Tree(pub(crate) BTreeMap<PathBuf, File>);
 
 /// Names that are never part of a release: git's data, build output, and a learner's progress.
-const NOT_OURS: [&str; 5] = [".git", "target", "progress.toml", "progress-backup", ".cargo-ok"];
+const NOT_OURS: [&str; 6] =
+    [".git", "target", "node_modules", "progress.toml", "progress-backup", ".cargo-ok"];
 
 impl Tree {
     /// The files below a folder.
-    pub(crate) fn of_folder(root: &Path) -> Result<Tree, String> {
+    pub(crate) fn of_folder(root: &Path) -> Result<Tree> {
         let mut tree = Tree::default();
         let mut left = vec![PathBuf::new()];
         while let Some(next) = left.pop() {
-            let complain =
-                |error: std::io::Error| format!("cannot read {}: {error}", root.join(&next).display());
-            for entry in fs::read_dir(root.join(&next)).map_err(complain)? {
-                let entry = entry.map_err(complain)?;
+            let context = || format!("cannot read {}", root.join(&next).display());
+            for entry in fs::read_dir(root.join(&next)).with_context(context)? {
+                let entry = entry.with_context(context)?;
                 let inside = next.join(entry.file_name());
                 let is_ours = NOT_OURS.iter().all(|name| entry.file_name() != *name)
                     && inside != Path::new("book/book");
                 if is_ours && entry.path().is_dir() {
                     left.push(inside);
                 } else if is_ours {
-                    let bytes = fs::read(entry.path()).map_err(complain)?;
+                    let bytes = fs::read(entry.path()).with_context(context)?;
                     tree.0.insert(inside, File { bytes, runs: can_run(&entry.path()) });
                 }
             }
@@ -50,48 +51,48 @@ impl Tree {
     }
 
     /// The files of a tar archive.
-    pub(crate) fn of_tar(archive: impl Read) -> Result<Tree, String> {
-        let complain = |error: std::io::Error| format!("an archive of a release cannot be read: {error}");
+    pub(crate) fn of_tar(archive: impl Read) -> Result<Tree> {
+        let context = || "an archive of a release cannot be read";
         let mut tree = Tree::default();
-        for entry in tar::Archive::new(archive).entries().map_err(complain)? {
-            let mut entry = entry.map_err(complain)?;
+        for entry in tar::Archive::new(archive).entries().with_context(context)? {
+            let mut entry = entry.with_context(context)?;
             if !entry.header().entry_type().is_file() {
                 continue;
             }
-            let path = entry.path().map_err(complain)?.into_owned();
+            let path = entry.path().with_context(context)?.into_owned();
             let runs = entry.header().mode().is_ok_and(|mode| mode & 0o100 != 0);
             let mut bytes = Vec::new();
-            entry.read_to_end(&mut bytes).map_err(complain)?;
+            entry.read_to_end(&mut bytes).with_context(context)?;
             tree.0.insert(path, File { bytes, runs });
         }
         Ok(tree)
     }
 
     /// The files of a compressed archive.
-    pub(crate) fn unpacked(archive: &[u8]) -> Result<Tree, String> {
+    pub(crate) fn unpacked(archive: &[u8]) -> Result<Tree> {
         Tree::of_tar(GzDecoder::new(archive))
     }
 
     /// Packs the files into a compressed archive. The result is reproducible.
-    pub(crate) fn packed(&self) -> Result<Vec<u8>, String> {
-        let complain = |error: std::io::Error| format!("cannot pack a release: {error}");
+    pub(crate) fn packed(&self) -> Result<Vec<u8>> {
+        let context = || "cannot pack a release";
         let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::best()));
         for (path, file) in &self.0 {
             let mut header = tar::Header::new_gnu();
             header.set_size(file.bytes.len() as u64);
             header.set_mode(if file.runs { 0o755 } else { 0o644 });
-            archive.append_data(&mut header, path, &file.bytes[..]).map_err(complain)?;
+            archive.append_data(&mut header, path, &file.bytes[..]).with_context(context)?;
         }
-        archive.into_inner().and_then(GzEncoder::finish).map_err(complain)
+        archive.into_inner().and_then(GzEncoder::finish).with_context(context)
     }
 
     /// Writes all files below a folder.
-    pub(crate) fn write(&self, root: &Path) -> Result<(), String> {
+    pub(crate) fn write(&self, root: &Path) -> Result<()> {
         self.0.iter().try_for_each(|(path, file)| file.write(&root.join(path)))
     }
 
     /// Writes only the files that differ, so that cargo does not rebuild the others.
-    pub(crate) fn write_changes(&self, root: &Path) -> Result<(), String> {
+    pub(crate) fn write_changes(&self, root: &Path) -> Result<()> {
         let differs = |path: &Path, file: &File| fs::read(root.join(path)).ok().as_ref() != Some(&file.bytes);
         let mut changed = self.0.iter().filter(|(path, file)| differs(path, file));
         changed.try_for_each(|(path, file)| file.write(&root.join(path)))
@@ -99,13 +100,13 @@ impl Tree {
 }
 
 impl File {
-    pub(crate) fn write(&self, path: &Path) -> Result<(), String> {
-        let complain = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
+    pub(crate) fn write(&self, path: &Path) -> Result<()> {
+        let context = || format!("cannot write {}", path.display());
         if let Some(parent) = path.parent() {
-            fs::create_dir_all(parent).map_err(complain)?;
+            fs::create_dir_all(parent).with_context(context)?;
         }
-        fs::write(path, &self.bytes).map_err(complain)?;
-        if self.runs { make_runnable(path).map_err(complain) } else { Ok(()) }
+        fs::write(path, &self.bytes).with_context(context)?;
+        if self.runs { make_runnable(path).with_context(context) } else { Ok(()) }
     }
 }
 

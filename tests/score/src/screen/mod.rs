@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use colored::Colorize;
 use formats::catalog::{Catalog, Exercise, Promise};
-use formats::report::Cost;
+use formats::report::{Cost, Star};
 
 use crate::compare::{Gutter, Timeline};
 use crate::printed::Case;
@@ -263,8 +263,8 @@ impl Screen<'_> {
                 let marks = all.map(|(_, has_it)| if has_it { '★' } else { '☆' });
                 // Only a safe and live design is judged on being lean.
                 let judged = if stars.safe && stars.live { &all[..] } else { &all[..2] };
-                let word = |(word, has_it): &(&str, bool)| {
-                    if *has_it { (*word).into() } else { format!("not {word}") }
+                let word = |(star, has_it): &(Star, bool)| {
+                    if *has_it { star.to_string() } else { format!("not {star}") }
                 };
                 let words: Vec<String> = judged.iter().map(word).collect();
                 (marks, words.join(", "), &stars.costs[..])

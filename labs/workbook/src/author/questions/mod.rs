@@ -6,6 +6,7 @@ mod proof;
 
 use std::collections::BTreeSet;
 
+use anyhow::Result;
 use lessons::questions::Question;
 use lessons::section::Section;
 
@@ -18,7 +19,7 @@ use crate::repo::{self, Repo};
 const PER_CORE_EXERCISE: usize = 3;
 
 /// Checks the questions of all chapters.
-pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<(), String> {
+pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<()> {
     let mut all: Vec<Question> = Vec::new();
     for lab in &repo.labs {
         let file = repo::slashes(&lab.solution.join("questions.toml"));
@@ -32,7 +33,7 @@ pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<(), Stri
         for question in questions {
             let mut found = chapter.unknown_names(&question);
             if found.is_empty() {
-                found.extend(proof::right_choice(repo, lab, &question).err());
+                found.extend(proof::right_choice(repo, lab, &question).err().map(|error| error.to_string()));
             }
             found.extend(unclear_choices(&question).map(String::from));
             if !section_exists(repo, &question.section) {

@@ -7,6 +7,7 @@
 
 use std::path::Path;
 
+use anyhow::{Context, Result, bail, ensure};
 use formats::run::FailedRun;
 use lessons::questions::{Choice, Question};
 
@@ -19,8 +20,8 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
-    pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Proof, String> {
-        lessons::questions::load(&repo.root, lab.id).map(|questions| Proof { questions })
+    pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Proof> {
+        Ok(Proof { questions: lessons::questions::load(&repo.root, lab.id)? })
     }
 
     /// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
@@ -35,7 +36,7 @@ impl Proof {
 }
 
 /// Compares the right choice with the reference's run.
-pub(super) fn right_choice(repo: &Repo, lab: &Lab, question: &Question) -> Result<(), String> {
+pub(super) fn right_choice(repo: &Repo, lab: &Lab, question: &Question) -> Result<()> {
     let snapshot = repo::read(&repo.path(lab.suite()).join(format!("snapshots/{}.snap", question.exercise)))?;
     Transcript::new(snapshot.lines(), "passed").gives(question, &question.choices[question.answer()])
 }
@@ -51,35 +52,33 @@ impl Transcript {
         Transcript(format!("\n{}\nverdict ⇒ {}\n", lines.join("\n"), plain(verdict)))
     }
 
-    fn of_mistake(path: &Path) -> Result<Transcript, String> {
-        let run = FailedRun::read(path).ok_or("the mistake left no run")?;
-        if run.seed.is_some() {
-            return Err("the mistake passes the fixed scenario; add the case to it".into());
-        }
+    fn of_mistake(path: &Path) -> Result<Transcript> {
+        let run = FailedRun::read(path).context("the mistake left no run")?;
+        ensure!(!run.seed.is_some(), "the mistake passes the fixed scenario; add the case to it");
         let verdict = format!("failed: {}", run.details.join(" "));
         Ok(Transcript::new(run.yours.iter().map(String::as_str), &verdict))
     }
 
     /// Checks that the question's case is followed by the result of this choice, and of no other.
-    fn gives(&self, question: &Question, choice: &Choice) -> Result<(), String> {
+    fn gives(&self, question: &Question, choice: &Choice) -> Result<()> {
         let mut rest = self.0.as_str();
         for piece in &question.case {
             let found = rest.split_once(&format!("\n{piece}"));
-            (_, rest) = found.ok_or_else(|| format!("the run does not come to its case: {piece}"))?;
+            (_, rest) = found.with_context(|| format!("the run does not come to its case: {piece}"))?;
         }
         let rest = rest.trim_start();
         let follows = |choice: &Choice| rest.starts_with(&format!("{}\n", choice.result));
         if !follows(choice) {
             let now: Vec<&str> = rest.lines().take(choice.result.lines().count().max(1)).collect();
-            return Err(format!(
+            bail!(
                 "the result behind \"{}\" has changed; correct the question\n      was {}\n      is  {}",
                 choice.text,
                 choice.result,
                 now.join("\n")
-            ));
+            );
         }
         if question.choices.iter().filter(|other| follows(other)).count() > 1 {
-            return Err(format!("\"{}\" has the same result as another choice", choice.text));
+            bail!("\"{}\" has the same result as another choice", choice.text);
         }
         Ok(())
     }

@@ -16,7 +16,7 @@ use super::record::{Outcome, Phase, Record, Write};
 use super::script::{Incident, Stage};
 use super::{is_interrupted, report};
 use crate::nodes::credit::{self, Credit};
-use crate::nodes::picture::Facts;
+use crate::nodes::picture::{Aspect, Facts};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{cluster, log_path, log_tail, nodes_folder, now, partition, talk, wait_until, watch};
@@ -40,7 +40,8 @@ const MOVED_SLOTS: usize = 16384 / LISTS;
 const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
 
 /// The facts whose changes `drill all` prints.
-const BRIEF_ASPECTS: [&str; 5] = ["it", "role", "health", "state", "synchronisations"];
+const BRIEF_ASPECTS: [Aspect; 5] =
+    [Aspect::Process, Aspect::Role, Aspect::Health, Aspect::State, Aspect::Synchronisations];
 
 /// Starts the nodes of a stage, and runs its incidents until the nodes fail to recover from one. The nodes
 /// are left running. If `is_brief`, only the main changes are printed.
@@ -108,14 +109,14 @@ impl Driver<'_> {
 
     fn start(&mut self) -> Result<(), Problem> {
         cluster::forget_logs(self.repo, &self.nodes);
-        self.plan.save(self.repo).map_err(Problem::Operation)?;
+        self.plan.save(self.repo)?;
         for node in &self.nodes {
             cluster::forget_state(self.repo, node);
             self.start_node(node)?;
         }
-        cluster::bring_together(self.repo, self.programs, &self.nodes).map_err(Problem::Operation)?;
+        cluster::bring_together(self.repo, self.programs, &self.nodes)?;
         self.wait(|driver| health::check(&driver.nodes))?;
-        let program = self.programs.client().map_err(Problem::Operation)?;
+        let program = self.programs.client()?;
         self.client = Some(Client::start(program, &self.nodes, &self.log("client")).map_err(cannot_run)?);
         Ok(())
     }
@@ -124,8 +125,8 @@ impl Driver<'_> {
         if is_interrupted() {
             return Err(Problem::Interrupted);
         }
-        let program = self.programs.of(node).map_err(Problem::Operation)?;
-        cluster::start(self.repo, program, node).map_err(Problem::Operation)
+        let program = self.programs.of(node)?;
+        Ok(cluster::start(self.repo, program, node)?)
     }
 
     fn inflict(&mut self, incident: Incident) -> Result<(), Problem> {
@@ -137,7 +138,7 @@ impl Driver<'_> {
             }
             Incident::Restart(name) => {
                 self.begin_phase(format!("{name} restarts"));
-                self.crash(self.plan.find(name).map_err(Problem::Operation)?)?;
+                self.crash(self.plan.find(name)?)?;
                 self.print_changes();
                 self.victim.take().map_or(Ok(()), |node| self.start_node(&node))
             }
@@ -175,17 +176,15 @@ impl Driver<'_> {
     }
 
     fn crash(&mut self, node: Node) -> Result<(), Problem> {
-        cluster::crash(self.repo, &node).map_err(Problem::Operation)?;
+        cluster::crash(self.repo, &node)?;
         self.victim = Some(node);
         Ok(())
     }
 
     fn partition(&mut self, sides: Vec<Vec<u16>>) -> Result<(), Problem> {
         self.plan.partition = sides;
-        self.plan.save(self.repo).map_err(Problem::Operation)?;
-        self.wait(|driver| {
-            partition::apply(&driver.nodes, &driver.plan.partition).map_err(Problem::Operation)
-        })?;
+        self.plan.save(self.repo)?;
+        self.wait(|driver| Ok(partition::apply(&driver.nodes, &driver.plan.partition)?))?;
         Ok(())
     }
 
@@ -193,7 +192,7 @@ impl Driver<'_> {
         self.begin_phase(format!("{MOVED_SLOTS} slots move to {}", to.name));
         let log = self.log("reshard");
         let output = File::create(&log).map_err(cannot_run)?;
-        let mut command = Command::new(self.programs.client().map_err(Problem::Operation)?);
+        let mut command = Command::new(self.programs.client()?);
         command.args(["--cluster", "reshard", &format!("127.0.0.1:{}", from.port), "--cluster-yes"]);
         command.args(["--cluster-from", &self.ask(from, "CLUSTER MYID")?]);
         command.args(["--cluster-to", &self.ask(to, "CLUSTER MYID")?]);
@@ -307,7 +306,7 @@ impl Driver<'_> {
     fn facts(&self) -> Facts {
         let mut facts = cluster::picture(self.repo, &self.plan).facts;
         if self.is_brief {
-            facts.retain(|(_, aspect), _| BRIEF_ASPECTS.contains(&aspect.as_str()));
+            facts.retain(|(_, aspect), _| BRIEF_ASPECTS.contains(aspect));
         }
         facts
     }

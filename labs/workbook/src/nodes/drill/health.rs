@@ -31,6 +31,12 @@ pub(super) enum Problem {
     Interrupted,
 }
 
+impl From<anyhow::Error> for Problem {
+    fn from(error: anyhow::Error) -> Problem {
+        Problem::Operation(format!("{error:#}"))
+    }
+}
+
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -83,8 +89,11 @@ pub(super) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
         let is_link_up = talk::field(&info, "master_link_status") == Some("up");
         Ok(Member { node: node.clone(), follows, is_link_up })
     };
-    let members =
-        nodes.iter().filter(|node| node.watches.is_none()).map(member).collect::<Result<Vec<_>, _>>()?;
+    let members = nodes
+        .iter()
+        .filter(|node| node.watches.is_none())
+        .map(member)
+        .collect::<Result<Vec<_>, Problem>>()?;
     if nodes[0].in_cluster {
         check_roles(&members, 3)?;
         check_cluster(nodes)?;

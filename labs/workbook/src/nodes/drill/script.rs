@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use anyhow::{Result, bail};
 use terminal::say;
 
 use crate::nodes::programs::find_redis;
@@ -44,7 +45,7 @@ const REJOIN: (Incident, &str) =
     (Incident::Repair, "The old master starts again. It has to become a replica of the new one.");
 
 /// The drill of one lab.
-pub(super) fn of_lab(lab: u32, port: u16) -> Result<Stage, String> {
+pub(super) fn of_lab(lab: u32, port: u16) -> Result<Stage> {
     let incidents = match lab {
         0 => vec![(
             Incident::Restart("replica"),
@@ -65,8 +66,8 @@ pub(super) fn of_lab(lab: u32, port: u16) -> Result<Stage, String> {
         4 | 5 => vec![SENTINEL_FAILOVER],
         6 | 7 | 9 => vec![CLUSTER_FAILOVER],
         8 => vec![RESHARD, CLUSTER_FAILOVER],
-        10 => return Err("lab 10 has no code that a node runs. Try: cargo workbook drill all".to_string()),
-        _ => return Err(format!("there is no lab {lab}. Labs 0 to 9 have a drill")),
+        10 => bail!("lab 10 has no code that a node runs. Try: cargo workbook drill all"),
+        _ => bail!("there is no lab {lab}. Labs 0 to 9 have a drill"),
     };
     let plan = Plan { shape: Shape::of_chapter(lab), mine: vec![lab], port, ..Plan::default() };
     Ok(Stage { plan, redis: None, incidents })

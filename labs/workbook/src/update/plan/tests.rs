@@ -167,6 +167,15 @@ fn a_file_that_does_not_compile_keeps_its_answers() {
 }
 
 #[test]
+fn a_handout_backs_up_changes_to_the_simulator_but_not_sealed_answers() {
+    let paths =
+        ["solutions/wire/exercises/0.1.toml", "solutions/wire/src/lib.rs", "solutions/sim/src/lib.rs"];
+    let base = Base::of_tree("old".into(), &tree(&paths.map(|path| (path, "old"))));
+    let plan = plan(&tree(&paths.map(|path| (path, "new"))), &base, true, &|_| Some(b"changed".to_vec()));
+    assert_eq!(plan.unwrap().keep, [PathBuf::from(paths[2])].into());
+}
+
+#[test]
 fn other_encodings_and_line_ends_are_no_changes() {
     let plan = planned(&OLD.replace('\n', "\r\n"));
     assert_eq!((plan.answers, plan.keep.len()), (0, 0));

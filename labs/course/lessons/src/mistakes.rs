@@ -2,35 +2,33 @@
 
 use std::path::Path;
 
+use regions::copy::{Choice, Source};
+use regions::{files, seals};
 use serde::{Deserialize, Serialize};
 
-use crate::copy::{Choice, Source};
-use crate::{files, seals};
+use crate::{Error, Result, read_toml};
 
-/// A plausible wrong answer, with code that makes it.
+/// A plausible wrong answer.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mistake {
-    /// `trusts-negative-length`.
+    /// The mistake's name, such as `trusts-negative-length`.
     pub name: String,
     /// What the answer does wrong: "accepts $-1 as a length and waits for ever".
     pub why: String,
     /// The label of the region, if the exercise has several.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
-    /// Rust code that replaces the region; to write nothing is a mistake, too. A handout has it sealed, or
-    /// not at all.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The Rust code that replaces the region. It may be empty. In a handout it is sealed or missing.
     pub body: Option<String>,
 }
 
-/// The wrong answers of the solution in this folder that have code, as choices for its `sources`.
-pub fn choices(solution: &Path, sources: &[Source]) -> Result<Vec<Choice>, String> {
+/// The mistakes of the solution in this folder that have code, as choices for its `sources`.
+pub fn choices(solution: &Path, sources: &[Source]) -> Result<Vec<Choice>> {
     declared_in(&solution.join("exercises"), sources)
 }
 
-/// The same for the declarations in any folder.
-pub fn declared_in(folder: &Path, sources: &[Source]) -> Result<Vec<Choice>, String> {
+/// Like [`choices`], for any folder of TOML files with an `id` and `mistakes`.
+pub fn declared_in(folder: &Path, sources: &[Source]) -> Result<Vec<Choice>> {
     #[derive(Deserialize)]
     struct Exercise {
         id: String,
@@ -38,25 +36,20 @@ pub fn declared_in(folder: &Path, sources: &[Source]) -> Result<Vec<Choice>, Str
         mistakes: Vec<Mistake>,
     }
     let mut choices = Vec::new();
-    for path in files::sorted_entries(folder)? {
-        if path.extension().is_none_or(|extension| extension != "toml") {
-            continue;
-        }
-        let Exercise { id, mistakes } =
-            toml::from_str(&files::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))?;
+    for path in files::with_extension(folder, "toml")? {
+        let Exercise { id, mistakes } = read_toml(&path)?;
         for mistake in mistakes {
             let Some(body) = mistake.body else { continue };
             let name = format!("{id}/{}", mistake.name);
-            let region = region_of(sources, &id, mistake.region.as_deref()).ok_or_else(|| {
-                format!("{name}: no region takes it; give `region` if the exercise has several")
-            })?;
+            let region = region_of(sources, &id, mistake.region.as_deref());
+            let region = region.ok_or_else(|| Error::NoRegion(name.clone()))?;
             choices.push(Choice { name, region, body: seals::unsealed(&body)? });
         }
     }
     Ok(choices)
 }
 
-/// The name of the exercise's region with this label. Without a label, it must have only one.
+/// The name of the exercise's region with this label. Without a label, the exercise must have only one.
 fn region_of(sources: &[Source], id: &str, label: Option<&str>) -> Option<String> {
     let all = sources.iter().flat_map(|source| &source.regions);
     let mut found =
@@ -66,8 +59,9 @@ fn region_of(sources: &[Source], id: &str, label: Option<&str>) -> Option<String
 
 #[cfg(test)]
 mod tests {
+    use regions::region;
+
     use super::*;
-    use crate::region;
 
     #[test]
     fn a_mistake_belongs_to_one_region() {

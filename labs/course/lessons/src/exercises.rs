@@ -1,0 +1,88 @@
+//! The exercises of a chapter: `solutions/*/exercises/N.M.toml`.
+//!
+//! A design task is declared like an exercise, but has a `world` and no points. Its starter is `N.M.rs`.
+//! Released versions of `workbook` read these files during an update, and reject unknown keys.
+
+use std::path::Path;
+
+use regions::{files, region};
+use serde::{Deserialize, Serialize};
+
+use crate::mistakes::Mistake;
+use crate::{Error, Result, read_toml};
+
+/// An exercise or a design task.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Exercise {
+    /// The exercise's ID, such as `0.3`.
+    pub id: String,
+    /// The title in the `todo!` line and in score reports.
+    pub title: String,
+    /// The points for passing the exercise.
+    #[serde(default)]
+    pub points: u64,
+    /// Whether this is a core exercise rather than an extra.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub core: bool,
+    /// The file with the marked region, relative to the crate: `src/limits.rs`.
+    pub file: String,
+    /// The section of the book, such as `ch00-the-wire.html#lengths-are-claims`.
+    pub chapter: String,
+    /// The rule that the verdict shows when the run differs from the reference.
+    pub rule: String,
+    /// Three hints: a nudge, the rule, and a sketch.
+    pub hints: Vec<String>,
+    /// How a node's log credits the learner's code.
+    pub credit: Option<Credit>,
+    /// Known wrong answers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mistakes: Vec<Mistake>,
+    /// For a design task, the type in `storm::tasks` that judges it.
+    pub world: Option<String>,
+    /// For a design task, the body that the learner starts with.
+    #[serde(skip)]
+    pub starter: Option<String>,
+}
+
+/// The wording of a log line such as "+vote-for-leader …, voted by your code (5.1)".
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Credit {
+    /// The words before "by your code", such as "voted".
+    pub phrase: String,
+    /// The prefixes of the log lines that report this exercise's decisions. If empty, only its first call is logged.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub log: Vec<String>,
+}
+
+/// The exercises and the design task of the solution in this folder, in order.
+pub fn load(solution: &Path) -> Result<Vec<Exercise>> {
+    let mut exercises = Vec::new();
+    for path in files::with_extension(&solution.join("exercises"), "toml")? {
+        let mut exercise: Exercise = read_toml(&path)?;
+        if !path.ends_with(format!("{}.toml", exercise.id)) {
+            return Err(Error::FileName(path, exercise.id));
+        }
+        if exercise.world.is_some() {
+            exercise.starter = Some(starter(&path.with_extension("rs"))?);
+        }
+        exercises.push(exercise);
+    }
+    exercises.sort_by_key(|exercise| number(&exercise.id));
+    Ok(exercises)
+}
+
+/// The body of the marked region in a design task's starter file.
+fn starter(path: &Path) -> Result<String> {
+    let text = files::read(path)?;
+    let region =
+        region::parse(path, &text)?.into_iter().next().ok_or_else(|| Error::NoStarter(path.into()))?;
+    Ok(region.body(&text).join("\n"))
+}
+
+/// The lab and exercise numbers of an ID. As a sort key, this puts `1.10` after `1.9`.
+pub fn number(id: &str) -> (u32, u32) {
+    let (lab, exercise) = id.split_once('.').unwrap_or((id, "0"));
+    (lab.parse().unwrap_or(u32::MAX), exercise.parse().unwrap_or(u32::MAX))
+}

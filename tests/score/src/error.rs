@@ -1,0 +1,60 @@
+//! Failures of the harness itself, as opposed to wrong answers.
+
+use std::path::PathBuf;
+use std::{fmt, io};
+
+/// Why the harness cannot score a lab or an exercise.
+#[derive(Debug)]
+pub(crate) enum Error {
+    /// The value of `--seed` is missing, or is this text instead of a number.
+    Seed(Option<String>),
+    /// This lab has no exercise with this ID.
+    NoExercise(u32, String),
+    /// The catalog of this lab is invalid.
+    Catalog(u32, serde_json::Error),
+    /// The suite of this lab is not in or above the current directory.
+    NoRepository(u32),
+    /// This snapshot is missing, or differs from the reference's run.
+    Snapshot(PathBuf),
+    Write(PathBuf, io::Error),
+    /// The child process for this exercise cannot be started.
+    Spawn(String, io::Error),
+    /// The child process for this exercise timed out before its first run.
+    Overloaded(String),
+    /// The child process for this exercise exited before its first run, with this output.
+    EarlyExit(String, Vec<String>),
+    /// The child process reported an error, of which only the message crosses the process boundary.
+    Child(String),
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Seed(None) => write!(f, "--seed needs a number: --seed 7"),
+            Error::Seed(Some(text)) => write!(f, "--seed needs a number, not \"{text}\""),
+            Error::NoExercise(lab, id) => {
+                write!(f, "lab {lab} has no exercise {id}. `-- --list` names them all")
+            }
+            Error::Catalog(lab, error) => write!(f, "tests/lab-{lab}/catalog.json: {error}"),
+            Error::NoRepository(lab) => {
+                write!(f, "cannot find tests/lab-{lab} from here: run `cargo test` in the repository instead")
+            }
+            Error::Snapshot(file) if file.exists() => {
+                write!(f, "the reference's own run differs from {}", file.display())
+            }
+            Error::Snapshot(file) => write!(f, "there is no snapshot {}", file.display()),
+            Error::Write(file, error) => write!(f, "cannot write {}: {error}", file.display()),
+            Error::Spawn(id, error) => write!(f, "cannot start a process for {id}: {error}"),
+            Error::Overloaded(id) => write!(
+                f,
+                "{id} could not even start, because this machine is too busy. Try again, or allow more time with SCORE_TIMEOUT_MS"
+            ),
+            Error::EarlyExit(id, lines) => {
+                write!(f, "the process for {id} ended before its first run. It printed: {}", lines.join("\n"))
+            }
+            Error::Child(message) => f.write_str(message),
+        }
+    }
+}
+
+impl std::error::Error for Error {}
