@@ -50,7 +50,7 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<()> {
     for (number, text) in exercise.hints.iter().take(shown).enumerate() {
         let name = names.get(number).unwrap_or(&"More");
         say!("  {}", name.dimmed());
-        for line in text.trim().lines().flat_map(laid_out) {
+        for line in text.trim().lines().flat_map(wrapped) {
             say!("      {line}");
         }
         println!();
@@ -64,7 +64,7 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<()> {
 }
 
 /// Wraps prose to the terminal's width. Indented lines, such as a sketch, are left unchanged.
-fn laid_out(line: &str) -> Vec<String> {
+fn wrapped(line: &str) -> Vec<String> {
     if line.starts_with(' ') { vec![line.to_string()] } else { terminal::paragraph(line, 6) }
 }
 
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reset_puts_the_region_back_and_loses_nothing() {
+    fn reset_restores_the_starter_and_backs_up_the_answer() {
         let (_folder, repo) = small_workbook();
         assert_eq!(repo.labs[0].title, "The wire");
         reset(&repo, name("0.1"), true).unwrap();
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reset_repairs_what_the_compiler_cannot_read() {
+    fn reset_repairs_a_file_that_is_not_utf8() {
         let (_folder, repo) = small_workbook();
         let file = repo.path("labs/lab-0-wire/src/lib.rs");
         reset(&repo, name("0"), true).unwrap();
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_exist_is_explained() {
+    fn unknown_labs_exercises_and_regions_give_clear_errors() {
         let (_folder, repo) = small_workbook();
         let error = |result: Result<()>| result.unwrap_err().to_string();
         assert_eq!(error(hint(&repo, name("7.1"), false)), "there is no lab 7. The labs so far: 0");
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_keeps_what_both_have() {
+    fn a_diff_includes_the_common_lines() {
         colored::control::set_override(false);
         assert_eq!(line_diff("a\nb\nc\n", "a\nx\nc\nd\n"), ["  a", "- b", "+ x", "  c", "+ d"]);
         assert_eq!(line_diff("a\n", "a\n"), ["  a"]);

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn without_markers_nothing_changes_and_the_copy_is_named() {
+    fn undo_without_markers_changes_nothing_and_names_the_backup() {
         let (_folder, repo) = small_workbook();
         checkpoint(&repo, NAME).unwrap();
         repo::write(&repo.path(FILE), "fn mine() {}\n").unwrap();

@@ -15,7 +15,8 @@ pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
 
 /// The path shown for compiler errors in reference bodies. The learner may have removed an import that they
 /// need.
-const STAND_INS: &str = "reference answers (they need the `use` lines and functions that the starter had)";
+const REFERENCE_PATH: &str =
+    "reference answers (they need the `use` lines and functions that the starter had)";
 
 /// The purpose of a set of copies. Cargo keeps a separate build for each.
 #[derive(Clone, Copy)]
@@ -55,7 +56,7 @@ impl Purpose {
 pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
     let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
     let copy = copies.join(env::var_os("CARGO_PKG_NAME").unwrap_or_default());
-    match Command::new(compiler).env_remove(COPIES).args(in_place(&copy, args)).status() {
+    match Command::new(compiler).env_remove(COPIES).args(with_copy(&copy, args)).status() {
         Ok(status) => ExitCode::from(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1)),
         Err(error) => {
             eprintln!("cannot run {compiler}: {error}");
@@ -64,7 +65,7 @@ pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
     }
 }
 
-fn in_place(copy: &Path, args: &[String]) -> Vec<String> {
+fn with_copy(copy: &Path, args: &[String]) -> Vec<String> {
     let mut args = args.to_vec();
     for (folder, file) in [("src", "lib.rs"), ("tests", "score.rs")] {
         let root = Path::new(folder).join(file);
@@ -72,7 +73,7 @@ fn in_place(copy: &Path, args: &[String]) -> Vec<String> {
         let Some(arg) = found.filter(|_| copy.join(&root).is_file()) else { continue };
         let own = Path::new(arg).parent().unwrap_or(Path::new("")).display().to_string();
         *arg = copy.join(root).display().to_string();
-        for (part, shown) in [(folder, &*own), ("reference", STAND_INS)] {
+        for (part, shown) in [(folder, &*own), ("reference", REFERENCE_PATH)] {
             args.push(format!("--remap-path-prefix={}={shown}", copy.join(part).display()));
         }
     }
@@ -84,13 +85,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_compiler_gets_the_copy_of_a_lab_and_nothing_else_changes() {
+    fn the_wrapper_replaces_a_lab_only_if_it_has_a_copy() {
         let copy = tempfile::tempdir().expect("a temporary folder");
         let call = ["--edition=2024", "labs/x/src/lib.rs"].map(str::to_owned);
-        assert_eq!(in_place(copy.path(), &call), call);
+        assert_eq!(with_copy(copy.path(), &call), call);
         let source = copy.path().join("src");
         crate::repo::write(&source.join("lib.rs"), "").expect("a file");
-        let args = in_place(copy.path(), &call);
+        let args = with_copy(copy.path(), &call);
         assert_eq!(args[1], source.join("lib.rs").display().to_string());
         assert_eq!(args[2], format!("--remap-path-prefix={}=labs/x/src", source.display()));
     }

@@ -12,7 +12,7 @@
 use std::hash::{BuildHasher, Hasher, RandomState};
 
 use anyhow::{Context, Result, bail};
-use regions::seals::sum;
+use regions::seals::checksum;
 pub(crate) use regions::seals::{sealed, unsealed};
 use serde::{Deserialize, Serialize};
 
@@ -46,8 +46,8 @@ impl Handout {
     }
 
     /// A handout in which this key lets learners give up. Without a key, nobody can.
-    pub(crate) fn with_key(word: Option<&str>) -> Handout {
-        Handout { key: word.map(sum) }
+    pub(crate) fn with_key(key_text: Option<&str>) -> Handout {
+        Handout { key: key_text.map(checksum) }
     }
 
     /// The text of `handout.toml`.
@@ -57,14 +57,14 @@ impl Handout {
     }
 
     /// Checks whether the answer to an exercise that does not pass may be shown.
-    pub(crate) fn may_give_up(&self, word: Option<&str>) -> Result<()> {
+    pub(crate) fn may_give_up(&self, key_text: Option<&str>) -> Result<()> {
         let first = "This is a handout: an answer opens when your own passes";
-        match (&self.key, word) {
+        match (&self.key, key_text) {
             (None, _) => bail!("{first}, and not before. A hint helps: cargo workbook hint N.M"),
             (Some(_), None) => {
                 bail!("{first}. To give up, add --key and the word that your teacher has")
             }
-            (Some(key), Some(word)) if *key == sum(word) => Ok(()),
+            (Some(key), Some(key_text)) if *key == checksum(key_text) => Ok(()),
             (Some(_), Some(_)) => bail!("that is not the key of this handout"),
         }
     }
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn giving_up_takes_the_key_and_some_handouts_have_none() {
+    fn giving_up_in_a_handout_requires_its_key() {
         let none = Handout::with_key(None);
         assert!(none.may_give_up(Some("x")).is_err_and(|error| error.to_string().contains("and not before")));
         let some = Handout::with_key(Some("open sesame"));

@@ -160,11 +160,11 @@ enum Task {
         labs: Vec<u32>,
     },
     /// Run a command until standard input closes
-    #[command(hide = true)]
-    Tend {
+    #[command(hide = true, name = "tend")]
+    Supervise {
         /// The command
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-        words: Vec<String>,
+        command: Vec<String>,
     },
     /// For authors: generate and check the labs
     #[command(subcommand)]
@@ -176,7 +176,7 @@ fn main() -> ExitCode {
         let args: Vec<String> = std::env::args().skip(1).collect();
         return copies::compile(copies.as_ref(), &args);
     }
-    quiet_when_nobody_reads();
+    exit_on_broken_pipe();
     terminal::init_colors();
     let cli = Cli::try_parse().unwrap_or_else(|error| exit_with_help(&error));
     let done = match cli.command {
@@ -205,14 +205,14 @@ fn exit_with_help(error: &clap::Error) -> ! {
 }
 
 /// Exits quietly when standard output is closed early, as in `cargo workbook diff 0 | head`.
-fn quiet_when_nobody_reads() {
-    let usual = std::panic::take_hook();
+fn exit_on_broken_pipe() {
+    let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
         let message = info.payload().downcast_ref::<String>();
         if message.is_some_and(|message| message.starts_with("failed printing to stdout")) {
             std::process::exit(0);
         }
-        usual(info);
+        default_hook(info);
     }));
 }
 
@@ -248,7 +248,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Riddle(options)) => nodes::riddle::run(repo, &options),
         Some(Task::Cluster(task)) => nodes::cluster::run(repo, &task).map(done),
         Some(Task::Prepare { labs }) => nodes::prepare::prepare(repo, &labs).map(done),
-        Some(Task::Tend { words }) => nodes::start::tend(&words),
+        Some(Task::Supervise { command }) => nodes::start::supervise(&command),
         Some(Task::Author(task)) => author::run(repo, &task),
     }
 }
@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_commands_and_folders_that_assistants_are_given_exist() {
+    fn the_commands_and_folders_in_agents_md_exist() {
         let repo = Repo::find().unwrap();
         let text = repo::read(&repo.path("AGENTS.md")).unwrap();
         let code = || text.split('`').skip(1).step_by(2);

@@ -39,14 +39,14 @@ pub(crate) fn lab(text: &str) -> Result<u32> {
 
 fn read(text: &str) -> Option<Name> {
     let text = text.to_ascii_lowercase();
-    let (word, rest) = text.split_at(text.find(|letter: char| letter.is_ascii_digit())?);
-    let word = word.trim_end_matches([' ', '-', '_', '#']);
-    if !["", "lab", "exercise", "chapter", "ch"].contains(&word) {
+    let (prefix, rest) = text.split_at(text.find(|ch: char| ch.is_ascii_digit())?);
+    let prefix = prefix.trim_end_matches([' ', '-', '_', '#']);
+    if !["", "lab", "exercise", "chapter", "ch"].contains(&prefix) {
         return None;
     }
     let (lab, rest) = number(rest)?;
     if let Some((exercise, end)) = rest.strip_prefix(['.', ',']).and_then(number) {
-        let is_end = end.chars().all(|letter| !letter.is_alphanumeric());
+        let is_end = end.chars().all(|ch| !ch.is_alphanumeric());
         return is_end.then_some(Name { lab, exercise: Some(exercise) });
     }
     // The rest of the lab's folder name may follow.
@@ -55,7 +55,7 @@ fn read(text: &str) -> Option<Name> {
 }
 
 fn number(text: &str) -> Option<(u32, &str)> {
-    let end = text.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(text.len());
+    let end = text.find(|ch: char| !ch.is_ascii_digit()).unwrap_or(text.len());
     Some((text[..end].parse().ok()?, &text[end..]))
 }
 
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labs_and_exercises_go_by_many_names() {
+    fn lab_and_exercise_names_parse_in_many_spellings() {
         for (text, expected) in [
             ("5", "5"),
             ("lab-5", "5"),

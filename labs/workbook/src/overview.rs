@@ -44,13 +44,13 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
         None => say!("  Every exercise so far passes.\n"),
     }
     say!("  Ways in");
-    for (way, command, what) in [
+    for (label, command, what) in [
         ("read", "cargo workbook start", "the book, and the nodes it talks about"),
         ("write", watch.as_str(), "a score at each save"),
         ("run", "cargo workbook cluster up", "the reference nodes, for redis-cli or ha-cli"),
         ("check", "cargo workbook quiz", "what you have understood, without code"),
     ] {
-        say!("        {way:<8} {command:<26} {what}");
+        say!("        {label:<8} {command:<26} {what}");
     }
     println!();
     Ok(())

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_quiz_goes_on_and_a_typo_is_no_answer() {
+    fn an_interrupted_quiz_resumes_and_typos_are_ignored() {
         let (_folder, repo) = small_workbook();
         play(&repo, "0", b"\n1\nc\nab\n\xff\nb\n", 0).unwrap();
         let screen = play(&repo, "0", b"", 1).unwrap();
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_mixes_the_labs_that_are_begun_and_starts_with_a_hard_question() {
+    fn a_round_mixes_started_labs_and_begins_with_a_hard_question() {
         let repo = Repo::find().unwrap();
         let hard = questions::load(&repo.root, 5).unwrap().pop().unwrap();
         let mut progress = Progress::default();

@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_report_has_written_and_understood_side_by_side() {
+    fn the_json_report_includes_quiz_results() {
         let (_folder, repo) = crate::fixture::small_workbook();
         let mut progress = Progress::default();
         progress.questions.entry("first".into()).or_default().streak = 1;

@@ -90,10 +90,10 @@ fn can_be_watched(run: &FailedRun) -> bool {
 fn watch(repo: &Repo, run: &Path, open: bool) -> Result<()> {
     // Let Ctrl-C stop only the book's server, so that this program can clean up.
     ctrlc::set_handler(|| {}).context("cannot listen for Ctrl-C")?;
-    let press = start::press(repo)?;
+    let book_server = start::book_server(repo)?;
     let context = || "cannot serve the run";
     let mut command = Command::new(env::current_exe().with_context(context)?);
-    command.arg("tend").arg(press).args(["serve", "--port", "0", "--run"]).arg(run);
+    command.arg("tend").arg(book_server).args(["serve", "--port", "0", "--run"]).arg(run);
     command.args(open.then_some("--open")).current_dir(&repo.root).stdin(Stdio::piped());
     let mut child = command.spawn().with_context(context)?;
     // The server exits when this pipe closes, even if this program is killed.
@@ -146,18 +146,18 @@ fn padded(text: &str, width: usize) -> String {
 /// Wraps a line to `width`, and indents the continuation lines.
 fn split_to_width(line: &str, width: usize) -> Vec<String> {
     const INDENT: usize = 4;
-    let mut letters: Vec<char> = line.chars().collect();
+    let mut chars: Vec<char> = line.chars().collect();
     let mut pieces = Vec::new();
-    while letters.len() > width {
+    while chars.len() > width {
         // Break between words, unless that would leave the line less than half full.
-        let space = letters[..=width].iter().rposition(|letter| *letter == ' ').filter(|at| *at > width / 2);
-        let rest = letters.split_off(space.unwrap_or(width));
-        pieces.push(letters.into_iter().collect());
-        letters = std::iter::repeat_n(' ', INDENT)
+        let space = chars[..=width].iter().rposition(|ch| *ch == ' ').filter(|at| *at > width / 2);
+        let rest = chars.split_off(space.unwrap_or(width));
+        pieces.push(chars.into_iter().collect());
+        chars = std::iter::repeat_n(' ', INDENT)
             .chain(rest.into_iter().skip(usize::from(space.is_some())))
             .collect();
     }
-    pieces.push(letters.into_iter().collect());
+    pieces.push(chars.into_iter().collect());
     pieces
 }
 
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_stand_side_by_side_and_are_marked_where_they_differ() {
+    fn differing_rows_are_marked_in_the_two_columns() {
         let (yours, reference) = (run(&["a", "x", "same", "more"]), run(&["a", "b", "same"]));
         assert_eq!(
             side_by_side(&yours, &reference, Some(1), 17, false),
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn long_runs_are_cut_and_long_lines_are_broken() {
+    fn long_runs_are_truncated_and_long_lines_are_wrapped() {
         let yours: Vec<String> = (0..50).map(|row| row.to_string()).collect();
         let shown = side_by_side(&yours, &yours[..20], Some(20), 40, false);
         assert_eq!(shown[1], "  … 8 rows before, the same in both (`--all` shows them)");

@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_an_editor_saves_is_the_same_text() {
+    fn all_encodings_decode_to_the_same_text() {
         let expected = "// für später\nfn a() {}\n";
         let utf16 = |to_bytes: fn(u16) -> [u8; 2]| {
             let marked = format!("\u{feff}{expected}");

@@ -143,8 +143,8 @@ fn first_error(output: &str, rows: usize) -> String {
 fn first_warning(output: &str) -> Option<String> {
     let output = terminal::plain(output);
     let mut lines = output.lines().skip_while(|line| !line.starts_with("warning"));
-    let (message, place) = (lines.next()?, lines.next()?.rsplit(['/', '\\']).next()?);
-    let line = format!("  {place}: {message}");
+    let (message, location) = (lines.next()?, lines.next()?.rsplit(['/', '\\']).next()?);
+    let line = format!("  {location}: {message}");
     let line: String = line.chars().take(terminal::columns().unwrap_or(usize::MAX)).collect();
     Some(line.yellow().to_string())
 }

@@ -39,10 +39,10 @@ fn set_first_exercise(copy: &TempDir, lab: u32, state: State) {
 }
 
 /// The exit code and the output of `cargo workbook`.
-fn workbook(copy: &TempDir, words: &[&str]) -> (Option<i32>, String) {
+fn workbook(copy: &TempDir, args: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
     let output =
-        command.args(words).current_dir(copy).env("CARGO", "sh").env("NO_COLOR", "1").output().unwrap();
+        command.args(args).current_dir(copy).env("CARGO", "sh").env("NO_COLOR", "1").output().unwrap();
     (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
 }
 
@@ -58,7 +58,7 @@ fn an_untouched_copy_passes_and_still_begins_with_lab_1() {
 }
 
 #[test]
-fn a_learner_stays_in_their_lab_and_only_a_wrong_answer_fails() {
+fn score_all_keeps_the_current_lab_and_fails_on_a_wrong_answer() {
     let copy = untouched_copy();
     assert_eq!(workbook(&copy, &["score", "2"]).0, Some(1), "a lab that is named must pass");
     set_first_exercise(&copy, 7, State::Failed);
@@ -83,7 +83,7 @@ fn a_finished_core_leads_to_the_next_chapter_but_is_not_full_points() {
 }
 
 #[test]
-fn a_design_that_is_scored_alone_decides() {
+fn a_design_scored_alone_decides_the_exit_code() {
     let copy = untouched_copy();
     for (state, code) in [(State::Failed, 1), (State::Passed, 0)] {
         let report =

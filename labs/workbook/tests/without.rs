@@ -50,8 +50,8 @@ impl Terminal {
 
     #[track_caller]
     fn expect(&self, line: &str, expected: &str) {
-        let said = self.run(line);
-        assert!(said.contains(expected), "{line}: no {expected:?} in\n{said}");
+        let output = self.run(line);
+        assert!(output.contains(expected), "{line}: no {expected:?} in\n{output}");
     }
 }
 
@@ -63,7 +63,7 @@ impl Drop for Terminal {
 
 #[test]
 #[ignore = "builds nodes"]
-fn quick_a_promise_stays_away_after_a_restart_and_only_where_it_was_taken() {
+fn quick_without_survives_a_restart_and_affects_only_the_chosen_node() {
     for (node, answer) in [("replica", "OK"), ("master", "READONLY")] {
         let terminal = Terminal::new();
         let port = terminal.port;
@@ -79,7 +79,7 @@ fn quick_a_promise_stays_away_after_a_restart_and_only_where_it_was_taken() {
 
 #[test]
 #[ignore = "builds nodes"]
-fn quick_a_guess_is_right_if_the_nodes_break_that_promise_and_no_file_tells() {
+fn quick_a_riddle_matches_its_nodes_and_no_file_reveals_the_answer() {
     let terminal = Terminal::new();
     terminal.expect("cargo workbook riddle 1 --guess a", "start a riddle first");
     let mut seen = [false; 2];
@@ -133,12 +133,12 @@ fn play(chapter: u32, experiment: &Experiment, missing: &str) {
         &format!("cargo workbook cluster up --without {missing} {shape} --port {}", terminal.port),
         "Try this",
     );
-    let said: Vec<String> =
+    let output: Vec<String> =
         experiment.commands(terminal.port).iter().map(|line| terminal.run(line)).collect();
-    let last = said.last().expect("a command");
+    let last = output.last().expect("a command");
     let shown = [&experiment.with, &experiment.without].map(|outcome| last.contains(&outcome.prints));
     let is_away = missing == experiment.promise;
-    assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {said:?}", experiment.promise);
+    assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {output:?}", experiment.promise);
 }
 
 /// `drill all` with four sets of answers. `HA_SCRATCH_TREE` names a copy of this repository, whose labs are
@@ -150,10 +150,10 @@ fn capstone_passes_with_right_answers_and_names_a_wrong_one() {
     let drill = |expected: &[&str]| {
         let terminal = Terminal::new();
         let drill = format!("cargo workbook drill all --port {}", terminal.port);
-        let said = terminal.run(&format!("cd \"$HA_SCRATCH_TREE\" && {drill}; echo exit $?"));
-        println!("{said}");
+        let output = terminal.run(&format!("cd \"$HA_SCRATCH_TREE\" && {drill}; echo exit $?"));
+        println!("{output}");
         for part in expected {
-            assert!(said.contains(part), "no {part:?} above");
+            assert!(output.contains(part), "no {part:?} above");
         }
         terminal.expect("cargo workbook cluster down", "No node");
     };

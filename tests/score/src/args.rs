@@ -60,11 +60,11 @@ fn parse_seed(text: &str) -> Result<u64, Error> {
 /// Removes and returns the exercise IDs if there are several, as in `5.1 5.2 5.4`.
 pub(crate) fn take_ids(arguments: &mut Vec<OsString>) -> Vec<String> {
     let is_filter = |at: &usize| arguments[*at].to_str().is_some_and(is_id) && arguments[at - 1] != "--skip";
-    let places: Vec<usize> = (1..arguments.len()).filter(is_filter).collect();
-    if places.len() < 2 {
+    let indexes: Vec<usize> = (1..arguments.len()).filter(is_filter).collect();
+    if indexes.len() < 2 {
         return Vec::new();
     }
-    places.into_iter().rev().map(|at| arguments.remove(at).to_string_lossy().into_owned()).collect()
+    indexes.into_iter().rev().map(|at| arguments.remove(at).to_string_lossy().into_owned()).collect()
 }
 
 /// The indexes of the exercises that the arguments select.

@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn peak_counts_what_was_freed_again() {
+    fn the_peak_includes_memory_that_was_freed() {
         let (length, peak) = peak_bytes(|| {
             drop(Vec::<u8>::with_capacity(3 << 20));
             Vec::<u8>::with_capacity(1 << 20).len()

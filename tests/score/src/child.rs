@@ -22,7 +22,7 @@ use crate::compare::Window;
 use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
-use crate::{Lab, bound, knobs, printed, snapshot, task};
+use crate::{Lab, bound, printed, settings, snapshot, task};
 
 /// Rust's default stack size for threads and tests, so that deep recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
@@ -74,7 +74,7 @@ enum Message {
 pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     let job = env::args().nth(1).and_then(|job| serde_json::from_str::<Job>(&job).ok());
     let Some((Ok(report), job)) = job.map(|job| (File::options().append(true).open(&job.report), job)) else {
-        eprintln!("{} is set without a job whose report can be written", knobs::CHILD);
+        eprintln!("{} is set without a job whose report can be written", settings::CHILD);
         return ExitCode::from(2);
     };
     if job.log_events
@@ -134,16 +134,16 @@ fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<Mutex<File>>) -> End {
         reason = "the watch over an answer that does not come back needs a real clock"
     )]
     let begun = Instant::now();
-    let (each, all) = (knobs::timeout(), knobs::timeout() * 6);
+    let (each, all) = (settings::timeout(), settings::timeout() * 6);
     // Only the workbook's code runs before the answer's first run, so allow more time on a busy machine.
-    let mut patience = all;
+    let mut timeout = all;
     let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: events() };
     loop {
-        match inbox.recv_timeout(patience) {
-            Ok(Message::RunStarts) if begun.elapsed() < all => patience = each,
+        match inbox.recv_timeout(timeout) {
+            Ok(Message::RunStarts) if begun.elapsed() < all => timeout = each,
             Ok(Message::RunStarts) => return timed_out(false, all),
             Ok(Message::Ended(end)) => return end,
-            Err(RecvTimeoutError::Timeout) => return timed_out(true, patience),
+            Err(RecvTimeoutError::Timeout) => return timed_out(true, timeout),
             Err(RecvTimeoutError::Disconnected) => {
                 return End::Error("the scoring thread ended without an outcome".into());
             }
@@ -155,7 +155,7 @@ fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<Mutex<File>>) -> End {
 fn score(lab: &Lab, id: &str, job: &Job, begin: impl Fn(Option<u64>)) -> Result<Outcome, Error> {
     let catalog = lab.parse_catalog()?;
     let window = if job.full { Window::FULL } else { Window::SHORT };
-    bound::cap_memory(knobs::memory());
+    bound::cap_memory(settings::memory());
     if let Some(task) = lab.task.as_ref().filter(|_| catalog.task.as_ref().is_some_and(|task| task.id == id))
     {
         let (stars, verdict) = task::judge(id, task, job, window, &mut |seed| begin(Some(seed)));

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_difference_counts() {
+    fn the_first_difference_is_the_divergence() {
         let divergence = first_divergence(&lines("a x c"), &lines("a b d")).unwrap();
         assert_eq!(divergence, Divergence { index: 1, yours: Some("x".into()), reference: Some("b".into()) });
     }
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_never_came_back_is_shown_where_it_stood() {
+    fn a_hung_run_is_shown_at_its_last_event() {
         let timeline = stuck_timeline(&table(&[("a", "1"), ("b", "2"), ("c", "3")]), 1, Window::SHORT);
         let shown: Vec<_> = timeline.iter().map(|(gutter, line)| (*gutter, line.as_str())).collect();
         assert_eq!(

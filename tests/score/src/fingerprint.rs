@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn long_ones_are_cut_but_stay_distinct() {
+    fn long_fingerprints_are_truncated_but_stay_distinct() {
         let long = |last: char| of_panic(&format!("{}{last}", "x".repeat(1000)));
         assert!(long('a').chars().count() < 300);
         assert_ne!(long('a'), long('b'));

@@ -32,7 +32,7 @@ pub(crate) struct Plan<'a> {
 
 impl Plan<'_> {
     /// Whether the reference may call exercise `id` in these scenarios. True if unknown.
-    fn may_come_to(&self, id: &str) -> bool {
+    fn may_call(&self, id: &str) -> bool {
         id == self.subject.id || self.needs.is_none_or(|needs| needs.iter().any(|needed| needed == id))
     }
 }
@@ -40,7 +40,7 @@ impl Plan<'_> {
 /// How a run ended. The trace is complete only after `Ended(Ok)`.
 enum End {
     Ended(Result<(), Broken>),
-    Panicked { message: String, place: String },
+    Panicked { message: String, location: String },
 }
 
 /// Judges one exercise. `starting` is called before each run of the answer.
@@ -129,10 +129,10 @@ fn compare_runs(
     let case = failing_case(yours, expected.filter(|_| agree), &end);
     let mut verdict = Verdict { seed, case, ..Verdict::default() };
     match end {
-        End::Panicked { message, place } => {
+        End::Panicked { message, location } => {
             match unwritten(&message) {
-                Some(reached) if plan.may_come_to(reached) => {
-                    let missing = source::missing(reached, &place);
+                Some(reached) if plan.may_call(reached) => {
+                    let missing = source::missing(reached, &location);
                     // The written code must be correct up to the `todo!`.
                     let wrong = divergence.as_ref().filter(|(divergence, _)| divergence.yours.is_some());
                     let (Some(function), Some((divergence, _))) = (&missing, wrong) else {
@@ -152,7 +152,7 @@ fn compare_runs(
                     )];
                 }
                 None => {
-                    explain_panic(&mut verdict, "code", &message, &place);
+                    explain_panic(&mut verdict, "code", &message, &location);
                     verdict.fingerprint = fingerprint::of_panic(&message);
                 }
             }
@@ -204,7 +204,7 @@ fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
     let details = match end {
         End::Ended(Ok(())) => return None,
         End::Ended(Err(broken)) => vec![broken.to_string()],
-        End::Panicked { message, place } => vec![format!("panicked at {place}: {message}")],
+        End::Panicked { message, location } => vec![format!("panicked at {location}: {message}")],
     };
     let happened = format!("The reference answer itself fails in {during}:");
     Some(Outcome::Failed(Box::new(Verdict::workbook(happened, details))))
@@ -215,11 +215,11 @@ fn run(scenario: impl FnOnce(&mut Trace) -> Result<(), Broken>) -> (Trace, End) 
     let end = match catch_unwind(AssertUnwindSafe(|| scenario(&mut trace))) {
         Ok(result) => End::Ended(result),
         Err(payload) => {
-            let (message, place) = last_panic().unwrap_or_else(|| {
+            let (message, location) = last_panic().unwrap_or_else(|| {
                 // The hook did not run: this is `resume_unwind`, or a panic passed on from another thread.
                 (text_of(payload.as_ref()), "an unknown place".into())
             });
-            End::Panicked { message, place }
+            End::Panicked { message, location }
         }
     };
     (trace, end)
@@ -289,7 +289,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn where_the_rules_leave_a_choice_the_fixed_run_is_not_compared() {
+    fn runs_judged_by_outcome_are_not_compared_with_the_reference() {
         fn yours(trace: &mut Trace) -> Result<(), Broken> {
             trace.call("my way", "done");
             Ok(())
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_nobody_has_written_names_its_exercise() {
+    fn the_exercise_id_is_parsed_from_a_todo_message() {
         assert_eq!(unwritten("not yet implemented: lab 1.3: Six steps"), Some("1.3"));
         assert_eq!(unwritten("not yet implemented: lab 10.12"), Some("10.12"));
         assert_eq!(unwritten("not yet implemented"), None);

@@ -29,7 +29,6 @@ mod compare;
 mod error;
 mod fingerprint;
 mod judge;
-mod knobs;
 mod lab;
 mod offer;
 mod own_tests;
@@ -38,6 +37,7 @@ mod printed;
 mod report;
 mod runs;
 mod screen;
+mod settings;
 mod snapshot;
 mod source;
 mod task;
@@ -61,7 +61,7 @@ use crate::error::Error;
 
 /// Scores `lab` according to the command line, and prints one screen. Succeeds if no exercise fails.
 pub fn main(lab: Lab) -> ExitCode {
-    if let Ok(id) = env::var(knobs::CHILD) {
+    if let Ok(id) = env::var(settings::CHILD) {
         return child::main(lab, &id);
     }
     run(&lab).unwrap_or_else(|error| {
@@ -152,7 +152,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         seed: request.seed,
         seconds: begun.elapsed().as_secs_f64(),
         columns: columns(),
-        height: knobs::number(knobs::ROWS).and_then(|rows| rows.try_into().ok()),
+        height: settings::number(settings::ROWS).and_then(|rows| rows.try_into().ok()),
     };
     // `print!` would panic when the pipe closes, as in `cargo test -p lab-0 | head`.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
@@ -162,9 +162,10 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
 
 /// The screen's width: from `COLUMNS`, which `cargo workbook` sets, or else from the terminal.
 fn columns() -> usize {
-    let said = env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok());
+    let requested = env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok());
     // A width of 0 means unknown. Fewer than 40 columns are too narrow for the text.
-    said.or_else(terminal::columns)
+    requested
+        .or_else(terminal::columns)
         .filter(|&columns| columns > 0)
         .map_or(usize::MAX, |columns| columns.max(40))
 }

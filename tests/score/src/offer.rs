@@ -7,7 +7,7 @@ use formats::catalog::Catalog;
 use formats::report::{HISTORY, Report, State};
 
 use crate::screen::Row;
-use crate::{Lab, knobs, snapshot};
+use crate::{Lab, settings, snapshot};
 
 /// Whether this run offers the quiz. A marker file prevents later runs from repeating the offer.
 pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
@@ -25,9 +25,9 @@ pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
 
 /// The folder with earlier results. `None` if only a tool reads this run, which would waste the offer.
 fn history(lab: &Lab) -> Option<PathBuf> {
-    match env::var_os(knobs::HISTORY) {
+    match env::var_os(settings::HISTORY) {
         Some(folder) => Some(folder.into()),
-        None if !knobs::has_reader() => None,
+        None if !settings::has_reader() => None,
         None => Some(snapshot::root(lab.id)?.join(HISTORY)),
     }
 }

@@ -11,13 +11,13 @@ use std::{env, fs};
 use formats::catalog::Catalog;
 
 use crate::args::Request;
-use crate::{Lab, knobs, snapshot};
+use crate::{Lab, settings, snapshot};
 
 /// Runs the learner's tests with libtest's usual output, and returns whether they pass. Returns `None` if
 /// there are none, or if only exercises were requested.
 pub(crate) fn run(lab: &Lab, catalog: &Catalog, request: &Request) -> Option<bool> {
     let arguments = &request.arguments;
-    if !lab.is_learners() || !knobs::has_reader() || request.names_exercises() || request.seed.is_some() {
+    if !lab.is_learners() || !settings::has_reader() || request.names_exercises() || request.seed.is_some() {
         return None;
     }
     let file = snapshot::root(lab.id)?.join(&catalog.exercises.first()?.file);

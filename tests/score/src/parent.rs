@@ -15,7 +15,7 @@ use crate::compare::{self, Window};
 use crate::error::Error;
 use crate::printed::Printed;
 use crate::verdict::{Outcome, Verdict};
-use crate::{Check, Lab, fingerprint, knobs, snapshot};
+use crate::{Check, Lab, fingerprint, settings, snapshot};
 
 /// How to run the children.
 pub(crate) struct Options {
@@ -164,7 +164,7 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
     let mut command = Command::new(env::current_exe().map_err(spawn_error)?);
     command
         .arg(job.map_err(|error| spawn_error(error.into()))?)
-        .env(knobs::CHILD, id)
+        .env(settings::CHILD, id)
         .env("INSTA_OUTPUT", "none")
         .env("INSTA_FORCE_PASS", "0")
         // The panic hook prints nothing. This shortens the runtime's own output before an abort.
@@ -191,7 +191,7 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
 fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<ExitStatus>, Printed) {
     let (sender, tail) = mpsc::channel();
     thread::spawn(move || sender.send(Printed::read(output, echo.as_deref())));
-    let printed = tail.recv_timeout(knobs::timeout() * 8).or_else(|_| {
+    let printed = tail.recv_timeout(settings::timeout() * 8).or_else(|_| {
         let _ = child.kill();
         tail.recv()
     });
@@ -283,7 +283,7 @@ impl Death {
             Death::Memory => format!(
                 "Your code asked for more than {} MiB of memory. Something grows without limit, \
                  or your code reserves memory for an announced length before the data has arrived.",
-                knobs::memory() >> 20
+                settings::memory() >> 20
             ),
             Death::Abort => {
                 "Your code aborted the process. (A panic during another panic does that, too.)".into()
@@ -312,7 +312,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_tells_how_far_a_child_came() {
+    fn a_report_shows_how_far_the_child_got() {
         let report = Report::parse("run fixed\nevent\nevent\nrun 7\nevent\n");
         assert_eq!((report.run, report.events), (Some(Some(7)), 1));
         assert_eq!(Report::parse("run fixed\n").run, Some(None));

@@ -8,12 +8,12 @@ use formats::report::{CURRENT_LAB, Design, Diagnosis, HISTORY, Report, Score, St
 use crate::error::Error;
 use crate::screen::{Row, Screen};
 use crate::verdict::Outcome;
-use crate::{knobs, snapshot};
+use crate::{settings, snapshot};
 
 /// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
 pub(crate) fn write(screen: &Screen<'_>) -> Result<(), Error> {
     let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
-    if let Some(path) = env::var_os(knobs::JSON) {
+    if let Some(path) = env::var_os(settings::JSON) {
         let path = PathBuf::from(path);
         return fs::write(&path, format!("{:#}\n", report.to_json()))
             .map_err(|error| Error::Write(path, error));

@@ -7,11 +7,11 @@ use serde_json::Value;
 use sim::trace::Trace;
 
 use crate::verdict::Verdict;
-use crate::{compare, knobs};
+use crate::{compare, settings};
 
 /// Writes the learner's run to `SCORE_RUNS`, with the reference's run if the two are compared.
 pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: Option<&Trace>) {
-    let Some(path) = env::var_os(knobs::RUNS) else { return };
+    let Some(path) = env::var_os(settings::RUNS) else { return };
     let divergence =
         reference.and_then(|reference| compare::first_divergence(&yours.lines(), &reference.lines()));
     let run = FailedRun {

@@ -64,10 +64,10 @@ pub(crate) fn is_started(exercise: &Exercise) -> bool {
     })
 }
 
-/// The label of the region whose `todo!()` is at `place`, if other regions of exercise `id` are written.
-pub(crate) fn missing(id: &str, place: &str) -> Option<String> {
-    let mut place = place.splitn(3, ':');
-    let (file, line) = (place.next()?, place.next()?.parse().ok()?);
+/// The label of the region whose `todo!()` is at `location`, if other regions of exercise `id` are written.
+pub(crate) fn missing(id: &str, location: &str) -> Option<String> {
+    let mut location = location.splitn(3, ':');
+    let (file, line) = (location.next()?, location.next()?.parse().ok()?);
     missing_in(id, &read(id, file)?, line)
 }
 
@@ -104,7 +104,7 @@ fn trim() {
 ";
 
     #[test]
-    fn the_function_that_is_missing_has_a_name_once_another_one_is_written() {
+    fn the_unwritten_function_is_named_once_another_is_written() {
         assert_eq!(missing_in("2.1", HALF, 10).as_deref(), Some("trim"));
         let untouched = HALF.replace("rest();", "todo!(\"lab 2.1: What the backlog keeps\")");
         assert_eq!(missing_in("2.1", &untouched, 10), None);

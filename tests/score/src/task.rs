@@ -7,7 +7,7 @@ use storm::{Figure, Judgement, Request, Shown};
 use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::verdict::Verdict;
-use crate::{judge, knobs, runs, source};
+use crate::{judge, runs, settings, source};
 
 /// How a design is judged.
 pub struct Task {
@@ -36,7 +36,7 @@ pub(crate) fn judge(
     begin: &mut dyn FnMut(u64),
 ) -> (Stars, Option<Verdict>) {
     let request =
-        Request { seeds: knobs::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
+        Request { seeds: settings::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
     let Judgement { safe, live, lean, figures, shown } = (task.judge)(request, begin);
     let costs = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Cost {
         name: name.into(),

@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mistake_is_found_by_its_fingerprint_in_an_incomplete_catalogue() {
+    fn a_mistake_is_found_by_its_fingerprint_in_an_incomplete_catalog() {
         let text = r#"{"exercises": [{"id": "1.1", "mistakes": [
             {"name": "new", "why": "not recorded yet", "fingerprint": ""},
             {"name": "off-by-one", "why": "counts from 1", "fingerprint": "parts|1|0"}]}]}"#;

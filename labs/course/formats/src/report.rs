@@ -242,7 +242,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_of_one_exercise_changes_what_is_known_of_it() {
+    fn merging_a_partial_run_keeps_the_other_scores() {
         let score = |id: &str, points| Score { id: id.into(), points, of: 10, ..Score::default() };
         let report = |points| {
             let scores = vec![score("2.1", points), score("2.3", 10), score("2.10", 0)];

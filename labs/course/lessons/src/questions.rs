@@ -88,7 +88,7 @@ pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>> {
 /// Sorts words alphabetically and numbers by value: 9 comes before 10.
 fn sort_key(text: &str) -> Vec<(String, Option<u64>)> {
     let key = |word: &str| {
-        let word = word.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "");
+        let word = word.to_lowercase().replace(|ch: char| !ch.is_alphanumeric(), "");
         word.parse().map_or((word, None), |number| (String::new(), Some(number)))
     };
     text.split_whitespace().map(key).collect()
@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_sorted_by_the_alphabet_and_numbers_by_value() {
+    fn words_sort_alphabetically_and_numbers_by_value() {
         let mut texts = ["Never.", "After 1,000 ms.", "`MOVED`", "After 90 ms.", "At once."];
         texts.sort_by_key(|text| sort_key(text));
         assert_eq!(texts, ["After 90 ms.", "After 1,000 ms.", "At once.", "`MOVED`", "Never."]);

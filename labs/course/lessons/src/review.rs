@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hard_question_comes_back_less_and_less_often() {
+    fn review_intervals_grow_with_each_right_answer() {
         let mut record = Record::default().answered(false, 0);
         for hours in [1, 24, 168, 720, 720] {
             let due = record.at + hours * HOUR;

@@ -18,7 +18,7 @@ impl Code {
         let bytes = text.as_bytes();
         let mut at = 0;
         while at < bytes.len() {
-            let Some(end) = end_of_piece(text, at) else {
+            let Some(end) = end_of_token(text, at) else {
                 return Code { lines: vec![true; text.lines().count()], braces: Vec::new() };
             };
             match bytes[at] {
@@ -65,17 +65,17 @@ pub fn without_comments(text: &str) -> String {
     let mut rest = text;
     while !rest.is_empty() {
         let at = text.len() - rest.len();
-        let (piece, behind) = rest.split_at(end_of_piece(text, at).map_or(rest.len(), |end| end - at));
-        if !piece.starts_with("//") && !piece.starts_with("/*") {
-            out.push_str(piece);
+        let (token, after) = rest.split_at(end_of_token(text, at).map_or(rest.len(), |end| end - at));
+        if !token.starts_with("//") && !token.starts_with("/*") {
+            out.push_str(token);
         }
-        rest = behind;
+        rest = after;
     }
     out
 }
 
 /// The end of the string, comment or character that starts at `at`. `None` if it is unterminated.
-fn end_of_piece(text: &str, at: usize) -> Option<usize> {
+fn end_of_token(text: &str, at: usize) -> Option<usize> {
     let rest = &text[at..];
     if rest.starts_with("//") {
         return Some(at + rest.find('\n').unwrap_or(rest.len()));
@@ -83,9 +83,8 @@ fn end_of_piece(text: &str, at: usize) -> Option<usize> {
     if rest.starts_with("/*") {
         return end_of_comment(rest).map(|length| at + length);
     }
-    let after_a_word =
-        text[..at].chars().next_back().is_some_and(|letter| letter.is_alphanumeric() || letter == '_');
-    if !after_a_word && let Some(quotes) = raw_string(rest) {
+    let in_identifier = text[..at].chars().next_back().is_some_and(|ch| ch.is_alphanumeric() || ch == '_');
+    if !in_identifier && let Some(quotes) = raw_string(rest) {
         let (head, hashes) = quotes;
         let end = format!("\"{}", "#".repeat(hashes));
         return rest[head..].find(&end).map(|length| at + head + length + end.len());
@@ -93,7 +92,7 @@ fn end_of_piece(text: &str, at: usize) -> Option<usize> {
     let first = rest.chars().next()?;
     match first {
         '"' => end_of_string(rest).map(|length| at + length),
-        '\'' => Some(at + letter_or_lifetime(rest)),
+        '\'' => Some(at + char_or_lifetime(rest)),
         _ => Some(at + first.len_utf8()),
     }
 }
@@ -125,8 +124,8 @@ fn raw_string(text: &str) -> Option<(usize, usize)> {
 
 fn end_of_string(text: &str) -> Option<usize> {
     let mut escaped = false;
-    for (at, letter) in text.char_indices().skip(1) {
-        match letter {
+    for (at, ch) in text.char_indices().skip(1) {
+        match ch {
             _ if escaped => escaped = false,
             '\\' => escaped = true,
             '"' => return Some(at + 1),
@@ -137,14 +136,14 @@ fn end_of_string(text: &str) -> Option<usize> {
 }
 
 /// The length of a character literal such as `'{'`, or 1 for the quote of a lifetime such as `'a`.
-fn letter_or_lifetime(text: &str) -> usize {
-    let mut letters = text.char_indices().skip(1);
-    match letters.next() {
+fn char_or_lifetime(text: &str) -> usize {
+    let mut chars = text.char_indices().skip(1);
+    match chars.next() {
         Some((_, '\\')) => {
-            letters.next();
-            letters.find(|(_, letter)| *letter == '\'').map_or(1, |(at, _)| at + 1)
+            chars.next();
+            chars.find(|(_, ch)| *ch == '\'').map_or(1, |(at, _)| at + 1)
         }
-        Some(_) => match letters.next() {
+        Some(_) => match chars.next() {
             Some((at, '\'')) => at + 1,
             _ => 1,
         },
@@ -157,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_braces_of_code_count() {
+    fn braces_in_strings_and_comments_are_ignored() {
         let text = "fn a<'x>(b: &'x str) {\n    let c = '{'; let d = \"}\\\"}\"; /* { /* } */ */ // }\n    \
                     if c == '\\'' { r#\"}\"}\"#; }\n}\n";
         let block = Code::of(text).block(0).expect("it ends");
@@ -166,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_inside_a_string_is_no_code() {
+    fn lines_inside_strings_and_comments_are_not_code() {
         let text = "let a = \"\n// <exercise 0.1>\n\";\nlet b = r\"\n//\";\n/*\n*/ x\n";
         let code = Code::of(text);
         let begins: Vec<bool> = (0..7).map(|line| code.begins(line)).collect();
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_end_hides_nothing() {
+    fn an_unterminated_string_or_block_hides_no_lines() {
         let code = Code::of("fn a() {\n    \"\n// x\n");
         assert!(code.begins(2));
         assert_eq!(code.block(0), None);

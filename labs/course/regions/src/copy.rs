@@ -61,13 +61,13 @@ pub struct Choice {
 }
 
 /// What runs in a region when none of its choices is selected.
-pub enum Usual {
+pub enum Fallback {
     /// The existing body.
     Own,
     /// This one-line statement, followed by the existing body.
     After(String),
     /// This body, instead of the existing one.
-    StandIn(String),
+    Replaced(String),
 }
 
 /// Writes the sources of one crate.
@@ -95,7 +95,7 @@ impl Generator {
         mut self,
         sources: &[Source],
         choices: &[Choice],
-        usual: impl FnMut(&Region) -> Usual,
+        fallback: impl FnMut(&Region) -> Fallback,
     ) -> Result<()> {
         let switch = self.folder.join("chosen.rs");
         // Add the module only if it is needed: its name could clash with one of the learner's.
@@ -103,7 +103,7 @@ impl Generator {
             [] => String::new(),
             _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),
         };
-        self.write_sources("src", sources, choices, usual, &module)?;
+        self.write_sources("src", sources, choices, fallback, &module)?;
         let code = SWITCH.replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
         files::write_if_changed(&switch, &code)
     }
@@ -119,7 +119,7 @@ impl Generator {
         for text in texts.chain(choices.iter_mut().map(|choice| &mut choice.body)) {
             *text = text.replace("crate::", &format!("crate::{name}::"));
         }
-        self.write_sources(name, &sources, &choices, |_| Usual::Own, "")?;
+        self.write_sources(name, &sources, &choices, |_| Fallback::Own, "")?;
         let root = self.folder.join(name).join("lib.rs");
         Ok(format!("#[allow(warnings, clippy::all)]\n#[path = {root:?}]\npub mod {name};\n"))
     }
@@ -136,14 +136,14 @@ impl Generator {
         folder: &str,
         sources: &[Source],
         choices: &[Choice],
-        mut usual: impl FnMut(&Region) -> Usual,
+        mut fallback: impl FnMut(&Region) -> Fallback,
         end_of_root: &str,
     ) -> Result<()> {
         let folder = self.folder.join(folder);
         for source in sources {
             let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
             for region in &source.regions {
-                self.rewrite(&mut lines[region.open..=region.close], region, choices, usual(region))?;
+                self.rewrite(&mut lines[region.open..=region.close], region, choices, fallback(region))?;
             }
             let end = if source.file == Path::new("lib.rs") { end_of_root } else { "" };
             files::write_if_changed(&folder.join(&source.file), &format!("{}\n{end}", lines.join("\n")))?;
@@ -162,14 +162,14 @@ impl Generator {
         lines: &mut [String],
         region: &Region,
         choices: &[Choice],
-        usual: Usual,
+        fallback: Fallback,
     ) -> Result<()> {
         let [open, body @ .., close] = lines else { return Ok(()) };
         let (name, indent) = (region.name(), &region.indent);
-        match usual {
-            Usual::Own => {}
-            Usual::After(statement) => *open = format!("{indent}{statement}"),
-            Usual::StandIn(other) => {
+        match fallback {
+            Fallback::Own => {}
+            Fallback::After(statement) => *open = format!("{indent}{statement}"),
+            Fallback::Replaced(other) => {
                 body.fill(String::new());
                 *open = format!("{indent}{}", self.include("reference", &name.replace(' ', "-"), &other)?);
             }

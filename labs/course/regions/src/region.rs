@@ -235,13 +235,13 @@ impl X {
     }
 
     #[test]
-    fn a_marker_in_a_string_marks_nothing() {
+    fn a_marker_in_a_string_is_ignored() {
         let text = "// <exercise 0.1>\nlet text = \"\n// </exercise>\n\";\n// </exercise>\n";
         assert_eq!(parse_text(text).unwrap()[0].body(text).len(), 3);
     }
 
     #[test]
-    fn bodies_are_replaced_and_the_rest_stays() {
+    fn replace_changes_only_the_bodies() {
         let regions = parse_text(SOURCE).unwrap();
         let out = replace(SOURCE, &regions, |region| {
             (region.id == "0.1").then(|| format!("{}todo!()\n", region.indent))
@@ -286,7 +286,7 @@ impl X {
     }
 
     #[test]
-    fn a_block_moves_as_a_whole() {
+    fn reindent_keeps_relative_indentation() {
         assert_eq!(
             reindent("\nlet x = 1;\nif x {\n    y\n}\n", "    "),
             "    let x = 1;\n    if x {\n        y\n    }\n"

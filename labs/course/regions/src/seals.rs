@@ -14,7 +14,7 @@ const OPENS_ITEMS: &str = "seal::items!(";
 
 /// Seals a body and indents it.
 pub fn sealed(body: &str, indent: &str) -> String {
-    let lines: String = code::close(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
+    let lines: String = code::encode(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
     let (opens, closes) = if indent.is_empty() { (OPENS_ITEMS, ");") } else { (OPENS, ")") };
     format!("{indent}{opens}\n{indent}    \"\n{lines}{indent}    \"\n{indent}{closes}\n")
 }
@@ -25,13 +25,13 @@ pub fn unsealed(body: &str) -> Result<String> {
     let digits = body_of(OPENS, ")").or_else(|| body_of(OPENS_ITEMS, ");"));
     match digits {
         None => Ok(body.to_string()),
-        Some(digits) => code::open(digits.trim().trim_matches('"')).map_err(Error::Seal),
+        Some(digits) => code::decode(digits.trim().trim_matches('"')).map_err(Error::Seal),
     }
 }
 
 /// The checksum of a handout's key.
-pub fn sum(word: &str) -> String {
-    format!("{:016x}", code::sum(word.trim().as_bytes()))
+pub fn checksum(key: &str) -> String {
+    format!("{:016x}", code::checksum(key.trim().as_bytes()))
 }
 
 #[cfg(test)]
@@ -39,17 +39,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seal_keeps_the_body_with_its_comments() {
+    fn a_sealed_body_round_trips_with_its_comments() {
         let body = "    // Why.\n    let text = \"a)\";\n\n    text.len()";
-        let shut = sealed(body, "    ");
+        let encoded = sealed(body, "    ");
         assert!(
-            shut.starts_with("    seal::open!(\n        \"\n        ")
-                && shut.ends_with("        \"\n    )\n")
+            encoded.starts_with("    seal::open!(\n        \"\n        ")
+                && encoded.ends_with("        \"\n    )\n")
         );
-        assert!(!shut.contains("Why") && !shut.contains("text"));
-        assert_eq!(unsealed(&shut).unwrap(), body);
+        assert!(!encoded.contains("Why") && !encoded.contains("text"));
+        assert_eq!(unsealed(&encoded).unwrap(), body);
         assert_eq!(unsealed(body).unwrap(), body);
         assert_eq!(unsealed(&sealed("struct A;", "")).unwrap(), "struct A;");
-        assert!(unsealed(&shut.replacen('\n', "\n00", 1)).is_err());
+        assert!(unsealed(&encoded.replacen('\n', "\n00", 1)).is_err());
     }
 }

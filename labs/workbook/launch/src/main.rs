@@ -28,7 +28,7 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>> {
-    outlive_ctrl_c()?;
+    ignore_ctrl_c()?;
     let here =
         env::current_exe().map_err(|error| format!("this program does not know where it is: {error}"))?;
     // Cargo puts all binaries in the same folder.
@@ -51,7 +51,7 @@ fn run(arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>> {
         }
         stamp.set(begun);
     }
-    hand_over(&workbook, arguments)
+    run_workbook(&workbook, arguments)
         .map_err(|error| format!("cannot run {}: {error}", workbook.display()).into())
 }
 
@@ -71,27 +71,27 @@ fn cargo(task: &str) -> Command {
 
 /// Replaces this process with `workbook`, which inherits the terminal and signals.
 #[cfg(unix)]
-fn hand_over(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
+fn run_workbook(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
     use std::os::unix::process::CommandExt;
     Err(Command::new(workbook).args(arguments).exec())
 }
 
 /// Without `exec`, waits for `workbook` and passes on its exit code.
 #[cfg(not(unix))]
-fn hand_over(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
+fn run_workbook(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
     Command::new(workbook).args(arguments).status().map(code)
 }
 
 /// On Unix, Ctrl-C may end this program, which only runs while cargo builds.
 #[cfg(unix)]
 #[expect(clippy::unnecessary_wraps, reason = "it can fail on Windows")]
-fn outlive_ctrl_c() -> Result<(), Box<dyn Error>> {
+fn ignore_ctrl_c() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
 /// Ignores Ctrl-C, which reaches all programs of a terminal, so that `workbook` can stop its nodes first.
 #[cfg(not(unix))]
-fn outlive_ctrl_c() -> Result<(), Box<dyn Error>> {
+fn ignore_ctrl_c() -> Result<(), Box<dyn Error>> {
     ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}").into())
 }
 
@@ -122,7 +122,7 @@ mod tests {
 
     /// Otherwise cargo would rebuild the crate, and all its dependents, for the next command.
     #[test]
-    fn a_crate_has_the_same_features_whatever_is_built() {
+    fn workbook_and_book_enable_the_same_dependency_features() {
         let together = crates(&[&WORKBOOK[..], &BOOK].concat());
         for alone in [&WORKBOOK[..], &BOOK] {
             let others: Vec<_> = crates(alone).difference(&together).cloned().collect();

@@ -25,21 +25,21 @@ echo "$PWD/bin/workbook: $PWD/bin/made.rs $PWD/my\\ source.rs" > bin/workbook.d
 const BEFORE: u64 = 1_000_000_000;
 const AFTER: u64 = 2_100_000_000;
 
-struct Room(TempDir);
+struct Sandbox(TempDir);
 
-impl Room {
-    fn new() -> Room {
-        let room = Room(tempfile::tempdir().expect("a folder"));
-        fs::create_dir(room.path("bin")).expect("a folder");
+impl Sandbox {
+    fn new() -> Sandbox {
+        let sandbox = Sandbox(tempfile::tempdir().expect("a folder"));
+        fs::create_dir(sandbox.path("bin")).expect("a folder");
         // Child processes write the executables. Otherwise another test's child could still have them open.
         let launch = env!("CARGO_BIN_EXE_launch");
-        let copied = Command::new("cp").arg(launch).arg(room.path("bin/launch")).status();
+        let copied = Command::new("cp").arg(launch).arg(sandbox.path("bin/launch")).status();
         assert!(copied.expect("cp is there").success());
         let write = r#"{ echo '#!/bin/sh'; printf '%s' "$1"; } > "$0" && chmod +x "$0""#;
-        let written = Command::new("sh").args(["-c", write]).arg(room.path("cargo")).arg(CARGO).status();
+        let written = Command::new("sh").args(["-c", write]).arg(sandbox.path("cargo")).arg(CARGO).status();
         assert!(written.expect("a shell").success());
-        room.touch("my source.rs", BEFORE);
-        room
+        sandbox.touch("my source.rs", BEFORE);
+        sandbox
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -77,57 +77,57 @@ fn text(bytes: &[u8]) -> &str {
 }
 
 #[test]
-fn arguments_streams_and_exit_code_are_those_of_workbook() {
-    let room = Room::new();
-    let first = room.run(&["score", "two words", "", "--json"], "typed\n");
+fn arguments_streams_and_exit_code_are_passed_through() {
+    let sandbox = Sandbox::new();
+    let first = sandbox.run(&["score", "two words", "", "--json"], "typed\n");
     assert_eq!(text(&first.stdout), "<score>\n<two words>\n<>\n<--json>\ntyped\n");
     assert!(text(&first.stderr).starts_with("  Building `cargo workbook`."), "{first:?}");
     assert_eq!(first.status.code(), Some(7));
-    let second = room.run(&[], "");
+    let second = sandbox.run(&[], "");
     assert_eq!((text(&second.stdout), text(&second.stderr)), ("", "words\n"));
 }
 
 #[test]
-fn cargo_is_asked_only_after_a_change() {
-    let room = Room::new();
+fn cargo_runs_only_after_a_change() {
+    let sandbox = Sandbox::new();
     let calls_after = |count: usize| {
-        room.run(&[], "");
-        assert_eq!(room.calls().len(), count);
+        sandbox.run(&[], "");
+        assert_eq!(sandbox.calls().len(), count);
     };
     calls_after(1);
     calls_after(1);
-    room.touch("my source.rs", AFTER);
+    sandbox.touch("my source.rs", AFTER);
     calls_after(2);
     calls_after(3);
-    room.touch("my source.rs", BEFORE);
+    sandbox.touch("my source.rs", BEFORE);
     calls_after(3);
-    room.touch("Cargo.lock", AFTER);
+    sandbox.touch("Cargo.lock", AFTER);
     calls_after(4);
-    fs::remove_file(room.path("Cargo.lock")).expect("it was there");
+    fs::remove_file(sandbox.path("Cargo.lock")).expect("it was there");
     calls_after(4);
-    fs::remove_file(room.path("bin/workbook")).expect("it was there");
+    fs::remove_file(sandbox.path("bin/workbook")).expect("it was there");
     calls_after(5);
 }
 
 #[test]
 fn start_shows_the_preview_and_then_builds_the_book_in_the_same_call() {
-    let room = Room::new();
-    room.run(&["start", "--pair"], "");
-    let calls = room.calls();
+    let sandbox = Sandbox::new();
+    sandbox.run(&["start", "--pair"], "");
+    let calls = sandbox.calls();
     let [preview, build] = &calls[..] else { panic!("{calls:?}") };
     assert!(preview.starts_with("run ") && preview.ends_with("--package preview"), "{preview}");
     assert!(build.contains("--package workbook") && build.ends_with("--package book"), "{build}");
 }
 
 #[test]
-fn a_build_that_fails_is_the_end_and_the_next_call_tries_again() {
-    let room = Room::new();
-    room.run(&[], "");
-    room.touch("broken", BEFORE);
-    fs::remove_file(room.path("my source.rs")).expect("it was there");
-    let failed = room.run(&["score"], "");
+fn a_failed_build_is_reported_and_retried_on_the_next_call() {
+    let sandbox = Sandbox::new();
+    sandbox.run(&[], "");
+    sandbox.touch("broken", BEFORE);
+    fs::remove_file(sandbox.path("my source.rs")).expect("it was there");
+    let failed = sandbox.run(&["score"], "");
     assert_eq!((failed.status.code(), text(&failed.stdout)), (Some(101), ""));
     assert!(text(&failed.stderr).ends_with("error: broken\n"), "{failed:?}");
-    room.touch("my source.rs", BEFORE);
-    assert_eq!(room.run(&[], "").status.code(), Some(101));
+    sandbox.touch("my source.rs", BEFORE);
+    assert_eq!(sandbox.run(&[], "").status.code(), Some(101));
 }

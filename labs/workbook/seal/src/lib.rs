@@ -15,25 +15,25 @@ use proc_macro::{Delimiter, Group, TokenStream, TokenTree};
 /// Expands to the sealed body, as a block.
 #[proc_macro]
 pub fn open(input: TokenStream) -> TokenStream {
-    match opened(input) {
+    match decoded(input) {
         Ok(body) => TokenTree::Group(Group::new(Delimiter::Brace, body)).into(),
-        Err(complaint) => refused(&complaint.to_string(), ""),
+        Err(error) => compile_error(&error.to_string(), ""),
     }
 }
 
 /// Expands to the sealed types and functions.
 #[proc_macro]
 pub fn items(input: TokenStream) -> TokenStream {
-    opened(input).unwrap_or_else(|complaint| refused(&complaint.to_string(), ";"))
+    decoded(input).unwrap_or_else(|error| compile_error(&error.to_string(), ";"))
 }
 
-fn refused(complaint: &str, end: &str) -> TokenStream {
-    format!("::core::compile_error!(\"{}\"){end}", complaint.escape_debug()).parse().unwrap_or_default()
+fn compile_error(error: &str, end: &str) -> TokenStream {
+    format!("::core::compile_error!(\"{}\"){end}", error.escape_debug()).parse().unwrap_or_default()
 }
 
-fn opened(input: TokenStream) -> Result<TokenStream, Box<dyn Error>> {
+fn decoded(input: TokenStream) -> Result<TokenStream, Box<dyn Error>> {
     let text = input.to_string();
     let digits = text.trim().strip_prefix('"').and_then(|text| text.strip_suffix('"'));
-    let body = code::open(digits.ok_or("seal::open! takes one string")?)?;
+    let body = code::decode(digits.ok_or("seal::open! takes one string")?)?;
     body.parse().map_err(|error| format!("the body in the seal is no Rust: {error}").into())
 }

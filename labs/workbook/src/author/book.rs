@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use crate::author::check::Complaints;
+use crate::author::check::Problems;
 use crate::exercises::Exercise;
 use crate::repo::{self, Repo};
 
@@ -16,24 +16,24 @@ pub(super) fn minutes(repo: &Repo) -> Result<toml::Table> {
 }
 
 /// Compares the book with an exercise's declaration. A design task has a section instead of a box.
-pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, complaints: &mut Complaints) {
+pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, problems: &mut Problems) {
     if !minutes.contains_key(&exercise.id) {
-        complaints.push(format!("{TIMES}: exercise {} has no minutes", exercise.id));
+        problems.push(format!("{TIMES}: exercise {} has no minutes", exercise.id));
     }
     if exercise.world.is_some() {
         return;
     }
     let page = exercise.chapter.split('#').next().unwrap_or_default().replace(".html", ".md");
     let text = repo::read(&repo.path("book/src").join(&page)).unwrap_or_default();
-    if let Some(complaint) = wrong_box(&text, exercise) {
-        complaints.push(format!("book/src/{page}: {complaint}"));
+    if let Some(problem) = wrong_box(&text, exercise) {
+        problems.push(format!("book/src/{page}: {problem}"));
     }
 }
 
 fn wrong_box(text: &str, exercise: &Exercise) -> Option<String> {
     let Exercise { id, title, points, core, .. } = exercise;
-    let place = if *core { "core" } else { "extra" };
-    let expected = format!("> **Exercise {id} · {title}** ({place}, {points} points)");
+    let kind = if *core { "core" } else { "extra" };
+    let expected = format!("> **Exercise {id} · {title}** ({kind}, {points} points)");
     let begins = format!("> **Exercise {id} ");
     match text.lines().zip(1..).find(|(line, _)| line.starts_with(&begins)) {
         Some((line, _)) if line.starts_with(&expected) => None,
@@ -47,15 +47,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_box_says_what_the_exercise_declares() {
+    fn an_exercise_box_must_match_the_declaration() {
         let declared = "id = \"2.1\"\ntitle = \"What is kept\"\npoints = 14\ncore = true\nfile = \"\"\nchapter = \"\"\n\
             rule = \"\"\nhints = []";
         let exercise: Exercise = toml::from_str(declared).expect("an exercise");
         let right = "\n> **Exercise 2.1 · What is kept** (core, 14 points) — `append`\n";
         assert_eq!(wrong_box(right, &exercise), None);
-        for (wrong, place) in [("core, 12", "line 2 "), ("extra, 14", "line 2 ")] {
+        for (wrong, expected_text) in [("core, 12", "line 2 "), ("extra, 14", "line 2 ")] {
             let text = right.replace("core, 14", wrong);
-            assert!(wrong_box(&text, &exercise).is_some_and(|why| why.starts_with(place)), "{wrong}");
+            assert!(wrong_box(&text, &exercise).is_some_and(|why| why.starts_with(expected_text)), "{wrong}");
         }
         assert!(
             wrong_box("> **Exercise 2.10 · x**", &exercise).is_some_and(|why| why.starts_with("a line "))

@@ -12,53 +12,53 @@ use crate::repo::{self, Lab, Repo};
 use crate::{scoring, source};
 
 /// The problems found, one sentence each.
-pub(super) type Complaints = Vec<String>;
+pub(super) type Problems = Vec<String>;
 
 /// Prints all problems, and returns true if there are none. The files are checked first. The labs are built
 /// only if that finds nothing and `only_files` is false.
 pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool> {
-    let mut complaints = Complaints::new();
+    let mut problems = Problems::new();
     let with_code = Handout::load(repo)?.is_none();
     let minutes = book::minutes(repo)?;
     for lab in &repo.labs {
-        generated(repo, lab, &mut complaints)?;
-        declared(&exercises::load(repo, lab)?, lab, with_code, &mut complaints);
+        generated(repo, lab, &mut problems)?;
+        declared(&exercises::load(repo, lab)?, lab, with_code, &mut problems);
         if let Some(task) = exercises::task(repo, lab)? {
-            declared_task(&task, lab, &mut complaints);
+            declared_task(&task, lab, &mut problems);
         }
         for exercise in exercises::load_all(repo, lab)? {
-            book::check(repo, &exercise, &minutes, &mut complaints);
+            book::check(repo, &exercise, &minutes, &mut problems);
         }
     }
-    questions::check(repo, &mut complaints)?;
-    if complaints.is_empty() && !only_files {
+    questions::check(repo, &mut problems)?;
+    if problems.is_empty() && !only_files {
         for lab in &repo.labs {
-            let before = complaints.len();
-            untouched_is_red(repo, lab, &mut complaints)?;
-            solution_is_green(repo, lab, &mut complaints)?;
-            let word = if complaints.len() == before { "good" } else { "BAD" };
-            println!("  lab {} {}: {word}", lab.id, lab.title);
+            let before = problems.len();
+            untouched_is_red(repo, lab, &mut problems)?;
+            solution_is_green(repo, lab, &mut problems)?;
+            let result = if problems.len() == before { "good" } else { "BAD" };
+            println!("  lab {} {}: {result}", lab.id, lab.title);
         }
     }
-    for complaint in &complaints {
-        println!("  ✗ {complaint}");
+    for problem in &problems {
+        println!("  ✗ {problem}");
     }
-    if complaints.is_empty() && only_files {
+    if problems.is_empty() && only_files {
         println!("  Exercises, questions and the book agree.");
     }
-    Ok(complaints.is_empty())
+    Ok(problems.is_empty())
 }
 
 /// Checks that the generated files are up to date.
-fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> {
+fn generated(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     for (path, expected) in generate::files(repo, lab)? {
         let shown = repo::slashes(&path);
         // `source::read` normalises line endings.
         match source::read(&repo.path(&path)) {
-            Err(_) => complaints.push(format!("{shown} is missing; run `cargo workbook author generate`")),
+            Err(_) => problems.push(format!("{shown} is missing; run `cargo workbook author generate`")),
             Ok(found) => {
                 if let Some((line, found, expected)) = first_difference(&found, &expected) {
-                    complaints.push(format!(
+                    problems.push(format!(
                         "{shown}:{line} differs from what is generated from the solution (generate again, or reset the lab):\n      \
                          found     {found}\n      generated {expected}"
                     ));
@@ -66,8 +66,8 @@ fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> 
             }
         }
     }
-    for path in generate::left_over(repo, lab)? {
-        complaints.push(format!("{} has no counterpart in the solution", repo::slashes(&path)));
+    for path in generate::orphans(repo, lab)? {
+        problems.push(format!("{} has no counterpart in the solution", repo::slashes(&path)));
     }
     Ok(())
 }
@@ -81,99 +81,99 @@ fn first_difference<'a>(found: &'a str, expected: &'a str) -> Option<(usize, &'a
 }
 
 /// Checks that each exercise declares everything that a learner will see.
-fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, complaints: &mut Complaints) {
+fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut Problems) {
     if exercises.is_empty() {
-        complaints.push(format!("lab {} has no exercises", lab.id));
+        problems.push(format!("lab {} has no exercises", lab.id));
     }
     for exercise in exercises {
-        let mut complain = |what: &str| {
-            let room = repo::slashes(&lab.solution);
-            complaints.push(format!("{room}/exercises/{}.toml: {what}", exercise.id));
+        let mut report = |what: &str| {
+            let folder = repo::slashes(&lab.solution);
+            problems.push(format!("{folder}/exercises/{}.toml: {what}", exercise.id));
         };
         if exercise.points == 0 {
-            complain("is worth no points");
+            report("is worth no points");
         }
         if exercise.hints.len() != 3 || exercise.hints.iter().any(|hint| hint.trim().is_empty()) {
-            complain("needs three hints: a nudge, the rule, a sketch");
+            report("needs three hints: a nudge, the rule, a sketch");
         }
         if exercise.mistakes.len() < 2 {
-            complain("needs at least two known mistakes");
+            report("needs at least two known mistakes");
         }
         let names: BTreeSet<_> = exercise.mistakes.iter().map(|mistake| &mistake.name).collect();
         if names.len() < exercise.mistakes.len() {
-            complain("has two mistakes of the same name");
+            report("has two mistakes of the same name");
         }
         if exercise.mistakes.iter().any(|mistake| mistake.why.trim().is_empty()) {
-            complain("has a mistake without a why");
+            report("has a mistake without a why");
         }
         if with_code && exercise.mistakes.iter().any(|mistake| mistake.body.is_none()) {
-            complain("has a mistake without a body");
+            report("has a mistake without a body");
         }
         if !exercise
             .chapter
             .split_once('#')
             .is_some_and(|(page, anchor)| page.ends_with(".html") && !anchor.is_empty())
         {
-            complain("`chapter` should look like ch00-the-wire.html#lengths-are-claims");
+            report("`chapter` should look like ch00-the-wire.html#lengths-are-claims");
         }
         if exercise.rule.trim().is_empty() || exercise.title.trim().is_empty() {
-            complain("needs a title and a rule");
+            report("needs a title and a rule");
         }
         if lab.layer && exercise.credit.as_ref().is_none_or(|credit| credit.phrase.trim().is_empty()) {
-            complain(
+            report(
                 "needs a [credit]: the phrase in which a node's log says that this was the learner's code",
             );
         }
         if exercise.id.split('.').next() != Some(&lab.id.to_string()) {
-            complain("belongs to another lab");
+            report("belongs to another lab");
         }
     }
 }
 
 /// Checks the declaration of a design task, which has neither points nor mistakes.
-fn declared_task(task: &Exercise, lab: &Lab, complaints: &mut Complaints) {
+fn declared_task(task: &Exercise, lab: &Lab, problems: &mut Problems) {
     let texts = [&task.title, &task.chapter, &task.rule];
     if texts.iter().any(|text| text.trim().is_empty()) || task.hints.len() != 3 || task.points != 0 {
-        let room = repo::slashes(&lab.solution);
-        complaints.push(format!(
-            "{room}/exercises/{}.toml: a task needs a title, a chapter, a promise and three hints, and has no points",
+        let folder = repo::slashes(&lab.solution);
+        problems.push(format!(
+            "{folder}/exercises/{}.toml: a task needs a title, a chapter, a promise and three hints, and has no points",
             task.id
         ));
     }
 }
 
-fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> {
+fn untouched_is_red(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let package = lab.package();
     let Some(report) = scoring::run_suite(repo, &package, &[], false)? else {
-        complaints.push(format!("`cargo test -p {package}` gives no score"));
+        problems.push(format!("`cargo test -p {package}` gives no score"));
         return Ok(());
     };
     if report.points != 0 {
-        complaints.push(format!("untouched, {package} scores {} points", report.points));
+        problems.push(format!("untouched, {package} scores {} points", report.points));
     }
     let states = report.exercises.iter().map(|score| (&score.id, score.state));
     for (id, state) in states.chain(report.task.iter().map(|task| (&task.id, task.state))) {
         if state != State::NotStarted {
-            complaints.push(format!("untouched, {id} is {state} instead of not-started"));
+            problems.push(format!("untouched, {id} is {state} instead of not-started"));
         }
     }
     let declared = exercises::load(repo, lab)?;
     let scored = report.exercises.len();
     if scored != declared.len() {
-        complaints.push(format!("{package} scores {scored} exercises, but {} are declared", declared.len()));
+        problems.push(format!("{package} scores {scored} exercises, but {} are declared", declared.len()));
     }
     Ok(())
 }
 
-fn solution_is_green(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<()> {
+fn solution_is_green(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let package = lab.solution_package();
     let Some(report) = scoring::run_suite(repo, &package, &[], false)? else {
-        complaints.push(format!("`cargo test -p {package}` gives no score"));
+        problems.push(format!("`cargo test -p {package}` gives no score"));
         return Ok(());
     };
-    complaints.extend(report.open().map(|score| format!("{package}: {score}")));
+    problems.extend(report.open().map(|score| format!("{package}: {score}")));
     if let Some(task) = report.task.filter(|task| !task.stars.all()) {
-        complaints.push(format!("{package} does not earn all stars: {:?}", task.stars));
+        problems.push(format!("{package} does not earn all stars: {:?}", task.stars));
     }
     Ok(())
 }
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_difference_is_named_by_its_line() {
+    fn the_first_differing_line_is_reported() {
         assert_eq!(first_difference("a\nb\n", "a\nb\n"), None);
         assert_eq!(first_difference("a\nb\n", "a\nc\n"), Some((2, "b", "c")));
         assert_eq!(first_difference("a", "a\nc\n"), Some((2, "(end of file)", "c")));

@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use formats::report::Report;
-use regions::copy::{self, CHOSEN, Choice, Generator, Source, Usual};
+use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ pub(crate) struct Runner {
 impl Runner {
     /// Runs the suite on the unchanged solution. Returns the report, and pairs of an exercise and an exercise
     /// whose region it executed.
-    pub(crate) fn run_as_it_is(
+    pub(crate) fn run_unchanged(
         &self,
         exercises: &[Exercise],
     ) -> Result<(Report, BTreeSet<(String, String)>)> {
@@ -130,7 +130,7 @@ pub(crate) fn build(
     let (crate_dir, package) = (purpose.folder(repo, lab), lab.package());
     let marks = crate_dir.join(MARKS);
     Generator::new(&crate_dir)
-        .write_crate(sources, choices, |region| Usual::After(mark(&marks, &region.id)))?;
+        .write_crate(sources, choices, |region| Fallback::After(mark(&marks, &region.id)))?;
     let shim =
         generate::shim(lab, &package, None).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));
     write_if_changed(&crate_dir.join("tests/score.rs"), &shim)?;

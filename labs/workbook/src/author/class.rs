@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_class_is_one_table() {
+    fn the_class_report_has_all_tables() {
         let expected = "
   written        0     1   points
   anna          10     ✗       10
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn a_spreadsheet_gets_a_line_for_each_exercise() {
+    fn csv_has_a_line_for_each_exercise() {
         let lines = rows(&three()[1..2]);
         assert_eq!(
             lines,
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn one_lab_alone_is_a_score_and_anything_else_is_not() {
+    fn a_single_report_is_accepted_and_other_json_is_rejected() {
         assert!(Learner::parse("x", "{\"lab\": 3, \"points\": 1, \"of\": 2, \"exercises\": []}").is_ok());
         let error = |text| Learner::parse("x", text).err().unwrap().to_string();
         for text in ["[null]", "{}", "[{\"lab\": 3}]"] {

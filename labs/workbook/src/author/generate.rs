@@ -28,7 +28,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<()> {
             println!("  wrote {}", repo::slashes(&path));
             written += 1;
         }
-        for path in left_over(repo, lab)? {
+        for path in orphans(repo, lab)? {
             fs::remove_file(repo.path(&path)).with_context(|| format!("cannot remove {}", path.display()))?;
             println!("  removed {}, which no longer has a counterpart", repo::slashes(&path));
             written += 1;
@@ -52,11 +52,11 @@ pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
 }
 
 /// Source files in a lab that have no counterpart in the solution.
-pub(crate) fn left_over(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>> {
+pub(crate) fn orphans(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>> {
     let wanted = files(repo, lab)?;
     let source = lab.lab.join("src");
-    let there = repo::rust_files(&repo.path(&source))?.into_iter().map(|file| source.join(file));
-    Ok(there.filter(|path| !wanted.contains_key(path)).collect())
+    let existing = repo::rust_files(&repo.path(&source))?.into_iter().map(|file| source.join(file));
+    Ok(existing.filter(|path| !wanted.contains_key(path)).collect())
 }
 
 /// Generates the learner's source files.
@@ -74,8 +74,8 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
         for region in &regions {
             let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
             let exercise = exercise.with_context(|| {
-                let place = format!("{}:{}", repo::slashes(&path), region.open + 1);
-                format!("{place}: no exercises/{}.toml declares this region", region.id)
+                let location = format!("{}:{}", repo::slashes(&path), region.open + 1);
+                format!("{location}: no exercises/{}.toml declares this region", region.id)
             })?;
             seen.push((exercise.id.clone(), path.clone()));
         }
@@ -178,7 +178,7 @@ fn with_introduction(text: &str) -> String {
 pub(crate) fn shim(lab: &Lab, package: &str, task: Option<&Exercise>) -> String {
     let id = lab.id;
     let name = package.replace('-', "_");
-    let room = repo::slashes(&lab.solution);
+    let solution = repo::slashes(&lab.solution);
     let task = task.map_or("None".to_string(), |task| {
         format!(
             r#"Some(score::Task {{
@@ -190,7 +190,7 @@ pub(crate) fn shim(lab: &Lab, package: &str, task: Option<&Exercise>) -> String 
                 )
             }},
             yours: include_str!("../src/task.rs"),
-            starter: include_str!("../../../{room}/exercises/{}.rs"),
+            starter: include_str!("../../../{solution}/exercises/{}.rs"),
         }})"#,
             task.world.as_deref().unwrap_or_default(),
             task.id
@@ -287,7 +287,7 @@ pub fn twice(n: u8) -> u8 {
     }
 
     #[test]
-    fn a_broken_marker_is_named_by_file_and_line() {
+    fn a_broken_marker_is_reported_with_file_and_line() {
         let error = starter(
             &Lab::default(),
             Path::new("solutions/wire/src/a.rs"),

@@ -83,7 +83,7 @@ pub(crate) fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Ha
     changes.insert("Cargo.lock".into(), Some(with_seals(&lock, &repo.labs)));
     for path in tracked {
         let from = repo.path(path);
-        let is_left_out = LEFT_OUT.iter().any(|room| path.starts_with(room));
+        let is_left_out = LEFT_OUT.iter().any(|folder| path.starts_with(folder));
         // A tracked file may have been deleted.
         if !is_left_out && !changes.contains_key(path) && from.is_file() {
             repo::copy(&from, &target.join(path))?;
@@ -119,11 +119,11 @@ fn solution(
         let inside = path.strip_prefix(&lab.solution)?;
         let change = match inside.components().next() {
             _ if !repo.path(path).is_file() => None,
-            Some(room) if room.as_os_str() == "src" && !generate::is_for_tests(inside) => {
+            Some(folder) if folder.as_os_str() == "src" && !generate::is_for_tests(inside) => {
                 Some(sealed(path, &repo::read(&repo.path(path))?, count)?)
             }
             // The score's shim is added later, with the generated files.
-            Some(room) if ["src", "tests"].iter().any(|name| room.as_os_str() == *name) => None,
+            Some(folder) if ["src", "tests"].iter().any(|name| folder.as_os_str() == *name) => None,
             _ if inside == Path::new("Cargo.toml") => Some(with_dependency(&repo::read(&repo.path(path))?)),
             _ => continue,
         };
@@ -175,8 +175,8 @@ fn with_seals(lock: &str, labs: &[Lab]) -> String {
         match lines.iter().position(|line| *line == "dependencies = [") {
             None => lines.extend(["dependencies = [", " \"seal\",", "]"]),
             Some(list) => {
-                let behind = lines[list + 1..].iter().position(|line| *line == "]" || *line > " \"seal\",");
-                lines.insert(list + 1 + behind.unwrap_or(0), " \"seal\",");
+                let position = lines[list + 1..].iter().position(|line| *line == "]" || *line > " \"seal\",");
+                lines.insert(list + 1 + position.unwrap_or(0), " \"seal\",");
             }
         }
         let package = lines.join("\n");
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_lock_file_knows_the_macro_in_its_place() {
+    fn seal_is_added_to_the_lock_file_in_sorted_order() {
         let lock = "version = 4\n\n[[package]]\nname = \"solution-0\"\nversion = \"0.1.0\"\ndependencies = [\n \"bytes\",\n \
                     \"sim\",\n]\n\n[[package]]\nname = \"solution-1\"\nversion = \"0.1.0\"\n";
         let expected = lock.replace(" \"sim\"", " \"seal\",\n \"sim\"").replace(
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_manifest_gets_the_macro() {
+    fn seal_is_added_to_a_manifest() {
         assert_eq!(
             with_dependency("[dependencies]\na = 1\n"),
             "[dependencies]\nseal.workspace = true\na = 1\n"
@@ -213,17 +213,20 @@ mod tests {
     }
 
     #[test]
-    fn a_source_keeps_all_but_bodies_and_tests() {
+    fn sealing_hides_bodies_and_removes_tests() {
         let text = "/// Documented.\npub fn one() -> u8 {\n    // <exercise 0.1>\n    1 + 0\n    // </exercise>\n}\n\n\
                     #[cfg(test)]\nmod tests {\n    // One.\n}\n";
         let mut count = Count::default();
-        let shut = sealed(Path::new("a.rs"), text, &mut count).expect("a good region");
+        let encoded = sealed(Path::new("a.rs"), text, &mut count).expect("a good region");
         assert!(
-            shut.starts_with(
+            encoded.starts_with(
                 "/// Documented.\npub fn one() -> u8 {\n    // <exercise 0.1>\n    seal::open!("
             )
         );
-        assert!(shut.ends_with("    )\n    // </exercise>\n}\n") && !shut.contains("1 + 0"), "{shut}");
+        assert!(
+            encoded.ends_with("    )\n    // </exercise>\n}\n") && !encoded.contains("1 + 0"),
+            "{encoded}"
+        );
         assert_eq!(count.sealed, 1);
     }
 

@@ -96,7 +96,7 @@ impl Answers {
                     let body = region.body(&text);
                     // A design task's interface, and the lines that its starter also has, are not secret.
                     let is_given = |line: &&&str| {
-                        region.indent.is_empty() && (is_prescribed(line) || starter.contains(line.trim()))
+                        region.indent.is_empty() && (is_signature(line) || starter.contains(line.trim()))
                     };
                     let own = body.iter().filter(|line| !is_given(line));
                     answers.take(&region.name(), &own.copied().collect::<Vec<_>>().join("\n"));
@@ -115,11 +115,11 @@ impl Answers {
     }
 
     fn take(&mut self, answer: &str, body: &str) {
-        let lines: Vec<&str> = bare(body).map(|(_, line)| line).collect();
+        let lines: Vec<&str> = stripped_lines(body).map(|(_, line)| line).collect();
         for line in lines.iter().filter(|line| line.chars().count() >= LONG) {
             self.lines.entry(line.to_string()).or_insert_with(|| answer.to_string());
         }
-        for pair in lines.windows(2).filter(|pair| is_telling(pair[0], pair[1])) {
+        for pair in lines.windows(2).filter(|pair| is_distinctive(pair[0], pair[1])) {
             let pair = (pair[0].to_string(), pair[1].to_string());
             self.pairs.entry(pair).or_insert_with(|| answer.to_string());
         }
@@ -127,7 +127,7 @@ impl Answers {
     }
 
     fn within(&self, file: &Path, text: &str) -> Vec<Leak> {
-        let lines: Vec<(usize, &str)> = bare(text).collect();
+        let lines: Vec<(usize, &str)> = stripped_lines(text).collect();
         let leak = |line: usize, text: &str, answer: &String| Leak {
             file: file.to_path_buf(),
             line,
@@ -135,7 +135,7 @@ impl Answers {
             answer: answer.clone(),
         };
         let alone = lines.iter().filter_map(|(at, line)| Some(leak(*at, line, self.lines.get(*line)?)));
-        let pairs = lines.windows(2).filter(|pair| is_telling(pair[0].1, pair[1].1)).filter_map(|pair| {
+        let pairs = lines.windows(2).filter(|pair| is_distinctive(pair[0].1, pair[1].1)).filter_map(|pair| {
             let [(at, first), (_, second)] = pair else { return None };
             let answer = self.pairs.get(&((*first).to_string(), (*second).to_string()))?;
             Some(leak(*at, &format!("{first} ⏎ {second}"), answer))
@@ -144,18 +144,18 @@ impl Answers {
     }
 }
 
-fn is_prescribed(line: &str) -> bool {
+fn is_signature(line: &str) -> bool {
     ["fn ", "type ", "impl ", "#[derive"].iter().any(|begin| line.trim_start().starts_with(begin))
 }
 
-fn is_telling(first: &str, second: &str) -> bool {
+fn is_distinctive(first: &str, second: &str) -> bool {
     let (first, second) = (first.chars().count(), second.chars().count());
     first >= SHORT && second >= SHORT && first + second >= TOGETHER
 }
 
 /// The non-blank lines with their numbers, stripped of prefixes. A `\n` in a string also ends a line.
-fn bare(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let decoration = |letter: char| letter.is_whitespace() || "/>*+-|#".contains(letter);
+fn stripped_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let decoration = |ch: char| ch.is_whitespace() || "/>*+-|#".contains(ch);
     let parts = text.lines().zip(1..).flat_map(|(line, at)| line.split("\\n").map(move |part| (at, part)));
     parts
         .map(move |(at, part)| (at, part.trim_start_matches(decoration).trim_end()))
@@ -176,23 +176,23 @@ mod tests {
         answers
     }
 
-    fn places(text: &str) -> Vec<usize> {
+    fn leak_lines(text: &str) -> Vec<usize> {
         answers().within(Path::new("x"), text).iter().map(|leak| leak.line).collect()
     }
 
     #[test]
-    fn a_long_line_is_found_however_it_is_dressed() {
+    fn a_long_line_is_found_despite_indentation_and_prefixes() {
         let line = "let last = items.iter().rposition(|item| item.is_some()).unwrap_or(first);";
-        for (before, behind) in
+        for (before, after) in
             [("", ""), ("        ", "  "), ("// ", ""), ("> ", ""), ("+   ", ""), ("a\\n  ", "\\nb")]
         {
-            assert_eq!(places(&format!("first\n{before}{line}{behind}\nlast")), [2], "{before:?}");
+            assert_eq!(leak_lines(&format!("first\n{before}{line}{after}\nlast")), [2], "{before:?}");
         }
     }
 
     #[test]
-    fn two_short_lines_are_found_together_and_not_apart() {
-        assert_eq!(places("if last > limit {\n\n    return None;\n"), [0; 0], "too short to tell");
+    fn short_lines_are_found_only_as_a_consecutive_pair() {
+        assert_eq!(leak_lines("if last > limit {\n\n    return None;\n"), [0; 0], "too short to tell");
         let mut answers = Answers::default();
         answers.take("0.2", "self.queue.push_back(first);\nself.bytes += first.len();\n");
         let found = |text: &str| answers.within(Path::new("x"), text).len();
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_everybody_writes_is_no_answer() {
-        assert_eq!(places("let mut out = Vec::new();\nreturn None;\n"), [0; 0]);
+    fn common_lines_are_not_leaks() {
+        assert_eq!(leak_lines("let mut out = Vec::new();\nreturn None;\n"), [0; 0]);
     }
 }

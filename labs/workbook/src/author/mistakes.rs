@@ -32,7 +32,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
     let sources = regions::copy::reference(&repo.path(&lab.solution))?;
     let unwritten = core_only::choices(&exercises, &sources);
     let runner = build(repo, lab, &sources, &unwritten)?;
-    let (clean, reached) = runner.run_as_it_is(&exercises)?;
+    let (clean, reached) = runner.run_unchanged(&exercises)?;
     let mut good = true;
     for score in clean.open() {
         println!("  ✗ without a mistake, {score}");
@@ -64,19 +64,19 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
             });
             let outcome = caught(&runner.run_with(&name, untouched)?, &exercise.id);
             let expected = catalog::fingerprint(&recorded, &exercise.id, &mistake.name);
-            let complaint = match &outcome {
+            let problem = match &outcome {
                 Err(error) => Some(error.to_string()),
                 Ok(fingerprint) => same_fingerprint(&found, &exercise.id, fingerprint).or_else(|| {
                     (!record && fingerprint != expected).then(|| changed_fingerprint(expected, fingerprint))
                 }),
             };
-            let mut complaints = Vec::from_iter(complaint);
-            complaints.extend(questions.check(&exercise.id, &mistake.name, &runner.failed_run()));
-            if complaints.is_empty() {
+            let mut problems = Vec::from_iter(problem);
+            problems.extend(questions.check(&exercise.id, &mistake.name, &runner.failed_run()));
+            if problems.is_empty() {
                 println!("  ✓ {name}");
             }
-            for complaint in complaints {
-                println!("  ✗ {name}: {complaint}");
+            for problem in problems {
+                println!("  ✗ {name}: {problem}");
                 good = false;
             }
             if let Ok(fingerprint) = outcome {
@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exactly_the_exercise_of_the_mistake_may_fail() {
+    fn a_mistake_must_fail_only_its_own_exercise() {
         let score = |id: &str, state| {
             let diagnosis = Some(Diagnosis { fingerprint: format!("of {id}"), mistake: None });
             Score { id: id.into(), state, diagnosis, ..Score::default() }

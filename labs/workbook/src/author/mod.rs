@@ -116,11 +116,11 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
             Ok(true)
         }
         Task::Releases { folder } => {
-            releases::check(repo, &folder.clone().unwrap_or_else(|| releases::usual_folder(repo)))
+            releases::check(repo, &folder.clone().unwrap_or_else(|| releases::default_folder(repo)))
         }
         Task::Release { commit } => releases::record(repo, commit).map(|()| true),
         Task::Handout { directory, key, try_it } => {
-            let key = key.clone().map(|word| if word.is_empty() { crate::handout::new_key() } else { word });
+            let key = key.clone().map(|key| if key.is_empty() { crate::handout::new_key() } else { key });
             handout::handout(repo, directory, key.as_deref(), *try_it)
         }
         Task::Search { directory } => leaks::report(repo, directory),

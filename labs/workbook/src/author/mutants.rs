@@ -32,13 +32,13 @@ struct Mutant {
 /// The replaced text. The end is exclusive.
 #[derive(Deserialize)]
 struct Span {
-    start: Place,
-    end: Place,
+    start: Position,
+    end: Position,
 }
 
 /// Line and column both count from 1.
 #[derive(Deserialize, Clone, Copy)]
-struct Place {
+struct Position {
     line: usize,
     column: usize,
 }
@@ -50,7 +50,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> 
     let exercises = exercises::load(repo, lab)?;
     let (runner, built) = build(repo, lab, &all, only)?;
     let ids: Vec<&str> = exercises.iter().map(|exercise| exercise.id.as_str()).collect();
-    let (clean, reached) = runner.run_as_it_is(&exercises)?;
+    let (clean, reached) = runner.run_unchanged(&exercises)?;
     ensure!(
         !clean.open().next().is_some(),
         "the solution itself does not pass, so nothing can be said about its mutants"
@@ -58,11 +58,11 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> 
     let mut left = 0;
     for (choice, mutant) in &built {
         let own = exercise_of(choice);
-        let comes_here = |id: &str| reached.contains(&(id.to_string(), own.to_string()));
+        let uses_region = |id: &str| reached.contains(&(id.to_string(), own.to_string()));
         // Try the mutant's own exercise first: it is quick, and nearly always detects the change.
-        let noticed = is_noticed(&runner, choice, &ids, |id| id == own)?
-            || is_noticed(&runner, choice, &ids, |id| id != own && comes_here(id))?;
-        if !noticed {
+        let detected = is_detected(&runner, choice, &ids, |id| id == own)?
+            || is_detected(&runner, choice, &ids, |id| id != own && uses_region(id))?;
+        if !detected {
             println!("  ✗ {own}  {}", mutant.name);
             left += 1;
         }
@@ -77,9 +77,14 @@ fn exercise_of(choice: &str) -> &str {
 }
 
 /// Whether any selected exercise fails with this choice.
-fn is_noticed(runner: &Runner, choice: &str, ids: &[&str], is_asked: impl Fn(&str) -> bool) -> Result<bool> {
+fn is_detected(
+    runner: &Runner,
+    choice: &str,
+    ids: &[&str],
+    is_selected: impl Fn(&str) -> bool,
+) -> Result<bool> {
     runner
-        .run_with(choice, ids.iter().copied().filter(|id| !is_asked(id)))
+        .run_with(choice, ids.iter().copied().filter(|id| !is_selected(id)))
         .map(|report| report.open().next().is_some())
 }
 
@@ -89,8 +94,8 @@ fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>> {
     let output = command.arg(lab.solution_package()).output();
     let output = output.context("cannot run cargo")?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        bail!("{said}The list comes from cargo-mutants: cargo install cargo-mutants");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        bail!("{stderr}The list comes from cargo-mutants: cargo install cargo-mutants");
     }
     serde_json::from_slice(&output.stdout).context("cargo mutants")
 }
@@ -140,10 +145,10 @@ fn is_in(mutant: &Mutant, source: &Source, region: &Region) -> bool {
 /// The region's body with the mutation applied.
 fn mutated(text: &str, region: &Region, mutant: &Mutant) -> String {
     let body = region.body(text).join("\n");
-    let at = |place: Place| -> usize {
+    let at = |position: Position| -> usize {
         let lines =
-            body.split_inclusive('\n').take(place.line - region.open - 2).map(str::len).sum::<usize>();
-        lines + body[lines..].chars().take(place.column - 1).map(char::len_utf8).sum::<usize>()
+            body.split_inclusive('\n').take(position.line - region.open - 2).map(str::len).sum::<usize>();
+        lines + body[lines..].chars().take(position.column - 1).map(char::len_utf8).sum::<usize>()
     };
     format!("{}{}{}", &body[..at(mutant.span.start)], mutant.replacement, &body[at(mutant.span.end)..])
 }
@@ -156,14 +161,14 @@ mod tests {
     use crate::region;
 
     #[test]
-    fn a_mutant_changes_its_region_alone() {
+    fn a_mutant_changes_only_its_region() {
         let text = "fn f(x: u8) -> bool {\n    // <exercise 0.1>\n    let é = x;\n    é < 1\n    // </exercise>\n}\n";
         let regions = region::parse(Path::new("s/src/a.rs"), text).unwrap();
         let source = Source { file: "a.rs".into(), text: text.into(), regions };
         let mutant = |line, column| Mutant {
             name: String::new(),
             file: "s/src/a.rs".into(),
-            span: Span { start: Place { line, column }, end: Place { line, column: column + 1 } },
+            span: Span { start: Position { line, column }, end: Position { line, column: column + 1 } },
             replacement: "<=".into(),
         };
         let region = &source.regions[0];

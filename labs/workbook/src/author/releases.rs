@@ -32,7 +32,7 @@ pub(super) fn record(repo: &Repo, commit: &str) -> Result<()> {
     for (path, files) in
         [(starters, Base::of_tree(String::new(), &tree).record()), (solved, solved_labs(&tree)?)]
     {
-        File { bytes: files.packed()?, runs: false }.write(&repo.path(&path))?;
+        File { bytes: files.packed()?, executable: false }.write(&repo.path(&path))?;
         println!("  wrote {}", repo::slashes(&path));
     }
     println!(
@@ -51,10 +51,11 @@ fn solved_labs(tree: &Tree) -> Result<Tree> {
         // labs/lab-5-failover/src/ballot.rs is generated from solutions/failover/src/ballot.rs.
         let mut parts = path.iter().skip(1);
         let lab = parts.next().map(|lab| lab.to_string_lossy().into_owned()).unwrap_or_default();
-        let room = lab.splitn(3, '-').nth(2).unwrap_or_default();
-        let source = Path::new("solutions").join(room).join(parts.collect::<PathBuf>());
+        let folder = lab.splitn(3, '-').nth(2).unwrap_or_default();
+        let source = Path::new("solutions").join(folder).join(parts.collect::<PathBuf>());
         let source = tree.text(&source).with_context(|| format!("{} is missing", source.display()))?;
-        let text = answers::filled(path, &starter, &answers::take_apart(path, &source, &starter)?.answers)?;
+        let text =
+            answers::filled(path, &starter, &answers::split_answers(path, &source, &starter)?.answers)?;
         solved.0.insert(path.clone(), File::text(text));
     }
     Ok(solved)
@@ -82,10 +83,10 @@ pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool> {
             let read = |path: &Path| learner.labs.0.get(path).map(|file| file.bytes.clone());
             let updated = plan::plan(&release, &learner.base, false, &read)?.write;
             let merged = merged_by_git(&learner, &release)?;
-            for (way, labs) in [("by `git merge`", merged), ("by `update`", updated)] {
-                println!("  {}, {way}:", learner.name);
+            for (method, labs) in [("by `git merge`", merged), ("by `update`", updated)] {
+                println!("  {}, {method}:", learner.name);
                 let since = releases.since(&Releases::of(&learner.base.texts)?).all;
-                good &= score(&copy, &labs, &had(&learner.base.texts)?, &since, &mut scored)?;
+                good &= score(&copy, &labs, &old_exercises(&learner.base.texts)?, &since, &mut scored)?;
             }
         }
     }
@@ -111,14 +112,14 @@ fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
 
 /// The labs after a learner has pulled this release into a branch with their answers.
 fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
-    let room = tempfile::tempdir().context("no temporary folder")?;
-    let root = room.path();
-    let git = |words: &[&str]| {
+    let folder = tempfile::tempdir().context("no temporary folder")?;
+    let root = folder.path();
+    let git = |args: &[&str]| {
         let mut command = Command::new("git");
         command
             .current_dir(root)
             .args(["-c", "user.name=a learner", "-c", "user.email=learner@localhost"])
-            .args(words);
+            .args(args);
         git::run(&mut command).map(drop)
     };
     let commit = |files: &Tree, message: &str| {
@@ -147,13 +148,13 @@ fn only(tree: &Tree, wanted: impl Fn(&Path) -> bool) -> Tree {
 }
 
 /// The IDs of the exercises in a release's starters.
-fn had(starters: &Tree) -> Result<BTreeSet<String>> {
-    let mut had = BTreeSet::new();
+fn old_exercises(starters: &Tree) -> Result<BTreeSet<String>> {
+    let mut old_exercises = BTreeSet::new();
     for path in starters.0.keys().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
         let text = starters.text(path).unwrap_or_default();
-        had.extend(region::parse(path, &text)?.into_iter().map(|region| region.id));
+        old_exercises.extend(region::parse(path, &text)?.into_iter().map(|region| region.id));
     }
-    Ok(had)
+    Ok(old_exercises)
 }
 
 /// Scores the labs whose sources have not been scored yet. Every exercise must pass, unless it is declared as
@@ -161,7 +162,7 @@ fn had(starters: &Tree) -> Result<BTreeSet<String>> {
 fn score(
     copy: &Repo,
     labs: &Tree,
-    had: &BTreeSet<String>,
+    old_exercises: &BTreeSet<String>,
     since: &[Release],
     scored: &mut BTreeSet<Vec<u8>>,
 ) -> Result<bool> {
@@ -179,7 +180,7 @@ fn score(
             continue;
         }
         let report = scoring::run_suite(copy, &lab.package(), &[], false)?;
-        let is_new = |score: &Score| score.state == State::NotStarted && !had.contains(&score.id);
+        let is_new = |score: &Score| score.state == State::NotStarted && !old_exercises.contains(&score.id);
         let failed: Option<Vec<String>> = report.map(|report| {
             report
                 .open()
@@ -187,18 +188,18 @@ fn score(
                 .map(Score::to_string)
                 .collect()
         });
-        let word = match &failed {
+        let result = match &failed {
             None => "does not compile".to_string(),
             Some(failed) if failed.is_empty() => "as before".to_string(),
             Some(failed) => format!("LOST {}", failed.join(", ")),
         };
         good &= failed.is_some_and(|failed| failed.is_empty());
-        println!("      lab {:>2}: {word}", lab.id);
+        println!("      lab {:>2}: {result}", lab.id);
     }
     Ok(good)
 }
 
 /// The default folder for the copy.
-pub(super) fn usual_folder(repo: &Repo) -> PathBuf {
+pub(super) fn default_folder(repo: &Repo) -> PathBuf {
     env::var_os("CARGO_TARGET_DIR").map_or_else(|| repo.path("target"), PathBuf::from).join("releases")
 }

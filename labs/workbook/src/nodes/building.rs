@@ -74,7 +74,7 @@ pub(super) fn follow(mut command: Command, verbs: Verbs, what: &str, binaries: &
     eprint!("{stderr}");
     if !output.status.success() {
         let advice =
-            kept_by_a_process(&stderr, binaries).map(|program| format!(": {}", ways_to_end(program)));
+            locked_binary(&stderr, binaries).map(|program| format!(": {}", locked_binary_advice(program)));
         bail!("{what} could not be {}{}", verbs[1].to_lowercase(), advice.unwrap_or_default());
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
@@ -82,16 +82,16 @@ pub(super) fn follow(mut command: Command, verbs: Verbs, what: &str, binaries: &
 
 /// The binary that could not be replaced because it is running, which Windows forbids. Only the file name in
 /// cargo's or the linker's message is reliable: the rest depends on the system's language.
-fn kept_by_a_process<'a>(stderr: &str, binaries: &[&'a str]) -> Option<&'a str> {
-    let refusals = ["failed to remove file", "LNK1104", "cannot open output file"];
-    let refused = stderr.lines().filter(|line| refusals.iter().any(|refusal| line.contains(refusal)));
+fn locked_binary<'a>(stderr: &str, binaries: &[&'a str]) -> Option<&'a str> {
+    let errors = ["failed to remove file", "LNK1104", "cannot open output file"];
+    let refused = stderr.lines().filter(|line| errors.iter().any(|error| line.contains(error)));
     // The linker's file name has underscores, and may have a hash appended.
     let mut files = refused.filter_map(|line| line.rsplit_once(".exe")?.0.rsplit('\\').next());
     files.find_map(|file| binaries.iter().copied().find(|binary| file.replace('_', "-").starts_with(binary)))
 }
 
 /// The advice for a binary that cannot be replaced because it is running.
-pub(super) fn ways_to_end(program: &str) -> String {
+pub(super) fn locked_binary_advice(program: &str) -> String {
     format!(
         "{program} is running, and Windows replaces no program that runs. End it by `cargo workbook cluster down`, or by \
          Ctrl-C where you started it, and repeat your command"
@@ -116,44 +116,51 @@ struct ProgressLine {
     verbs: Verbs,
     what: String,
     /// If false, only the start and the end are printed.
-    moves: bool,
+    is_terminal: bool,
     began: Instant,
-    works: bool,
+    has_work: bool,
     drawn: bool,
 }
 
 impl ProgressLine {
     fn of(verbs: Verbs, what: &str) -> ProgressLine {
-        let moves = io::stdout().is_terminal();
-        ProgressLine { verbs, what: what.to_string(), moves, began: now(), works: false, drawn: false }
+        let is_terminal = io::stdout().is_terminal();
+        ProgressLine {
+            verbs,
+            what: what.to_string(),
+            is_terminal,
+            began: now(),
+            has_work: false,
+            drawn: false,
+        }
     }
 
     /// Reads until cargo exits, and returns the lines that are not about progress.
     fn follow(&mut self, errors: ChildStderr) -> String {
-        let mut words = String::new();
+        let mut messages = String::new();
         for line in pieces(errors) {
             match classify(&line) {
-                CargoLine::Progress(done, of) if self.works => self.draw(&format!("{done} of {of} parts")),
+                CargoLine::Progress(done, of) if self.has_work => self.draw(&format!("{done} of {of} parts")),
                 CargoLine::Progress(..) | CargoLine::Noise => {}
                 CargoLine::Work(what) => self.work(&what),
-                CargoLine::Message => words += &format!("{line}\n"),
+                CargoLine::Message => messages += &format!("{line}\n"),
             }
         }
-        words
+        messages
     }
 
     fn work(&mut self, what: &str) {
-        if !self.works && !self.moves {
+        if !self.has_work && !self.is_terminal {
             say!("  {} {} …", self.verbs[0], self.what);
         }
-        self.works = true;
+        self.has_work = true;
         if what != "Compiling" {
             self.draw(what);
         }
     }
 
     fn draw(&mut self, text: &str) {
-        if self.moves {
+        if self.is_terminal {
             let line = format!("  {} {}: {text}, {}", self.verbs[0], self.what, shown(now() - self.began));
             // A line that wraps could not be overwritten.
             let columns = terminal::columns().map_or(79, |columns| columns - 1);
@@ -167,7 +174,7 @@ impl ProgressLine {
         if self.drawn {
             print!("\r\x1b[K");
         }
-        if self.works && succeeded {
+        if self.has_work && succeeded {
             say!("  {} {} in {}.", self.verbs[1], self.what, shown(now() - self.began));
         }
     }
@@ -217,7 +224,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cargo_says_is_sorted() {
+    fn cargo_output_is_classified() {
         for (line, expected) in [
             ("    Building [====>                ] 12/345: node, server(bin)", CargoLine::Progress(12, 345)),
             ("\x1b[K\x1b[1m\x1b[96m    Building\x1b[0m [=> ] 1/2", CargoLine::Progress(1, 2)),
@@ -238,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_runs_is_named_when_windows_keeps_its_file() {
+    fn a_running_binary_is_recognised_in_windows_build_errors() {
         let removed = |path: &str| {
             format!("error: failed to remove file `{path}`\n\nCaused by:\n  Access is denied. (os error 5)\n")
         };
@@ -264,19 +271,19 @@ mod tests {
             ),
             ("error[E0308]: mismatched types\n --> solutions\\server\\src\\bin\\ha-server.rs".into(), None),
         ] {
-            assert_eq!(kept_by_a_process(&stderr, &["ha-server", "ha-cli"]), expected, "{stderr}");
+            assert_eq!(locked_binary(&stderr, &["ha-server", "ha-cli"]), expected, "{stderr}");
         }
     }
 
     #[test]
-    fn a_line_that_is_written_over_is_many() {
+    fn output_is_split_at_carriage_returns() {
         let read = |text: &str| pieces(text.as_bytes()).collect::<Vec<_>>();
         assert_eq!(read("a\rb\nlast"), ["a", "b", "last"]);
         assert_eq!(read(""), [""; 0]);
     }
 
     #[test]
-    fn a_time_is_said_as_a_person_says_it() {
+    fn durations_are_shown_in_minutes_and_seconds() {
         assert_eq!(shown(Duration::from_millis(41_900)), "41 s");
         assert_eq!(shown(Duration::from_secs(125)), "2 min 5 s");
     }

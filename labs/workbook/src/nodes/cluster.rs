@@ -128,11 +128,11 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
         Task::Partition { groups, then } => {
             let mut plan = plan(repo);
             plan.partition = partition::sides(&plan.nodes(), groups, |word| plan.find(word))?;
-            divide(repo, &plan)?;
+            apply_partition(repo, &plan)?;
             watch_or_suggest(repo, *then)
         }
         Task::Heal { then } => {
-            divide(repo, &Plan { partition: Vec::new(), ..plan(repo) })?;
+            apply_partition(repo, &Plan { partition: Vec::new(), ..plan(repo) })?;
             watch_or_suggest(repo, *then)
         }
     }
@@ -154,7 +154,7 @@ fn watch(repo: &Repo) -> Result<()> {
 }
 
 /// Applies the plan's partition to the running nodes, and saves the plan.
-fn divide(repo: &Repo, plan: &Plan) -> Result<()> {
+fn apply_partition(repo: &Repo, plan: &Plan) -> Result<()> {
     let up: Vec<Node> = plan.nodes().into_iter().filter(|node| running(repo, node).is_some()).collect();
     ensure!(!up.is_empty(), "no node is running. Start some: cargo workbook cluster up");
     let notes = partition::apply(&up, &plan.partition)?;
@@ -234,7 +234,7 @@ fn start_missing(repo: &Repo, plan: &Plan) -> Result<()> {
             start(repo, programs.of(node)?, node)?;
         }
         if plan.partition.is_empty() {
-            bring_together(repo, &programs, &nodes)?;
+            wait_for_discovery(repo, &programs, &nodes)?;
         } else {
             // A restarted node stays on its side of the partition.
             let up: Vec<Node> = nodes.iter().filter(|node| running(repo, node).is_some()).cloned().collect();
@@ -245,7 +245,7 @@ fn start_missing(repo: &Repo, plan: &Plan) -> Result<()> {
 }
 
 /// Waits until nodes that have just been started know each other.
-pub(super) fn bring_together(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
+pub(super) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     if nodes[0].in_cluster {
         members::make_cluster(repo, programs, nodes)?;
     }
@@ -261,7 +261,7 @@ pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
         .stdin(Stdio::null())
         .spawn()
         .with_context(|| format!("cannot start {}", program.display()))?;
-    note_process(repo, node, child.id())?;
+    write_pid_file(repo, node, child.id())?;
     wait_until_ready(repo, node, &mut child).inspect_err(|_| {
         let _ = child.kill();
         let _ = child.wait();
@@ -270,7 +270,7 @@ pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
 }
 
 /// Writes the node's PID file.
-pub(super) fn note_process(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+pub(super) fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     Ok(repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))?)
 }
 
@@ -286,12 +286,12 @@ pub(super) fn down(repo: &Repo) -> usize {
             if same {
                 let _ = talk::ask(node.port, "SHUTDOWN NOSAVE NOW");
             }
-            if !gone(pid, if same { 40 } else { 0 }) {
+            if !wait_for_exit(pid, if same { 40 } else { 0 }) {
                 if let Err(error) = process::kill(pid) {
                     say!("  {}: {error:#}", node.name);
                     continue;
                 }
-                gone(pid, 40);
+                wait_for_exit(pid, 40);
             }
             say!("  stopped {} (process {pid})", node.name);
             stopped += 1;
@@ -304,7 +304,7 @@ pub(super) fn down(repo: &Repo) -> usize {
 }
 
 /// Waits at most `pauses` poll intervals for a process to exit. Returns whether it did.
-fn gone(pid: u32, pauses: u32) -> bool {
+fn wait_for_exit(pid: u32, pauses: u32) -> bool {
     wait_until(pauses, || !process::is_ours(pid))
 }
 
@@ -314,7 +314,7 @@ pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
         format!("{} does not run, or was not started by `cargo workbook cluster up`", node.name)
     })?;
     process::kill(pid)?;
-    gone(pid, 40);
+    wait_for_exit(pid, 40);
     let _ = fs::remove_file(pid_path(repo, &node.name));
     Ok(pid)
 }
@@ -342,7 +342,7 @@ pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
 }
 
 /// Reports other programs that listen on the ports of nodes that are down.
-fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
+fn port_conflicts(nodes: &[Node], facts: &Facts) -> Picture {
     let mut picture = Picture::default();
     let is_down =
         |node: &&Node| facts.get(&(node.name.clone(), Aspect::Process)).is_some_and(|state| state == DOWN);
@@ -359,7 +359,7 @@ fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
 pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
-    picture.extend(substitutes(&nodes, &picture.facts));
+    picture.extend(port_conflicts(&nodes, &picture.facts));
     picture.extend(credit::probe(&nodes));
     if plan.without.is_some() {
         picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);

@@ -12,7 +12,7 @@ use super::members::{NO_LINK, Row, View};
 use super::picture::{self, Aspect, DOWN, Facts, Picture, padded};
 use super::shape::Node;
 use super::talk;
-use super::watch::WELL;
+use super::watch::HEALTHY;
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
@@ -47,15 +47,15 @@ impl Probe<'_> {
 /// Queries all nodes in parallel, so that a hung node does not delay the others.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
     let ask = |node| Probe { node, pid: running(node), view: View::of(node.port) };
-    let seen: Vec<Probe<'_>> = std::thread::scope(|scope| {
+    let probes: Vec<Probe<'_>> = std::thread::scope(|scope| {
         let asked: Vec<_> = nodes.iter().map(|node| scope.spawn(|| ask(node))).collect();
         asked.into_iter().filter_map(|answer| answer.join().ok()).collect()
     });
-    Drawing::new(&seen).picture(terminal::columns())
+    Drawing::new(&probes).picture(terminal::columns())
 }
 
 struct Drawing<'s> {
-    seen: &'s [Probe<'s>],
+    probes: &'s [Probe<'s>],
     /// The view that is used where views differ.
     best: Option<&'s View>,
 }
@@ -66,14 +66,14 @@ const HEAD: [&str; 8] = ["", "port", "role", "slots", "epoch", "data", "cluster"
 type Cells = [String; HEAD.len()];
 
 impl<'s> Drawing<'s> {
-    fn new(seen: &'s [Probe<'s>]) -> Drawing<'s> {
-        let views = seen.iter().filter_map(|one| one.view.as_ref());
+    fn new(probes: &'s [Probe<'s>]) -> Drawing<'s> {
+        let views = probes.iter().filter_map(|one| one.view.as_ref());
         // Among equally good views, take the first.
         let best = views.reduce(|best, view| {
             let rank = |view: &View| (view.current_epoch, view.serves);
             if rank(view) > rank(best) { view } else { best }
         });
-        Drawing { seen, best }
+        Drawing { probes, best }
     }
 
     /// A node's own `CLUSTER NODES` row, or else its row in the best view.
@@ -83,7 +83,7 @@ impl<'s> Drawing<'s> {
 
     /// The node with this ID.
     fn by_id(&self, id: &str) -> Option<&'s Probe<'s>> {
-        self.seen.iter().find(|one| self.row(one).is_some_and(|row| row.id == id))
+        self.probes.iter().find(|one| self.row(one).is_some_and(|row| row.id == id))
     }
 
     fn master_of(&self, one: &'s Probe<'s>) -> Option<&'s Probe<'s>> {
@@ -93,19 +93,19 @@ impl<'s> Drawing<'s> {
     fn picture(&self, columns: Option<usize>) -> Picture {
         let mut table = vec![("", HEAD.map(|word| painted(word, Some(Color::BrightBlack))))];
         let mut facts = Facts::new();
-        let masters = self.seen.iter().filter(|one| self.master_of(one).is_none());
+        let masters = self.probes.iter().filter(|one| self.master_of(one).is_none());
         for master in masters {
             table.push(("", self.cells(master, &mut facts)));
             let port = master.node.port;
             let follows = |one: &&Probe<'_>| self.master_of(one).is_some_and(|other| other.node.port == port);
-            let replicas: Vec<_> = self.seen.iter().filter(follows).collect();
+            let replicas: Vec<_> = self.probes.iter().filter(follows).collect();
             for (index, replica) in replicas.iter().enumerate() {
                 let branch = if index + 1 == replicas.len() { "└─ " } else { "├─ " };
                 table.push((branch, self.cells(replica, &mut facts)));
             }
         }
         // The remaining nodes are in a replication cycle, or replicate from a replica.
-        for one in self.seen {
+        for one in self.probes {
             if !facts.contains_key(&(one.node.name.clone(), Aspect::Process)) {
                 table.push(("", self.cells(one, &mut facts)));
             }
@@ -157,7 +157,7 @@ impl<'s> Drawing<'s> {
         fact(Aspect::State, state);
         for other in view.rows.iter().filter(|other| !other.has("myself")) {
             // Ignore links: they flap while a node is down, and would hide the important changes.
-            let trouble = other.trouble().filter(|trouble| *trouble != NO_LINK).unwrap_or(WELL);
+            let trouble = other.trouble().filter(|trouble| *trouble != NO_LINK).unwrap_or(HEALTHY);
             fact(Aspect::Sees(self.name(other)), trouble);
         }
         let (data, linked) = self.data(one, view, is_master);
@@ -199,7 +199,7 @@ impl<'s> Drawing<'s> {
             return (format!("{keys}, offset {offset}, link down"), false);
         }
         let port = one.field("master_port").and_then(|port| port.parse::<u16>().ok());
-        let master = self.seen.iter().find(|other| Some(other.node.port) == port);
+        let master = self.probes.iter().find(|other| Some(other.node.port) == port);
         let behind = match master.and_then(Probe::offset).map(|top| top.saturating_sub(offset)) {
             Some(0) => ", has everything".to_owned(),
             Some(behind) => format!(", {behind} bytes behind"),
@@ -230,14 +230,14 @@ impl<'s> Drawing<'s> {
     }
 
     fn name(&self, row: &Row) -> String {
-        let known = self.seen.iter().find(|one| one.node.port == row.port);
+        let known = self.probes.iter().find(|one| one.node.port == row.port);
         known.map_or_else(|| format!("port {}", row.port), |one| one.node.name.clone())
     }
 
     /// Describes the members that `cluster up` did not start.
     fn other_members(&self) -> Vec<String> {
         let rows = self.best.map(|view| &view.rows[..]).unwrap_or_default();
-        let is_other = |row: &&Row| self.seen.iter().all(|one| one.node.port != row.port);
+        let is_other = |row: &&Row| self.probes.iter().all(|one| one.node.port != row.port);
         let line = |row: &Row| {
             let role = if row.has("master") { "master" } else { "replica" };
             let trouble = row.trouble().map_or(String::new(), |trouble| format!(", {trouble}"));
@@ -268,7 +268,7 @@ impl<'s> Drawing<'s> {
                 None => "·".red(),
                 Some(row) => {
                     let digit = (row.port % 10).to_string();
-                    let node = self.seen.iter().find(|one| one.node.port == row.port);
+                    let node = self.probes.iter().find(|one| one.node.port == row.port);
                     match (row.trouble(), node) {
                         (Some(_), _) => digit.black().on_red(),
                         (None, Some(one)) => digit.black().on_color(color_of(one.node)),
@@ -284,12 +284,12 @@ impl<'s> Drawing<'s> {
                 .sum()
         };
         let owned = count(&mut best.rows.iter());
-        let well = count(&mut best.rows.iter().filter(|row| row.trouble().is_none()));
+        let healthy = count(&mut best.rows.iter().filter(|row| row.trouble().is_none()));
         let mut text = format!("{owned} of {SLOTS} have an owner");
-        if well < owned {
-            text += &format!("; the owner of {} of them does not answer", owned - well);
+        if healthy < owned {
+            text += &format!("; the owner of {} of them does not answer", owned - healthy);
         }
-        let text = if well == u32::from(SLOTS) { text.normal() } else { text.red() };
+        let text = if healthy == u32::from(SLOTS) { text.normal() } else { text.red() };
         vec![format!("Slots  {bar}  {text}"), format!("Epoch  {}", best.current_epoch)]
     }
 }
@@ -379,16 +379,16 @@ mod tests {
     fn drawn(views: Vec<Option<View>>, columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Cluster, ..Plan::default() }.nodes();
-        let seen: Vec<Probe<'_>> = nodes
+        let probes: Vec<Probe<'_>> = nodes
             .iter()
             .zip(views)
             .map(|(node, view)| Probe { node, pid: view.is_some().then_some(1), view })
             .collect();
-        Drawing::new(&seen).picture(columns).lines(columns).join("\n")
+        Drawing::new(&probes).picture(columns).lines(columns).join("\n")
     }
 
     #[test]
-    fn replicas_stand_below_their_masters_and_the_dead_alone() {
+    fn replicas_are_drawn_below_their_masters() {
         let in_a_pipe = "
              port  role     slots        epoch  data                                                 cluster                       program
   node-0     7000  master   0-5460       1      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
@@ -419,7 +419,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_answers_nothing_leaves_the_others_as_they_are() {
+    fn unreachable_nodes_and_replication_cycles_are_drawn() {
         assert!(drawn((0..6).map(|_| None).collect(), None).contains("No node answers."));
         // Two nodes that each replicate from the other are still drawn.
         let mut odd = views();

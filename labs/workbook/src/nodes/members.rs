@@ -17,21 +17,21 @@ pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node
 pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     let is_alone = |node: &Node| info(node.port, "cluster_known_nodes").is_some_and(|known| known == "1");
     if nodes.iter().all(is_alone) {
-        let places = nodes.iter().map(|node| format!("127.0.0.1:{}", node.port));
+        let addresses = nodes.iter().map(|node| format!("127.0.0.1:{}", node.port));
         let output = Command::new(programs.client()?)
             .args(["--cluster", "create"])
-            .args(places)
+            .args(addresses)
             .args(["--cluster-replicas", "1", "--cluster-yes"])
             .output()
             .context("cannot run ha-cli")?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+            let output = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
             // A node exits as soon as it calls an unwritten exercise.
-            let gone = nodes.iter().filter(|node| talk::ask(node.port, "PING").is_err());
-            let logs: String = gone
+            let exited = nodes.iter().filter(|node| talk::ask(node.port, "PING").is_err());
+            let logs: String = exited
                 .map(|node| format!("\n{} has ended.\n{}", node.name, log_tail(&log_path(repo, node))))
                 .collect();
-            bail!("the cluster could not be created:\n{said}{logs}");
+            bail!("the cluster could not be created:\n{output}{logs}");
         }
     }
     let is_ready = |node: &Node| {
@@ -106,8 +106,8 @@ impl View {
 impl Row {
     fn parse(line: &str) -> Option<Row> {
         let words: Vec<&str> = line.split(' ').collect();
-        let [id, place, flags, master, _, _, epoch, link, slots @ ..] = &words[..] else { return None };
-        let address = place.split(['@', ',']).next()?;
+        let [id, endpoint, flags, master, _, _, epoch, link, slots @ ..] = &words[..] else { return None };
+        let address = endpoint.split(['@', ',']).next()?;
         let range = |word: &&str| {
             let (first, last) = word.split_once('-').unwrap_or((word, word));
             Some((first.parse().ok()?, last.parse().ok()?))
@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_table_is_read() {
+    fn cluster_nodes_output_is_parsed() {
         let id = "0123456789".repeat(4);
         let table = format!(
             "{id} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460 7000 [5-<-{id}]\n\

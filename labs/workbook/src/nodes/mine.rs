@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail};
 use lessons::mistakes;
-use regions::copy::{self, Generator, Source, Usual};
+use regions::copy::{self, Fallback, Generator, Source};
 
 use crate::copies::Purpose;
 use crate::exercises::{self, Exercise};
@@ -34,16 +34,16 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
     Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |region| {
         let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
         let (Some(exercise), Some(body)) = (exercise, reference.get(&region.name())) else {
-            return Usual::Own;
+            return Fallback::Own;
         };
         let is_mine = !is_unwritten(&own[&region.name()], &region.id);
         authorship.add(region, is_mine);
         // The log must not credit the learner with a known mistake's decision.
         let is_replaced = wanted.iter().any(|name| name.starts_with(&format!("{}/", region.id)));
         match (is_mine, is_replaced) {
-            (true, false) => Usual::After(note(exercise)),
-            (true, true) => Usual::Own,
-            (false, _) => Usual::StandIn(body.clone()),
+            (true, false) => Fallback::After(credit_statement(exercise)),
+            (true, true) => Fallback::Own,
+            (false, _) => Fallback::Replaced(body.clone()),
         }
     })?;
     let mut lines = authorship.summary(lab, reference.keys());
@@ -95,7 +95,8 @@ pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<()> {
     let solution = repo.path(&lab.solution);
     let sources = copy::reference(&solution)?;
     let choices = mistakes::choices(&solution, &sources)?;
-    Ok(Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |_| Usual::Own)?)
+    Ok(Generator::new(&Purpose::Nodes.folder(repo, lab))
+        .write_crate(&sources, &choices, |_| Fallback::Own)?)
 }
 
 fn learners(repo: &Repo, lab: &Lab) -> Result<Vec<Source>> {
@@ -115,7 +116,7 @@ fn bodies(sources: &[Source]) -> BTreeMap<String, String> {
 }
 
 /// The statement with which a body records that it was called.
-fn note(exercise: &Exercise) -> String {
+fn credit_statement(exercise: &Exercise) -> String {
     let (phrase, log) = match &exercise.credit {
         Some(credit) => (credit.phrase.as_str(), &credit.log[..]),
         None => ("decided", &[][..]),
@@ -281,7 +282,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn the_reference_stands_in_for_what_is_not_written_and_every_line_keeps_its_number() {
+    fn the_reference_replaces_unwritten_bodies_without_moving_lines() {
         let sandbox = Sandbox::new([
             "    // This was todo!(\"lab 5.1: T\") once.\n    9",
             "    // Later.\n    todo!(\n        \"lab 5.2: T\"\n    )",
@@ -297,19 +298,19 @@ pub fn three() -> u8 {
             copied[2],
             "    ::core_types::learner::ran(&::core_types::learner::Exercise { id: (5, 1), phrase: \"voted\", log: &[\"+vote \"] });"
         );
-        let place = |wanted: &str| own.lines().position(|line| line == wanted).expect("it is there");
+        let line_of = |wanted: &str| own.lines().position(|line| line == wanted).expect("it is there");
         for line in ["    9", "    33", "pub fn three() -> u8 {"] {
-            assert_eq!(copied[place(line)], line);
+            assert_eq!(copied[line_of(line)], line);
         }
-        let stand_in = copy_folder(&sandbox.repo).join("reference/5.2-first.rs");
-        assert_eq!(copied[place("    // <exercise 5.2 first>")], format!("    include!({stand_in:?})"));
-        assert_eq!(repo::read(&stand_in).unwrap(), "{\n    2\n}\n");
+        let replacement = copy_folder(&sandbox.repo).join("reference/5.2-first.rs");
+        assert_eq!(copied[line_of("    // <exercise 5.2 first>")], format!("    include!({replacement:?})"));
+        assert_eq!(repo::read(&replacement).unwrap(), "{\n    2\n}\n");
         assert!(!copied.iter().any(|line| line.contains("lab 5.2")));
         assert_eq!(repo::read(&sandbox.lab()).unwrap(), own, "the learner's file is as it was");
     }
 
     #[test]
-    fn one_line_says_which_bodies_are_the_learners() {
+    fn the_summary_lists_the_learners_bodies() {
         let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
         for (bodies, expected) in [
             ([one, two, two], "Lab 5: nothing is written yet; the reference stands in for all of it"),
@@ -323,7 +324,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn a_lab_is_begun_with_its_first_body() {
+    fn a_lab_counts_as_started_once_one_body_is_written() {
         let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
         for (bodies, expected, labs) in [
             ([one, two, two], [Author::Reference, Author::Reference], vec![]),
@@ -339,16 +340,16 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn an_answer_that_a_handout_has_sealed_stands_in_too() {
+    fn a_sealed_reference_also_replaces_unwritten_bodies() {
         let sandbox = Sandbox::new(["    todo!(\"lab 5.1: T\")", "2", "3"]);
         repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &sealed_solution()).expect("a file");
         sandbox.copy().expect("a copy");
-        let stand_in = copy_folder(&sandbox.repo).join("reference/5.1.rs");
-        assert_eq!(repo::read(&stand_in).unwrap(), "{\n    let one = 1;\n    one\n}\n");
+        let replacement = copy_folder(&sandbox.repo).join("reference/5.1.rs");
+        assert_eq!(repo::read(&replacement).unwrap(), "{\n    let one = 1;\n    one\n}\n");
     }
 
     #[test]
-    fn of_a_lab_that_is_not_asked_for_the_reference_is_built_whatever_the_learner_has() {
+    fn an_unselected_lab_is_built_from_the_reference() {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         repo::write(&sandbox.lab(), "does not compile").expect("a file");
         repo::write(&copy_folder(&sandbox.repo).join("src/removed.rs"), "").expect("a file");
@@ -375,7 +376,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn a_comment_or_a_string_is_no_unwritten_body() {
+    fn a_todo_in_a_comment_does_not_count_as_unwritten() {
         let todo = "todo!(\"lab 0.3: Lengths\")";
         for body in
             [todo, "let a = b'\"'; // \"\n todo! ( \"lab 0.3: x\" )", "/* /* a */ */ todo!(\"lab 0.3: x\")"]
@@ -395,7 +396,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn every_line_that_gives_credit_is_one_that_the_node_writes() {
+    fn every_credited_log_prefix_occurs_in_the_node() {
         let repo = Repo::find().expect("a repository");
         let node = repo.path("solutions/node/src");
         let files = repo::rust_files(&node).expect("sources");

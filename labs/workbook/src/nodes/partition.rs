@@ -18,8 +18,8 @@ pub(super) fn sides(
     let mut seen = BTreeSet::new();
     for group in groups {
         let mut side = Vec::new();
-        for word in group.split(',').map(str::trim).filter(|word| !word.is_empty()) {
-            let node = find(word)?;
+        for name in group.split(',').map(str::trim).filter(|name| !name.is_empty()) {
+            let node = find(name)?;
             ensure!(seen.insert(node.number), "{} is named twice", node.name);
             side.push(node.number);
         }
@@ -43,20 +43,20 @@ pub(super) fn sides(
 pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>> {
     let ids: Vec<Option<String>> = nodes.iter().map(name_on_connections).collect();
     for node in nodes.iter().filter(|node| !node.is_redis) {
-        let mut words = Vec::new();
+        let mut peers = Vec::new();
         for (other, id) in nodes.iter().zip(&ids).filter(|(other, _)| are_apart(sides, node, other)) {
-            words.push(other.port.to_string());
-            words.extend(id.as_ref().map(|id| format!("name:{id}")));
+            peers.push(other.port.to_string());
+            peers.extend(id.as_ref().map(|id| format!("name:{id}")));
         }
-        let command = if words.is_empty() {
+        let command = if peers.is_empty() {
             "PARTITION HEAL".into()
         } else {
-            format!("PARTITION CUT {}", words.join(" "))
+            format!("PARTITION CUT {}", peers.join(" "))
         };
         talk::ask(node.port, &command)
             .with_context(|| format!("{} cannot be cut off from others", node.name))?;
     }
-    Ok(left_whole(nodes, sides))
+    Ok(uncut_links(nodes, sides))
 }
 
 /// The client name of a real sentinel's connections, by which our nodes recognise them.
@@ -74,7 +74,7 @@ fn are_apart(sides: &[Vec<u16>], one: &Node, other: &Node) -> bool {
     side(one) != side(other)
 }
 
-fn left_whole(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
+fn uncut_links(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     let mut lines = Vec::new();
     let real: Vec<&Node> = nodes.iter().filter(|node| node.is_redis).collect();
     for (index, one) in real.iter().enumerate() {
@@ -115,14 +115,14 @@ mod tests {
     fn read(groups: &[&str]) -> Result<Vec<Vec<u16>>> {
         let nodes = nodes(false);
         let groups: Vec<String> = groups.iter().map(|group| group.to_string()).collect();
-        sides(&nodes, &groups, |word| {
-            let is_it = |node: &&Node| node.name == word || word.parse() == Ok(node.number);
-            nodes.iter().find(is_it).cloned().with_context(|| format!("no {word}"))
+        sides(&nodes, &groups, |name| {
+            let is_it = |node: &&Node| node.name == name || name.parse() == Ok(node.number);
+            nodes.iter().find(is_it).cloned().with_context(|| format!("no {name}"))
         })
     }
 
     #[test]
-    fn who_is_not_named_is_together() {
+    fn unnamed_nodes_form_one_side() {
         assert_eq!(read(&["0,3", "1,2,4,5"]).unwrap(), vec![vec![0, 3], vec![1, 2, 4, 5]]);
         assert_eq!(read(&["master,sentinel-1"]).unwrap(), vec![vec![0, 3], vec![1, 2, 4, 5]]);
         assert_eq!(read(&["0", "1"]).unwrap(), vec![vec![0], vec![1], vec![2, 3, 4, 5]]);
@@ -132,11 +132,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_between_two_real_ones_is_said() {
+    fn uncut_links_between_real_servers_are_reported() {
         let sides = [vec![0, 3], vec![1, 2, 4, 5]];
-        let notes = left_whole(&nodes(true), &sides);
+        let notes = uncut_links(&nodes(true), &sides);
         assert_eq!(notes.len(), 2, "sentinel-1 with replica-1 and with sentinel-3: {notes:?}");
-        assert!(left_whole(&nodes(false), &sides).is_empty());
+        assert!(uncut_links(&nodes(false), &sides).is_empty());
         assert_eq!(
             describe(&nodes(true), &sides),
             ["Cut off from each other:  master, sentinel-1  ┃  replica-1, replica-2, sentinel-2, sentinel-3"]

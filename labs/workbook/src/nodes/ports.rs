@@ -90,13 +90,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_that_is_taken_is_named_with_others_that_are_free() {
-        let somebody = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
-        let taken = somebody.local_addr().expect("an address").port();
+    fn a_port_in_use_is_reported() {
+        let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
+        let taken = listener.local_addr().expect("an address").port();
         let nodes = Plan { port: taken, ..Plan::default() }.nodes();
-        let refusal =
+        let error =
             require_free(&nodes.iter().collect::<Vec<_>>(), false).expect_err("it is taken").to_string();
-        assert!(refusal.starts_with(&format!("port {taken}, which master needs, is taken: ")), "{refusal}");
+        assert!(error.starts_with(&format!("port {taken}, which master needs, is taken: ")), "{error}");
         assert!(for_book(Some(taken)).is_err_and(|error| error.to_string().contains("which the book needs")));
     }
 }

@@ -19,7 +19,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
         command
     };
     follow(run(&["fetch", "--locked"]), ["Fetching", "Fetched"], "the crates", &[])?;
-    start::press(repo)?;
+    start::book_server(repo)?;
     programs::build_reference(repo)?;
     // Drills, riddles and `--without` share this build for all labs.
     programs::build_mine(repo, &[], &[])?;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use terminal::say;
 
-use super::building::{Target, build, ways_to_end};
+use super::building::{Target, build, locked_binary_advice};
 use super::shape::Node;
 use super::{mine, nodes_folder};
 use crate::copies::Purpose;
@@ -38,7 +38,7 @@ impl Programs {
         if let Some(node) = nodes.iter().find(|node| !node.is_plain) {
             // Cargo writes both servers to the same path.
             if let Some(reference) = &mut programs.reference {
-                *reference = keep_aside(repo, reference)?;
+                *reference = preserve(repo, reference)?;
             }
             let (server, client) = build_mine(repo, &node.mine, &node.mistakes(repo)?)?;
             (programs.mine, programs.client) = (Some(server), Some(client));
@@ -68,22 +68,22 @@ impl Programs {
 }
 
 /// Links or copies a program to a path that the next build does not overwrite.
-fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf> {
+fn preserve(repo: &Repo, program: &Path) -> Result<PathBuf> {
     let name = program.file_name().context("a program has a name")?;
     let directory = nodes_folder(repo).join("reference");
-    let kept = directory.join(name);
-    let context = || format!("cannot keep {}", kept.display());
+    let preserved = directory.join(name);
+    let context = || format!("cannot keep {}", preserved.display());
     fs::create_dir_all(&directory).with_context(context)?;
     // Unlink the old file instead of overwriting it: a node may be running it.
-    let _ = fs::remove_file(&kept);
+    let _ = fs::remove_file(&preserved);
     // A hard link takes no space, but does not work across file systems.
-    if fs::hard_link(program, &kept).is_err() {
-        let in_use = cfg!(windows) && kept.exists();
-        let copied = fs::copy(program, &kept);
-        ensure!(copied.is_ok() || !in_use, ways_to_end("ha-server"));
+    if fs::hard_link(program, &preserved).is_err() {
+        let in_use = cfg!(windows) && preserved.exists();
+        let copied = fs::copy(program, &preserved);
+        ensure!(copied.is_ok() || !in_use, locked_binary_advice("ha-server"));
         copied.with_context(context)?;
     }
-    Ok(kept)
+    Ok(preserved)
 }
 
 /// Builds `ha-server` with the reference layers, and `ha-cli`.
@@ -154,11 +154,11 @@ mod tests {
     fn only_a_lab_with_a_layer_runs_in_a_node() {
         let repo = Repo::find().expect("the repository");
         assert!(require_layers(&repo, &[]).is_ok() && require_layers(&repo, &[3]).is_ok());
-        let refusal = require_layers(&repo, &[3, 10]).expect_err("no layer").to_string();
+        let error = require_layers(&repo, &[3, 10]).expect_err("no layer").to_string();
         assert!(
-            refusal.starts_with("lab 10 is not part of a node")
-                && refusal.ends_with("--mine accepts 0, 1, 2, 3, 4, 5, 6, 7, 8, 9"),
-            "{refusal}"
+            error.starts_with("lab 10 is not part of a node")
+                && error.ends_with("--mine accepts 0, 1, 2, 3, 4, 5, 6, 7, 8, 9"),
+            "{error}"
         );
         assert!(
             require_layers(&repo, &[11]).is_err_and(|error| error.to_string().contains("there is no lab 11"))

@@ -46,19 +46,19 @@ pub(crate) struct Riddle {
 impl Riddle {
     pub(super) fn answer(self, repo: &Repo) -> Result<Missing> {
         let mut candidates = candidates(repo, self.chapter)?;
-        Ok(candidates.swap_remove(self.place(candidates.len())))
+        Ok(candidates.swap_remove(self.answer_index(candidates.len())))
     }
 
     /// The answer's index among this many candidates.
-    fn place(self, candidates: usize) -> usize {
+    fn answer_index(self, candidates: usize) -> usize {
         Rng::new(u64::from(self.chapter) << 32 | u64::from(self.number)).below(candidates as u64) as usize
     }
 
     /// The first riddle, from this one on, whose answer differs from that of `last`.
     fn unlike(self, last: Option<Riddle>, candidates: usize) -> Riddle {
-        let taken = last.map(|last| last.place(candidates));
+        let taken = last.map(|last| last.answer_index(candidates));
         let mut riddles = (self.number..).take(100).map(|number| Riddle { number, ..self });
-        riddles.find(|riddle| Some(riddle.place(candidates)) != taken).unwrap_or(self)
+        riddles.find(|riddle| Some(riddle.answer_index(candidates)) != taken).unwrap_or(self)
     }
 
     /// The chapter's latest riddle. It can still be answered after its nodes were stopped.
@@ -103,7 +103,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         return Ok(true);
     }
     let riddle = latest.with_context(|| format!("start a riddle first: cargo workbook riddle {chapter}"))?;
-    let answer = &candidates[riddle.place(candidates.len())];
+    let answer = &candidates[riddle.answer_index(candidates.len())];
     let named = options.guess.as_ref().map_or(Ok(answer), |guess| guessed(guess, &candidates))?;
     let is_right = named.promise.id == answer.promise.id;
     let name = named.name().bold();
@@ -190,14 +190,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_candidate_is_an_answer_and_none_twice_in_a_row() {
+    fn riddles_use_every_answer_and_never_repeat_the_last() {
         let repo = Repo::find().expect("the repository");
         for chapter in 1..=9 {
             let count = candidates(&repo, chapter).expect("a riddle").len();
             assert_eq!(lessons::terminal::load(&repo.root, chapter).unwrap().len(), count);
             let riddles = || (100..150).map(|number| Riddle { chapter, number });
-            assert_eq!(riddles().map(|riddle| riddle.place(count)).collect::<BTreeSet<_>>().len(), count);
-            assert!(riddles().all(|last| last.unlike(Some(last), count).place(count) != last.place(count)));
+            assert_eq!(
+                riddles().map(|riddle| riddle.answer_index(count)).collect::<BTreeSet<_>>().len(),
+                count
+            );
+            assert!(
+                riddles().all(
+                    |last| last.unlike(Some(last), count).answer_index(count) != last.answer_index(count)
+                )
+            );
         }
     }
 

@@ -159,7 +159,7 @@ impl Shape {
         if self == Shape::Cluster { 6 } else { 0 }
     }
 
-    pub(crate) fn word(self) -> &'static str {
+    pub(crate) fn label(self) -> &'static str {
         match self {
             Shape::Pair => "pair",
             Shape::Star => "star",
@@ -231,7 +231,7 @@ impl UpOptions {
         let shape = options.shape.unwrap_or_default();
         for &lab in labs.iter().filter(|lab| !shape.runs(**lab)) {
             let needed = if Shape::Sentinel.runs(lab) { "sentinel" } else { "cluster" };
-            say!("  Your code of lab {lab} does not run in a {}: it needs --shape {needed}.", shape.word());
+            say!("  Your code of lab {lab} does not run in a {}: it needs --shape {needed}.", shape.label());
         }
         Ok(options)
     }
@@ -255,11 +255,11 @@ pub(crate) struct Plan {
     #[serde(default)]
     pub(crate) partition: Vec<Vec<u16>>,
     /// The first node's port.
-    #[serde(default = "usual_port")]
+    #[serde(default = "default_port")]
     pub(crate) port: u16,
 }
 
-fn usual_port() -> u16 {
+fn default_port() -> u16 {
     FIRST_PORT
 }
 
@@ -307,13 +307,13 @@ impl Plan {
     /// Returns the `running` plan if the options are absent or match it, and fails otherwise.
     pub(crate) fn beside(options: &UpOptions, running: Plan) -> Result<Plan> {
         let here = options.port.unwrap_or(running.port) == running.port;
-        let says_nothing = options.shape.is_none() && !options.with_redis && options.mine.is_none();
+        let has_no_options = options.shape.is_none() && !options.with_redis && options.mine.is_none();
         let same = || {
             let requested = Plan::of(options)?;
             let (partition, port) = (running.partition.clone(), running.port);
             anyhow::Ok(Plan { partition, port, ..requested } == running)
         };
-        if here && (says_nothing || same()?) {
+        if here && (has_no_options || same()?) {
             return Ok(running);
         }
         bail!(
@@ -325,7 +325,7 @@ impl Plan {
 
     /// A description such as "a tree with redis-server".
     pub(crate) fn describe(&self) -> String {
-        let mut text = format!("a {}", self.shape.word());
+        let mut text = format!("a {}", self.shape.label());
         if self.with_redis || self.redis_node.is_some() {
             text += " with redis-server";
         }
@@ -445,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn real_redis_and_ours_take_turns() {
+    fn real_redis_and_our_nodes_alternate() {
         let nodes = plan(Shape::Chain, true).nodes();
         let kinds: Vec<bool> = nodes.iter().map(|node| node.is_redis).collect();
         assert_eq!(kinds, [false, true, false, true, false]);
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn members_of_a_cluster_follow_nobody_at_first() {
+    fn cluster_members_start_without_a_master() {
         let nodes = plan(Shape::Cluster, true).nodes();
         assert_eq!(nodes.len(), 6);
         assert!(
@@ -517,7 +517,7 @@ mod tests {
     }
 
     #[test]
-    fn all_nodes_follow_the_port_of_the_first() {
+    fn ports_are_numbered_from_the_first_node() {
         let at = |port| UpOptions { port, ..options(Some(Shape::Sentinel), false) };
         let plan = Plan::of(&at(Some(7100))).expect("it can be had");
         let nodes = plan.nodes();
@@ -547,8 +547,8 @@ mod tests {
         let cut = Plan { partition: vec![vec![0], vec![1]], ..tree.clone() };
         assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), cut.clone()).unwrap(), cut);
         for other in [options(Some(Shape::Star), false), options(Some(Shape::Tree), true)] {
-            let refusal = Plan::beside(&other, tree.clone()).expect_err("it is another").to_string();
-            assert!(refusal.contains("cluster down"), "{refusal}");
+            let error = Plan::beside(&other, tree.clone()).expect_err("it is another").to_string();
+            assert!(error.contains("cluster down"), "{error}");
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! No process is left behind. A node exits when the pipe to its standard input closes
 //! (`HA_EXIT_WITH_PARENT`), and the operating system closes the pipe even if this process is killed. The
-//! book's server has no such setting, so it runs under [`tend`], which stops it when the pipe closes.
+//! book's server has no such setting, so it runs under [`supervise`], which stops it when the pipe closes.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -107,7 +107,7 @@ fn serve(
 ) -> Result<()> {
     say!("\n  First the book, then {} beside it.", plan.describe());
     say!("  Missing parts are built first. That takes minutes the first time, and a moment later on.\n");
-    processes.0.push(serve_book(repo, &press(repo)?, book_port)?);
+    processes.0.push(serve_book(repo, &book_server(repo)?, book_port)?);
     say!("  Drawing the pages …");
     if !wait_for_book(book_port, processes, stopped)? {
         return Ok(());
@@ -128,13 +128,13 @@ fn serve(
             .stdin(Stdio::piped())
             .spawn()
             .with_context(|| format!("cannot start {}", program.display()))?;
-        cluster::note_process(repo, node, child.id())?;
+        cluster::write_pid_file(repo, node, child.id())?;
         let log = log_path(repo, node);
         processes.0.push(Process { name: node.name.clone(), child, log, is_node: true });
         let process = processes.0.last_mut().context("just pushed")?;
         wait_until_ready(repo, node, &mut process.child)?;
     }
-    cluster::bring_together(repo, &programs, &nodes)?;
+    cluster::wait_for_discovery(repo, &programs, &nodes)?;
     greet(repo, plan, book_port);
     loop {
         match stopped.recv_timeout(POLL_INTERVAL) {
@@ -145,8 +145,8 @@ fn serve(
 }
 
 /// Builds the program that renders and serves the book, and returns its path.
-pub(crate) fn press(repo: &Repo) -> Result<PathBuf> {
-    let press = Target {
+pub(crate) fn book_server(repo: &Repo) -> Result<PathBuf> {
+    let book_server = Target {
         what: "the book's press",
         package: "book",
         binaries: &["book"],
@@ -154,18 +154,18 @@ pub(crate) fn press(repo: &Repo) -> Result<PathBuf> {
         options: &["--profile", "reader"],
         ..Target::default()
     };
-    build(repo, &press)?.pop().context("one program was asked for")
+    build(repo, &book_server)?.pop().context("one program was asked for")
 }
 
-fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Process> {
+fn serve_book(repo: &Repo, book_server: &PathBuf, port: u16) -> Result<Process> {
     let log = nodes_folder(repo).join("book.log");
     let context = || "cannot start the book";
     fs::create_dir_all(nodes_folder(repo)).with_context(context)?;
     let file = File::create(&log).with_context(context)?;
-    let tender = env::current_exe().with_context(context)?;
-    let child = Command::new(tender)
+    let supervisor = env::current_exe().with_context(context)?;
+    let child = Command::new(supervisor)
         .arg("tend")
-        .arg(press)
+        .arg(book_server)
         .args(["serve", "--port", &port.to_string()])
         .current_dir(&repo.root)
         .stdin(Stdio::piped())
@@ -204,7 +204,7 @@ fn book_answers(port: u16) -> bool {
 
 /// Reports nodes that have exited. Fails if the book's server has exited.
 fn report_ended(processes: &mut Processes) -> Result<()> {
-    let mut complaint = None;
+    let mut error = None;
     processes.0.retain_mut(|process| {
         let Ok(Some(status)) = process.child.try_wait() else { return true };
         let what = format!("{} has ended ({status}).", process.name);
@@ -213,11 +213,11 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
             if status.code().is_some_and(|code| code != 0) { log_tail(&process.log) } else { String::new() };
         match process.is_node {
             true => say!("\n  {what} Start it again: cargo workbook cluster up\n{log}"),
-            false => complaint = Some(anyhow!("{what}\n{}", log_tail(&process.log))),
+            false => error = Some(anyhow!("{what}\n{}", log_tail(&process.log))),
         }
         false
     });
-    complaint.map_or(Ok(()), Err)
+    error.map_or(Ok(()), Err)
 }
 
 fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
@@ -253,8 +253,8 @@ fn described(plan: &Plan, last: u16) -> String {
 }
 
 /// Runs a command and kills it when standard input closes, so that it never outlives the parent.
-pub(crate) fn tend(words: &[String]) -> Result<bool> {
-    let (program, arguments) = words.split_first().context("tend needs a command")?;
+pub(crate) fn supervise(args: &[String]) -> Result<bool> {
+    let (program, arguments) = args.split_first().context("tend needs a command")?;
     let mut child = Command::new(program)
         .args(arguments)
         .stdin(Stdio::null())

@@ -39,20 +39,20 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> P
     let info =
         |node: &Node| Some(talk::ask_all(node.port, ["INFO replication", "INFO stats"]).ok()?.concat());
     let probe = |node| Probe { node, pid: running(node), info: info(node) };
-    let seen: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
-    Picture { rows: tree(&seen), notes: Vec::new(), facts: facts(&seen) }
+    let probes: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
+    Picture { rows: tree(&probes), notes: Vec::new(), facts: facts(&probes) }
 }
 
-fn facts(seen: &[Probe<'_>]) -> Facts {
+fn facts(probes: &[Probe<'_>]) -> Facts {
     let mut facts = Facts::new();
-    for one in seen {
+    for one in probes {
         let mut fact = |aspect: Aspect, text: &str| {
             facts.insert((one.node.name.clone(), aspect), text.to_owned());
         };
         fact(Aspect::Process, if one.info.is_some() { "runs" } else { DOWN });
         let master = one.master().filter(|_| one.info.is_some());
         let name = |port: u16| {
-            let known = seen.iter().find(|other| other.node.port == port);
+            let known = probes.iter().find(|other| other.node.port == port);
             known.map_or_else(|| port.to_string(), |other| other.node.name.clone())
         };
         match (one.field("role"), master) {
@@ -75,21 +75,21 @@ fn facts(seen: &[Probe<'_>]) -> Facts {
     facts
 }
 
-fn tree(seen: &[Probe<'_>]) -> Vec<Row> {
-    let ports: BTreeSet<u16> = seen.iter().map(|one| one.node.port).collect();
-    let mut drawing = Drawing { seen, drawn: BTreeSet::new(), rows: Vec::new() };
-    for one in seen.iter().filter(|one| one.master().is_none_or(|master| !ports.contains(&master))) {
+fn tree(probes: &[Probe<'_>]) -> Vec<Row> {
+    let ports: BTreeSet<u16> = probes.iter().map(|one| one.node.port).collect();
+    let mut drawing = Drawing { probes, drawn: BTreeSet::new(), rows: Vec::new() };
+    for one in probes.iter().filter(|one| one.master().is_none_or(|master| !ports.contains(&master))) {
         drawing.add(one, one.offset(), "", "");
     }
     // The remaining nodes are in a replication cycle.
-    for one in seen {
+    for one in probes {
         drawing.add(one, one.offset(), "", "");
     }
     drawing.rows
 }
 
 struct Drawing<'s> {
-    seen: &'s [Probe<'s>],
+    probes: &'s [Probe<'s>],
     drawn: BTreeSet<u16>,
     rows: Vec<Row>,
 }
@@ -101,10 +101,11 @@ impl Drawing<'_> {
         if !self.drawn.insert(port) {
             return;
         }
-        let master = one.master().and_then(|master| self.seen.iter().find(|other| other.node.port == master));
+        let master =
+            one.master().and_then(|master| self.probes.iter().find(|other| other.node.port == master));
         self.rows.push(row(branch, one.node, describe(one, master, top)));
         let children: Vec<&Probe<'_>> =
-            self.seen.iter().filter(|other| other.master() == Some(port)).collect();
+            self.probes.iter().filter(|other| other.master() == Some(port)).collect();
         for (index, child) in children.iter().enumerate() {
             let last = index + 1 == children.len();
             let (branch, deeper) = if last { ("└─ ", "   ") } else { ("├─ ", "│  ") };
@@ -170,13 +171,13 @@ mod tests {
     fn drawn(infos: [Option<String>; 5], columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Tree, ..Plan::default() }.nodes();
-        let seen: Vec<Probe<'_>> =
+        let probes: Vec<Probe<'_>> =
             nodes.iter().zip(infos).map(|(node, info)| Probe { node, pid: Some(1), info }).collect();
-        Picture { rows: tree(&seen), ..Picture::default() }.lines(columns).join("\n")
+        Picture { rows: tree(&probes), ..Picture::default() }.lines(columns).join("\n")
     }
 
     #[test]
-    fn replicas_stand_below_whom_they_follow_now() {
+    fn replicas_are_drawn_below_their_current_master() {
         let master = "role:master\r\nconnected_slaves:2\r\nmaster_repl_offset:100\r\n\
                       slave0:ip=127.0.0.1,port=7001,state=online,offset=90,lag=1\r\n";
         let infos = [
@@ -213,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_is_drawn_once_even_in_a_loop() {
+    fn each_node_is_drawn_once_in_a_replication_cycle() {
         let infos = [replica(7001, 1), replica(7000, 1), None, replica(7001, 1), replica(9999, 1)];
         let text = drawn(infos, None);
         for name in ["master", "replica-1", "replica-2", "replica-3", "replica-4"] {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use core_types::NotRedis;
 
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Sends one inline command and returns the reply's text: a bulk string's content, or any other reply's line.
 pub(super) fn ask(port: u16, command: &str) -> Result<String> {
@@ -69,9 +69,9 @@ fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>> {
 
 fn send(port: u16, command: &str) -> Result<BufReader<TcpStream>> {
     let address = SocketAddr::from(([127, 0, 0, 1], port));
-    let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
-    stream.set_write_timeout(Some(PATIENCE))?;
+    let mut stream = TcpStream::connect_timeout(&address, TIMEOUT)?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
+    stream.set_write_timeout(Some(TIMEOUT))?;
     stream.write_all(format!("{command}\r\n").as_bytes())?;
     Ok(BufReader::new(stream))
 }
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_web_server_is_no_node() {
+    fn a_web_server_is_not_mistaken_for_a_node() {
         let port = answering("HTTP/1.1 403 Forbidden\r\nServer: AirTunes/1\r\n\r\n");
         assert_eq!(ask(port, "INFO").unwrap_err().to_string(), "not a reply: HTTP/1.1 403 Forbidden");
         assert!(matches!(listener(port), Listener::Web(found) if found.is_airplay()));

@@ -10,14 +10,14 @@ use super::now;
 use super::picture::{Aspect, Facts, Picture};
 
 /// The polling interval.
-const EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The maximum and minimum number of changes shown. In a short terminal they replace the end of the status.
-const MOST_CHANGES: usize = 12;
-const FEWEST_CHANGES: usize = 3;
+const MAX_CHANGES: usize = 12;
+const MIN_CHANGES: usize = 3;
 
 /// How a healthy node is described.
-pub(super) const WELL: &str = "well";
+pub(super) const HEALTHY: &str = "well";
 
 /// Polls until Ctrl-C. A terminal is redrawn in place. Otherwise the status is printed once, then the
 /// changes.
@@ -38,7 +38,7 @@ pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
         if let Some(screen) = &screen {
             screen.draw(&screen_lines(&picture, &history, terminal::columns(), terminal::rows()));
         }
-        if stopped.recv_timeout(EVERY) != Err(mpsc::RecvTimeoutError::Timeout) {
+        if stopped.recv_timeout(POLL_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout) {
             return Ok(());
         }
         let before = std::mem::replace(&mut picture, probe()).facts;
@@ -49,7 +49,7 @@ pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
             Some(_) => history.extend(news),
             None => news.for_each(|change| println!("{change}")),
         }
-        history.drain(..history.len().saturating_sub(MOST_CHANGES));
+        history.drain(..history.len().saturating_sub(MAX_CHANGES));
     }
 }
 
@@ -67,7 +67,7 @@ fn screen_lines(
     // The heading, an empty line and the cursor take three rows.
     let height = rows.unwrap_or(usize::MAX).saturating_sub(3);
     let mut lines = picture.lines(columns);
-    let shown = height.saturating_sub(lines.len()).clamp(FEWEST_CHANGES, MOST_CHANGES).min(history.len());
+    let shown = height.saturating_sub(lines.len()).clamp(MIN_CHANGES, MAX_CHANGES).min(history.len());
     lines.truncate(height.saturating_sub(shown));
     lines.extend(["", heading].iter().chain(&history[history.len() - shown..]).map(|line| line.to_string()));
     lines
@@ -78,7 +78,7 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
     // Each group has the observed node (if any), the change, and the nodes that report it.
     let mut groups: Vec<(Option<&str>, String, Vec<&str>)> = Vec::new();
     for (what @ (name, aspect), now) in after {
-        let word = |text: &str| match aspect {
+        let label = |text: &str| match aspect {
             Aspect::Epoch => format!("epoch {text}"),
             Aspect::Slots if text != "no slots" => format!("slots {text}"),
             _ => text.to_owned(),
@@ -86,10 +86,10 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
         let seen = if let Aspect::Sees(other) = aspect { Some(other.as_str()) } else { None };
         let text = match before.get(what) {
             Some(then) if then == now => continue,
-            Some(then) => format!("{} → {}", word(then), word(now)),
+            Some(then) => format!("{} → {}", label(then), label(now)),
             // A node that has come back reports all facts again. Skip its healthy peers.
-            None if seen.is_some() && now == WELL => continue,
-            None => word(now),
+            None if seen.is_some() && now == HEALTHY => continue,
+            None => label(now),
         };
         match groups.iter_mut().find(|(other, same, _)| *other == seen && *same == text) {
             Some((.., names)) => names.push(name),
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_low_terminal_shows_the_top_of_the_drawing_and_the_latest_changes() {
+    fn a_short_terminal_shows_the_first_rows_and_the_latest_changes() {
         let numbered = |name: &str| (1..=9).map(|number| format!("{name} {number}")).collect::<Vec<_>>();
         let picture = Picture { notes: numbered("node"), ..Picture::default() };
         let lines = |rows| screen_lines(&picture, &numbered("change"), Some(60), Some(rows));
@@ -157,9 +157,9 @@ mod tests {
             ("node-4", Aspect::Role, "replica of node-1"),
             ("node-4", Aspect::Slots, "no slots"),
             ("node-4", Aspect::Epoch, "2"),
-            ("node-0", sees("node-1"), WELL),
-            ("node-4", sees("node-1"), WELL),
-            ("node-4", sees("node-2"), WELL),
+            ("node-0", sees("node-1"), HEALTHY),
+            ("node-4", sees("node-1"), HEALTHY),
+            ("node-4", sees("node-2"), HEALTHY),
         ]);
         let after = facts(&[
             ("node-1", Aspect::Process, "down"),

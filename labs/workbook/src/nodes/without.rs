@@ -78,8 +78,8 @@ impl Missing {
 
     /// Whether this is the promise's name or ID, ignoring case and punctuation.
     pub(super) fn is_called(&self, name: &str) -> bool {
-        let letters = |text: &str| text.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "");
-        [&self.promise.name, &self.promise.id].iter().any(|own| letters(own) == letters(name))
+        let normalise = |text: &str| text.to_lowercase().replace(|ch: char| !ch.is_alphanumeric(), "");
+        [&self.promise.name, &self.promise.id].iter().any(|own| normalise(own) == normalise(name))
     }
 
     /// The promise's name, without characters that are special inside a shell's double quotes.
@@ -141,7 +141,7 @@ pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) 
     let (named, others): (Vec<_>, Vec<_>) =
         all(repo)?.into_iter().partition(|missing| missing.is_called(name));
     let fits = |missing: &Missing| shape.is_none_or(|shape| shape.runs(missing.chapter));
-    let is_open = named.len() > 1 && shape.is_none();
+    let is_ambiguous = named.len() > 1 && shape.is_none();
     let best = named.into_iter().min_by_key(|missing| (!fits(missing), !mine.contains(&missing.chapter)));
     let missing = best.with_context(|| unknown(name, others.iter().filter(|other| fits(other))))?;
     let (name, chapter) = (missing.name(), missing.chapter);
@@ -153,10 +153,10 @@ pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) 
         );
     }
     if !fits(&missing) {
-        let needed = Shape::of_chapter(chapter).word();
+        let needed = Shape::of_chapter(chapter).label();
         bail!("\"{name}\" (chapter {chapter}) needs a {needed}. Leave out --shape to get one");
     }
-    if is_open {
+    if is_ambiguous {
         say!(
             "  Two chapters make this promise. This is chapter {chapter}; choose with --shape sentinel or --shape cluster."
         );
@@ -185,22 +185,22 @@ mod tests {
     }
 
     #[test]
-    fn the_shape_or_the_learners_lab_tells_promises_of_one_name_apart() {
+    fn the_shape_or_lab_selects_among_promises_with_the_same_name() {
         assert_eq!(chapter("A majority of all", None, &[]).unwrap(), 5);
         assert_eq!(chapter("a-majority-of-all", Some(Shape::Cluster), &[5]).unwrap(), 9);
         assert_eq!(chapter("a majority of all", None, &[9]).unwrap(), 9);
     }
 
     #[test]
-    fn a_refusal_says_what_is_possible() {
+    fn errors_suggest_an_alternative() {
         for (name, shape, expected) in [
             ("a majority of all", Some(Shape::Pair), "needs a sentinel group"),
             ("majority", None, "chapter 9   --without \"a majority of all\""),
             ("predict-first", None, "ch10-running-it.html#without-predict-first"),
             ("moved-is-remembered-ask-is-not", None, "kept by clients"),
         ] {
-            let refusal = chapter(name, shape, &[]).expect_err(name).to_string();
-            assert!(refusal.contains(expected), "{refusal}");
+            let error = chapter(name, shape, &[]).expect_err(name).to_string();
+            assert!(error.contains(expected), "{error}");
         }
     }
 }

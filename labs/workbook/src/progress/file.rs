@@ -55,15 +55,15 @@ fn salvage(text: &str) -> Progress {
     let mut progress = Progress::default();
     for table in lines.chunk_by(|_, next| !is_header(next)) {
         let valid_lines = || {
-            let mut kept = vec![table[0]];
+            let mut valid = vec![table[0]];
             // Stop at a blank line: it may be followed by another table with a damaged header.
             for line in table[1..].iter().take_while(|line| !line.trim().is_empty()) {
-                kept.push(line);
-                if parse(&kept).is_none() {
-                    kept.pop();
+                valid.push(line);
+                if parse(&valid).is_none() {
+                    valid.pop();
                 }
             }
-            parse(&kept)
+            parse(&valid)
         };
         let part = parse(table).or_else(valid_lines).unwrap_or_default();
         progress.current_lab = progress.current_lab.or(part.current_lab);
@@ -83,7 +83,7 @@ mod tests {
         [questions.first]\nstreak = 1\n";
 
     #[test]
-    fn a_damaged_byte_costs_at_most_its_own_table() {
+    fn a_damaged_byte_loses_at_most_one_table() {
         let whole: Progress = toml::from_str(FILE).unwrap();
         let mut rng = Rng::new(1);
         for at in (0..FILE.len()).filter(|at| FILE.as_bytes()[*at] != b'\n') {

@@ -228,7 +228,7 @@ mod tests {
     use crate::repo;
 
     #[test]
-    fn progress_is_readable_and_survives_the_way_to_the_disk() {
+    fn progress_round_trips_as_readable_toml() {
         let mut progress = Progress::default();
         let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };
         let stars = Stars { safe: true, live: true, ..Stars::default() };
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn the_progress_of_every_release_opens_whole() {
+    fn progress_files_of_all_releases_load_completely() {
         let releases = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/releases");
         let files = repo::sorted_entries(&releases)
             .unwrap()
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quiz_beside_a_score_loses_neither_result() {
+    fn concurrent_edits_lose_no_changes() {
         let (_folder, repo) = crate::fixture::small_workbook();
         let changes: [fn(&mut Progress); 2] = [
             |progress| progress.exercise("0.1").hints += 1,
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_is_set_aside_and_the_rest_of_it_is_kept() {
+    fn a_damaged_file_is_backed_up_and_salvaged() {
         let (_folder, repo) = crate::fixture::small_workbook();
         let damaged = "[exercises.\"0.1\"]\nstate = \"passed\"\n\n[exercises";
         repo::write(&path(&repo), damaged).unwrap();

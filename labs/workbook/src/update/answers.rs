@@ -27,14 +27,14 @@ pub(crate) struct Parts {
 struct Found {
     name: String,
     indent: String,
-    place: Range<usize>,
+    range: Range<usize>,
     body: String,
     /// If true, the range is the inside of a function's braces, without the surrounding line endings.
     by_function: bool,
 }
 
 /// Splits a learner's source file. `starter` is the file's original text.
-pub(crate) fn take_apart(path: &Path, text: &str, starter: &str) -> Result<Parts> {
+pub(crate) fn split_answers(path: &Path, text: &str, starter: &str) -> Result<Parts> {
     let (code, lines) = (Code::of(text), Lines::of(text));
     let markers = markers(&code, &lines);
     let mut found: Vec<Found> = Vec::new();
@@ -42,13 +42,13 @@ pub(crate) fn take_apart(path: &Path, text: &str, starter: &str) -> Result<Parts
     for region in region::parse(path, starter)? {
         let one = by_markers(&region, &lines, &markers)
             .or_else(|| by_function(&region, starter, &code, &lines, &markers))
-            .filter(|one| !found.iter().any(|other| overlap(&one.place, &other.place)));
+            .filter(|one| !found.iter().any(|other| overlap(&one.range, &other.range)));
         match one {
             Some(one) => found.push(one),
             None => lost.push(region.name()),
         }
     }
-    found.sort_by_key(|one| one.place.start);
+    found.sort_by_key(|one| one.range.start);
     Ok(Parts {
         folded: folded(&lines, &markers, &found),
         answers: found.into_iter().map(|one| (one.name, one.body)).collect(),
@@ -80,12 +80,12 @@ impl<'t> Lines<'t> {
         self.starts.len() - 1
     }
 
-    fn place(&self, line: usize) -> Range<usize> {
+    fn range(&self, line: usize) -> Range<usize> {
         self.starts[line]..self.starts[line + 1]
     }
 
     fn get(&self, line: usize) -> &'t str {
-        &self.text[self.place(line)]
+        &self.text[self.range(line)]
     }
 }
 
@@ -105,7 +105,7 @@ fn by_markers(region: &Region, lines: &Lines<'_>, markers: &BTreeMap<usize, Mark
     Some(Found {
         name: region.name(),
         indent: line[..line.len() - line.trim_start().len()].to_string(),
-        place: lines.starts[open]..lines.place(*close).end,
+        range: lines.starts[open]..lines.range(*close).end,
         body: lines.text[lines.starts[open + 1]..lines.starts[*close]].to_string(),
         by_function: false,
     })
@@ -126,20 +126,20 @@ fn by_function(
     // Two types may have a function of the same name.
     let earlier = given[..signature].iter().filter(|line| is_it(line)).count();
     let line = (0..lines.count()).filter(|at| code.begins(*at) && is_it(lines.get(*at))).nth(earlier)?;
-    let place = code.block(lines.starts[line])?;
-    let inside = |at: &usize| place.start <= lines.starts[*at] && lines.starts[*at] < place.end;
+    let range = code.block(lines.starts[line])?;
+    let inside = |at: &usize| range.start <= lines.starts[*at] && lines.starts[*at] < range.end;
     let marked = (0..lines.count()).filter(|at| markers.contains_key(at)).filter(inside);
     let mut body = String::new();
-    let mut from = place.start;
+    let mut from = range.start;
     for at in marked {
         body += &lines.text[from..lines.starts[at]];
-        from = lines.place(at).end.min(place.end);
+        from = lines.range(at).end.min(range.end);
     }
-    body += &lines.text[from..place.end];
+    body += &lines.text[from..range.end];
     // Trim the line ending after the opening brace, and the indentation before the closing one.
     let body = body.trim_start_matches([' ', '\t']).trim_start_matches('\n').trim_end();
     let body = if body.is_empty() { String::new() } else { format!("{body}\n") };
-    Some(Found { name: region.name(), indent: region.indent.clone(), place, body, by_function: true })
+    Some(Found { name: region.name(), indent: region.indent.clone(), range, body, by_function: true })
 }
 
 /// The function's name, if the line is a signature such as `pub(crate) const fn name(`.
@@ -151,26 +151,26 @@ fn function(line: &str) -> Option<&str> {
             || word == "\"C\""
     };
     let name = &line[before + 3..];
-    let length = name.find(|letter: char| !letter.is_alphanumeric() && letter != '_')?;
+    let length = name.find(|ch: char| !ch.is_alphanumeric() && ch != '_')?;
     line[..before].split_whitespace().all(is_word).then_some(&name[..length])
 }
 
 fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found]) -> String {
     let mut out = String::new();
     // Copy the text without stray markers.
-    let copy = |out: &mut String, place: Range<usize>| {
-        let mut from = place.start;
+    let copy = |out: &mut String, range: Range<usize>| {
+        let mut from = range.start;
         for at in
-            markers.keys().filter(|at| place.start <= lines.starts[**at] && lines.starts[**at] < place.end)
+            markers.keys().filter(|at| range.start <= lines.starts[**at] && lines.starts[**at] < range.end)
         {
             out.push_str(&lines.text[from..lines.starts[*at]]);
-            from = lines.place(*at).end;
+            from = lines.range(*at).end;
         }
-        out.push_str(&lines.text[from.min(place.end)..place.end]);
+        out.push_str(&lines.text[from.min(range.end)..range.end]);
     };
     let mut from = 0;
     for one in found {
-        copy(&mut out, from..one.place.start);
+        copy(&mut out, from..one.range.start);
         let line = fold(&one.indent, &one.name);
         if one.by_function {
             let outer = one.indent.len().saturating_sub(4);
@@ -178,7 +178,7 @@ fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found])
         } else {
             out += &line;
         }
-        from = one.place.end;
+        from = one.range.end;
     }
     copy(&mut out, from..lines.text.len());
     out
@@ -217,7 +217,7 @@ pub(crate) fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -
 
 /// Fills a starter's regions with answers. Unanswered regions are left unchanged.
 pub(crate) fn filled(path: &Path, starter: &str, answers: &BTreeMap<String, String>) -> Result<String> {
-    let given = take_apart(path, starter, starter)?;
+    let given = split_answers(path, starter, starter)?;
     let body =
         |region: &Region| answers.get(&region.name()).unwrap_or(&given.answers[&region.name()]).clone();
     unfold(&given.folded, &region::parse(path, starter)?, body).with_context(|| path.display().to_string())
@@ -249,7 +249,7 @@ impl Y {
 ";
 
     fn parts(text: &str) -> Parts {
-        take_apart(Path::new("a.rs"), text, STARTER).expect("the starter is in order")
+        split_answers(Path::new("a.rs"), text, STARTER).expect("the starter is in order")
     }
 
     fn solved() -> String {
@@ -259,7 +259,7 @@ impl Y {
     }
 
     #[test]
-    fn answers_are_found_whatever_happened_to_their_markers() {
+    fn answers_are_found_despite_damaged_markers() {
         let good = parts(&solved());
         assert_eq!(good.answers["0.1"], "        if self.a { 1 } else { 2 }\n");
         assert_eq!(good.answers["0.2 y"], "        let b = 2;\n\n        b\n");
@@ -297,14 +297,14 @@ impl Y {
     }
 
     #[test]
-    fn what_cannot_be_found_is_named() {
+    fn missing_regions_are_reported() {
         let parts = parts("use a::B;\n\nimpl Y {\n    pub fn one(&self) -> u8 {\n");
         assert_eq!(parts.lost, ["0.1", "0.2 y"]);
         assert!(parts.answers.is_empty());
     }
 
     #[test]
-    fn a_folded_source_opens_again() {
+    fn folding_and_unfolding_round_trips() {
         let good = parts(&solved());
         let regions = region::parse(Path::new("a.rs"), STARTER).unwrap();
         assert_eq!(

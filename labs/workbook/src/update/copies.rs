@@ -23,11 +23,11 @@ pub(super) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as t
 
 /// Takes the update lock, which also checks that the folder is writable.
 pub(super) fn lock(repo: &Repo) -> Result<Lock> {
-    let room = repo.path(backup::FOLDER);
+    let backups = repo.path(backup::FOLDER);
     let unwritable =
-        |error: &dyn Display| anyhow!("cannot write in {}: {error}. Nothing was changed", room.display());
+        |error: &dyn Display| anyhow!("cannot write in {}: {error}. Nothing was changed", backups.display());
     backup::prepare(repo).map_err(|error| unwritable(&error))?;
-    let file = File::create(room.join("update.lock")).map_err(|error| unwritable(&error))?;
+    let file = File::create(backups.join("update.lock")).map_err(|error| unwritable(&error))?;
     match file.try_lock() {
         Ok(()) => Ok(Lock(file)),
         Err(TryLockError::WouldBlock) => bail!("another update of this folder is under way"),
@@ -62,7 +62,7 @@ impl Copies {
     }
 
     /// Removes the backup after a failure that happened before any file was changed.
-    fn given_up(&self, why: &anyhow::Error) -> anyhow::Error {
+    fn abandon(&self, why: &anyhow::Error) -> anyhow::Error {
         let _ = fs::remove_dir_all(&self.folder);
         anyhow!("{why:#}. Nothing was changed")
     }
@@ -78,24 +78,24 @@ impl Copies {
     /// Applies an update. All new files are on disk before the first old one is replaced.
     pub(super) fn replace(&self, base: &Base, write: &Tree, remove: &[PathBuf]) -> Result<()> {
         let (new, record) = (self.folder.join(NEW), self.folder.join(BASE));
-        let is_again = record.exists();
+        let is_resumed = record.exists();
         let _ = fs::remove_dir_all(&new);
         let prepared = write.write(&new).and_then(|()| {
             let record_of = |bytes| {
                 fs::write(&record, bytes).with_context(|| format!("cannot write {}", record.display()))
             };
-            if is_again { Ok(()) } else { base.record().packed().and_then(record_of) }
+            if is_resumed { Ok(()) } else { base.record().packed().and_then(record_of) }
         });
         if let Err(why) = prepared {
             let _ = fs::remove_dir_all(&new);
-            return Err(if is_again { why } else { self.given_up(&why) });
+            return Err(if is_resumed { why } else { self.abandon(&why) });
         }
         let step = |path: &PathBuf| {
             let to = self.root.join(path);
             fs::create_dir_all(to.parent().unwrap_or(&self.root))?;
             fs::rename(new.join(path), to)
         };
-        let gone = |path: &PathBuf| match fs::remove_file(self.root.join(path)) {
+        let remove_old = |path: &PathBuf| match fs::remove_file(self.root.join(path)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => {
                 // Also remove the folders that this leaves empty.
@@ -104,7 +104,7 @@ impl Copies {
                 Ok(())
             }
         };
-        write.0.keys().try_for_each(step).and_then(|()| remove.iter().try_for_each(gone)).map_err(
+        write.0.keys().try_for_each(step).and_then(|()| remove.iter().try_for_each(remove_old)).map_err(
             |error| {
                 anyhow!(
                     "stopped in the middle: {error}. Your files are in {}; run the update again to finish it",

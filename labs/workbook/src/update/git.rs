@@ -18,43 +18,43 @@ impl Git {
     /// Returns `None` if git is unusable, or if `root` is only a subfolder of a repository.
     pub(crate) fn of(root: &Path) -> Option<Git> {
         let git = Git { root: root.to_path_buf() };
-        let prefix = git.ask(&["rev-parse", "--show-prefix"]).ok()?;
+        let prefix = git.output_of(&["rev-parse", "--show-prefix"]).ok()?;
         prefix.is_empty().then_some(git)
     }
 
-    fn command(&self, words: &[&str]) -> Command {
+    fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new("git");
         command
             .current_dir(&self.root)
             .args(["-c", "core.autocrlf=false", "-c", "core.quotePath=false"])
-            .args(words);
+            .args(args);
         // Fail instead of prompting for a password, which the user might not notice.
         command.env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null());
         command
     }
 
     /// Runs a git command, and returns its output without the final line ending.
-    fn ask(&self, words: &[&str]) -> Result<String> {
-        let bytes = run(&mut self.command(words))?;
+    fn output_of(&self, args: &[&str]) -> Result<String> {
+        let bytes = run(&mut self.command(args))?;
         Ok(String::from_utf8_lossy(&bytes).trim_end().to_string())
     }
 
     /// The remote that releases come from: `upstream` in a fork, else `origin`, else the only one.
     pub(crate) fn remote(&self) -> Option<String> {
-        let all = self.ask(&["remote"]).ok()?;
+        let all = self.output_of(&["remote"]).ok()?;
         let named = |name: &str| all.lines().find(|remote| *remote == name);
         named("upstream").or_else(|| named("origin")).or_else(|| all.lines().next()).map(str::to_string)
     }
 
     /// Fails if a merge, rebase or cherry-pick is in progress.
-    pub(crate) fn require_quiet(&self) -> Result<()> {
+    pub(crate) fn require_no_merge(&self) -> Result<()> {
         for (file, what, end) in [
             ("MERGE_HEAD", "merge", "git merge --abort"),
             ("rebase-merge", "rebase", "git rebase --abort"),
             ("rebase-apply", "rebase", "git rebase --abort"),
             ("CHERRY_PICK_HEAD", "cherry-pick", "git cherry-pick --abort"),
         ] {
-            let path = self.ask(&["rev-parse", "--git-path", file])?;
+            let path = self.output_of(&["rev-parse", "--git-path", file])?;
             ensure!(
                 !self.root.join(path).exists(),
                 "a {what} is under way in this clone. Finish it first, or end it: {end}"
@@ -65,8 +65,8 @@ impl Git {
 
     /// Fetches the newest commit of a remote's main branch.
     pub(crate) fn fetch(&self, remote: &str) -> Result<String> {
-        let fetched = self.ask(&["fetch", "--quiet", "--no-tags", remote, "HEAD"]);
-        fetched.and_then(|_| self.ask(&["rev-parse", "FETCH_HEAD"])).map_err(|why| {
+        let fetched = self.output_of(&["fetch", "--quiet", "--no-tags", remote, "HEAD"]);
+        fetched.and_then(|_| self.output_of(&["rev-parse", "FETCH_HEAD"])).map_err(|why| {
             let remote = self.describe(remote);
             anyhow!("the newest release cannot be fetched from {remote}: {why:#}. Nothing was changed")
         })
@@ -74,7 +74,7 @@ impl Git {
 
     /// The name and the URL of a remote, without a token that the URL may contain.
     pub(crate) fn describe(&self, remote: &str) -> String {
-        let url = self.ask(&["remote", "get-url", remote]).unwrap_or_default();
+        let url = self.output_of(&["remote", "get-url", remote]).unwrap_or_default();
         match url.strip_prefix("https://").and_then(|rest| rest.split_once('@')) {
             Some((_, address)) => format!("{remote} (https://{address})"),
             None => format!("{remote} ({url})"),
@@ -82,12 +82,12 @@ impl Git {
     }
 
     pub(crate) fn head(&self) -> Result<String> {
-        self.ask(&["rev-parse", "HEAD"])
+        self.output_of(&["rev-parse", "HEAD"])
     }
 
     /// The latest common ancestor. `None` if a shallow clone does not include it.
     pub(crate) fn merge_base(&self, one: &str, other: &str) -> Option<String> {
-        self.ask(&["merge-base", one, other]).ok()
+        self.output_of(&["merge-base", one, other]).ok()
     }
 
     /// All files of a commit.
@@ -107,23 +107,23 @@ impl Git {
         } else {
             self.merge(&head, release, &files(&head)?)?
         };
-        self.ask(&["update-ref", "-m", "workbook: update", "HEAD", &next, &head])?;
+        self.output_of(&["update-ref", "-m", "workbook: update", "HEAD", &next, &head])?;
         // Reset the index to the new commit, so that uncommitted work stays uncommitted.
-        self.ask(&["read-tree", &next])?;
-        let _ = self.ask(&["update-index", "-q", "--refresh"]);
+        self.output_of(&["read-tree", &next])?;
+        let _ = self.output_of(&["update-index", "-q", "--refresh"]);
         Ok(())
     }
 
     /// Creates a merge commit with these files.
     fn merge(&self, head: &str, release: &str, files: &Tree) -> Result<String> {
-        let git = PathBuf::from(self.ask(&["rev-parse", "--absolute-git-dir"])?);
+        let git = PathBuf::from(self.output_of(&["rev-parse", "--absolute-git-dir"])?);
         let (folder, index) = (git.join("workbook-update"), git.join("workbook-update-index"));
         let _ = fs::remove_dir_all(&folder);
         let _ = fs::remove_file(&index);
         files.write(&folder)?;
-        let with_index = |words: &[&str]| {
+        let with_index = |args: &[&str]| {
             let mut command = self.command(&[]);
-            command.env("GIT_INDEX_FILE", &index).arg("--work-tree").arg(&folder).args(words);
+            command.env("GIT_INDEX_FILE", &index).arg("--work-tree").arg(&folder).args(args);
             run(command.current_dir(&folder))
         };
         let tree = with_index(&["add", "--all", "--force", "."]).and_then(|_| with_index(&["write-tree"]));
@@ -132,7 +132,7 @@ impl Git {
         let tree = String::from_utf8_lossy(&tree?).trim().to_string();
         let mut commit =
             self.command(&["commit-tree", &tree, "-p", head, "-p", release, "-m", "Update the workbook"]);
-        if self.ask(&["config", "user.email"]).is_err() {
+        if self.output_of(&["config", "user.email"]).is_err() {
             for who in ["AUTHOR", "COMMITTER"] {
                 commit
                     .env(format!("GIT_{who}_NAME"), "workbook")
@@ -158,7 +158,7 @@ pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>> {
     if output.status.success() {
         return Ok(output.stdout);
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    let line = said.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("git failed");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let line = stderr.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("git failed");
     bail!("{}", line.trim_start_matches("fatal: ").trim())
 }

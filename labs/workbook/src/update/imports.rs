@@ -46,8 +46,8 @@ fn flatten(before: &str, tree: &str, paths: &mut BTreeSet<String>) {
     let before = format!("{before}{}", tree[..open].trim());
     let inside = &tree[open + 1..tree.rfind('}').unwrap_or(tree.len())];
     let (mut depth, mut from) = (0, 0);
-    for (at, letter) in inside.char_indices().chain([(inside.len(), ',')]) {
-        match letter {
+    for (at, ch) in inside.char_indices().chain([(inside.len(), ',')]) {
+        match ch {
             '{' => depth += 1,
             '}' => depth -= 1,
             ',' if depth == 0 => {
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn imports_are_paths_however_they_are_written() {
+    fn nested_imports_are_flattened() {
         let text = "//! Docs.\n\nuse std::fmt;\n\n// Why.\nuse a::{\n    b::{self, C as D},\n    e::*,\n};\nuse f;\n\nfn g() {\n    use h::i;\n}\n";
         let block = &text[block(text).expect("imports")];
         assert!(block.starts_with("use std") && block.ends_with("use f;\n"));
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_source_without_imports_has_none() {
+    fn missing_or_unterminated_imports_give_no_block() {
         assert_eq!(block("fn a() {}\n"), None);
         assert_eq!(block("use a::{\n"), None);
     }

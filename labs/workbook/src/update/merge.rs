@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn imports_of_both_stay_and_none_comes_twice() {
+    fn imports_of_both_sides_are_kept_without_duplicates() {
         let learners = BASE.replace("use a::B;\n", "use std::mem;\n\nuse a::{B, C, D};\n");
         let release = BASE.replace("use a::B;\n", "use a::{B, C, E};\nuse b::D;\n");
         let merged = merged(&learners, &release);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn an_import_that_the_release_needs_no_more_stays_for_the_answers() {
+    fn an_import_removed_by_the_release_is_kept_for_answers() {
         let base = BASE.replace("use a::B;\n", "use a::{B, C};\n");
         assert_eq!(
             merge(&base, &base, BASE, true).text,
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn helpers_of_both_stay() {
+    fn helpers_added_by_both_sides_are_kept() {
         let learners = format!("{BASE}\nfn mine() {{}}\n");
         let release = format!("{BASE}\nfn given() {{}}\n");
         let text = merged(&learners, &release).text;
@@ -138,14 +138,14 @@ mod tests {
     }
 
     #[test]
-    fn of_two_versions_of_a_given_line_the_releases_stays_and_the_other_is_told() {
+    fn the_release_wins_a_conflict_and_the_dropped_line_is_reported() {
         let merged = merged(&BASE.replace("= 3", "= 4"), &BASE.replace("= 3", "= 5"));
         assert_eq!(merged.text, BASE.replace("= 3", "= 5"));
         assert_eq!(merged.dropped, ["const MOST: u8 = 4;"]);
     }
 
     #[test]
-    fn whoever_changed_a_line_alone_is_right() {
+    fn changes_to_different_lines_are_both_kept() {
         let merged = merged(&BASE.replace("= 3", "= 4"), &BASE.replace("Docs", "Words"));
         assert_eq!(merged.text, BASE.replace("= 3", "= 4").replace("Docs", "Words"));
     }

@@ -52,7 +52,7 @@ struct Release {
 pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
     let git = Git::of(&repo.root);
     if let Some(git) = &git {
-        git.require_quiet()?;
+        git.require_no_merge()?;
     }
     let _lock = if check { None } else { Some(copies::lock(repo)?) };
     let release = newest(git.as_ref(), &repo.root)?;

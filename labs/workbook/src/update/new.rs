@@ -38,10 +38,10 @@ pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree> {
     if release.0.contains_key(Path::new(handout::FILE)) {
         return Ok(release.clone());
     }
-    let room = tempfile::tempdir().context("no temporary folder")?;
-    let (full, shut) = (room.path().join("full"), room.path().join("handout"));
+    let folder = tempfile::tempdir().context("no temporary folder")?;
+    let (full, encoded) = (folder.path().join("full"), folder.path().join("handout"));
     release.write(&full)?;
     let files: Vec<PathBuf> = release.0.keys().cloned().collect();
-    seal_all(&Repo::open(&full)?, &files, &shut, handout)?;
-    Tree::of_folder(&shut)
+    seal_all(&Repo::open(&full)?, &files, &encoded, handout)?;
+    Tree::of_folder(&encoded)
 }

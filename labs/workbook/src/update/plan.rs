@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 
 use super::answers;
 use super::merge::merge;
-use super::releases::{Base, Releases, is_learners, sum};
+use super::releases::{Base, Releases, checksum, is_learners};
 use super::tree::{File, Tree};
 use crate::region::{self, Region};
 use crate::repo;
@@ -122,7 +122,7 @@ pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>
 
 /// Whether the learner has changed a file. In a handout, sealed files always differ from the release.
 fn is_changed(path: &Path, mine: &[u8], base: &Base, is_handout: bool) -> bool {
-    base.sums.get(path).is_none_or(|released| *released != sum(mine))
+    base.sums.get(path).is_none_or(|released| *released != checksum(mine))
         && !(is_handout && is_sealed(path, base))
 }
 
@@ -141,8 +141,8 @@ fn take(
     answers: &mut BTreeMap<String, Answer>,
     plan: &mut Plan,
 ) -> Result<Source> {
-    let parts = answers::take_apart(path, text, starter)?;
-    let unwritten = answers::take_apart(path, starter, starter)?;
+    let parts = answers::split_answers(path, text, starter)?;
+    let unwritten = answers::split_answers(path, starter, starter)?;
     let mut names: BTreeMap<String, String> = BTreeMap::new();
     let mut answered = false;
     for region in region::parse(path, starter)? {
@@ -195,7 +195,7 @@ fn lab_file(
     plan: &mut Plan,
 ) -> Result<String> {
     let regions = region::parse(path, release)?;
-    let given = answers::take_apart(path, release, release)?;
+    let given = answers::split_answers(path, release, release)?;
     let body = |region: &Region| {
         let unwritten = &given.answers[&region.name()];
         answers.get(&region.name()).map_or_else(|| unwritten.clone(), |answer| answer.text(region, unwritten))

@@ -96,12 +96,12 @@ impl Tree {
 
 impl File {
     pub(crate) fn text(text: String) -> File {
-        File { bytes: text.into_bytes(), runs: false }
+        File { bytes: text.into_bytes(), executable: false }
     }
 }
 
 /// A file's checksum. It ignores Windows line endings, which an editor or git may have added.
-pub(crate) fn sum(bytes: &[u8]) -> String {
+pub(crate) fn checksum(bytes: &[u8]) -> String {
     let is_left = |at: &usize| !bytes[*at..].starts_with(b"\r\n");
     let unix: Vec<u8> = (0..bytes.len()).filter(is_left).map(|at| bytes[at]).collect();
     Sha1::digest(unix).iter().take(8).map(|byte| format!("{byte:02x}")).collect()
@@ -123,15 +123,16 @@ pub(crate) fn is_learners(path: &Path) -> bool {
 impl Base {
     /// Creates a base from all files of a commit.
     pub(crate) fn of_tree(name: String, tree: &Tree) -> Base {
-        let sums = tree.0.iter().map(|(path, file)| (path.clone(), sum(&file.bytes))).collect();
-        let kept = tree.0.iter().filter(|(path, _)| is_learners(path) || *path == Path::new(LIST));
-        Base { name, sums, texts: Tree(kept.map(|(path, file)| (path.clone(), file.clone())).collect()) }
+        let sums = tree.0.iter().map(|(path, file)| (path.clone(), checksum(&file.bytes))).collect();
+        let texts = tree.0.iter().filter(|(path, _)| is_learners(path) || *path == Path::new(LIST));
+        Base { name, sums, texts: Tree(texts.map(|(path, file)| (path.clone(), file.clone())).collect()) }
     }
 
     /// The contents of `tests/releases/COMMIT/starters.tar.gz`.
     pub(crate) fn record(&self) -> Tree {
         let mut record = self.texts.clone();
-        let line = |(path, sum): (&PathBuf, &String)| format!("{sum} {}\n", crate::repo::slashes(path));
+        let line =
+            |(path, checksum): (&PathBuf, &String)| format!("{checksum} {}\n", crate::repo::slashes(path));
         record.0.insert(SUMS.into(), File::text(self.sums.iter().map(line).collect()));
         record
     }
@@ -139,7 +140,9 @@ impl Base {
     pub(crate) fn of_record(name: String, mut record: Tree) -> Base {
         let text = record.text(SUMS).unwrap_or_default();
         record.0.remove(Path::new(SUMS));
-        let pair = |line: &str| line.split_once(' ').map(|(sum, path)| (PathBuf::from(path), sum.to_owned()));
+        let pair = |line: &str| {
+            line.split_once(' ').map(|(checksum, path)| (PathBuf::from(path), checksum.to_owned()))
+        };
         Base { name, sums: text.lines().filter_map(pair).collect(), texts: record }
     }
 
@@ -153,10 +156,10 @@ impl Base {
         for release in releases.all.iter().rev() {
             let base = Base::released(newer, &release.commit)?;
             let same = |(path, expected): &(&PathBuf, &String)| {
-                read(path).is_some_and(|bytes| sum(&bytes) == **expected)
+                read(path).is_some_and(|bytes| checksum(&bytes) == **expected)
             };
             let count = base.sums.iter().filter(same).count();
-            if best.as_ref().is_none_or(|(most, _)| count > *most) {
+            if best.as_ref().is_none_or(|(best_count, _)| count > *best_count) {
                 best = Some((count, base));
             }
         }

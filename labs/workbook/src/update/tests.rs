@@ -23,12 +23,12 @@ const LAB: &str = "labs/lab-0-wire/src/lib.rs";
 
 /// A remote with one release, a clone of it, and a newer release that only the remote has.
 struct World {
-    room: TempDir,
+    folder: TempDir,
 }
 
 impl World {
     fn new() -> World {
-        let world = World { room: tempfile::tempdir().expect("a temporary folder") };
+        let world = World { folder: tempfile::tempdir().expect("a temporary folder") };
         let remote = world.path("remote");
         for (path, text) in [
             ("Cargo.toml", ""),
@@ -54,15 +54,15 @@ impl World {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.room.path().join(name)
+        self.folder.path().join(name)
     }
 
-    fn git(&self, folder: &str, words: &[&str]) -> String {
+    fn git(&self, folder: &str, args: &[&str]) -> String {
         let mut command = Command::new("git");
         command
             .current_dir(self.path(folder))
             .args(["-c", "user.name=a", "-c", "user.email=a@localhost"])
-            .args(words);
+            .args(args);
         String::from_utf8(git::run(&mut command).expect("git works")).expect("text").trim().to_string()
     }
 
@@ -90,7 +90,7 @@ impl World {
 }
 
 #[test]
-fn answers_that_are_not_committed_stay_so() {
+fn uncommitted_answers_stay_uncommitted() {
     let world = World::new();
     world.answer();
     world.update().expect("an update");
@@ -105,7 +105,7 @@ fn answers_that_are_not_committed_stay_so() {
 }
 
 #[test]
-fn answers_on_a_branch_get_a_merge() {
+fn committed_answers_get_a_merge_commit() {
     let world = World::new();
     world.git("mine", &["switch", "--quiet", "--create", "answers"]);
     world.answer();
@@ -124,11 +124,11 @@ fn answers_on_a_branch_get_a_merge() {
 fn an_update_with_nothing_to_do_names_the_remote_that_it_asked() {
     let world = World::new();
     let root = world.path("mine");
-    let said = || newest(Git::of(&root).as_ref(), &root).map(|release| release.up_to_date);
-    let origin = said().expect("a release");
+    let message = || newest(Git::of(&root).as_ref(), &root).map(|release| release.up_to_date);
+    let origin = message().expect("a release");
     assert!(origin.starts_with("origin (") && origin.ends_with("git remote add upstream URL"), "{origin}");
     world.git("mine", &["remote", "rename", "origin", "upstream"]);
-    assert!(said().expect("a release").ends_with("remote) has nothing newer."));
+    assert!(message().expect("a release").ends_with("remote) has nothing newer."));
     world.git("mine", &["remote", "set-url", "upstream", "https://token@localhost/workbook"]);
     assert_eq!(
         Git::of(&root).expect("a clone").describe("upstream"),
@@ -137,7 +137,7 @@ fn an_update_with_nothing_to_do_names_the_remote_that_it_asked() {
 }
 
 #[test]
-fn a_clone_that_git_cannot_read_is_not_called_one_without_a_remote() {
+fn an_unreadable_clone_is_reported_as_unreadable() {
     let world = World::new();
     let root = world.path("mine");
     fs::remove_file(root.join(".git/HEAD")).expect("it was there");
@@ -151,14 +151,14 @@ fn without_a_network_nothing_is_touched() {
     let world = World::new();
     world.answer();
     fs::rename(world.path("remote"), world.path("gone")).expect("it moves");
-    let complaint = world.update().expect_err("there is no remote").to_string();
-    assert!(complaint.starts_with("the newest release cannot be fetched from origin ("), "{complaint}");
-    assert!(complaint.ends_with("Nothing was changed"), "{complaint}");
+    let error = world.update().expect_err("there is no remote").to_string();
+    assert!(error.starts_with("the newest release cannot be fetched from origin ("), "{error}");
+    assert!(error.ends_with("Nothing was changed"), "{error}");
     assert_eq!(world.git("mine", &["status", "--short"]), format!("M {LAB}"));
 }
 
 /// Simulates an update that was interrupted while it replaced the first file.
-fn stopped(world: &World) -> Repo {
+fn interrupted(world: &World) -> Repo {
     world.answer();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let tree = git::Git::of(&repo.root).expect("a clone").tree("HEAD").expect("a commit");
@@ -169,18 +169,18 @@ fn stopped(world: &World) -> Repo {
 }
 
 #[test]
-fn an_update_that_was_stopped_is_finished_by_the_next() {
+fn an_interrupted_update_is_finished_by_the_next() {
     let world = World::new();
-    let repo = stopped(&world);
+    let repo = interrupted(&world);
     world.update().expect("an update");
     world.is_new_and_answered();
     assert!(Copies::unfinished(&repo).is_ok_and(|left| left.is_none()));
 }
 
 #[test]
-fn what_is_written_after_an_update_was_stopped_counts() {
+fn edits_after_an_interrupted_update_are_kept() {
     let world = World::new();
-    let repo = stopped(&world);
+    let repo = interrupted(&world);
     let later = STARTER.replace("todo!(\"lab 0.1: One\")", "1 + 1");
     repo::write(&repo.path(LAB), &later).expect("a file");
     let far = std::time::SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(1 << 33);
@@ -194,7 +194,7 @@ fn what_is_written_after_an_update_was_stopped_counts() {
 }
 
 #[test]
-fn of_two_updates_at_once_one_waits_for_nothing() {
+fn a_concurrent_update_is_rejected() {
     let world = World::new();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let _lock = copies::lock(&repo).expect("the first");
@@ -202,21 +202,21 @@ fn of_two_updates_at_once_one_waits_for_nothing() {
 }
 
 #[test]
-fn a_merge_under_way_comes_first() {
+fn a_merge_in_progress_blocks_the_update() {
     let world = World::new();
     fs::write(world.path("mine/.git/MERGE_HEAD"), "").expect("a file");
     assert!(world.update().is_err_and(|error| error.to_string().contains("git merge --abort")));
 }
 
 #[test]
-fn a_folder_that_cannot_be_written_is_named() {
+fn an_unwritable_backup_folder_blocks_the_update() {
     let world = World::new();
     fs::write(world.path("mine/progress-backup"), "no folder").expect("a file");
     assert!(world.update().is_err_and(|error| error.to_string().ends_with("Nothing was changed")));
 }
 
 #[test]
-fn the_answers_of_a_quiz_stay_and_the_page_for_assistants_moves() {
+fn an_update_keeps_quiz_results_and_moves_agents_md() {
     let world = World::new();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let before =
@@ -227,7 +227,7 @@ fn the_answers_of_a_quiz_stay_and_the_page_for_assistants_moves() {
 }
 
 #[test]
-fn a_new_workbook_and_its_handout_have_the_questions_and_the_page_for_assistants() {
+fn a_new_workbook_and_its_handout_include_questions_and_agents_md() {
     let repo = Repo::find().expect("this workbook");
     let new = carried::around(&repo).expect("its files");
     let handout = new::sealed(&new, &Handout::with_key(None)).expect("a handout");

@@ -16,7 +16,7 @@ use flate2::write::GzEncoder;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct File {
     pub(crate) bytes: Vec<u8>,
-    pub(crate) runs: bool,
+    pub(crate) executable: bool,
 }
 
 /// Files, keyed by path relative to the repository root.
@@ -24,7 +24,7 @@ pub(crate) struct File {
 pub(crate) struct Tree(pub(crate) BTreeMap<PathBuf, File>);
 
 /// Names that are never part of a release: git's data, build output, and a learner's progress.
-const NOT_OURS: [&str; 6] =
+const EXCLUDED: [&str; 6] =
     [".git", "target", "node_modules", "progress.toml", "progress-backup", ".cargo-ok"];
 
 impl Tree {
@@ -37,13 +37,13 @@ impl Tree {
             for entry in fs::read_dir(root.join(&next)).with_context(context)? {
                 let entry = entry.with_context(context)?;
                 let inside = next.join(entry.file_name());
-                let is_ours = NOT_OURS.iter().all(|name| entry.file_name() != *name)
+                let is_included = EXCLUDED.iter().all(|name| entry.file_name() != *name)
                     && inside != Path::new("book/book");
-                if is_ours && entry.path().is_dir() {
+                if is_included && entry.path().is_dir() {
                     left.push(inside);
-                } else if is_ours {
+                } else if is_included {
                     let bytes = fs::read(entry.path()).with_context(context)?;
-                    tree.0.insert(inside, File { bytes, runs: can_run(&entry.path()) });
+                    tree.0.insert(inside, File { bytes, executable: is_executable(&entry.path()) });
                 }
             }
         }
@@ -60,10 +60,10 @@ impl Tree {
                 continue;
             }
             let path = entry.path().with_context(context)?.into_owned();
-            let runs = entry.header().mode().is_ok_and(|mode| mode & 0o100 != 0);
+            let executable = entry.header().mode().is_ok_and(|mode| mode & 0o100 != 0);
             let mut bytes = Vec::new();
             entry.read_to_end(&mut bytes).with_context(context)?;
-            tree.0.insert(path, File { bytes, runs });
+            tree.0.insert(path, File { bytes, executable });
         }
         Ok(tree)
     }
@@ -80,7 +80,7 @@ impl Tree {
         for (path, file) in &self.0 {
             let mut header = tar::Header::new_gnu();
             header.set_size(file.bytes.len() as u64);
-            header.set_mode(if file.runs { 0o755 } else { 0o644 });
+            header.set_mode(if file.executable { 0o755 } else { 0o644 });
             archive.append_data(&mut header, path, &file.bytes[..]).with_context(context)?;
         }
         archive.into_inner().and_then(GzEncoder::finish).with_context(context)
@@ -106,28 +106,28 @@ impl File {
             fs::create_dir_all(parent).with_context(context)?;
         }
         fs::write(path, &self.bytes).with_context(context)?;
-        if self.runs { make_runnable(path).with_context(context) } else { Ok(()) }
+        if self.executable { make_executable(path).with_context(context) } else { Ok(()) }
     }
 }
 
 #[cfg(unix)]
-fn can_run(path: &Path) -> bool {
+fn is_executable(path: &Path) -> bool {
     use std::os::unix::fs::PermissionsExt;
     fs::metadata(path).is_ok_and(|found| found.permissions().mode() & 0o100 != 0)
 }
 
 #[cfg(unix)]
-fn make_runnable(path: &Path) -> std::io::Result<()> {
+fn make_executable(path: &Path) -> std::io::Result<()> {
     use std::os::unix::fs::PermissionsExt;
     fs::set_permissions(path, fs::Permissions::from_mode(0o755))
 }
 
 #[cfg(not(unix))]
-fn can_run(_: &Path) -> bool {
+fn is_executable(_: &Path) -> bool {
     false
 }
 
 #[cfg(not(unix))]
-fn make_runnable(_: &Path) -> std::io::Result<()> {
+fn make_executable(_: &Path) -> std::io::Result<()> {
     Ok(())
 }

@@ -302,9 +302,9 @@ impl Screen<'_> {
                 Gutter::Here => ("           ▶ ".red().bold(), cut(line).red()),
                 Gutter::Reference => ("reference  ▷ ".green().bold(), around(line, common).green()),
             };
-            let room = self.columns.saturating_sub(15);
+            let width = self.columns.saturating_sub(15);
             for (index, part) in
-                text.split('\n').flat_map(|part| terminal::break_line(part, 0, room)).enumerate()
+                text.split('\n').flat_map(|part| terminal::break_line(part, 0, width)).enumerate()
             {
                 let label = if index == 0 { label.clone() } else { "           │ ".dimmed() };
                 let mut part = colored::ColoredString::from(part);

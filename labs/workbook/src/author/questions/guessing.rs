@@ -3,7 +3,7 @@
 
 use lessons::questions::Question;
 
-use crate::author::check::Complaints;
+use crate::author::check::Problems;
 
 /// How far a strategy may be from chance, in standard deviations.
 const TOLERANCE: f64 = 2.0;
@@ -21,11 +21,11 @@ const RULES: [(&str, Rule); 6] = [
 ];
 
 fn begins_with(text: &str, words: &[&str]) -> bool {
-    text.split(|letter: char| !letter.is_alphabetic()).next().is_some_and(|word| words.contains(&word))
+    text.split(|ch: char| !ch.is_alphabetic()).next().is_some_and(|word| words.contains(&word))
 }
 
 /// Reports the strategies that differ too much from chance.
-pub(super) fn clues(questions: &[Question]) -> Complaints {
+pub(super) fn clues(questions: &[Question]) -> Problems {
     let clue = |(name, takes): &(&str, Rule)| {
         let (mut right, mut expected, mut variance) = (0.0, 0.0, 0.0);
         for question in questions {
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn place_length_and_no_must_not_tell_the_answer() {
+    fn a_bias_in_position_length_or_wording_is_reported() {
         for (questions, clue) in [
             (vec![question(); 10], "the last choice is right in 10 questions, and by chance in 5"),
             (ten("Two.", "Three, a majority."), "the longest choice is right in 10"),

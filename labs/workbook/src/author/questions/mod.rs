@@ -11,7 +11,7 @@ use lessons::questions::Question;
 use lessons::section::Section;
 
 pub(super) use self::proof::Proof;
-use crate::author::check::Complaints;
+use crate::author::check::Problems;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};
 
@@ -19,7 +19,7 @@ use crate::repo::{self, Repo};
 const PER_CORE_EXERCISE: usize = 3;
 
 /// Checks the questions of all chapters.
-pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<()> {
+pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
     let mut all: Vec<Question> = Vec::new();
     for lab in &repo.labs {
         let file = repo::slashes(&lab.solution.join("questions.toml"));
@@ -29,7 +29,7 @@ pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<()> {
             exercises: exercises::load(repo, lab)?,
             promises: promises.into_iter().map(|promise| promise.id).collect(),
         };
-        complaints.extend(chapter.gaps(&questions).iter().map(|gap| format!("{file}: {gap}")));
+        problems.extend(chapter.gaps(&questions).iter().map(|gap| format!("{file}: {gap}")));
         for question in questions {
             let mut found = chapter.unknown_names(&question);
             if found.is_empty() {
@@ -42,11 +42,11 @@ pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<()> {
             if all.iter().any(|other| other.id == question.id) {
                 found.push("another question has the same id".into());
             }
-            complaints.extend(found.iter().map(|what| format!("{file}: question {}: {what}", question.id)));
+            problems.extend(found.iter().map(|what| format!("{file}: question {}: {what}", question.id)));
             all.push(question);
         }
     }
-    complaints.extend(guessing::clues(&all));
+    problems.extend(guessing::clues(&all));
     Ok(())
 }
 
@@ -58,8 +58,8 @@ struct Chapter {
 
 impl Chapter {
     /// Core exercises and promises that have too few questions.
-    fn gaps(&self, questions: &[Question]) -> Complaints {
-        let mut gaps = Complaints::new();
+    fn gaps(&self, questions: &[Question]) -> Problems {
+        let mut gaps = Problems::new();
         for Exercise { id, .. } in self.exercises.iter().filter(|exercise| exercise.core) {
             let count = questions.iter().filter(|question| question.exercise == *id).count();
             if count < PER_CORE_EXERCISE {
@@ -75,7 +75,7 @@ impl Chapter {
     }
 
     /// Reports the exercise, mistakes and promises that a question names but the chapter lacks.
-    fn unknown_names(&self, question: &Question) -> Complaints {
+    fn unknown_names(&self, question: &Question) -> Problems {
         let Some(exercise) = self.exercises.iter().find(|exercise| exercise.id == question.exercise) else {
             return vec![format!("the chapter has no exercise {}", question.exercise)];
         };
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_names_only_what_its_chapter_has() {
+    fn unknown_exercises_mistakes_and_promises_are_reported() {
         let mut question = question();
         assert!(chapter().unknown_names(&question).is_empty());
         question.choices[0].mistake = Some("third".into());
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn choices_differ_and_give_their_reason() {
+    fn duplicate_or_unexplained_choices_are_reported() {
         let (mut same, mut empty) = (question(), question());
         same.choices[0].text = "3".into();
         empty.choices[1].why.clear();
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_section_is_found_by_its_words_or_by_its_own_id() {
+    fn a_section_is_found_by_its_derived_or_explicit_id() {
         let folder = tempfile::tempdir().unwrap();
         let repo = Repo { root: folder.path().into(), labs: Vec::new() };
         repo::write(&repo.path("book/src/a.md"), "## Who leads?\n### The sum {#total}\n").unwrap();

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 use formats::run::FailedRun;
 use lessons::questions::{Choice, Question};
 
-use crate::author::check::Complaints;
+use crate::author::check::Problems;
 use crate::repo::{self, Lab, Repo};
 
 /// Proves the wrong choices of a lab's questions.
@@ -25,13 +25,13 @@ impl Proof {
     }
 
     /// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
-    pub(crate) fn check(&self, exercise: &str, mistake: &str, run: &Path) -> Complaints {
-        let complaint = |question: &Question| {
+    pub(crate) fn check(&self, exercise: &str, mistake: &str, run: &Path) -> Problems {
+        let problem = |question: &Question| {
             let choice = question.choices.iter().find(|choice| choice.mistake.as_deref() == Some(mistake))?;
             let proved = Transcript::of_mistake(run).and_then(|run| run.gives(question, choice));
             proved.err().map(|why| format!("question {}: {why}", question.id))
         };
-        self.questions.iter().filter(|question| question.exercise == exercise).filter_map(complaint).collect()
+        self.questions.iter().filter(|question| question.exercise == exercise).filter_map(problem).collect()
     }
 }
 
@@ -90,7 +90,7 @@ mod tests {
     use crate::author::questions::tests::question;
 
     /// The problems that the proof reports if the mistake `half` produces this run.
-    fn complaints(question: Question, lines: &[&str], seed: Option<u64>) -> String {
+    fn problems(question: Question, lines: &[&str], seed: Option<u64>) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();
         let yours = lines.iter().map(|line| line.to_string()).collect();
         let run = FailedRun { seed, yours, details: vec!["two lead".into()], ..FailedRun::default() };
@@ -101,38 +101,38 @@ mod tests {
     #[test]
     fn the_result_follows_all_pieces_of_the_case() {
         let lines = ["of 4 ⇒ 4", "quorum 1", "half of 4 ⇒ 1", "of 4    ⇒ 2"];
-        assert_eq!(complaints(question(), &lines, None), "");
+        assert_eq!(problems(question(), &lines, None), "");
     }
 
     #[test]
-    fn a_changed_result_or_case_turns_the_question_red() {
+    fn a_changed_result_or_case_fails_the_proof() {
         for (lines, seed, expected) in [
             (["quorum 1", "of 4 ⇒ 3"], None, "was 2\n      is  3"),
             (["quorum 1", "of 4 ⇒ 22"], None, "was 2\n      is  22"),
             (["quorum 2", "of 4 ⇒ 2"], None, "does not come to its case: quorum 1"),
             (["quorum 1", "of 4 ⇒ 2"], Some(7), "passes the fixed scenario"),
         ] {
-            let found = complaints(question(), &lines, seed);
+            let found = problems(question(), &lines, seed);
             assert!(found.starts_with("question votes: ") && found.contains(expected), "{found}");
         }
     }
 
     #[test]
-    fn a_mistake_that_gives_the_right_result_proves_no_wrong_choice() {
+    fn a_mistake_with_the_right_result_fails_the_proof() {
         let mut question = question();
         question.choices[0].result = "3".into();
-        assert!(complaints(question, &["quorum 1", "of 4 ⇒ 3"], None).contains("the same result"));
+        assert!(problems(question, &["quorum 1", "of 4 ⇒ 3"], None).contains("the same result"));
     }
 
     #[test]
-    fn the_verdict_is_a_case_too() {
+    fn a_case_can_refer_to_the_verdict() {
         let mut question = Question { case: vec!["verdict ⇒".into()], ..question() };
         question.choices[0].result = "failed: two lead".into();
-        assert_eq!(complaints(question, &[], None), "");
+        assert_eq!(problems(question, &[], None), "");
     }
 
     #[test]
-    fn a_mistake_that_left_no_run_proves_nothing() {
+    fn a_missing_run_fails_the_proof() {
         let proof = Proof { questions: vec![question()] };
         assert_eq!(proof.check("5.2", "half", Path::new("missing.json")).len(), 1);
         assert!(proof.check("5.2", "not-asked-about", Path::new("missing.json")).is_empty());

@@ -98,7 +98,7 @@ impl Driver<'_> {
         self.print_nodes("A client writes all the time, and records each acknowledgement:");
         for (incident, announcement) in &stage.incidents {
             say!("\n  {announcement}\n");
-            self.inflict(*incident)?;
+            self.inject(*incident)?;
             self.checkpoint().inspect_err(|_| self.print_nodes("How it ends:"))?;
         }
         self.print_nodes("How it ends:");
@@ -114,7 +114,7 @@ impl Driver<'_> {
             cluster::forget_state(self.repo, node);
             self.start_node(node)?;
         }
-        cluster::bring_together(self.repo, self.programs, &self.nodes)?;
+        cluster::wait_for_discovery(self.repo, self.programs, &self.nodes)?;
         self.wait(|driver| health::check(&driver.nodes))?;
         let program = self.programs.client()?;
         self.client = Some(Client::start(program, &self.nodes, &self.log("client")).map_err(cannot_run)?);
@@ -129,7 +129,7 @@ impl Driver<'_> {
         Ok(cluster::start(self.repo, program, node)?)
     }
 
-    fn inflict(&mut self, incident: Incident) -> Result<(), Problem> {
+    fn inject(&mut self, incident: Incident) -> Result<(), Problem> {
         match incident {
             Incident::Disconnect => {
                 self.begin_phase("replication links break".into());

@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn every_replica_must_reach_the_one_master() {
+    fn every_replica_must_be_connected_to_a_single_master() {
         let master = (0, false);
         assert_eq!(roles(&[master, (7000, true), (7001, true)]), Ok(()));
         assert_eq!(roles(&[(7009, false), (7000, true)]), Err(Problem::NoSuccessor));

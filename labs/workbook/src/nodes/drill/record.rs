@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_duplicate_a_missing_account_or_no_recovery_fails() {
+    fn a_stage_fails_on_duplicates_or_without_an_account_or_recovery() {
         let duplicate = Some(Account { misordered: 1, ..Account::default() });
         assert!(!Record { account: duplicate, ..Record::example(&[]) }.passes());
         assert!(!Record { account: None, ..Record::example(&[]) }.passes());

@@ -13,7 +13,7 @@ use crate::nodes::mine::{Author, listed};
 /// A stage's title, such as "A cluster of six (node-5 is Redis 7.0.15)".
 pub(super) fn title(record: &Record) -> String {
     let redis = record.redis.as_ref().map_or(String::new(), |redis| format!(" ({redis})"));
-    format!("A {}{redis}", record.shape.word())
+    format!("A {}{redis}", record.shape.label())
 }
 
 /// The log lines that credit the learner's code, in order. Identical messages from several nodes are merged.
@@ -117,9 +117,9 @@ fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
     }
     let lab_of = |(exercise, _): &(Exercise, Author)| exercises::number(&exercise.id).0;
     let line = |lab: &[(Exercise, Author)]| {
-        let part = |label: &str, is_meant: &dyn Fn(&Exercise, Author) -> bool| {
-            let meant = lab.iter().filter(|(exercise, author)| is_meant(exercise, *author));
-            let ids: Vec<_> = meant.map(|(exercise, _)| exercises::number(&exercise.id)).collect();
+        let part = |label: &str, matches: &dyn Fn(&Exercise, Author) -> bool| {
+            let matching = lab.iter().filter(|(exercise, author)| matches(exercise, *author));
+            let ids: Vec<_> = matching.map(|(exercise, _)| exercises::number(&exercise.id)).collect();
             (!ids.is_empty()).then(|| format!("{label}: {}", listed(&ids)))
         };
         let parts = [
@@ -147,7 +147,7 @@ fn verdict(records: &[Record]) -> String {
 }
 
 fn failure(record: &Record) -> String {
-    let shape = record.shape.word();
+    let shape = record.shape.label();
     if let Some(problem) = &record.problem {
         let phase = record.phases.last().map_or("", |phase| &phase.title);
         return format!(
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn the_report_has_each_incident_its_loss_and_the_learners_part() {
+    fn the_report_lists_incidents_losses_and_the_learners_code() {
         let expected = "
   Report: A sentinel group
 

@@ -139,14 +139,14 @@ fn a_trial_release_renames_moves_changes_and_removes_exercises() {
 }
 
 #[test]
-fn what_nobody_wrote_is_the_releases() {
+fn an_untouched_lab_becomes_the_new_starter() {
     let plan = planned(OLD);
     assert_eq!(plan.write.text(SOURCE).as_deref(), Some(NEW));
     assert_eq!((plan.answers, plan.notes.len(), plan.keep.len()), (0, 0, 0));
 }
 
 #[test]
-fn helpers_and_imports_of_the_learner_go_on() {
+fn the_learners_helpers_and_imports_are_kept() {
     let learners = solved(1..=1)
         .replace("use core_types::Epoch;", "use core_types::{Epoch, Offset};\nuse std::mem;")
         + "\nfn helper() {}\n";
@@ -176,7 +176,7 @@ fn a_handout_backs_up_changes_to_the_simulator_but_not_sealed_answers() {
 }
 
 #[test]
-fn other_encodings_and_line_ends_are_no_changes() {
+fn windows_line_endings_do_not_count_as_changes() {
     let plan = planned(&OLD.replace('\n', "\r\n"));
     assert_eq!((plan.answers, plan.keep.len()), (0, 0));
 }

@@ -21,7 +21,7 @@ pub(crate) const HISTORY: &str = "SCORE_HISTORY";
 
 /// Whether a person will read the screen, rather than only a tool.
 pub(crate) fn has_reader() -> bool {
-    env::var_os(HISTORY).is_some() || [JSON, RUNS].iter().all(|knob| env::var_os(knob).is_none())
+    env::var_os(HISTORY).is_some() || [JSON, RUNS].iter().all(|name| env::var_os(name).is_none())
 }
 
 /// The number of storms in which a design is tested (`STORM_SEEDS`).
