@@ -45,7 +45,7 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<()> {
         entry.hints = if all { count } else { (entry.hints + 1).min(count) };
     })?;
     let shown = progress.exercises[id].hints;
-    say!("\n  {}\n", format!("{} {}", exercise.id, exercise.title).bold());
+    say!("\n  {}\n", format!("{} {}", exercise.id, exercise.display_title).bold());
     let names = if exercise.world.is_some() { QUESTIONS } else { HINTS };
     for (number, text) in exercise.hints.iter().take(shown).enumerate() {
         let name = names.get(number).unwrap_or(&"More");
@@ -163,7 +163,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
         Progress::edit(repo, |progress| progress.exercise(id).gave_up = true)?;
     }
     let path = lab.solution.join(&exercise.file);
-    say!("\n  {} {}, {}\n", exercise.id, exercise.title, repo::slashes(&path));
+    say!("\n  {} {}, {}\n", exercise.id, exercise.display_title, repo::slashes(&path));
     for (_, body) in regions_of(repo, &path, id)? {
         println!("{}", region::reindent(&body, "      "));
     }
@@ -196,7 +196,7 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<()> {
     }
     let starter = matches!(other, Other::Starter);
     for exercise in exercises {
-        let heading = format!("{} {}", exercise.id, exercise.title);
+        let heading = format!("{} {}", exercise.id, exercise.display_title);
         if matches!(other, Other::Reference(None)) && !progress.passed(&exercise.id) {
             say!("  {}  (does not pass yet; the reference stays hidden)", heading.dimmed());
             continue;

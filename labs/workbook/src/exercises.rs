@@ -35,6 +35,11 @@ pub(crate) fn find(repo: &Repo, id: &str) -> Result<(Lab, Exercise)> {
     Ok((lab.clone(), found))
 }
 
+/// The title to show for an exercise in a JSON report, which only has the frozen `title`.
+pub(crate) fn display_title(repo: &Repo, id: &str, title: &str) -> String {
+    find(repo, id).map_or_else(|_| title.to_string(), |(_, exercise)| exercise.display_title)
+}
+
 /// The place in the book that shows a run without a promise. The page is that of the lab's first exercise.
 pub(crate) fn address_without(repo: &Repo, lab: &Lab, promise: &str) -> Result<String> {
     let first = load_all(repo, lab)?.into_iter().next().unwrap_or_default();

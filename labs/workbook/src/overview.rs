@@ -29,7 +29,7 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     let watch = format!("cargo workbook watch {}", next.as_ref().map_or(1, |(lab, _)| lab.id));
     match next {
         Some((lab, exercise)) => {
-            let name = format!("{} {}", exercise.id, exercise.title);
+            let name = format!("{} {}", exercise.id, exercise.display_title);
             if is_finished && lab.id != here.id && exercise.core {
                 say!("  {}  Chapter {}: {}", "Next".bold(), lab.id, lab.title);
                 say!("        begin    {name}");
@@ -69,7 +69,7 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
         say!("        run      cargo workbook drill {}    your code in real nodes", lab.id);
     }
     if let Some(task) = exercises::task(repo, lab)?.filter(|task| !progress.done(&task.id)) {
-        say!("        design   cargo test -p {} -- {}    {}", lab.package(), task.id, task.title);
+        say!("        design   cargo test -p {} -- {}    {}", lab.package(), task.id, task.display_title);
     }
     if next(repo, progress)?.is_none_or(|(lab, exercise)| lab.detour || !exercise.core) {
         say!("        finish   cargo workbook drill all    the book, graduation.html");
@@ -124,7 +124,7 @@ fn stars(progress: &Progress, id: &str) -> String {
 fn costs(repo: &Repo, lab: &Lab) {
     let task = Report::read(&progress::last_score(repo, lab)).and_then(|report| report.task);
     let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };
-    say!("  Your design {} {}", task.id, task.title);
+    say!("  Your design {} {}", task.id, exercises::display_title(repo, &task.id, &task.title));
     for Cost { name, unit, yours, reference, .. } in &task.stars.costs {
         say!("        {name}: {}, the reference: {reference}", format!("{yours} {unit}").trim_end());
     }

@@ -44,8 +44,8 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         return Ok(());
     };
     let seed = run.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
-    say!("\n  {} {}{seed}", exercise.id.bold(), exercise.title);
-    if !run.title.is_empty() && run.title != exercise.title {
+    say!("\n  {} {}{seed}", exercise.id.bold(), exercise.display_title);
+    if !run.title.is_empty() && run.title != exercise.title && run.title != exercise.display_title {
         say!("  {}", run.title);
     }
     println!();

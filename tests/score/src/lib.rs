@@ -85,8 +85,9 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     let mut exercises: Vec<_> = lab.subject.iter().map(exercise).collect();
     exercises.extend(lab.task.as_ref().and(catalog.task.clone()));
-    let names: Vec<_> =
-        exercises.iter().map(|exercise| (exercise.id.clone(), exercise.title.clone())).collect();
+    // A filter matches either title.
+    let titles = |exercise: &Exercise| format!("{} {}", exercise.title, exercise.display_title());
+    let names: Vec<_> = exercises.iter().map(|exercise| (exercise.id.clone(), titles(exercise))).collect();
     // Reject unknown IDs. Otherwise the other exercises would pass and hide the typo.
     if let Some(id) = request.ids.iter().find(|id| names.iter().all(|(known, _)| known != *id)) {
         return Err(Error::NoExercise(lab.id, id.clone()));

@@ -30,7 +30,8 @@ const CATALOG: &str = r#"{
             ]
         },
         {
-            "id": "9.2", "title": "Whoever asks gets an answer", "points": 20, "file": "labs/lab-9-tiny/src/answer.rs",
+            "id": "9.2", "title": "Whoever asks gets an answer", "display_title": "Answering questions",
+      "points": 20, "file": "labs/lab-9-tiny/src/answer.rs",
             "rule": "Every question is answered once.", "chapter": "ch09.html#answers",
             "mistakes": [
                 {"name": "forgets", "why": "answers the first question only", "fingerprint": "broken | Every question is answered | question 1 got no answer"}

@@ -1,8 +1,10 @@
 //! The exercises of a chapter: `solutions/*/exercises/N.M.toml`.
 //!
 //! A design task is declared like an exercise, but has a `world` and no points. Its starter is `N.M.rs`.
-//! Released versions of `workbook` read these files during an update, and reject unknown keys.
+//! Released versions of `workbook` read these files during an update, and reject unknown keys. That is why
+//! the displayed titles are in a separate file, `solutions/*/titles.toml`.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use regions::{files, region};
@@ -17,8 +19,11 @@ use crate::{Error, Result, read_toml};
 pub struct Exercise {
     /// The exercise's ID, such as `0.3`.
     pub id: String,
-    /// The title in the `todo!` line and in score reports.
+    /// The title in the `todo!` line and in JSON reports. It is frozen once released.
     pub title: String,
+    /// The title shown to people: from `titles.toml`, or else the same as `title`.
+    #[serde(skip)]
+    pub display_title: String,
     /// The points for passing the exercise.
     #[serde(default)]
     pub points: u64,
@@ -58,6 +63,9 @@ pub struct Credit {
 
 /// The exercises and the design task of the solution in this folder, in order.
 pub fn load(solution: &Path) -> Result<Vec<Exercise>> {
+    let titles = solution.join("titles.toml");
+    let mut titles: BTreeMap<String, String> =
+        if titles.exists() { read_toml(&titles)? } else { BTreeMap::new() };
     let mut exercises = Vec::new();
     for path in files::with_extension(&solution.join("exercises"), "toml")? {
         let mut exercise: Exercise = read_toml(&path)?;
@@ -67,7 +75,11 @@ pub fn load(solution: &Path) -> Result<Vec<Exercise>> {
         if exercise.world.is_some() {
             exercise.starter = Some(starter(&path.with_extension("rs"))?);
         }
+        exercise.display_title = titles.remove(&exercise.id).unwrap_or_else(|| exercise.title.clone());
         exercises.push(exercise);
+    }
+    if let Some(id) = titles.into_keys().next() {
+        return Err(Error::StrayTitle(solution.join("titles.toml"), id));
     }
     exercises.sort_by_key(|exercise| number(&exercise.id));
     Ok(exercises)

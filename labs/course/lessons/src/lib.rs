@@ -30,6 +30,8 @@ pub enum Error {
     NoChapter(u32),
     /// A file declares the exercise with this ID, but is not named after it.
     FileName(PathBuf, String),
+    /// This `titles.toml` has a title for this ID, which is not an exercise.
+    StrayTitle(PathBuf, String),
     /// A design task's starter file has no marked region.
     NoStarter(PathBuf),
     /// The known mistake of this name does not match exactly one region.
@@ -50,6 +52,7 @@ impl fmt::Display for Error {
             Error::FileName(path, id) => {
                 write!(f, "{}: holds exercise {id}, so it should be {id}.toml", path.display())
             }
+            Error::StrayTitle(path, id) => write!(f, "{}: there is no exercise {id}", path.display()),
             Error::NoStarter(path) => write!(f, "{}: no region", path.display()),
             Error::NoRegion(name) => {
                 write!(f, "{name}: no region takes it; give `region` if the exercise has several")

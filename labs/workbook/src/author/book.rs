@@ -31,7 +31,7 @@ pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, pro
 }
 
 fn wrong_box(text: &str, exercise: &Exercise) -> Option<String> {
-    let Exercise { id, title, points, core, .. } = exercise;
+    let Exercise { id, display_title: title, points, core, .. } = exercise;
     let kind = if *core { "core" } else { "extra" };
     let expected = format!("> **Exercise {id} · {title}** ({kind}, {points} points)");
     let begins = format!("> **Exercise {id} ");
@@ -48,9 +48,8 @@ mod tests {
 
     #[test]
     fn an_exercise_box_must_match_the_declaration() {
-        let declared = "id = \"2.1\"\ntitle = \"What is kept\"\npoints = 14\ncore = true\nfile = \"\"\nchapter = \"\"\n\
-            rule = \"\"\nhints = []";
-        let exercise: Exercise = toml::from_str(declared).expect("an exercise");
+        let (id, display_title) = ("2.1".into(), "What is kept".into());
+        let exercise = Exercise { id, display_title, points: 14, core: true, ..Exercise::default() };
         let right = "\n> **Exercise 2.1 · What is kept** (core, 14 points) — `append`\n";
         assert_eq!(wrong_box(right, &exercise), None);
         for (wrong, expected_text) in [("core, 12", "line 2 "), ("extra, 14", "line 2 ")] {

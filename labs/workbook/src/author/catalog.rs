@@ -76,6 +76,7 @@ pub(crate) fn text_with(
     let task = tasks.first().map(|task| catalog::Exercise {
         id: task.id.clone(),
         title: task.title.clone(),
+        display_title: Some(task.display_title.clone()),
         chapter: task.chapter.clone(),
         file: file(task),
         ..catalog::Exercise::default()
@@ -83,6 +84,7 @@ pub(crate) fn text_with(
     let entries = exercises.iter().map(|exercise| catalog::Exercise {
         id: exercise.id.clone(),
         title: exercise.title.clone(),
+        display_title: Some(exercise.display_title.clone()),
         points: exercise.points,
         core: exercise.core,
         rule: exercise.rule.clone(),

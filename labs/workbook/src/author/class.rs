@@ -7,7 +7,8 @@ use anyhow::{Context, Result, ensure};
 use formats::report::{Design, Report, Score, State};
 use serde::Deserialize;
 
-use crate::{exercises, repo, source};
+use crate::repo::{self, Repo};
+use crate::{exercises, source};
 
 /// A learner's score file, with several labs or one.
 #[derive(Debug, Deserialize)]
@@ -23,7 +24,7 @@ struct Learner {
 }
 
 /// Reads the named files and folders, and prints the table. Invalid files are skipped with a warning.
-pub(crate) fn class(named: &[PathBuf], csv: bool) -> Result<()> {
+pub(crate) fn class(repo: &Repo, named: &[PathBuf], csv: bool) -> Result<()> {
     let mut files = Vec::new();
     for path in named {
         match path.is_dir() {
@@ -39,6 +40,17 @@ pub(crate) fn class(named: &[PathBuf], csv: bool) -> Result<()> {
         }
     }
     learners.sort_by(|a, b| a.name.cmp(&b.name));
+    for lab in &repo.labs {
+        let exercises = exercises::load_all(repo, lab)?;
+        for report in learners.iter_mut().filter_map(|learner| learner.labs.get_mut(&lab.id)) {
+            let titles = report.exercises.iter_mut().map(|score| (&score.id, &mut score.title));
+            for (id, title) in titles.chain(report.task.iter_mut().map(|task| (&task.id, &mut task.title))) {
+                if let Some(exercise) = exercises.iter().find(|exercise| exercise.id == *id) {
+                    title.clone_from(&exercise.display_title);
+                }
+            }
+        }
+    }
     let lines = match learners.is_empty() {
         true => Vec::new(),
         false if csv => rows(&learners),

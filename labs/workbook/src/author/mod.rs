@@ -124,7 +124,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
             handout::handout(repo, directory, key.as_deref(), *try_it)
         }
         Task::Search { directory } => leaks::report(repo, directory),
-        Task::Class { files, csv } => class::class(files, *csv).map(|()| true),
+        Task::Class { files, csv } => class::class(repo, files, *csv).map(|()| true),
     }
 }
 

@@ -163,6 +163,9 @@ fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<V
             break;
         }
     }
+    for score in &mut failing {
+        score.title = exercises::display_title(repo, &score.id, &score.title);
+    }
     failing.sort_by_key(|score| !record.has_run(&score.id));
     Ok(failing)
 }

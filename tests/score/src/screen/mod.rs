@@ -166,7 +166,7 @@ impl Screen<'_> {
             Layout::Compact(lines) => lines,
         };
         let rule = if verdict.rule.is_empty() { &exercise.rule } else { &verdict.rule };
-        let heading = format!("{} {}", exercise.id, exercise.title);
+        let heading = format!("{} {}", exercise.id, exercise.display_title());
         let _ = writeln!(out, "  {} {}", "✗".red().bold(), heading.bold());
         if !rule.is_empty() {
             let name = if self.task.is_some_and(|task| task.exercise.id == exercise.id) {
@@ -221,7 +221,12 @@ impl Screen<'_> {
         for row in self.rows {
             let Outcome::Passed { timeline: lines } = &row.outcome else { continue };
             let seed = self.seed.unwrap_or_default();
-            let _ = writeln!(out, "  {} {} with seed {seed} passes:\n", row.exercise.id, row.exercise.title);
+            let _ = writeln!(
+                out,
+                "  {} {} with seed {seed} passes:\n",
+                row.exercise.id,
+                row.exercise.display_title()
+            );
             self.timeline(out, lines);
             out.push('\n');
         }
@@ -243,9 +248,9 @@ impl Screen<'_> {
             Outcome::NotStarted { .. } => "not started".to_string(),
             _ => String::new(),
         };
-        let titles = self.rows.iter().map(|row| row.exercise.title.chars().count());
+        let titles = self.rows.iter().map(|row| row.exercise.display_title().chars().count());
         let width = if is_narrow { titles.max().unwrap_or(0).min(44) } else { 44 };
-        let title = format!("{:<width$}", exercise.title);
+        let title = format!("{:<width$}", exercise.display_title());
         let points = format!("{:>3}", exercise.points);
         // In a narrow window, the mark alone means "not started".
         let note =
@@ -272,13 +277,13 @@ impl Screen<'_> {
             _ => (['☆'; 3], "your own design: not started".to_string(), &[][..]),
         };
         let stars: String = stars.iter().collect();
-        let width = if self.columns < NARROW { exercise.title.chars().count() + 1 } else { 42 };
+        let width = if self.columns < NARROW { exercise.display_title().chars().count() + 1 } else { 42 };
         let _ = writeln!(
             out,
             "  {} {:<5} {:<width$} {}",
             stars.yellow().bold(),
             exercise.id,
-            exercise.title,
+            exercise.display_title(),
             words.dimmed()
         );
         for Cost { name, unit, yours, most, reference } in costs {

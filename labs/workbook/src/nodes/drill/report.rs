@@ -100,7 +100,7 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
         let deciders = authors.iter().filter(|(exercise, _)| ids.contains(&exercises::number(&exercise.id)));
         let line = |(index, (exercise, _)): (usize, &(Exercise, Author))| {
             let title = if index == 0 { &phase.title } else { "" };
-            format!("    {title:<26}  {} {}\n", exercise.id, exercise.title)
+            format!("    {title:<26}  {} {}\n", exercise.id, exercise.display_title)
         };
         deciders.enumerate().map(line).collect::<String>()
     };
@@ -206,8 +206,11 @@ mod tests {
     use super::*;
 
     fn text(mut record: Record) -> String {
-        let exercise =
-            |id: &str, title: &str| Exercise { id: id.into(), title: title.into(), ..Exercise::default() };
+        let exercise = |id: &str, title: &str| Exercise {
+            id: id.into(),
+            display_title: title.into(),
+            ..Exercise::default()
+        };
         let authors = [
             (exercise("5.1", "Voting"), Author::Learner),
             (exercise("5.2", "Counting"), Author::Both),
