@@ -34,7 +34,7 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<()> {
             let next =
                 exercises.into_iter().min_by_key(|exercise| (!progress.failed(&exercise.id), !exercise.core));
             next.with_context(|| {
-                format!("lab {name} is done. To see an old hint, name the exercise, as in {name}.1")
+                format!("lab {name} is done. To see a hint again, name the exercise, as in {name}.1")
             })?
         }
     };
@@ -56,7 +56,7 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<()> {
         println!();
     }
     if shown < count {
-        say!("  {} more. Try first, then: cargo workbook hint {id}\n", count - shown);
+        say!("  Hints left: {}. Try this one first, then run: cargo workbook hint {id}\n", count - shown);
     } else {
         say!("  That was the last hint. The book explains the rest: {}\n", exercise.chapter);
     }
@@ -95,8 +95,8 @@ fn missing_marker(path: &Path, id: &str) -> String {
     let file = repo::slashes(path);
     let lab = id.split('.').next().unwrap_or_default();
     format!(
-        "{file} has no region `// <exercise {id}>` … `// </exercise>` any more. \
-         Put these two comment lines around the body again, or reset the whole lab: cargo workbook reset {lab}"
+        "{file} has no region `// <exercise {id}>` … `// </exercise>`. \
+         Restore these two comment lines around the body, or reset the whole lab: cargo workbook reset {lab}"
     )
 }
 
@@ -111,13 +111,13 @@ fn restore_starter(
     let changed: Vec<_> =
         files.into_iter().filter(|(path, text)| !source::has_text(&repo.path(path), text)).collect();
     if changed.is_empty() {
-        say!("  {what} is still as it was at the start. There is nothing to reset.");
+        say!("  Nothing to reset: {what} is unchanged.");
         return Ok(());
     }
     for (path, _) in &changed {
         say!("  {}", repo::slashes(path));
     }
-    if !yes && !confirm(&format!("Reset {what}? A copy of your code is kept. [y/N] "))? {
+    if !yes && !confirm(&format!("Reset {what}? Your code will be backed up. [y/N] "))? {
         say!("  Nothing was changed.");
         return Ok(());
     }
@@ -133,7 +133,7 @@ fn restore_starter(
         // Discard the last score, which no longer applies.
         let _ = std::fs::remove_file(progress::last_score(repo, lab));
     })?;
-    say!("  Reset {what}. Your code is in {}", backup.display());
+    say!("  Reset {what}. Your code is backed up in {}", backup.display());
     Ok(())
 }
 
@@ -155,7 +155,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
     if !Progress::load(repo)?.passed(id) {
         let Some(key) = gives_up else {
             bail!(
-                "{id} does not pass yet, or was not scored after your last change. A hint helps more: cargo workbook hint {id}. \
+                "{id} does not pass yet, or was not scored after your last change. Try a hint first: cargo workbook hint {id}. \
                  To see the answer anyway: cargo workbook solution {id} --give-up"
             );
         };
@@ -198,7 +198,7 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<()> {
     for exercise in exercises {
         let heading = format!("{} {}", exercise.id, exercise.display_title);
         if matches!(other, Other::Reference(None)) && !progress.passed(&exercise.id) {
-            say!("  {}  (does not pass yet; the reference stays hidden)", heading.dimmed());
+            say!("  {}  (does not pass yet, so the reference is hidden)", heading.dimmed());
             continue;
         }
         say!("  {}", heading.bold());
@@ -304,7 +304,7 @@ mod tests {
     fn unknown_labs_exercises_and_regions_give_clear_errors() {
         let (_folder, repo) = small_workbook();
         let error = |result: Result<()>| result.unwrap_err().to_string();
-        assert_eq!(error(hint(&repo, name("7.1"), false)), "there is no lab 7. The labs so far: 0");
+        assert_eq!(error(hint(&repo, name("7.1"), false)), "there is no lab 7. Available labs: 0");
         assert_eq!(error(hint(&repo, name("0.9"), false)), "lab 0 has no exercise 0.9. It has: 0.1");
         assert_eq!(error(solution(&repo, name("0"), None)), "0 is a whole lab; name an exercise of it: 0.1");
         assert!(error(solution(&repo, name("0.1"), None)).starts_with("0.1 does not pass yet"));

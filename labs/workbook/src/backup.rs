@@ -29,6 +29,6 @@ pub(crate) fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>
         .and_then(|()| files.try_for_each(|file| repo::copy(&repo.path(file), &target.join(file))));
     copied.map(|()| folder).map_err(|why| {
         let _ = fs::remove_dir_all(&target);
-        anyhow!("cannot keep a copy of your files: {why:#}. Nothing was changed")
+        anyhow!("cannot back up your files: {why:#}. Nothing was changed")
     })
 }

@@ -26,10 +26,10 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
     answers::regions_of(repo, &path, id)?;
     let copy = backup::make(repo, [&path])?.join(&path);
     if let Ok(earlier) = fs::read_to_string(pointer(repo, id)) {
-        say!("  Your earlier checkpoint of {id} stays in {earlier}");
+        say!("  Your earlier checkpoint of {id} is kept in {earlier}");
     }
     repo::write(&pointer(repo, id), &repo::slashes(&copy))?;
-    say!("  Your answer to {id} is saved. To get it back after an experiment: cargo workbook undo {id}");
+    say!("  Your answer to {id} is saved. To restore it after an experiment: cargo workbook undo {id}");
     Ok(())
 }
 
@@ -44,10 +44,10 @@ pub(crate) fn undo(repo: &Repo, name: Name) -> Result<()> {
     let is_whole = text.lines().eq(source::read(&repo.path(&copy))?.lines());
     let experiment = backup::make(repo, [&path])?;
     repo::write(&repo.path(&path), &text)?;
-    fs::remove_file(pointer(repo, id)).with_context(|| format!("cannot end the checkpoint of {id}"))?;
-    say!("  Your answer to {id} is back. The experiment is in {}", repo::slashes(&experiment));
+    fs::remove_file(pointer(repo, id)).with_context(|| format!("cannot remove the checkpoint of {id}"))?;
+    say!("  Your answer to {id} is restored. The experiment is backed up in {}", repo::slashes(&experiment));
     if !is_whole {
-        say!("  Changes outside of {id} were kept. The whole file from before is {copy}");
+        say!("  Changes outside of {id} were kept. The complete earlier file is {copy}");
     }
     Ok(())
 }
@@ -61,7 +61,7 @@ fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String> {
         Some(saved.remove(index).1)
     });
     match saved.first() {
-        Some((name, _)) => bail!("{} has lost the marker `// <exercise {name}>`", repo::slashes(path)),
+        Some((name, _)) => bail!("{} is missing the marker `// <exercise {name}>`", repo::slashes(path)),
         None => Ok(text),
     }
 }

@@ -23,10 +23,10 @@ pub(crate) const FILE: &str = "handout.toml";
 
 const HEAD: &str = "\
 # This copy of the workbook is a handout: the reference answers in solutions/ compile and run, but their bodies are
-# sealed. Everything else is as it always is: begin with `cargo workbook start`, or with README.md.
+# sealed. Everything else works as usual: start with `cargo workbook start`, or with README.md.
 #
-# `cargo workbook solution N.M` and `diff N` open an answer when your own passes. To give up before takes the key that
-# whoever made this handout may have; without the line below there is none.
+# `cargo workbook solution N.M` and `diff N` show a reference answer once your own passes. To see it
+# earlier, you need the key from your teacher. If there is no `key` line below, this handout has no key.
 ";
 
 /// The contents of `handout.toml`.
@@ -52,17 +52,17 @@ impl Handout {
 
     /// The text of `handout.toml`.
     pub(crate) fn text(&self) -> Result<String> {
-        let body = toml::to_string(self).context("cannot write down the key")?;
+        let body = toml::to_string(self).context("cannot store the key")?;
         Ok(format!("{HEAD}{body}"))
     }
 
     /// Checks whether the answer to an exercise that does not pass may be shown.
     pub(crate) fn may_give_up(&self, key_text: Option<&str>) -> Result<()> {
-        let first = "This is a handout: an answer opens when your own passes";
+        let first = "This is a handout: you can see a reference answer once your own passes";
         match (&self.key, key_text) {
-            (None, _) => bail!("{first}, and not before. A hint helps: cargo workbook hint N.M"),
+            (None, _) => bail!("{first}, and not before. Try a hint: cargo workbook hint N.M"),
             (Some(_), None) => {
-                bail!("{first}. To give up, add --key and the word that your teacher has")
+                bail!("{first}. To give up, add --key with the key from your teacher")
             }
             (Some(key), Some(key_text)) if *key == checksum(key_text) => Ok(()),
             (Some(_), Some(_)) => bail!("that is not the key of this handout"),

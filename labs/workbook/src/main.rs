@@ -34,7 +34,7 @@ use name::Name;
 use regions::{code, region};
 use repo::Repo;
 
-/// The tool of this workbook. Without a command, it shows where you are and what comes next.
+/// The workbook's command-line tool. Without a command, it shows your progress and the next exercise.
 #[derive(Parser)]
 #[command(name = "cargo workbook", bin_name = "cargo workbook")]
 struct Cli {
@@ -44,46 +44,45 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Score labs or exercises (without a number: the lab that you are in)
+    /// Score labs or exercises (default: your current lab)
     #[command(alias = "test")]
     Score {
         /// Labs, such as 5 or lab-5, or exercises, such as 5.1 5.2
         names: Vec<Name>,
-        /// Every lab
+        /// Score all labs
         #[arg(long, conflicts_with = "names")]
         all: bool,
         /// Print the result as JSON
         #[arg(long)]
         json: bool,
     },
-    /// Score a lab or an exercise again at each save; h shows a hint, q quits
+    /// Score a lab or an exercise each time you save; h shows a hint, q quits
     Watch {
-        /// The lab or the exercise (without a number: the lab that you are in)
+        /// The lab or the exercise (default: your current lab)
         lab: Option<Name>,
     },
-    /// Show the run of an exercise that fails, and where it diverges from the reference's. For lab 10, play
-    /// it in the book
+    /// Show a failing run and where it diverges from the reference (lab 10: play it in the book)
     Show {
-        /// The exercise, or a lab: then its first exercise that fails
+        /// An exercise, or a lab to select its first failing exercise
         exercise: Option<Name>,
-        /// Show the runs from beginning to end
+        /// Show the complete runs
         #[arg(long)]
         all: bool,
         /// Open a run of lab 10 in the browser
         #[arg(long, short)]
         open: bool,
     },
-    /// One more hint for an exercise, such as 0.3: a nudge, the rule, a sketch
+    /// Show the next hint for an exercise such as 0.3: a nudge, then the rule, then a sketch
     Hint {
-        /// The exercise, or a lab: then its next exercise
+        /// An exercise, or a lab to select its next exercise
         exercise: Name,
-        /// All hints at once
+        /// Show all hints
         #[arg(long)]
         all: bool,
     },
-    /// Check what you have understood: up to ten questions, which need no code
+    /// Check your understanding with up to ten questions; no code needed
     Quiz {
-        /// The lab or the exercise (without a number: all labs that you have begun)
+        /// The lab or the exercise (default: all labs that you have started)
         about: Option<Name>,
     },
     /// Save your answer to an exercise before an experiment
@@ -91,12 +90,12 @@ enum Task {
         /// The exercise
         exercise: Name,
     },
-    /// Get your answer back from its checkpoint and score it; a copy of the experiment is kept
+    /// Restore your answer from its checkpoint and score it; the experiment is backed up
     Undo {
         /// The exercise
         exercise: Name,
     },
-    /// Reset an exercise (0.3) or a whole lab (0) to its start, and keep a copy of your code
+    /// Reset an exercise (0.3) or a whole lab (0) to its starter; your code is backed up
     Reset {
         /// The exercise or the lab
         what: Name,
@@ -108,54 +107,52 @@ enum Task {
     Solution {
         /// The exercise
         exercise: Name,
-        /// Show it although the exercise does not pass
+        /// Show it even if the exercise does not pass
         #[arg(long)]
         give_up: bool,
-        /// In a handout: the word that your teacher has
+        /// In a handout: the key from your teacher
         #[arg(long, value_name = "WORD", requires = "give_up")]
         key: Option<String>,
     },
-    /// Compare your answers with the reference, where they pass
+    /// Compare your passing answers with the reference
     Diff {
         /// The lab or the exercise
         lab: Name,
         /// Compare with the starter instead
         #[arg(long)]
         starter: bool,
-        /// Compare exercises that do not pass, too
+        /// Also compare exercises that do not pass
         #[arg(long, conflicts_with = "starter")]
         give_up: bool,
-        /// In a handout: the word that your teacher has
+        /// In a handout: the key from your teacher
         #[arg(long, value_name = "WORD", requires = "give_up")]
         key: Option<String>,
     },
-    /// Bring this copy to the newest release, and keep your answers, your progress and your hints
+    /// Update this copy to the latest release, keeping your answers, progress and hints
     Update {
-        /// Only say what would happen
+        /// Only show what would change
         #[arg(long)]
         check: bool,
     },
-    /// Make a folder of your own to work in
+    /// Create your own copy of the workbook
     New {
         /// An empty folder, or one that does not exist yet
         folder: PathBuf,
     },
-    /// Serve the book and run nodes beside it, a cluster of six, until Ctrl-C
+    /// Serve the book and run a six-node cluster until Ctrl-C
     Start(nodes::start::Options),
-    /// Start nodes that keep running, crash them, or cut them off: a pair, a star, a tree, a chain, sentinels
-    /// or a cluster
+    /// Start, crash or partition background nodes: a pair, star, tree, chain, Sentinel group or cluster
     #[command(subcommand)]
     Cluster(nodes::cluster::Task),
-    /// Run your code of a lab, or of all labs, in real nodes: break something under load, and see whether
-    /// they recover
+    /// Run your code in real nodes under load, inject a fault, and check that they recover
     Drill(nodes::drill::Options),
     /// Start real nodes that break one promise of a chapter, and find out which
     Riddle(nodes::riddle::Options),
-    /// Build everything that a class will run: the book, the nodes, the drills and the tests of these labs
+    /// Build everything that a class needs: the book, the nodes, the drills and the labs' tests
     ///
-    /// Afterwards builds take seconds, and nothing needs the network.
+    /// Later builds take seconds and work offline.
     Prepare {
-        /// The labs, such as 2 5 (without a number: those on the way through the book)
+        /// The labs, such as 2 5 (default: the labs on the book's main path)
         #[arg(value_parser = name::lab)]
         labs: Vec<u32>,
     },

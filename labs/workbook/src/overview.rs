@@ -32,7 +32,7 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
             let name = format!("{} {}", exercise.id, exercise.display_title);
             if is_finished && lab.id != here.id && exercise.core {
                 say!("  {}  Chapter {}: {}", "Next".bold(), lab.id, lab.title);
-                say!("        begin    {name}");
+                say!("        start    {name}");
             } else {
                 say!("  {}  {name}", "Next".bold());
             }
@@ -41,14 +41,14 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
             say!("        score    cargo test -p {}", lab.package());
             say!("        stuck?   cargo workbook hint {}\n", exercise.id);
         }
-        None => say!("  Every exercise so far passes.\n"),
+        None => say!("  All exercises pass.\n"),
     }
-    say!("  Ways in");
+    say!("  Commands");
     for (label, command, what) in [
-        ("read", "cargo workbook start", "the book, and the nodes it talks about"),
-        ("write", watch.as_str(), "a score at each save"),
+        ("read", "cargo workbook start", "the book and its nodes"),
+        ("write", watch.as_str(), "a score each time you save"),
         ("run", "cargo workbook cluster up", "the reference nodes, for redis-cli or ha-cli"),
-        ("check", "cargo workbook quiz", "what you have understood, without code"),
+        ("check", "cargo workbook quiz", "your understanding, without code"),
     ] {
         say!("        {label:<8} {command:<26} {what}");
     }
@@ -126,7 +126,7 @@ fn costs(repo: &Repo, lab: &Lab) {
     let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };
     say!("  Your design {} {}", task.id, exercises::display_title(repo, &task.id, &task.title));
     for Cost { name, unit, yours, reference, .. } in &task.stars.costs {
-        say!("        {name}: {}, the reference: {reference}", format!("{yours} {unit}").trim_end());
+        say!("        {name}: {} (reference: {reference})", format!("{yours} {unit}").trim_end());
     }
     println!();
 }

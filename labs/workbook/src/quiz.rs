@@ -50,7 +50,7 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Ques
         pool.retain(|question| question.exercise == exercise.id);
         ensure!(
             !pool.is_empty(),
-            "{name} has no questions. For those of its lab: cargo workbook quiz {}",
+            "{name} has no questions. For its lab's questions, run: cargo workbook quiz {}",
             name.lab
         );
     }
@@ -103,7 +103,7 @@ impl Dialogue<'_> {
         if tally.understood < tally.of {
             let name = name.map_or(String::new(), |name| format!(" {name}"));
             let is_open = |question| progress.record(question).priority((self.clock)()) <= Priority::New;
-            let when = if pool.iter().any(is_open) { "The rest" } else { "In an hour" };
+            let when = if pool.iter().any(is_open) { "Continue" } else { "In an hour" };
             (self.print)(&format!("  {when:<10}  cargo workbook quiz{name}\n"));
         }
         (self.print)("\n");
@@ -119,7 +119,7 @@ impl Dialogue<'_> {
             self.paragraph(&format!("    {letter}) "), &choice.text);
         }
         loop {
-            (self.print)(&format!("\n  Your answer ({}; q stops): ", letters.join(", ")));
+            (self.print)(&format!("\n  Your answer ({}; q to quit): ", letters.join(", ")));
             let mut line = Vec::new();
             self.input.read_until(b'\n', &mut line).context("cannot read your answer")?;
             let typed = String::from_utf8_lossy(&line).trim().trim_end_matches(')').to_lowercase();
@@ -194,10 +194,7 @@ mod tests {
         let screen = play(&repo, "0", b"", 1).unwrap();
         assert!(screen.contains("Question 1 of 1") && screen.contains("1 of 2 questions"), "{screen}");
         assert!(!screen.contains("first?") && !screen.contains("the rule"), "{screen}");
-        assert_eq!(
-            play(&repo, "7", b"", 0).unwrap_err().to_string(),
-            "there is no lab 7. The labs so far: 0"
-        );
+        assert_eq!(play(&repo, "7", b"", 0).unwrap_err().to_string(), "there is no lab 7. Available labs: 0");
         assert_eq!(
             play(&repo, "0.9", b"", 0).unwrap_err().to_string(),
             "lab 0 has no exercise 0.9. It has: 0.1"

@@ -19,13 +19,13 @@ pub(crate) struct Repo {
 impl Repo {
     /// Finds the nearest workbook around the current directory.
     pub(crate) fn find() -> Result<Repo> {
-        let here = std::env::current_dir().context("no current directory")?;
+        let here = std::env::current_dir().context("cannot read the current directory")?;
         let is_one = |path: &&Path| {
             path.join("Cargo.toml").is_file() && path.join("labs").is_dir() && path.join("solutions").is_dir()
         };
         let root = here.ancestors().find(is_one).with_context(|| {
             format!(
-                "{} is not in a workbook. Go to the folder of yours, or make a new one: workbook new my-labs",
+                "{} is not inside a workbook. Change to your workbook's folder, or create one: workbook new my-labs",
                 here.display()
             )
         })?;
@@ -41,7 +41,7 @@ impl Repo {
     pub(crate) fn lab(&self, id: u32) -> Result<&Lab> {
         self.labs.iter().find(|lab| lab.id == id).with_context(|| {
             let known: Vec<_> = self.labs.iter().map(|lab| lab.id.to_string()).collect();
-            format!("there is no lab {id}. The labs so far: {}", known.join(", "))
+            format!("there is no lab {id}. Available labs: {}", known.join(", "))
         })
     }
 

@@ -226,7 +226,7 @@ pub(crate) fn suite(repo: &Repo, package: &str) -> Command {
 
 /// An empty file for the harness to write. It is removed when the path is dropped.
 pub(crate) fn temporary_file() -> Result<TempPath> {
-    let file = NamedTempFile::with_suffix(".json").context("no temporary file")?;
+    let file = NamedTempFile::with_suffix(".json").context("cannot create a temporary file")?;
     Ok(file.into_temp_path())
 }
 

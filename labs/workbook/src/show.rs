@@ -67,7 +67,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         }
     }
     say!("\n  Why it fails    cargo test -p {} -- {}", lab.package(), exercise.id);
-    say!("  One more hint   cargo workbook hint {}\n", exercise.id);
+    say!("  Next hint       cargo workbook hint {}\n", exercise.id);
     if !can_be_watched(&run) {
         return Ok(());
     }
@@ -120,7 +120,7 @@ fn side_by_side(
     };
     let mut shown = vec![format!("  {} │ {}", padded("yours", column), "reference")];
     if from > 0 {
-        shown.push(format!("  … {from} rows before, the same in both (`--all` shows them)"));
+        shown.push(format!("  … {from} rows before, identical in both (`--all` shows them)"));
     }
     for row in from..to {
         let [left, right] = [yours, reference].map(|run| run.get(row).map_or("", String::as_str));
@@ -182,7 +182,7 @@ mod tests {
     fn long_runs_are_truncated_and_long_lines_are_wrapped() {
         let yours: Vec<String> = (0..50).map(|row| row.to_string()).collect();
         let shown = side_by_side(&yours, &yours[..20], Some(20), 40, false);
-        assert_eq!(shown[1], "  … 8 rows before, the same in both (`--all` shows them)");
+        assert_eq!(shown[1], "  … 8 rows before, identical in both (`--all` shows them)");
         assert_eq!(shown.last().unwrap(), "  … 6 rows after");
         assert_eq!(side_by_side(&yours, &yours[..20], Some(20), 40, true).len(), 51);
         assert_eq!(split_to_width("abcdefghijkl", 6), ["abcdef", "    gh", "    ij", "    kl"]);

@@ -117,7 +117,7 @@ fn footer(lab: &Lab, has_keys: bool) {
     let keys = match has_keys {
         true if cfg!(unix) => "h: hint  r: score again  q: quit",
         true => "h: hint  r: score again  q: quit  (then Enter)",
-        false => "Save a file to score again; Ctrl-C ends.",
+        false => "Save a file to score again. Press Ctrl-C to stop.",
     };
     say!("  Watching {}.  {keys}", repo::slashes(&lab.lab));
 }

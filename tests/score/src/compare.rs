@@ -78,7 +78,7 @@ pub(crate) fn diverged_timeline(
     ));
     // Without this remark, the following lines would look common to both runs.
     if ours.len() > index + 1 {
-        timeline.push((Gutter::Remark, "your run goes on:".to_string()));
+        timeline.push((Gutter::Remark, "your run continues:".to_string()));
     }
     after(&mut timeline, &ours, index + 1, window);
     timeline
@@ -192,7 +192,7 @@ mod tests {
                 (Gutter::Plain, "4 ⇒ ok"),
                 (Gutter::Yours, "5 ⇒ bad"),
                 (Gutter::Reference, "5 ⇒ ok"),
-                (Gutter::Remark, "your run goes on:"),
+                (Gutter::Remark, "your run continues:"),
                 (Gutter::Plain, "6 ⇒ ok"),
                 (Gutter::Remark, "… 2 lines after"),
             ]

@@ -33,7 +33,7 @@ impl fmt::Display for Error {
             Error::Seed(None) => write!(f, "--seed needs a number: --seed 7"),
             Error::Seed(Some(text)) => write!(f, "--seed needs a number, not \"{text}\""),
             Error::NoExercise(lab, id) => {
-                write!(f, "lab {lab} has no exercise {id}. `-- --list` names them all")
+                write!(f, "lab {lab} has no exercise {id}. `-- --list` lists all exercises")
             }
             Error::Catalog(lab, error) => write!(f, "tests/lab-{lab}/catalog.json: {error}"),
             Error::NoRepository(lab) => {

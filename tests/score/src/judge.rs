@@ -258,7 +258,8 @@ fn unwritten(message: &str) -> Option<&str> {
 
 /// Describes a panic in a verdict. `subject` is what the learner wrote: "code" or "design".
 ///
-/// A lab never calls into `solutions/`. So a panic there, in the simulator or the node, is the workbook's bug.
+/// A lab never calls into `solutions/`. So a panic there, in the simulator or the node, is the workbook's
+/// bug.
 pub(crate) fn explain_panic(verdict: &mut Verdict, subject: &str, message: &str, location: &str) {
     verdict.details = message.lines().map(str::to_string).collect();
     if location.starts_with(SOLUTIONS) {

@@ -62,7 +62,7 @@ fn verdict(shown: &Shown, window: Window) -> Verdict {
     let is_shorter =
         shown.story.whole.as_ref().is_some_and(|whole| whole.events.len() > shown.story.events.len());
     if is_shorter {
-        timeline.insert(0, (Gutter::Remark, "Messages that only repeat earlier ones are left out.".into()));
+        timeline.insert(0, (Gutter::Remark, "Repeated messages are omitted.".into()));
     }
     let mut verdict = Verdict { seed: Some(shown.seed), timeline, ..Verdict::default() };
     match (&shown.broken, judge::last_panic()) {

@@ -36,7 +36,7 @@ fn the_reference_fills_in_and_the_log_credits_the_learners_code() {
     let (Some(tree), Some(workbook)) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK")) else { return };
     let bench = Bench { tree: &tree, workbook: &workbook };
     let output = bench.run("cluster up --shape sentinel --mine 5");
-    assert!(output.contains("yours: 5.1, 5.2; the reference stands in for 5.3 to 5.8"), "{output}");
+    assert!(output.contains("yours: 5.1, 5.2; the reference is used for 5.3 to 5.8"), "{output}");
     bench.run("cluster kill master");
     let logs = || -> String {
         let log = |number| tree.join(format!("target/cluster/sentinel-{number}.log"));

@@ -56,7 +56,8 @@ pub struct Exercise {
 pub struct Credit {
     /// The words before "by your code", such as "voted".
     pub phrase: String,
-    /// The prefixes of the log lines that report this exercise's decisions. If empty, only its first call is logged.
+    /// The prefixes of the log lines that report this exercise's decisions. If empty, only its first call is
+    /// logged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub log: Vec<String>,
 }

@@ -50,12 +50,12 @@ impl fmt::Display for Error {
             Error::Toml(path, error) => write!(f, "{}: {error}", path.display()),
             Error::NoChapter(chapter) => write!(f, "there is no chapter {chapter}"),
             Error::FileName(path, id) => {
-                write!(f, "{}: holds exercise {id}, so it should be {id}.toml", path.display())
+                write!(f, "{}: declares exercise {id}, so it should be named {id}.toml", path.display())
             }
             Error::StrayTitle(path, id) => write!(f, "{}: there is no exercise {id}", path.display()),
-            Error::NoStarter(path) => write!(f, "{}: no region", path.display()),
+            Error::NoStarter(path) => write!(f, "{}: the starter has no marked region", path.display()),
             Error::NoRegion(name) => {
-                write!(f, "{name}: no region takes it; give `region` if the exercise has several")
+                write!(f, "{name}: no region matches; set `region` if the exercise has several")
             }
             Error::Choices(id, chapter) => write!(
                 f,

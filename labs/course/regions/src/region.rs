@@ -88,18 +88,15 @@ impl fmt::Display for MarkerError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Malformed(name) => {
-                write!(f, "`<exercise {name}>` needs an exercise such as 0.3, and at most one label")
+                write!(f, "`<exercise {name}>` needs an exercise ID such as 0.3, and at most one label")
             }
             Self::Nested(name, line) => {
                 write!(f, "a region opens inside the region {name} of line {line}; regions do not nest")
             }
             Self::Unopened => write!(f, "a region closes here, but none is open"),
-            Self::Unclosed(name) => write!(f, "the region {name} has no end: `// </exercise>` is missing"),
+            Self::Unclosed(name) => write!(f, "the region {name} is not closed: `// </exercise>` is missing"),
             Self::Duplicate(name, line) => {
-                write!(
-                    f,
-                    "a second region {name} (the first is at line {line}); give each a label of its own"
-                )
+                write!(f, "duplicate region {name} (the first is at line {line}); give each its own label")
             }
             Self::Unterminated => {
                 write!(f, "a marker looks like `// <exercise 0.3>` or `// <exercise 0.3 label>`")
@@ -262,7 +259,10 @@ impl X {
     #[test]
     fn errors_name_file_and_line() {
         for (text, expected) in [
-            ("a\n// <exercise 0.1>\n", "src/x.rs:2: the region 0.1 has no end: `// </exercise>` is missing"),
+            (
+                "a\n// <exercise 0.1>\n",
+                "src/x.rs:2: the region 0.1 is not closed: `// </exercise>` is missing",
+            ),
             ("// </exercise>\n", "src/x.rs:1: a region closes here, but none is open"),
             (
                 "// <exercise 0.1>\n// <exercise 0.2>\n",
@@ -270,7 +270,7 @@ impl X {
             ),
             (
                 "// <exercise one>\n",
-                "src/x.rs:1: `<exercise one>` needs an exercise such as 0.3, and at most one label",
+                "src/x.rs:1: `<exercise one>` needs an exercise ID such as 0.3, and at most one label",
             ),
             (
                 "// <exercise 0.1\n",
@@ -278,7 +278,7 @@ impl X {
             ),
             (
                 "// <exercise 0.1>\n// </exercise>\n// <exercise 0.1>\n// </exercise>\n",
-                "src/x.rs:4: a second region 0.1 (the first is at line 1); give each a label of its own",
+                "src/x.rs:4: duplicate region 0.1 (the first is at line 1); give each its own label",
             ),
         ] {
             assert_eq!(parse_text(text).unwrap_err().to_string(), expected);

@@ -30,12 +30,12 @@ fn main() -> ExitCode {
 fn run(arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>> {
     ignore_ctrl_c()?;
     let here =
-        env::current_exe().map_err(|error| format!("this program does not know where it is: {error}"))?;
+        env::current_exe().map_err(|error| format!("cannot find the path of this program: {error}"))?;
     // Cargo puts all binaries in the same folder.
     let program = |name: &str| here.with_file_name(format!("{name}{}", env::consts::EXE_SUFFIX));
     let with_book = arguments.first().is_some_and(|first| first == "start");
     if with_book && !program("book").exists() {
-        eprintln!("\n  The book is not built yet. A preview comes first, in a few seconds.");
+        eprintln!("\n  The book is not built yet. A preview will be ready in a few seconds.");
         // The preview reports its own errors, and the book does not depend on it.
         let _ = cargo("run").args(["--package", "preview"]).status();
     }

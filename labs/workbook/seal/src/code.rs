@@ -17,7 +17,7 @@ pub enum SealError {
 impl fmt::Display for SealError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            SealError::InvalidDigit(ch) => write!(f, "a seal holds no {ch:?}"),
+            SealError::InvalidDigit(ch) => write!(f, "invalid digit {ch:?} in a seal"),
             SealError::Damaged => write!(f, "the seal is damaged: unpack the handout again"),
         }
     }

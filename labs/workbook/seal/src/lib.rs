@@ -35,5 +35,5 @@ fn decoded(input: TokenStream) -> Result<TokenStream, Box<dyn Error>> {
     let text = input.to_string();
     let digits = text.trim().strip_prefix('"').and_then(|text| text.strip_suffix('"'));
     let body = code::decode(digits.ok_or("seal::open! takes one string")?)?;
-    body.parse().map_err(|error| format!("the body in the seal is no Rust: {error}").into())
+    body.parse().map_err(|error| format!("the sealed body is not valid Rust: {error}").into())
 }

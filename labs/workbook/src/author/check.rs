@@ -59,7 +59,7 @@ fn generated(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
             Ok(found) => {
                 if let Some((line, found, expected)) = first_difference(&found, &expected) {
                     problems.push(format!(
-                        "{shown}:{line} differs from what is generated from the solution (generate again, or reset the lab):\n      \
+                        "{shown}:{line} differs from what is generated from the solution (run `author generate`, or reset the lab):\n      \
                          found     {found}\n      generated {expected}"
                     ));
                 }
@@ -120,9 +120,7 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut P
             report("needs a title and a rule");
         }
         if lab.layer && exercise.credit.as_ref().is_none_or(|credit| credit.phrase.trim().is_empty()) {
-            report(
-                "needs a [credit]: the phrase in which a node's log says that this was the learner's code",
-            );
+            report("needs a [credit]: the phrase with which a node's log credits the learner's code");
         }
         if exercise.id.split('.').next() != Some(&lab.id.to_string()) {
             report("belongs to another lab");
@@ -149,12 +147,12 @@ fn untouched_is_red(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<(
         return Ok(());
     };
     if report.points != 0 {
-        problems.push(format!("untouched, {package} scores {} points", report.points));
+        problems.push(format!("the starter of {package} scores {} points", report.points));
     }
     let states = report.exercises.iter().map(|score| (&score.id, score.state));
     for (id, state) in states.chain(report.task.iter().map(|task| (&task.id, task.state))) {
         if state != State::NotStarted {
-            problems.push(format!("untouched, {id} is {state} instead of not-started"));
+            problems.push(format!("the starter of {id} is {state} instead of not-started"));
         }
     }
     let declared = exercises::load(repo, lab)?;

@@ -88,7 +88,7 @@ impl Runner {
         let json = self.report();
         let _ = fs::remove_file(&json);
         command.status().with_context(|| format!("cannot run {}", self.program.display()))?;
-        Report::read(&json).with_context(|| format!("the suite has left no score in {}", json.display()))
+        Report::read(&json).with_context(|| format!("the suite wrote no score to {}", json.display()))
     }
 
     fn report(&self) -> PathBuf {

@@ -60,9 +60,9 @@ pub(crate) fn class(repo: &Repo, named: &[PathBuf], csv: bool) -> Result<()> {
         println!("{line}");
     }
     for why in &left_out {
-        eprintln!("left out: {why:#}");
+        eprintln!("skipped {why:#}");
     }
-    ensure!(!learners.is_empty(), "no file has what `cargo workbook score --all --json` prints");
+    ensure!(!learners.is_empty(), "no file contains the output of `cargo workbook score --all --json`");
     Ok(())
 }
 
@@ -142,7 +142,7 @@ fn tables(learners: &[Learner]) -> Vec<String> {
     }
     let of: String = labs.values().map(|of| format!("{of:>6}")).collect();
     lines.push(format!("  {:<width$}{of}{:>9}", "of", labs.values().sum::<u64>()));
-    lines.push(format!("  {:<width$}  · not begun   ✗ does not compile", ""));
+    lines.push(format!("  {:<width$}  · not started   ✗ does not compile", ""));
     lines.extend(understood(learners, &labs.into_keys().collect::<Vec<_>>(), width));
     lines.extend(only_written(learners));
     lines.extend(designs(learners));
@@ -185,7 +185,7 @@ fn only_written(learners: &[Learner]) -> Vec<String> {
                 .push_str(&learner.name);
         }
     }
-    let heading = (!open.is_empty()).then(|| "\n  Written, and not yet understood".to_string());
+    let heading = (!open.is_empty()).then(|| "\n  Written but not yet understood".to_string());
     heading.into_iter().chain(open.into_values()).collect()
 }
 
@@ -235,7 +235,7 @@ fn stuck(learners: &[Learner]) -> Vec<String> {
         });
     }
     if !lines.is_empty() {
-        lines.insert(0, "\n  Where they are stuck".to_string());
+        lines.insert(0, "\n  Where learners are stuck".to_string());
     }
     lines
 }
@@ -310,7 +310,7 @@ mod tests {
   ben, b        10     ✗       10
   carl           ·     ✗        0
   of            20    30       50
-              · not begun   ✗ does not compile
+              · not started   ✗ does not compile
 
   understood     0     1  answers
   anna           6     ·        6
@@ -318,13 +318,13 @@ mod tests {
   carl           1     ·        1
   of             6     ·        6
 
-  Written, and not yet understood
+  Written but not yet understood
   0.1   Number 1: ben, b
 
   Designs
   0.10  A design: anna ★, ben, b ★
 
-  Where they are stuck
+  Where learners are stuck
   0.2   Number 2: 2 stuck, 0 passed; off-by-one (2)
 ";
         assert_eq!(tables(&three()).join("\n"), expected);

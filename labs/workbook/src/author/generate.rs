@@ -296,7 +296,7 @@ pub fn twice(n: u8) -> u8 {
         );
         assert_eq!(
             error.unwrap_err().to_string(),
-            "solutions/wire/src/a.rs:2: the region 0.1 has no end: `// </exercise>` is missing"
+            "solutions/wire/src/a.rs:2: the region 0.1 is not closed: `// </exercise>` is missing"
         );
     }
 }

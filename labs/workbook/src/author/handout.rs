@@ -46,19 +46,23 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
     let target = std::path::absolute(target).with_context(|| target.display().to_string())?;
     let count = make(repo, &tracked(repo)?, &target, &Handout::with_key(key))?;
     say!("\n  A handout of {} files is in {}", count.files, target.display());
-    say!("  {} bodies are sealed, the code of {} known mistakes is gone.", count.sealed, count.removed);
+    say!(
+        "  {} bodies are sealed, and the code of {} known mistakes is removed.",
+        count.sealed,
+        count.removed
+    );
     if !leaks::report(repo, &target)? {
         return Ok(false);
     }
     say!("  `solution` and `diff` show the answers of exercises that pass.");
     match key {
         Some(key) => {
-            say!("  To give up, a learner needs this word, which is written down nowhere: {key}");
+            say!("  To give up, a learner needs this key. Note it now, because it is not stored: {key}");
         }
         None => say!("  Nobody can give up (see --key)."),
     }
     if !try_it {
-        say!("  Not tried: add --try to build it and to score every lab and solution in it.\n");
+        say!("  Not tested. Add --try to build it and score every lab and solution in it.\n");
         return Ok(true);
     }
     say!("  Building it and scoring every lab and solution in it:");
@@ -69,7 +73,7 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
 pub(crate) fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Handout) -> Result<Count> {
     ensure!(
         !target.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
-        "{} is not empty; a handout needs a directory of its own",
+        "{} is not empty; a handout needs an empty directory",
         target.display()
     );
     let mut count = Count::default();

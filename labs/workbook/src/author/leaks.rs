@@ -45,12 +45,12 @@ struct Answers {
 pub(crate) fn report(repo: &Repo, directory: &Path) -> Result<bool> {
     let leaks = find(repo, directory)?;
     for leak in &leaks {
-        println!("  ✗ {}:{}: of {}: {}", leak.file.display(), leak.line, leak.answer, leak.text);
+        println!("  ✗ {}:{}: leaks {}: {}", leak.file.display(), leak.line, leak.answer, leak.text);
     }
     if leaks.is_empty() {
         let answers = Answers::of(repo)?;
         println!(
-            "  Searched for {} lines and {} pairs of lines of {} answers, right and wrong, and found none.",
+            "  Searched for {} lines and {} pairs of lines from {} answers and known mistakes. No leaks found.",
             answers.lines.len(),
             answers.pairs.len(),
             answers.number

@@ -100,11 +100,11 @@ fn caught(report: &Report, id: &str) -> Result<String> {
     let own =
         report.exercises.iter().find(|score| score.id == id).context("the exercise is not in the suite")?;
     if let Some(other) = report.open().find(|score| score.id != id) {
-        bail!("also turns {} red ({})", other.id, other.state);
+        bail!("also breaks {} ({})", other.id, other.state);
     }
     match (own.state, &own.diagnosis) {
         (State::Failed, Some(diagnosis)) => Ok(diagnosis.fingerprint.clone()),
-        (State::Failed, None) => bail!("fails without a fingerprint: a fault of the suite?"),
+        (State::Failed, None) => bail!("fails without a fingerprint, which suggests a bug in the suite"),
         (State::Passed, _) => bail!("is not caught: the exercise passes"),
         (state, _) => bail!("the exercise is {state} instead of failed"),
     }
@@ -117,7 +117,7 @@ fn same_fingerprint(
     fingerprint: &str,
 ) -> Option<String> {
     let same = found.iter().find(|((other, _), seen)| other == id && *seen == fingerprint);
-    same.map(|((_, name), _)| format!("cannot be told from {name}: both leave \"{fingerprint}\""))
+    same.map(|((_, name), _)| format!("has the same fingerprint as {name}: \"{fingerprint}\""))
 }
 
 fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
@@ -125,7 +125,7 @@ fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
         return "its fingerprint is not recorded; run `cargo workbook author mistakes --record`".to_string();
     }
     format!(
-        "its fingerprint has changed; look at it, then record again\n      was {expected}\n      is  {fingerprint}"
+        "its fingerprint has changed; review it, then record again\n      was {expected}\n      is  {fingerprint}"
     )
 }
 
@@ -153,6 +153,6 @@ mod tests {
         assert_eq!(caught(State::Failed, State::Passed).unwrap(), "of 0.1");
         let error = |own, other| caught(own, other).unwrap_err().to_string();
         assert_eq!(error(State::Passed, State::Passed), "is not caught: the exercise passes");
-        assert_eq!(error(State::Failed, State::Failed), "also turns 0.2 red (failed)");
+        assert_eq!(error(State::Failed, State::Failed), "also breaks 0.2 (failed)");
     }
 }

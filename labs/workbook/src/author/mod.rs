@@ -26,11 +26,11 @@ use crate::repo::{Lab, Repo};
 /// The `author` subcommands.
 #[derive(Subcommand)]
 pub(crate) enum Task {
-    /// Write starters, shims and catalogues from the solutions
+    /// Generate starters, shims and catalogs from the solutions
     Generate,
     /// Check that generated files are up to date, that untouched labs score 0, and that all solutions pass
     Check {
-        /// Only what can be read in the files: it takes a second
+        /// Only check the files, without building anything
         #[arg(long)]
         files: bool,
     },
@@ -38,32 +38,31 @@ pub(crate) enum Task {
     Mistakes {
         /// Only this lab
         lab: Option<Name>,
-        /// Write the fingerprints that were found into the catalogue
+        /// Record the fingerprints in the catalog
         #[arg(long)]
         record: bool,
     },
-    /// Try small changes to the answers, and list those that no exercise notices (needs cargo-mutants)
+    /// List small changes to the answers that no exercise detects (needs cargo-mutants)
     Mutants {
         /// Only this lab, or this exercise
         name: Option<Name>,
     },
     /// Check that answers to earlier releases still score as they did, after `git merge` and after `update`
     Releases {
-        /// Make the copy of this repository here, and keep it with the answers in its labs
+        /// Create the test copy in this directory, and keep it with the answers in its labs
         #[arg(long = "in", value_name = "DIR")]
         folder: Option<PathBuf>,
     },
-    /// Store what later updates from a release need: its starters, and answers to them
+    /// Record a release for later updates: its starters, and answers to them
     Release {
-        /// The commit, as short as git shows it
+        /// The commit's short hash
         commit: String,
     },
-    /// Make a copy for a class, in which the answers are sealed and everything works
+    /// Create a working copy for a class, with the answers sealed
     Handout {
         /// An empty directory, or one that does not exist yet
         directory: PathBuf,
-        /// Let learners give up and see an answer if they have this word; without a word, a new one is made
-        /// (without --key, nobody can give up)
+        /// Let learners who have this key give up and see an answer (without a value: generate a key)
         #[arg(long, value_name = "WORD", num_args = 0..=1, default_missing_value = "")]
         key: Option<String>,
         /// Build the copy and score every lab and solution in it
@@ -77,13 +76,13 @@ pub(crate) enum Task {
     },
     /// Show the scores of a class in one table
     ///
-    /// Each file has the output of `cargo workbook score --all --json` for one learner, and the learner's
-    /// name. A folder stands for all its `.json` files.
+    /// Each file has one learner's output of `cargo workbook score --all --json`, and is named after that
+    /// learner. A folder selects all `.json` files in it.
     Class {
         /// anna.json, ben.json, … or their folder
         #[arg(required = true)]
         files: Vec<PathBuf>,
-        /// For a spreadsheet: one line for each learner and exercise
+        /// Print CSV, with one line for each learner and exercise
         #[arg(long)]
         csv: bool,
     },
@@ -94,8 +93,8 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
     let is_for_a_handout = matches!(task, Task::Check { .. } | Task::Class { .. });
     if !is_for_a_handout && Handout::load(repo)?.is_some() {
         bail!(
-            "this is a handout: its answers are sealed, and the code of known wrong answers is gone. \
-                    For this command you need the full repository"
+            "this is a handout: its answers are sealed, and the code of known mistakes is removed. \
+                    This command needs the full repository"
         );
     }
     match task {

@@ -53,7 +53,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> 
     let (clean, reached) = runner.run_unchanged(&exercises)?;
     ensure!(
         !clean.open().next().is_some(),
-        "the solution itself does not pass, so nothing can be said about its mutants"
+        "the solution itself does not pass, so its mutants cannot be tested"
     );
     let mut left = 0;
     for (choice, mutant) in &built {
@@ -67,7 +67,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> 
             left += 1;
         }
     }
-    println!("  {} of {} mutants are noticed.", built.len() - left, built.len());
+    println!("  {} of {} mutants are detected.", built.len() - left, built.len());
     Ok(())
 }
 
@@ -95,7 +95,7 @@ fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>> {
     let output = output.context("cannot run cargo")?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr);
-        bail!("{stderr}The list comes from cargo-mutants: cargo install cargo-mutants");
+        bail!("{stderr}This command needs cargo-mutants: cargo install cargo-mutants");
     }
     serde_json::from_slice(&output.stdout).context("cargo mutants")
 }

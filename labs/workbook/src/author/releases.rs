@@ -35,9 +35,7 @@ pub(super) fn record(repo: &Repo, commit: &str) -> Result<()> {
         File { bytes: files.packed()?, executable: false }.write(&repo.path(&path))?;
         println!("  wrote {}", repo::slashes(&path));
     }
-    println!(
-        "  Now begin its entry in {FOLDER}/releases.toml: what comes from here on is new since this release."
-    );
+    println!("  Now add its entry to {FOLDER}/releases.toml, to list the changes made after this release.");
     Ok(())
 }
 
@@ -107,12 +105,12 @@ fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
         }
     }
     let learner = |name: &str, labs| Learner { name: format!("{commit}, {name}"), base: base.clone(), labs };
-    Ok(vec![learner("answers of another shape", others), learner("the reference answers", solved)])
+    Ok(vec![learner("alternative answers", others), learner("the reference answers", solved)])
 }
 
 /// The labs after a learner has pulled this release into a branch with their answers.
 fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
-    let folder = tempfile::tempdir().context("no temporary folder")?;
+    let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let root = folder.path();
     let git = |args: &[&str]| {
         let mut command = Command::new("git");

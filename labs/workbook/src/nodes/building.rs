@@ -46,7 +46,7 @@ pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf> {
     let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let mut own = messages.filter(|message| message["target"]["name"] == name);
     let path = own.find_map(|message| message["executable"].as_str().map(PathBuf::from));
-    path.with_context(|| format!("cargo did not say where {name} is"))
+    path.with_context(|| format!("cargo did not report the path of {name}"))
 }
 
 /// The verb for a running command, and for a finished one.
@@ -93,8 +93,8 @@ fn locked_binary<'a>(stderr: &str, binaries: &[&'a str]) -> Option<&'a str> {
 /// The advice for a binary that cannot be replaced because it is running.
 pub(super) fn locked_binary_advice(program: &str) -> String {
     format!(
-        "{program} is running, and Windows replaces no program that runs. End it by `cargo workbook cluster down`, or by \
-         Ctrl-C where you started it, and repeat your command"
+        "{program} is running, and Windows cannot replace a running program. Stop it with `cargo workbook cluster down`, or with \
+         Ctrl-C where you started it, and try again"
     )
 }
 
@@ -140,7 +140,7 @@ impl ProgressLine {
         let mut messages = String::new();
         for line in pieces(errors) {
             match classify(&line) {
-                CargoLine::Progress(done, of) if self.has_work => self.draw(&format!("{done} of {of} parts")),
+                CargoLine::Progress(done, of) if self.has_work => self.draw(&format!("{done} of {of} units")),
                 CargoLine::Progress(..) | CargoLine::Noise => {}
                 CargoLine::Work(what) => self.work(&what),
                 CargoLine::Message => messages += &format!("{line}\n"),

@@ -22,10 +22,9 @@ use crate::repo::{self, Repo};
 /// The `cluster` subcommands.
 #[derive(Subcommand)]
 pub(crate) enum Task {
-    /// Start the nodes that do not run
+    /// Start the nodes that are not running
     ///
-    /// The first node listens on port 7000, or on that of `--port`, the others on the ports after it. These
-    /// are the shapes:
+    /// The first node listens on port 7000 (or `--port`), and the others on the following ports. Shapes:
     ///
     ///   pair           master ── replica
     ///   star           master ── replica-1, replica-2, replica-3, replica-4
@@ -39,56 +38,52 @@ pub(crate) enum Task {
     /// Without an option, `up` starts the nodes of the current shape that are down, or a pair if there is no
     /// shape yet. Before you start another shape, stop the current one with `down`.
     ///
-    /// `--mine 7,9` runs your code of labs 7 and 9 in all nodes that are not real Redis, and
-    /// `--mine 7,9 --nodes 1,3` only in these two. The reference stands in for what you have not written. The
-    /// logs say which decisions were yours. `--mine` alone means all labs in which you have written
-    /// something. Without `--shape`, the highest lab chooses it.
+    /// `--mine 7,9` runs your code for labs 7 and 9 in all nodes except real Redis. Add `--nodes 1,3` to run
+    /// it only in those two. Unwritten exercises use the reference, and the logs show which decisions your
+    /// code made. A bare `--mine` selects all labs that you have started. Without `--shape`, the highest lab
+    /// determines the shape.
     ///
-    /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known wrong answer
-    /// that breaks it. A name that does not exist gets you a list.
+    /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known mistake that
+    /// breaks the promise. An unknown name prints the list of promises.
     #[command(verbatim_doc_comment)]
     Up(UpOptions),
-    /// Stop the nodes that `up` has started
+    /// Stop the nodes that `up` started
     Down {
-        /// Wait until standard input ends: a drill cleans up in this way if it is killed
+        /// Wait until standard input closes first (used to clean up after a drill that is killed)
         #[arg(long, hide = true)]
         after_input: bool,
     },
-    /// Show the nodes, which of them follow which, and how far each replica lags
+    /// Show the nodes, the replication topology, and each replica's lag
     ///
-    /// For a cluster: roles, slots, epochs, links, lag, and how each node sees the others.
+    /// For a cluster, this shows roles, slots, epochs, links, lag, and how each node sees the others.
     Status {
         #[command(flatten)]
         then: WatchOption,
     },
     /// Crash a node (`up` starts it again)
     Kill {
-        /// Its name (`master`, `replica-1`, `node-2`, …) or its number: 0 listens on 7000, 1 on 7001, and so
-        /// on
+        /// Its name (`master`, `replica-1`, `node-2`, …) or its number: 0 for port 7000, 1 for 7001, …
         name: String,
         #[command(flatten)]
         then: WatchOption,
     },
-    /// Cut nodes off from each other, as if cables were cut: `partition 0,3 1,2,4,5`
+    /// Create a network partition between groups of nodes: `partition 0,3 1,2,4,5`
     ///
-    /// Each group is a list of names or numbers, separated by commas. Nothing gets through between two
-    /// groups, in either direction. Existing connections stay open and silent, and new ones are neither made
-    /// nor refused. All nodes that you do not name form one more group. `ha-cli` and redis-cli still reach
-    /// every node.
+    /// Each group is a comma-separated list of names or numbers. All other nodes form one more group. No
+    /// traffic passes between groups: open connections stay silent, and new ones hang. In a cluster, this
+    /// includes the bus. `ha-cli` and redis-cli still reach every node.
     ///
-    /// In a cluster, the bus is cut together with the ports for clients.
-    ///
-    /// Only our nodes can do this, with a test command that Redis does not have. The connection between two
-    /// real redis-servers cannot be cut. If there is one, this command says so.
+    /// This uses a test command that only ha-server has. A link between two real redis-servers cannot be
+    /// cut, and is reported.
     #[command(verbatim_doc_comment)]
     Partition {
-        /// The groups; one alone is cut off from all others
+        /// The groups; a single group is cut off from all other nodes
         #[arg(required = true)]
         groups: Vec<String>,
         #[command(flatten)]
         then: WatchOption,
     },
-    /// End the partition. What was held back gets through now
+    /// Heal the partition, and deliver the data that was held back
     Heal {
         #[command(flatten)]
         then: WatchOption,
@@ -112,7 +107,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
                 end_of_input();
             }
             if down(repo) == 0 {
-                say!("  No node that `cargo workbook cluster up` has started is running.");
+                say!("  No node started by `cargo workbook cluster up` is running.");
             }
             Ok(())
         }
@@ -142,7 +137,7 @@ fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<()> {
     match then.watch {
         true => watch(repo),
         false => {
-            say!("  Look at it: cargo workbook cluster status, or status --watch\n");
+            say!("  To see the effect: cargo workbook cluster status, or status --watch\n");
             Ok(())
         }
     }
@@ -204,7 +199,7 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
         say!("  Try this:\n");
         missing.print_experiment(plan.port);
     }
-    say!("  See what this leads to: the book, {}\n", missing.address(repo)?);
+    say!("  See the consequences: the book, {}\n", missing.address(repo)?);
     Ok(())
 }
 
@@ -311,7 +306,7 @@ fn wait_for_exit(pid: u32, pauses: u32) -> bool {
 /// Kills a node, and returns its process ID.
 pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
     let pid = running(repo, node).with_context(|| {
-        format!("{} does not run, or was not started by `cargo workbook cluster up`", node.name)
+        format!("{} is not running, or was not started by `cargo workbook cluster up`", node.name)
     })?;
     process::kill(pid)?;
     wait_for_exit(pid, 40);
@@ -321,9 +316,9 @@ pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
 
 fn kill(repo: &Repo, node: &Node) -> Result<()> {
     let pid = crash(repo, node)?;
-    say!("  {} (process {pid}) has crashed. Start it again: cargo workbook cluster up", node.name);
+    say!("  {} (process {pid}) has crashed. To restart it: cargo workbook cluster up", node.name);
     if let Listener::Web(found) = talk::listener(node.port) {
-        say!("  Until then {} answers on port {}.", found.name(), node.port);
+        say!("  Meanwhile, {} answers on port {}.", found.name(), node.port);
     }
     Ok(())
 }
@@ -383,11 +378,11 @@ fn show(repo: &Repo, plan: &Plan) {
     say!("\n  Logs: {}", nodes_folder(repo).display());
     if let Some(sentinel) = watchers.first() {
         let (port, name) = (sentinel.port, sentinels::WATCHED);
-        say!("  Where is the master? ha-cli -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}");
+        say!("  Find the master: ha-cli -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}");
     }
     let flag = if nodes[0].in_cluster { "-c " } else { "" };
     let port = plan.port;
-    say!("  Talk to them with redis-cli, or with ours:\n");
+    say!("  Connect with redis-cli, or with ha-cli:\n");
     say!("      cargo run -q -p server --bin ha-cli -- {flag}-p {port}\n");
 }
 

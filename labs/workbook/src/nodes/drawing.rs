@@ -166,7 +166,7 @@ impl<'s> Drawing<'s> {
         }
         let mut slots = ranges(&row.slots);
         if row.moving > 0 {
-            slots += &format!(" ({} on the move)", row.moving);
+            slots += &format!(" ({} migrating)", row.moving);
         }
         let own = is_master.then_some(color_of(node));
         let (cluster, color) = match (view.serves, sees) {
@@ -201,7 +201,7 @@ impl<'s> Drawing<'s> {
         let port = one.field("master_port").and_then(|port| port.parse::<u16>().ok());
         let master = self.probes.iter().find(|other| Some(other.node.port) == port);
         let behind = match master.and_then(Probe::offset).map(|top| top.saturating_sub(offset)) {
-            Some(0) => ", has everything".to_owned(),
+            Some(0) => ", in sync".to_owned(),
             Some(behind) => format!(", {behind} bytes behind"),
             None => String::new(),
         };
@@ -242,7 +242,7 @@ impl<'s> Drawing<'s> {
             let role = if row.has("master") { "master" } else { "replica" };
             let trouble = row.trouble().map_or(String::new(), |trouble| format!(", {trouble}"));
             format!(
-                "Another member: port {}, {role}, epoch {}, slots {}{trouble}",
+                "Other member: port {}, {role}, epoch {}, slots {}{trouble}",
                 row.port,
                 row.epoch,
                 ranges(&row.slots)
@@ -285,9 +285,9 @@ impl<'s> Drawing<'s> {
         };
         let owned = count(&mut best.rows.iter());
         let healthy = count(&mut best.rows.iter().filter(|row| row.trouble().is_none()));
-        let mut text = format!("{owned} of {SLOTS} have an owner");
+        let mut text = format!("{owned} of {SLOTS} assigned");
         if healthy < owned {
-            text += &format!("; the owner of {} of them does not answer", owned - healthy);
+            text += &format!(", {} on unreachable masters", owned - healthy);
         }
         let text = if healthy == u32::from(SLOTS) { text.normal() } else { text.red() };
         vec![format!("Slots  {bar}  {text}"), format!("Epoch  {}", best.current_epoch)]
@@ -390,15 +390,15 @@ mod tests {
     #[test]
     fn replicas_are_drawn_below_their_masters() {
         let in_a_pipe = "
-             port  role     slots        epoch  data                                                 cluster                       program
-  node-0     7000  master   0-5460       1      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
-  └─ node-4  7004  replica               5      1 key, offset 90, link down                          serves; sees node-1 (failed)  ha-server (process 1)
-  node-1     7001  down                                                                                                            ha-server
-  node-2     7002  master   10923-16383  3      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
-  └─ node-3  7003  replica               4      1 key, offset 90, link up, 10 bytes behind, lag 1 s  serves; sees node-1 (failed)  ha-server (process 1)
-  node-5     7005  master   5461-10922   7      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
+             port  role     slots        epoch  data                                                 cluster                     program
+  node-0     7000  master   0-5460       1      1 key, offset 100                                    serves; sees node-1 (FAIL)  ha-server (process 1)
+  └─ node-4  7004  replica               5      1 key, offset 90, link down                          serves; sees node-1 (FAIL)  ha-server (process 1)
+  node-1     7001  down                                                                                                          ha-server
+  node-2     7002  master   10923-16383  3      1 key, offset 100                                    serves; sees node-1 (FAIL)  ha-server (process 1)
+  └─ node-3  7003  replica               4      1 key, offset 90, link up, 10 bytes behind, lag 1 s  serves; sees node-1 (FAIL)  ha-server (process 1)
+  node-5     7005  master   5461-10922   7      1 key, offset 100                                    serves; sees node-1 (FAIL)  ha-server (process 1)
 \x20 
-  Slots  0000000000000000000000555555555555555555555222222222222222222222  16384 of 16384 have an owner
+  Slots  0000000000000000000000555555555555555555555222222222222222222222  16384 of 16384 assigned
   Epoch  7";
         assert_eq!(drawn(views(), None), in_a_pipe[1..]);
     }

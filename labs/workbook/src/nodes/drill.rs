@@ -43,13 +43,13 @@ fn is_interrupted() -> bool {
 /// The options of `drill`.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Options {
-    /// The lab, or `all`: everything that you have written, first with sentinels and then in a cluster
+    /// The lab, or `all`: all your code, first with sentinels and then in a cluster
     #[arg(value_name = "LAB", value_parser = scope)]
     scope: Scope,
     /// Leave the nodes running
     #[arg(long)]
     keep: bool,
-    /// The port of the first node (7000 if you don't say); the others listen on the ports after it
+    /// The port of the first node (default: 7000); the others use the following ports
     #[arg(long, value_parser = first_port)]
     port: Option<u16>,
 }
@@ -122,7 +122,7 @@ fn start_janitor(repo: &Repo) -> Result<Child> {
     // A separate process group does not receive the terminal's signals.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
-    command.spawn().context("cannot start the process that cleans up")
+    command.spawn().context("cannot start the cleanup process")
 }
 
 /// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
@@ -134,7 +134,7 @@ fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -
         records.push(record);
         println!();
         if is_kept {
-            say!("  The nodes keep running. Stop them: cargo workbook cluster down");
+            say!("  The nodes are still running. To stop them: cargo workbook cluster down");
             break;
         }
         cluster::down(repo);

@@ -29,7 +29,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
             // A node exits as soon as it calls an unwritten exercise.
             let exited = nodes.iter().filter(|node| talk::ask(node.port, "PING").is_err());
             let logs: String = exited
-                .map(|node| format!("\n{} has ended.\n{}", node.name, log_tail(&log_path(repo, node))))
+                .map(|node| format!("\n{} has exited.\n{}", node.name, log_tail(&log_path(repo, node))))
                 .collect();
             bail!("the cluster could not be created:\n{output}{logs}");
         }
@@ -132,8 +132,8 @@ impl Row {
     pub(super) fn trouble(&self) -> Option<&'static str> {
         match self.has("myself") {
             true => None,
-            false if self.has("fail") => Some("failed"),
-            false if self.has("fail?") => Some("perhaps failed"),
+            false if self.has("fail") => Some("FAIL"),
+            false if self.has("fail?") => Some("PFAIL"),
             false if self.has("handshake") => Some("handshake"),
             false if !self.connected => Some(NO_LINK),
             false => None,
@@ -160,8 +160,8 @@ mod tests {
         let own = view.own().expect("it knows itself");
         assert_eq!((own.port, own.epoch, own.moving), (7000, 1, 1));
         assert_eq!(own.slots, [(0, 5460), (7000, 7000)]);
-        assert_eq!(view.rows[1].trouble(), Some("perhaps failed"));
-        assert_eq!((view.rows[2].trouble(), view.rows[2].port), (Some("failed"), 7004));
+        assert_eq!(view.rows[1].trouble(), Some("PFAIL"));
+        assert_eq!((view.rows[2].trouble(), view.rows[2].port), (Some("FAIL"), 7004));
         assert_eq!(view.rows[2].master, Some(id));
         assert!(View::parse("", "", String::new(), ":0").is_none());
     }

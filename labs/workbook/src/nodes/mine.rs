@@ -28,7 +28,10 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
     choices.retain(|choice| wanted.contains(&choice.name));
     let (own, reference) = (bodies(&sources), bodies(&reference));
     if let Some(lost) = choices.iter().find(|choice| !own.contains_key(&choice.region)) {
-        bail!("the promise cannot be taken away: your lab lacks the marker `// <exercise {}>`", lost.region);
+        bail!(
+            "the promise cannot be removed: your lab is missing the marker `// <exercise {}>`",
+            lost.region
+        );
     }
     let mut authorship = Authorship::default();
     Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |region| {
@@ -47,7 +50,7 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
         }
     })?;
     let mut lines = authorship.summary(lab, reference.keys());
-    lines.extend(choices.iter().map(|choice| format!("A wrong answer runs in place of {}", choice.region)));
+    lines.extend(choices.iter().map(|choice| format!("A known mistake replaces {}", choice.region)));
     Ok(lines)
 }
 
@@ -164,15 +167,15 @@ impl Authorship {
         }
         let id = lab.id;
         let mut lines = vec![match (mine.is_empty(), missing.is_empty(), parts.is_empty()) {
-            (true, ..) => format!("Lab {id}: nothing is written yet; the reference stands in for all of it"),
+            (true, ..) => format!("Lab {id}: nothing is written yet; the reference is used for all of it"),
             (false, true, true) => format!("Lab {id}: all yours"),
-            (false, true, false) => format!("Lab {id}, yours: {mine}; the reference stands in for the rest"),
-            (false, false, _) => format!("Lab {id}, yours: {mine}; the reference stands in for {missing}"),
+            (false, true, false) => format!("Lab {id}, yours: {mine}; the reference is used for the rest"),
+            (false, false, _) => format!("Lab {id}, yours: {mine}; the reference is used for {missing}"),
         }];
         let lost: Vec<&str> = all.filter(|name| !self.found.contains(*name)).map(String::as_str).collect();
         if !lost.is_empty() {
             lines.push(format!(
-                "Lab {id}: the markers (`// <exercise {}>` … `// </exercise>`) are missing, so these are built as they stand: {}",
+                "Lab {id}: the markers (`// <exercise {}>` … `// </exercise>`) are missing, so these are compiled unchanged: {}",
                 lost[0],
                 lost.join(", ")
             ));
@@ -291,7 +294,7 @@ pub fn three() -> u8 {
         let own = repo::read(&sandbox.lab()).expect("the learner's");
         assert_eq!(
             sandbox.copy().unwrap(),
-            vec!["Lab 5, yours: 5.1, 5.2 in part; the reference stands in for the rest".to_string()]
+            vec!["Lab 5, yours: 5.1, 5.2 in part; the reference is used for the rest".to_string()]
         );
         let copied = sandbox.copied();
         assert_eq!(
@@ -313,9 +316,9 @@ pub fn three() -> u8 {
     fn the_summary_lists_the_learners_bodies() {
         let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
         for (bodies, expected) in [
-            ([one, two, two], "Lab 5: nothing is written yet; the reference stands in for all of it"),
-            (["1", two, two], "Lab 5, yours: 5.1; the reference stands in for 5.2"),
-            ([one, "2", two], "Lab 5, yours: 5.2 in part; the reference stands in for 5.1"),
+            ([one, two, two], "Lab 5: nothing is written yet; the reference is used for all of it"),
+            (["1", two, two], "Lab 5, yours: 5.1; the reference is used for 5.2"),
+            ([one, "2", two], "Lab 5, yours: 5.2 in part; the reference is used for 5.1"),
             (["1", "2", "3"], "Lab 5: all yours"),
         ] {
             assert_eq!(Sandbox::new(bodies).copy().unwrap(), vec![expected.to_string()]);
@@ -372,7 +375,7 @@ pub fn three() -> u8 {
         let without = text.replacen("    // <exercise 5.1>\n1\n    // </exercise>\n", "1\n", 1);
         repo::write(&sandbox.lab(), &without).expect("a file");
         let lines = sandbox.copy().expect("a copy");
-        assert!(lines[1].contains("built as they stand: 5.1"), "{lines:?}");
+        assert!(lines[1].contains("compiled unchanged: 5.1"), "{lines:?}");
     }
 
     #[test]

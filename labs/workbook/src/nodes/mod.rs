@@ -88,7 +88,7 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
     // On a busy machine a new process may need many seconds for its first answer.
     for attempt in 0..4 * READY_TRIES {
         if let Ok(Some(status)) = child.try_wait() {
-            bail!("{} ended at once ({status}).\n{}", node.name, log_tail(&log_path(repo, node)));
+            bail!("{} exited during startup ({status}).\n{}", node.name, log_tail(&log_path(repo, node)));
         }
         let question = if node.watches.is_some() { "INFO sentinel" } else { "INFO replication" };
         match talk::ask(node.port, question) {

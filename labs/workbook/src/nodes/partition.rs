@@ -80,7 +80,7 @@ fn uncut_links(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     for (index, one) in real.iter().enumerate() {
         for other in real[index + 1..].iter().filter(|other| are_apart(sides, one, other)) {
             lines.push(format!(
-                "Not cut: {} and {} are both real redis-servers, which go on talking to each other.",
+                "Not cut: {} and {} are both real redis-servers, so they still reach each other.",
                 one.name, other.name
             ));
         }
@@ -99,7 +99,7 @@ pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     };
     let side = |side: &Vec<u16>| side.iter().map(name).collect::<Vec<_>>().join(", ");
     let drawn: Vec<String> = sides.iter().map(side).collect();
-    vec![format!("Cut off from each other:  {}", drawn.join("  ┃  "))]
+    vec![format!("Network partition:  {}", drawn.join("  ┃  "))]
 }
 
 #[cfg(test)]
@@ -139,7 +139,7 @@ mod tests {
         assert!(uncut_links(&nodes(false), &sides).is_empty());
         assert_eq!(
             describe(&nodes(true), &sides),
-            ["Cut off from each other:  master, sentinel-1  ┃  replica-1, replica-2, sentinel-2, sentinel-3"]
+            ["Network partition:  master, sentinel-1  ┃  replica-1, replica-2, sentinel-2, sentinel-3"]
         );
     }
 }

@@ -28,9 +28,9 @@ pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<()> {
             let other = other.map_or_else(String::new, |more| {
                 let port = first + more;
                 match others_run {
-                    false => format!(" For other ports, which are free, add `--port {port}` to your command."),
+                    false => format!(" To use free ports, add `--port {port}` to your command."),
                     true => format!(
-                        " For other ports, which are free: cargo workbook cluster down, then cargo workbook cluster up --port \
+                        " To use free ports: cargo workbook cluster down, then cargo workbook cluster up --port \
                          {port}"
                     ),
                 }
@@ -48,7 +48,7 @@ pub(super) fn for_book(requested: Option<u16>) -> Result<u16> {
     let other = (first..=u16::MAX).skip(1).take(TRIES.into()).find(|port| self::holder(*port).is_none());
     match other {
         Some(port) if requested.is_none() => {
-            say!("\n  Port {first} is taken: {holder}. The book gets port {port}.");
+            say!("\n  Port {first} is taken: {holder}. The book uses port {port}.");
             Ok(port)
         }
         other => {
@@ -76,8 +76,8 @@ fn holder(port: u16) -> Option<String> {
         Listener::Redis(process) => {
             let process = process.map_or_else(String::new, |id| format!(" (process {id})"));
             Some(format!(
-                "a Redis server answers there{process}. If it is a node of the workbook, end it by Ctrl-C where \
-                 `cargo workbook start` runs, or by `cargo workbook cluster down` in its folder"
+                "a Redis server answers there{process}. If it is a node of the workbook, stop it with Ctrl-C where \
+                 `cargo workbook start` runs, or with `cargo workbook cluster down` in its folder"
             ))
         }
         Listener::Silence => error.map(|error| error.to_string()),

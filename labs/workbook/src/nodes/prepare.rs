@@ -12,7 +12,7 @@ use crate::scoring::cargo;
 /// Prepares these labs, or by default those on the main path.
 pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
     let labs = chosen(repo, labs)?;
-    say!("\n  This takes some minutes the first time. What is there already is not built again.\n");
+    say!("\n  This takes a few minutes the first time. Anything already built is skipped.\n");
     let run = |arguments: &[&str]| {
         let mut command = cargo();
         command.current_dir(&repo.root).args(arguments);
@@ -30,7 +30,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
     }
     let labs: Vec<String> = labs.iter().map(|lab| lab.id.to_string()).collect();
     say!(
-        "\n  Ready, also without a network: the book, the nodes, all drills and riddles, and the tests of lab {}.\n",
+        "\n  Ready for offline use: the book, the nodes, all drills and riddles, and the tests of lab {}.\n",
         labs.join(", ")
     );
     Ok(())

@@ -34,8 +34,8 @@ pub(super) fn kill(pid: u32) -> Result<()> {
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .status();
-    let status = status.with_context(|| format!("cannot end process {pid}"))?;
-    ensure!(status.success(), "cannot end process {pid}: {status}");
+    let status = status.with_context(|| format!("cannot kill process {pid}"))?;
+    ensure!(status.success(), "cannot kill process {pid}: {status}");
     Ok(())
 }
 

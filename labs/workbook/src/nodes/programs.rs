@@ -53,7 +53,7 @@ impl Programs {
 
     /// The client that creates the cluster.
     pub(super) fn client(&self) -> Result<&Path> {
-        self.client.as_deref().context("no client was made")
+        self.client.as_deref().context("no client was built")
     }
 
     /// The program for a node that was passed to [`Programs::make`].
@@ -63,7 +63,7 @@ impl Programs {
             (false, true) => &self.reference,
             (false, false) => &self.mine,
         };
-        program.as_deref().with_context(|| format!("no program was made for {}", node.name))
+        program.as_deref().with_context(|| format!("no program was built for {}", node.name))
     }
 }
 
@@ -103,7 +103,7 @@ pub(super) fn build_mine(repo: &Repo, mine: &[u32], mistakes: &[String]) -> Resu
     let options: Vec<&str> = options.iter().map(String::as_str).collect();
     let environment = Purpose::Nodes.environment(repo);
     let environment = environment.each_ref().map(|(name, path)| (*name, path.as_path()));
-    let what = if mine.is_empty() { "the nodes for experiments" } else { "the nodes with your layers" };
+    let what = if mine.is_empty() { "the nodes for experiments" } else { "the nodes with your code" };
     build_server(repo, &Target { what, options: &options, environment: &environment, ..SERVER })
 }
 
@@ -127,7 +127,7 @@ pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<()> {
             let layers: Vec<_> =
                 repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id.to_string()).collect();
             bail!(
-                "lab {id} is not part of a node, so no node can run it: cargo test -p lab-{id} plays your answers. \
+                "lab {id} is not part of a node, so no node can run it: cargo test -p lab-{id} runs your answers. \
                  --mine accepts {}",
                 layers.join(", ")
             );
@@ -142,8 +142,10 @@ pub(super) fn find_redis() -> Result<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found =
         std::env::split_paths(&path).map(|directory| directory.join(&name)).find(|path| path.is_file());
-    found.context("--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
-         (`apt install redis-server`, `brew install redis`), or leave the flag out: then all nodes are ha-server")
+    found.context(
+        "--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
+         (`apt install redis-server`, `brew install redis`), or omit the flag to run ha-server on all nodes",
+    )
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ pub(crate) struct Options {
     /// The chapter, 1 to 9
     #[arg(value_parser = crate::name::lab)]
     chapter: u32,
-    /// Start this riddle, with new nodes. A number is the same riddle on every machine
+    /// Start the riddle with this number on fresh nodes; it is the same on every machine
     #[arg(long, conflicts_with = "answer")]
     number: Option<u32>,
     /// Name the missing promise, or give its letter
@@ -31,7 +31,7 @@ pub(crate) struct Options {
     /// Show the answer, and how to find it
     #[arg(long, group = "answer")]
     give_up: bool,
-    /// The port of the first node (7000 if you don't say); the others listen on the ports after it
+    /// The port of the first node (default: 7000); the others use the following ports
     #[arg(long, value_parser = first_port, conflicts_with = "answer")]
     port: Option<u16>,
 }
@@ -116,11 +116,11 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     {
         say!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
     } else {
-        say!("  This experiment shows it, on new nodes:\n\n      {}", riddle.command());
+        say!("  This experiment shows it on fresh nodes:\n\n      {}", riddle.command());
         named.print_experiment(cluster::plan(repo).port);
     }
     if is_right {
-        say!("  See what this leads to:  the book, {}", answer.address(repo)?);
+        say!("  See the consequences:    the book, {}", answer.address(repo)?);
         say!("  Another riddle:          cargo workbook riddle {chapter}");
         say!("  Stop the nodes:          cargo workbook cluster down\n");
     } else {
@@ -147,15 +147,15 @@ fn introduce(riddle: Riddle, candidates: &[Missing]) {
     }
     let node = if Shape::of_chapter(chapter) == Shape::Cluster { "node-0" } else { "master" };
     say!(
-        "\n  Think of a situation in which a promise matters, and bring it about. Send commands, and read the logs.\n"
+        "\n  Think of a situation in which a promise matters, and create it. Send commands, and read the logs.\n"
     );
     for (what, command) in [
         ("Crash a node", format!("cargo workbook cluster kill {node}")),
-        ("Start it again", "cargo workbook cluster up".to_string()),
+        ("Restart it", "cargo workbook cluster up".to_string()),
         ("Cut it off", format!("cargo workbook cluster partition {node}")),
-        ("Repair the network", "cargo workbook cluster heal".to_string()),
+        ("Heal the partition", "cargo workbook cluster heal".to_string()),
         ("Watch", "cargo workbook cluster status --watch".to_string()),
-        ("Begin again", riddle.command()),
+        ("Start over", riddle.command()),
         ("Answer", format!("cargo workbook riddle {chapter} --guess LETTER")),
     ] {
         say!("    {what:<20}{command}");

@@ -140,7 +140,7 @@ impl SentinelView {
         let failover = self.failover.clone().unwrap_or_else(|| "no failover".to_string());
         let mut facts = vec![
             (Aspect::Master, format!("watches {}", self.master)),
-            (Aspect::Health, format!("finds its master {}", self.health)),
+            (Aspect::Health, format!("sees its master as {}", self.health)),
             (Aspect::Failover, failover),
             (Aspect::Configuration, self.configuration.clone()),
             (Aspect::Replicas, replicas),

@@ -96,13 +96,13 @@ pub(crate) enum Shape {
     Pair,
     /// A master and four replicas
     Star,
-    /// A master with two replicas, the first of which has two of its own
+    /// A master with two replicas, the first of which has two replicas of its own
     Tree,
     /// A master, its replica, the replica's replica, and so on: five in a row
     Chain,
     /// A master and two replicas, watched by three sentinels
     Sentinel,
-    /// The same, and the first replica is a relay for a third
+    /// Like `sentinel`, plus a third replica that replicates from the first
     SentinelTree,
     /// A cluster of three masters with a replica each
     Cluster,
@@ -176,26 +176,25 @@ impl Shape {
 #[derive(Args, Clone, Default, Debug)]
 #[command(group(ArgGroup::new("changes").args(["mine", "promise"]).multiple(true)))]
 pub(crate) struct UpOptions {
-    /// Which nodes there are, and which of them follow which
+    /// The nodes and their replication topology
     #[arg(long, value_enum)]
     shape: Option<Shape>,
     /// Make every other node a real redis-server, beginning with the first replica
     #[arg(long)]
     with_redis: bool,
-    /// Run what you have written in these labs, for example 1,2, or without numbers in all labs; the
-    /// reference stands in for the rest
+    /// Run your code for these labs, such as 1,2 (default: all); unwritten exercises use the reference
     #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = crate::name::lab)]
     mine: Option<Vec<u32>>,
-    /// Take a promise of the book away, for example "a majority of all"
+    /// Remove one of the book's promises, such as "a majority of all"
     #[arg(long = "without")]
     promise: Option<String>,
     /// The result of looking up `promise`.
     #[arg(skip)]
     without: Option<Without>,
-    /// Apply --mine and --without only to these nodes, for example 1,3; the reference runs in the others
+    /// Apply --mine and --without only to these nodes, such as 1,3; the others run the reference
     #[arg(long, value_delimiter = ',', value_name = "NODES", requires = "changes")]
     nodes: Vec<String>,
-    /// The port of the first node (7000 if you don't say); the others listen on the ports after it
+    /// The port of the first node (default: 7000); the others use the following ports
     #[arg(long, value_parser = first_port)]
     port: Option<u16>,
 }
@@ -231,7 +230,7 @@ impl UpOptions {
         let shape = options.shape.unwrap_or_default();
         for &lab in labs.iter().filter(|lab| !shape.runs(**lab)) {
             let needed = if Shape::Sentinel.runs(lab) { "sentinel" } else { "cluster" };
-            say!("  Your code of lab {lab} does not run in a {}: it needs --shape {needed}.", shape.label());
+            say!("  Your code for lab {lab} does not run in a {}: it needs --shape {needed}.", shape.label());
         }
         Ok(options)
     }
@@ -318,7 +317,7 @@ impl Plan {
         }
         bail!(
             "{} is running. Stop it first: cargo workbook cluster down\n       \
-             (`cargo workbook cluster up` without more starts those of its nodes that are down)",
+             (`cargo workbook cluster up` without options restarts the nodes that are down)",
             running.describe()
         )
     }
@@ -330,7 +329,7 @@ impl Plan {
             text += " with redis-server";
         }
         if !self.mine.is_empty() {
-            text += &format!(" with your layers from lab {}", listed(&self.mine, ", "));
+            text += &format!(" with your code for lab {}", listed(&self.mine, ", "));
         }
         if let Some(without) = &self.without {
             text += &format!(" {}", without.describe());
@@ -402,7 +401,7 @@ impl Plan {
     }
 
     pub(crate) fn save(&self, repo: &Repo) -> Result<()> {
-        let text = toml::to_string(self).context("cannot write down the shape")?;
+        let text = toml::to_string(self).context("cannot save the shape")?;
         Ok(repo::write(&path(repo), &text)?)
     }
 

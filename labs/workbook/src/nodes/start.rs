@@ -61,7 +61,7 @@ impl Drop for Processes {
 pub(crate) struct Options {
     #[command(flatten)]
     nodes: UpOptions,
-    /// The port of the book (3000 if you don't say, or the next one that is free)
+    /// The port of the book (default: 3000, or the next free port)
     #[arg(long)]
     book_port: Option<u16>,
 }
@@ -105,10 +105,10 @@ fn serve(
     processes: &mut Processes,
     stopped: &Receiver<()>,
 ) -> Result<()> {
-    say!("\n  First the book, then {} beside it.", plan.describe());
-    say!("  Missing parts are built first. That takes minutes the first time, and a moment later on.\n");
+    say!("\n  Starting the book, then {}.", plan.describe());
+    say!("  Missing parts are built first. That takes a few minutes the first time.\n");
     processes.0.push(serve_book(repo, &book_server(repo)?, book_port)?);
-    say!("  Drawing the pages …");
+    say!("  Rendering the pages …");
     if !wait_for_book(book_port, processes, stopped)? {
         return Ok(());
     }
@@ -147,7 +147,7 @@ fn serve(
 /// Builds the program that renders and serves the book, and returns its path.
 pub(crate) fn book_server(repo: &Repo) -> Result<PathBuf> {
     let book_server = Target {
-        what: "the book's press",
+        what: "the book's server",
         package: "book",
         binaries: &["book"],
         // Use the profile of `cargo workbook`, whose dependencies are already built.
@@ -207,12 +207,12 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
     let mut error = None;
     processes.0.retain_mut(|process| {
         let Ok(Some(status)) = process.child.try_wait() else { return true };
-        let what = format!("{} has ended ({status}).", process.name);
+        let what = format!("{} has exited ({status}).", process.name);
         // A node that was killed by a signal needs no explanation. Otherwise show its log.
         let log =
             if status.code().is_some_and(|code| code != 0) { log_tail(&process.log) } else { String::new() };
         match process.is_node {
-            true => say!("\n  {what} Start it again: cargo workbook cluster up\n{log}"),
+            true => say!("\n  {what} To restart it: cargo workbook cluster up\n{log}"),
             false => error = Some(anyhow!("{what}\n{}", log_tail(&process.log))),
         }
         false
@@ -230,7 +230,7 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
     say!("      cargo run -q -p server --bin ha-cli -- {flag}-p {first} SET greeting hello");
     say!("      cargo run -q -p server --bin ha-cli -- {flag}-p {last} GET greeting");
     say!("      cargo workbook cluster status --watch\n");
-    say!("  {}   in a third one, kill what you like, and then score your first lab:\n", "Type".bold());
+    say!("  {}   in a third one, crash a node, and then score your first lab:\n", "Type".bold());
     say!("      cargo workbook cluster kill {}", nodes.get(1).map_or(0, |node| node.number));
     say!("      cargo test -p lab-1\n");
     say!("  {}", described(plan, last));
@@ -249,7 +249,7 @@ fn described(plan: &Plan, last: u16) -> String {
         Shape::Pair => return format!("A master listens on {first}, its replica on {last}."),
         _ => plan.describe(),
     };
-    format!("It is {what}: the master listens on {first}, the others on the ports after it.")
+    format!("This is {what}. The master listens on {first}, and the others on the following ports.")
 }
 
 /// Runs a command and kills it when standard input closes, so that it never outlives the parent.

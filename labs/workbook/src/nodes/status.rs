@@ -68,7 +68,7 @@ fn facts(probes: &[Probe<'_>]) -> Facts {
         {
             fact(
                 Aspect::Synchronisations,
-                &format!("gave {full} full and {partial} partial synchronisations"),
+                &format!("served {full} full and {partial} partial synchronisations"),
             );
         }
     }
@@ -148,7 +148,7 @@ fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> St
         return format!("{role}, link {}, offset {offset}  ({process})", "down".red());
     }
     let behind = match top.map(|top| top.saturating_sub(offset)) {
-        Some(0) => "has everything".to_string(),
+        Some(0) => "in sync".to_string(),
         Some(behind) => format!("{behind} bytes behind"),
         None => "its master does not answer".to_string(),
     };
@@ -191,7 +191,7 @@ mod tests {
   master           127.0.0.1:7000  ha-server     master, 2 replicas, offset 100  (process 1)
   ├─ replica-1     127.0.0.1:7001  ha-server     replica of master, link up, offset 90, 10 bytes behind, lag 1 s  (process 1)
   │  └─ replica-3  127.0.0.1:7003  ha-server     replica of replica-1, link up, offset 90, 10 bytes behind  (process 1)
-  └─ replica-2     127.0.0.1:7002  ha-server     replica of master, link up, offset 100, has everything  (process 1)
+  └─ replica-2     127.0.0.1:7002  ha-server     replica of master, link up, offset 100, in sync  (process 1)
      └─ replica-4  127.0.0.1:7004  ha-server     replica of replica-2, link up, offset 40, 60 bytes behind  (process 1)";
         let in_60_columns = "
   master           127.0.0.1:7000  ha-server
@@ -203,8 +203,8 @@ mod tests {
   │       replica of replica-1, link up, offset 90,
   │       10 bytes behind  (process 1)
   └─ replica-2     127.0.0.1:7002  ha-server
-     │    replica of master, link up, offset 100,
-     │    has everything  (process 1)
+     │    replica of master, link up, offset 100, in sync
+     │    (process 1)
      └─ replica-4  127.0.0.1:7004  ha-server
           replica of replica-2, link up, offset 40,
           60 bytes behind  (process 1)";

@@ -63,7 +63,7 @@ pub(super) fn ask_list_read_only(port: u16, command: &str) -> Result<Vec<String>
 fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>> {
     let head = read_text(reader)?;
     let count = head.strip_prefix('*').and_then(|count| count.parse::<usize>().ok());
-    let count = count.with_context(|| format!("not a list: {head}"))?;
+    let count = count.with_context(|| format!("expected an array: {head}"))?;
     (0..count).map(|_| read_text(reader)).collect()
 }
 
@@ -82,7 +82,7 @@ fn read_text(reader: &mut BufReader<TcpStream>) -> Result<String> {
     let line = line.trim_end();
     ensure!(!line.is_empty(), "no reply");
     ensure!(!line.starts_with('-'), "{line}");
-    let invalid = || anyhow!("not a reply: {line}");
+    let invalid = || anyhow!("invalid reply: {line}");
     let Some(length) = line.strip_prefix('$') else {
         // The program on this port may not be a Redis server.
         return if line.starts_with(['+', ':', '*']) { Ok(line.to_string()) } else { Err(invalid()) };
@@ -135,7 +135,7 @@ mod tests {
     #[test]
     fn a_web_server_is_not_mistaken_for_a_node() {
         let port = answering("HTTP/1.1 403 Forbidden\r\nServer: AirTunes/1\r\n\r\n");
-        assert_eq!(ask(port, "INFO").unwrap_err().to_string(), "not a reply: HTTP/1.1 403 Forbidden");
+        assert_eq!(ask(port, "INFO").unwrap_err().to_string(), "invalid reply: HTTP/1.1 403 Forbidden");
         assert!(matches!(listener(port), Listener::Web(found) if found.is_airplay()));
         assert_eq!(listener(answering("$29\r\nrole:master\r\nprocess_id:17\r\n\r\n")), Listener::Silence);
         assert_eq!(listener(answering("+PONG\r\n")), Listener::Redis(None));

@@ -17,7 +17,7 @@ const MAX_CHANGES: usize = 12;
 const MIN_CHANGES: usize = 3;
 
 /// How a healthy node is described.
-pub(super) const HEALTHY: &str = "well";
+pub(super) const HEALTHY: &str = "healthy";
 
 /// Polls until Ctrl-C. A terminal is redrawn in place. Otherwise the status is printed once, then the
 /// changes.
@@ -61,7 +61,7 @@ fn screen_lines(
     rows: Option<usize>,
 ) -> Vec<String> {
     let heading =
-        if history.is_empty() { "  Ctrl-C ends this." } else { "  What has changed (Ctrl-C ends this):" };
+        if history.is_empty() { "  Press Ctrl-C to stop." } else { "  Changes (press Ctrl-C to stop):" };
     let history = terminal::fit(&history.join("\n"), columns);
     let history: Vec<&str> = history.lines().collect();
     // The heading, an empty line and the cursor take three rows.
@@ -166,18 +166,18 @@ mod tests {
             ("node-4", Aspect::Role, "master"),
             ("node-4", Aspect::Slots, "5461-10922"),
             ("node-4", Aspect::Epoch, "7"),
-            ("node-0", sees("node-1"), "failed"),
-            ("node-4", sees("node-1"), "failed"),
-            ("node-4", sees("node-2"), "perhaps failed"),
+            ("node-0", sees("node-1"), "FAIL"),
+            ("node-4", sees("node-1"), "FAIL"),
+            ("node-4", sees("node-2"), "PFAIL"),
         ]);
         assert_eq!(
             changes(&before, &after),
             [
-                "node-0, node-4 see node-1: well → failed",
+                "node-0, node-4 see node-1: healthy → FAIL",
                 "node-1: runs → down",
                 "node-4: epoch 2 → epoch 7",
                 "node-4: replica of node-1 → master",
-                "node-4 sees node-2: well → perhaps failed",
+                "node-4 sees node-2: healthy → PFAIL",
                 "node-4: no slots → slots 5461-10922",
             ]
         );

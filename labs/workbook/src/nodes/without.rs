@@ -99,7 +99,7 @@ impl Missing {
             OUTSIDE.iter().find(|(exercises, _)| exercises.contains(&exercise)).map(|(_, keeper)| *keeper)
         };
         match self.mistakes() {
-            [] => Some("the operator, as a habit"),
+            [] => Some("the operator"),
             mistakes => mistakes.iter().find_map(keeper),
         }
     }
@@ -154,7 +154,7 @@ pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) 
     }
     if !fits(&missing) {
         let needed = Shape::of_chapter(chapter).label();
-        bail!("\"{name}\" (chapter {chapter}) needs a {needed}. Leave out --shape to get one");
+        bail!("\"{name}\" (chapter {chapter}) needs a {needed}. Omit --shape to get one");
     }
     if is_ambiguous {
         say!(

@@ -154,7 +154,7 @@ impl Progress {
         if contents.is_damaged {
             let copy = backup::make(repo, [&PathBuf::from(FILE)])?.join(FILE);
             eprintln!(
-                "warning: {FILE} was damaged. What could be read is kept; the old file is {}",
+                "warning: {FILE} was damaged. The readable parts were kept, and the old file is backed up as {}",
                 copy.display()
             );
         }

@@ -201,7 +201,7 @@ pub(crate) fn rename(folded: &str, names: &BTreeMap<String, String>) -> String {
 /// Unfolds each region with the text from `body`. Fails if an expected region is not there exactly once.
 pub(crate) fn unfold(folded: &str, expected: &[Region], body: impl Fn(&Region) -> String) -> Result<String> {
     let mut out = String::new();
-    let misplaced = |name: &str| format!("the region {name} is not in order");
+    let misplaced = |name: &str| format!("the region {name} is missing or duplicated");
     let mut left: Vec<&Region> = expected.iter().collect();
     for line in folded.lines() {
         out += line;

@@ -30,7 +30,7 @@ pub(super) fn lock(repo: &Repo) -> Result<Lock> {
     let file = File::create(backups.join("update.lock")).map_err(|error| unwritable(&error))?;
     match file.try_lock() {
         Ok(()) => Ok(Lock(file)),
-        Err(TryLockError::WouldBlock) => bail!("another update of this folder is under way"),
+        Err(TryLockError::WouldBlock) => bail!("another update of this folder is in progress"),
         Err(TryLockError::Error(error)) => Err(unwritable(&error)),
     }
 }
@@ -49,7 +49,7 @@ impl Copies {
         }
         for folder in repo::sorted_entries(&repo.path(backup::FOLDER))? {
             if let Ok(record) = fs::read(folder.join(BASE)) {
-                let base = Base::of_record("an update that was stopped".into(), Tree::unpacked(&record)?);
+                let base = Base::of_record("an interrupted update".into(), Tree::unpacked(&record)?);
                 return Ok(Some((Copies { root: repo.root.clone(), folder }, base)));
             }
         }
@@ -107,7 +107,7 @@ impl Copies {
         write.0.keys().try_for_each(step).and_then(|()| remove.iter().try_for_each(remove_old)).map_err(
             |error| {
                 anyhow!(
-                    "stopped in the middle: {error}. Your files are in {}; run the update again to finish it",
+                    "the update was interrupted: {error}. Your files are backed up in {}; run the update again to finish it",
                     self.folder.display()
                 )
             },

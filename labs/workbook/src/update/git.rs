@@ -57,7 +57,7 @@ impl Git {
             let path = self.output_of(&["rev-parse", "--git-path", file])?;
             ensure!(
                 !self.root.join(path).exists(),
-                "a {what} is under way in this clone. Finish it first, or end it: {end}"
+                "a {what} is in progress in this clone. Finish it first, or abort it: {end}"
             );
         }
         Ok(())
@@ -147,14 +147,14 @@ impl Git {
 pub(crate) fn why_unusable(root: &Path) -> String {
     match (Git { root: root.to_path_buf() }).command(&["rev-parse"]).output() {
         Err(error) if error.kind() == ErrorKind::NotFound => "git is not installed".to_string(),
-        Err(error) => format!("git does not run: {error}"),
+        Err(error) => format!("cannot run git: {error}"),
         Ok(_) => "git cannot read it (`git status` says why)".to_string(),
     }
 }
 
 /// Runs a git command, and returns its output. The error is the last line of git's error output.
 pub(crate) fn run(command: &mut Command) -> Result<Vec<u8>> {
-    let output = command.output().context("git does not run")?;
+    let output = command.output().context("cannot run git")?;
     if output.status.success() {
         return Ok(output.stdout);
     }

@@ -36,7 +36,7 @@ use crate::progress::{LastScore, Progress};
 use crate::repo::Repo;
 
 /// How to update without a remote.
-const INSTALL: &str = "The newest `workbook` program brings the newest release along: run `cargo install --git URL workbook`, and \
+const INSTALL: &str = "The latest `workbook` program includes the latest release: run `cargo install --git URL workbook`, and \
                        then `workbook update` in this folder";
 
 /// An available release.
@@ -97,7 +97,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
         git.record(commit, |head| committed(&git.tree(head)?, &files, &base))?;
     }
     if let Some(folder) = copies.finish()? {
-        say!("  {}     your old files are in {}", "Copy".bold(), folder.display());
+        say!("  {}   your old files are backed up in {}", "Backup".bold(), folder.display());
     }
     say!("  {}     cargo workbook\n", "Next".bold());
     Ok(())
@@ -121,7 +121,7 @@ fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
         }
     }
     let tree = carried.with_context(|| format!("{}. {INSTALL}", why_no_remote(git, root)))?;
-    let up_to_date = format!("The release that came with this program has nothing newer. {INSTALL}");
+    let up_to_date = format!("The release included in this program has nothing newer. {INSTALL}");
     Ok(Release { tree, commit: None, up_to_date })
 }
 

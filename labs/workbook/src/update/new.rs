@@ -15,7 +15,7 @@ use crate::repo::Repo;
 pub(crate) fn new(folder: &Path) -> Result<()> {
     ensure!(
         !folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
-        "{} is not empty; the workbook needs a folder of its own",
+        "{} is not empty; the workbook needs an empty folder",
         folder.display()
     );
     let tree = match carried::tree()? {
@@ -24,11 +24,11 @@ pub(crate) fn new(folder: &Path) -> Result<()> {
     };
     tree.write(folder)?;
     say!(
-        "\n  Your workbook is in {}. In there, this shows the book and starts nodes to talk to:\n",
+        "\n  Your workbook is in {}. In that folder, serve the book and start some nodes:\n",
         folder.display()
     );
     say!("      cargo workbook start\n");
-    say!("  And this gives your first score:\n");
+    say!("  Then score your first lab:\n");
     say!("      cargo test -p lab-1\n");
     Ok(())
 }
@@ -38,7 +38,7 @@ pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree> {
     if release.0.contains_key(Path::new(handout::FILE)) {
         return Ok(release.clone());
     }
-    let folder = tempfile::tempdir().context("no temporary folder")?;
+    let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let (full, encoded) = (folder.path().join("full"), folder.path().join("handout"));
     release.write(&full)?;
     let files: Vec<PathBuf> = release.0.keys().cloned().collect();

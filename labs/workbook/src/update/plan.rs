@@ -104,7 +104,7 @@ pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>
         if !is_learners(path) && mine.is_some_and(|mine| is_changed(path, &mine, base, is_handout)) {
             plan.keep.insert(path.clone());
             plan.notes.push(format!(
-                "{} comes from the release now. Your changed file is in the copy",
+                "{} is replaced by the release's version. Your version is in the backup",
                 repo::slashes(path)
             ));
         }
@@ -166,16 +166,17 @@ fn take(
                 if let Some(why) = &why
                     && plan.again.insert(now.clone())
                 {
-                    plan.notes.push(format!("{now} has changed: {why}. Your old answer is a comment there"));
+                    plan.notes
+                        .push(format!("{now} has changed: {why}. Your old answer is kept as a comment"));
                 }
                 answers.insert(renamed, Answer { body: body.clone(), indent: region.indent.clone(), why });
             }
-            _ => plan.notes.push(format!("{} no longer exists; your answer is in the copy", region.id)),
+            _ => plan.notes.push(format!("{} no longer exists; your answer is in the backup", region.id)),
         }
     }
     for name in &parts.lost {
         plan.notes.push(format!(
-            "{name} starts again, because its markers and its function are missing in {}. Your code is in the copy",
+            "{name} is reset, because its markers and its function are missing in {}. Your code is in the backup",
             repo::slashes(path)
         ));
     }
@@ -212,7 +213,7 @@ fn lab_file(
             return Ok(text);
         }
         plan.notes.push(format!(
-            "{}: your changes outside of the exercises no longer fit; they are in the copy",
+            "{}: your changes outside of the exercises could not be merged; they are in the backup",
             repo::slashes(path)
         ));
     }

@@ -165,7 +165,7 @@ impl Base {
         }
         best.filter(|(count, _)| *count > 0)
             .map(|(_, base)| base)
-            .context("this folder has nothing in common with any release of the workbook")
+            .context("this folder does not match any release of the workbook")
     }
 
     /// Loads the record of a release.

@@ -198,7 +198,7 @@ fn a_concurrent_update_is_rejected() {
     let world = World::new();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let _lock = copies::lock(&repo).expect("the first");
-    assert_eq!(world.update().unwrap_err().to_string(), "another update of this folder is under way");
+    assert_eq!(world.update().unwrap_err().to_string(), "another update of this folder is in progress");
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl Tree {
 
     /// The files of a tar archive.
     pub(crate) fn of_tar(archive: impl Read) -> Result<Tree> {
-        let context = || "an archive of a release cannot be read";
+        let context = || "cannot read a release's archive";
         let mut tree = Tree::default();
         for entry in tar::Archive::new(archive).entries().with_context(context)? {
             let mut entry = entry.with_context(context)?;

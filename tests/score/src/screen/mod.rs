@@ -103,8 +103,7 @@ impl Screen<'_> {
         }
         if self.offers_quiz {
             let quiz = format!("cargo workbook quiz {}", self.lab);
-            let _ =
-                writeln!(out, "  The core is written. Check what you have understood:  {}\n", quiz.bold());
+            let _ = writeln!(out, "  The core exercises pass. Check your understanding:  {}\n", quiz.bold());
         }
         let mut out = terminal::fit(&out, Some(self.columns));
         if self.height.is_some() {
@@ -193,7 +192,7 @@ impl Screen<'_> {
             if let Some(Promise { name, address }) =
                 mistake.breaks.as_ref().filter(|_| layout == Layout::Full)
             {
-                let broken = format!("That would break \"{name}\". See what it leads to:");
+                let broken = format!("That would break \"{name}\". See the consequences:");
                 self.paragraph(out, "Promise", &broken, &broken);
                 field(out, "", &format!("the book, {address}"));
             }
@@ -238,13 +237,13 @@ impl Screen<'_> {
         let note = match &row.outcome {
             _ if row.is_ignored => "extra, ignored".to_string(),
             Outcome::NotStarted { missing: Some(function), .. } => {
-                format!("begun, `{function}` is not written yet")
+                format!("started, `{function}` is not written yet")
             }
             Outcome::NotStarted { reached, .. } if *reached != exercise.id => {
-                let state = if row.is_started { "begun" } else { "not started" };
+                let state = if row.is_started { "started" } else { "not started" };
                 format!("{state}, needs {reached} first")
             }
-            Outcome::NotStarted { .. } if row.is_started => "begun, reaches its todo!()".to_string(),
+            Outcome::NotStarted { .. } if row.is_started => "started, reaches its todo!()".to_string(),
             Outcome::NotStarted { .. } => "not started".to_string(),
             _ => String::new(),
         };
@@ -288,7 +287,7 @@ impl Screen<'_> {
         );
         for Cost { name, unit, yours, most, reference } in costs {
             let unit = if unit.is_empty() { String::new() } else { format!(" {unit}") };
-            let line = format!("{name}: {yours}{unit} (lean: up to {most}; the reference: {reference})");
+            let line = format!("{name}: {yours}{unit} (lean: up to {most}; reference: {reference})");
             indented(out, "            ", &line);
         }
     }

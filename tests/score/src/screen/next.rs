@@ -17,7 +17,7 @@ impl Screen<'_> {
         match next.or_else(|| open().next()) {
             Some(next) => self.next_exercise(out, next),
             None if self.rows.is_empty() && self.task.is_none() && self.own_tests.is_none() => {
-                indented(out, "  ", "No exercise of this lab matches. `-- --list` names them all.\n");
+                indented(out, "  ", "No exercise of this lab matches. `-- --list` lists all exercises.\n");
             }
             None if self.filtered_out == 0 && self.seed.is_none() && self.passes() => self.finished(out),
             None => {}
@@ -43,7 +43,7 @@ impl Screen<'_> {
         let exercise = self.catalog.exercise(id).unwrap_or(&next.exercise);
         let name = format!("{} {}", exercise.id, exercise.display_title()).bold();
         let extra = if exercise.core { "" } else { ", an extra" };
-        field(out, if is_beginning { "Begin" } else { "Next" }, &format!("{name}{extra}"));
+        field(out, if is_beginning { "Start" } else { "Next" }, &format!("{name}{extra}"));
         if !exercise.file.is_empty() {
             field(out, "Open", &format!("{}, at todo!(\"lab {}: …\")", exercise.file, exercise.id));
         }
@@ -53,7 +53,7 @@ impl Screen<'_> {
         field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
         if next.is_started && !next.exercise.core {
             let reset = format!("cargo workbook reset {}", next.exercise.id);
-            field(out, "Or skip", &format!("{reset}  (an extra counts once it is begun)"));
+            field(out, "Or skip", &format!("{reset}  (an extra counts once it is started)"));
         }
         out.push('\n');
     }

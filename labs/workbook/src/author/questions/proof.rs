@@ -53,7 +53,7 @@ impl Transcript {
     }
 
     fn of_mistake(path: &Path) -> Result<Transcript> {
-        let run = FailedRun::read(path).context("the mistake left no run")?;
+        let run = FailedRun::read(path).context("the mistake produced no failing run")?;
         ensure!(!run.seed.is_some(), "the mistake passes the fixed scenario; add the case to it");
         let verdict = format!("failed: {}", run.details.join(" "));
         Ok(Transcript::new(run.yours.iter().map(String::as_str), &verdict))
@@ -64,14 +64,14 @@ impl Transcript {
         let mut rest = self.0.as_str();
         for piece in &question.case {
             let found = rest.split_once(&format!("\n{piece}"));
-            (_, rest) = found.with_context(|| format!("the run does not come to its case: {piece}"))?;
+            (_, rest) = found.with_context(|| format!("the run does not reach the case: {piece}"))?;
         }
         let rest = rest.trim_start();
         let follows = |choice: &Choice| rest.starts_with(&format!("{}\n", choice.result));
         if !follows(choice) {
             let now: Vec<&str> = rest.lines().take(choice.result.lines().count().max(1)).collect();
             bail!(
-                "the result behind \"{}\" has changed; correct the question\n      was {}\n      is  {}",
+                "the result for \"{}\" has changed; correct the question\n      was {}\n      is  {}",
                 choice.text,
                 choice.result,
                 now.join("\n")
@@ -109,7 +109,7 @@ mod tests {
         for (lines, seed, expected) in [
             (["quorum 1", "of 4 ⇒ 3"], None, "was 2\n      is  3"),
             (["quorum 1", "of 4 ⇒ 22"], None, "was 2\n      is  22"),
-            (["quorum 2", "of 4 ⇒ 2"], None, "does not come to its case: quorum 1"),
+            (["quorum 2", "of 4 ⇒ 2"], None, "does not reach the case: quorum 1"),
             (["quorum 1", "of 4 ⇒ 2"], Some(7), "passes the fixed scenario"),
         ] {
             let found = problems(question(), &lines, seed);

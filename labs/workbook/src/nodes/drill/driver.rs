@@ -95,13 +95,13 @@ impl Driver<'_> {
         self.start()?;
         self.checkpoint()?;
         self.facts = Some(self.facts());
-        self.print_nodes("A client writes all the time, and records each acknowledgement:");
+        self.print_nodes("A client writes continuously and records each acknowledgement:");
         for (incident, announcement) in &stage.incidents {
             say!("\n  {announcement}\n");
             self.inject(*incident)?;
-            self.checkpoint().inspect_err(|_| self.print_nodes("How it ends:"))?;
+            self.checkpoint().inspect_err(|_| self.print_nodes("Final state:"))?;
         }
-        self.print_nodes("How it ends:");
+        self.print_nodes("Final state:");
         self.client.iter_mut().for_each(Client::finish);
         let has_account = |driver: &Self| driver.record.account.is_some();
         self.wait(|driver| has_account(driver).then_some(()).ok_or(Problem::Unfinished("Reading back")))

@@ -52,16 +52,18 @@ impl fmt::Display for Problem {
             }
             Problem::NotServing(node) => write!(f, "{node} reports cluster_state:fail."),
             Problem::Disagree(one, other) => write!(f, "{one} and {other} disagree about roles or slots."),
-            Problem::Suspects(node) => write!(f, "{node} flags a working node, or has no link to it."),
+            Problem::Suspects(node) => {
+                write!(f, "{node} flags a working node as failing, or has no link to it.")
+            }
             Problem::StillServing(node) => {
                 write!(f, "{node} is cut off from the majority, and still serves.")
             }
             Problem::NoWrites => write!(f, "The client's writes fail."),
             Problem::Differs { replica, master } => {
-                write!(f, "The data of {replica} differ from those of {master}.")
+                write!(f, "The data on {replica} differs from that on {master}.")
             }
-            Problem::Unfinished(what) => write!(f, "{what} does not finish."),
-            Problem::Ended(name, log) => write!(f, "{name} has ended unexpectedly.\n{}", log.trim_end()),
+            Problem::Unfinished(what) => write!(f, "{what} timed out."),
+            Problem::Ended(name, log) => write!(f, "{name} exited unexpectedly.\n{}", log.trim_end()),
             Problem::Operation(error) => write!(f, "{}", error.trim_end()),
             Problem::Interrupted => write!(f, "Interrupted."),
         }

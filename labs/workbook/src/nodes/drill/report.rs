@@ -25,9 +25,9 @@ pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
             None => decisions.push((message, BTreeSet::from([&**node]))),
         }
     }
-    let mut text = "\n  Decided by your code, as the nodes' logs say:\n".to_string();
+    let mut text = "\n  Decisions by your code, from the nodes' logs:\n".to_string();
     if decisions.is_empty() {
-        text += "\n      nothing: the reference stood in for what is not written yet";
+        text += "\n      none: the reference was used for all unwritten exercises";
     }
     for (message, nodes) in decisions {
         text += &format!("\n      {}: {message}", Vec::from_iter(nodes).join(", "));
@@ -51,7 +51,7 @@ fn table(record: &Record) -> String {
         format!("    {what:<26}{outage:>11}{acknowledged:>14}{lost:>6}  {master}").trim_end().to_owned()
             + "\n"
     };
-    let mut text = row(["what happened", "no service", "acknowledged", "lost", "new master"]);
+    let mut text = row(["what happened", "outage", "acknowledged", "lost", "new master"]);
     for (index, phase) in record.phases.iter().enumerate() {
         // The client keeps writing for a moment after the last checkpoint.
         let is_last = index + 1 == record.phases.len();
@@ -113,7 +113,7 @@ fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
     let has_run = |exercise: &Exercise| records.iter().any(|record| record.has_run(&exercise.id));
     let heading = format!("\n  {}\n\n", "Whose code ran".bold());
     if authors.iter().all(|(_, author)| *author == Author::Reference) {
-        return heading + "    You have written nothing yet for this drill. The reference stood in.\n";
+        return heading + "    You have written nothing yet for this drill. The reference was used.\n";
     }
     let lab_of = |(exercise, _): &(Exercise, Author)| exercises::number(&exercise.id).0;
     let line = |lab: &[(Exercise, Author)]| {
@@ -158,13 +158,13 @@ fn failure(record: &Record) -> String {
     let account = record.account.clone().unwrap_or_default();
     let faults = [
         (record.forbidden_losses(), "acknowledged and lost, although no failover explains it"),
-        (account.unexpected, "refused or never sent, and stored all the same"),
+        (account.unexpected, "refused or never sent, but stored"),
         (account.misordered, "stored twice, or out of order"),
     ];
     let line = |(count, what): &(usize, &str)| format!("    {} {what}\n", writes(*count));
     let lines: String = faults.iter().filter(|(count, _)| *count > 0).map(line).collect();
     format!(
-        "\n  {} The {shape} serves again, but its data are wrong:\n{lines}",
+        "\n  {} The {shape} serves again, but its data is wrong:\n{lines}",
         "Broken promise.".red().bold()
     )
 }
@@ -173,7 +173,7 @@ fn failure(record: &Record) -> String {
 pub(super) fn suspects(failing: &[Score], record: &Record) -> String {
     let Some(first) = failing.first() else {
         let advice = if record.ran.is_empty() {
-            "No test of yours fails, and no node reports that it ran your code. If the machine was very busy, try again."
+            "None of your exercises fails its test, and no node reports that it ran your code. If the machine was very busy, try again."
         } else {
             "Your exercises pass their tests. If the machine was very busy, try again. Otherwise your code may have a \
              bug that the tests miss: the logs show its decisions."
@@ -230,7 +230,7 @@ mod tests {
         let expected = "
   Report: A sentinel group
 
-    what happened              no service  acknowledged  lost  new master
+    what happened                  outage  acknowledged  lost  new master
     start                               -             2     0
     master crashes                  0.1 s             6     2  replica-1
 

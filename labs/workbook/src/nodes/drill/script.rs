@@ -39,8 +39,10 @@ const CLUSTER_FAILOVER: (Incident, &str) = (
     Incident::Crash,
     "A master of the cluster crashes. The others have to notice, and its replica has to win an election.",
 );
-const RESHARD: (Incident, &str) =
-    (Incident::Reshard, "Slots move to another master while the client writes. It has to be redirected.");
+const RESHARD: (Incident, &str) = (
+    Incident::Reshard,
+    "Slots migrate to another master while the client writes. The client has to follow the redirections.",
+);
 const REJOIN: (Incident, &str) =
     (Incident::Repair, "The old master starts again. It has to become a replica of the new one.");
 
@@ -53,11 +55,11 @@ pub(super) fn of_lab(lab: u32, port: u16) -> Result<Stage> {
         )],
         1 => vec![(
             Incident::Restart("replica"),
-            "The replica crashes and starts again. It has to do the handshake, load a snapshot, and follow the stream.",
+            "The replica crashes and starts again. It has to complete the handshake, load a snapshot, and follow the stream.",
         )],
         2 => vec![(
             Incident::Disconnect,
-            "The connection between master and replica breaks. Can the replica continue where it was?",
+            "The connection between master and replica breaks. Can the replica resynchronise partially?",
         )],
         3 => vec![(
             Incident::Restart("replica-1"),
@@ -85,7 +87,7 @@ pub(super) fn capstone(labs: &[u32], port: u16) -> Vec<Stage> {
         (Incident::Disconnect, "The master's replication links break. The replicas have to catch up.");
     let partition = (
         Incident::Partition,
-        "A master is cut off from all other nodes. It has to stop taking writes, and its replica has to take over.",
+        "A master is cut off from all other nodes. It has to stop accepting writes, and its replica has to take over.",
     );
     let heal = (Incident::Repair, "The partition heals. The old master has to give up its slots.");
     // Redis gets roles that depend on the learner's decisions: it replicates from the relay, and in the

@@ -126,8 +126,8 @@ fn a_trial_release_renames_moves_changes_and_removes_exercises() {
     assert_eq!(
         plan.notes,
         [
-            "0.4 has changed: it knows the time. Your old answer is a comment there",
-            "0.5 no longer exists; your answer is in the copy",
+            "0.4 has changed: it knows the time. Your old answer is kept as a comment",
+            "0.5 no longer exists; your answer is in the backup",
         ]
     );
     assert_eq!(plan.renamed["0.2"], Some("0.3".into()));
