@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, thread};
 
-use anyhow::{Context, Error, Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use lessons::{forks, promises};
 
 use crate::experiment::{Experiment, RECORDED_SEED, SEEDS};
@@ -28,12 +28,15 @@ impl Catalog {
     /// Reads all chapters. `selected` chooses experiments by name, such as `ch05-a-majority-of-all`.
     pub fn load(root: &Path, selected: impl Fn(&str) -> bool) -> Result<Catalog> {
         let mut items = Vec::new();
-        for (chapter, lab) in (0..).map_while(|chapter| Some((chapter, lessons::room(root, chapter)?))) {
-            let scene = promises::scene(root, chapter).map_err(Error::msg)?;
-            for promise in promises::load(root, chapter).map_err(Error::msg)? {
+        for (chapter, topic) in lessons::labs::topics(root) {
+            let lab = root.join("solutions").join(topic);
+            let scene = promises::scene(root, chapter)?;
+            for promise in promises::load(root, chapter)? {
                 let exists = |exercise: &str| {
-                    let lab =
-                        exercise.split('.').next().and_then(|lab| lessons::room(root, lab.parse().ok()?));
+                    let lab = exercise
+                        .split('.')
+                        .next()
+                        .and_then(|lab| lessons::labs::solution(root, lab.parse().ok()?));
                     lab.is_some_and(|lab| lab.join(format!("exercises/{exercise}.toml")).is_file())
                 };
                 let experiment = match &promise.exercise {

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use anyhow::{Context, Error, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use clap::Parser;
 use forks::{Catalog, Experiment, RECORDED_SEED, SEEDS};
 use lessons::forks::{Fork, Line};
@@ -48,11 +48,8 @@ fn run(cli: &Cli, out: &mut impl Write) -> Result<()> {
     let prefix = cli.chapter.map(|chapter| lessons::forks::name(chapter, promise)).unwrap_or_default();
     let catalog = Catalog::load(root, |name| name.starts_with(&prefix))?;
     if let (Some(chapter), None) = (cli.chapter, catalog.experiments().next()) {
-        let ids: Vec<_> = lessons::promises::load(root, chapter)
-            .map_err(Error::msg)?
-            .into_iter()
-            .map(|promise| promise.id)
-            .collect();
+        let ids: Vec<_> =
+            lessons::promises::load(root, chapter)?.into_iter().map(|promise| promise.id).collect();
         bail!("chapter {chapter} has only the promises {}", ids.join(", "));
     }
     let mut problems = Vec::new();

@@ -1,7 +1,4 @@
 //! The exercises of all labs, as `tests/lab-N/catalog.json` lists them.
-//!
-//! The catalogues do not depend on the reference answers, so a book without solutions still has its
-//! exercises.
 
 use std::path::{Path, PathBuf};
 
@@ -25,8 +22,7 @@ impl Catalog {
     /// reports it.
     pub fn read(root: &Path) -> Catalog {
         let mut catalog = Catalog::default();
-        // Lab numbers may have gaps while a lab is being written.
-        for lab in 0..32 {
+        for lab in lessons::labs::topics(root).into_keys() {
             let file = root.join(format!("tests/lab-{lab}/catalog.json"));
             let Ok(text) = std::fs::read_to_string(&file) else { continue };
             if let Ok(read) = formats::catalog::Catalog::parse(&text) {

@@ -216,9 +216,9 @@ impl Page<'_> {
             "promises" | "riddle" => {
                 let (root, chapter) =
                     (root(self.src), self.contents()?.number.context("only a chapter has promises")?);
-                self.done
-                    .sources
-                    .extend(lessons::room(&root, chapter).map(|room| room.join("promises.toml")));
+                self.done.sources.extend(
+                    lessons::labs::solution(&root, chapter).map(|folder| folder.join("promises.toml")),
+                );
                 let promises = Promises::load(&root, chapter, &self.whole.catalog, language)?;
                 let page = Path::new(&self.contents()?.path);
                 Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })

@@ -44,8 +44,7 @@ fn marker<'a>(line: &'a str, kind: &str) -> Option<&'a str> {
 /// True for the anchors of the book and the region marks of the exercises.
 fn is_tool_line(line: &str) -> bool {
     let anchor = marker(line, "ANCHOR").is_some() || marker(line, "ANCHOR_END").is_some();
-    let comment = line.trim_start().strip_prefix("//").unwrap_or_default().trim();
-    anchor || comment == "</exercise>" || (comment.starts_with("<exercise ") && comment.ends_with('>'))
+    anchor || regions::region::marker(line).is_some()
 }
 
 /// Removes the common indentation.

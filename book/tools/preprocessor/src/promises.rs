@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use anyhow::{Error, Result};
+use anyhow::Result;
 use lessons::promises::Promise;
 use serde::Serialize;
 
@@ -47,12 +47,7 @@ impl<'a> Promises<'a> {
         catalog: &'a Catalog,
         language: &'a dyn Language,
     ) -> Result<Promises<'a>> {
-        Ok(Promises {
-            chapter,
-            all: lessons::promises::load(root, chapter).map_err(Error::msg)?,
-            catalog,
-            language,
-        })
+        Ok(Promises { chapter, all: lessons::promises::load(root, chapter)?, catalog, language })
     }
 
     /// Renders the table. `page` is the chapter's path below `src`.

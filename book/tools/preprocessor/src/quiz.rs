@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use anyhow::{Context, Error, Result, bail};
+use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use lessons::promises::{self, Promise};
 use lessons::questions::{self, Question};
@@ -77,8 +77,8 @@ impl Quiz {
         language: &dyn Language,
     ) -> Result<()> {
         let Some(number) = page.number else { return Ok(()) };
-        let Some(room) = lessons::room(root, number) else { return Ok(()) };
-        self.files.extend(["questions.toml", "promises.toml"].map(|name| room.join(name)));
+        let Some(solution) = lessons::labs::solution(root, number) else { return Ok(()) };
+        self.files.extend(["questions.toml", "promises.toml"].map(|name| solution.join(name)));
         // The questions come last in their chapter.
         language.at(Path::new(&page.path), usize::MAX);
         let entry = |mut question: Question| {
@@ -95,11 +95,8 @@ impl Quiz {
                 question,
             })
         };
-        let questions: Vec<_> = questions::load(root, number)
-            .map_err(Error::msg)?
-            .into_iter()
-            .map(entry)
-            .collect::<Result<_>>()?;
+        let questions: Vec<_> =
+            questions::load(root, number)?.into_iter().map(entry).collect::<Result<_>>()?;
         if !questions.is_empty() {
             let (name, path, detour) =
                 (language.text(&page.name, PAGE_NAME), page.path.clone(), catalog.detours.contains(&number));
@@ -109,7 +106,7 @@ impl Quiz {
                 detour,
                 questions,
                 path,
-                promises: promises::load(root, number).map_err(Error::msg)?,
+                promises: promises::load(root, number)?,
             });
         }
         Ok(())

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use chapters::contents::Contents;
 use chapters::language::{Language, fill};
 use chapters::workspace::Workspace;
@@ -30,13 +30,14 @@ pub(crate) fn translated(
 ) -> Result<Vec<(String, Fork)>> {
     let mut translated = Vec::new();
     for page in &contents.pages {
-        let Some(chapter) = page.number.filter(|number| lessons::room(&workspace.root, *number).is_some())
+        let Some(chapter) =
+            page.number.filter(|number| lessons::labs::solution(&workspace.root, *number).is_some())
         else {
             continue;
         };
         // These messages sort after the chapter's text and before its questions.
         translator.at(Path::new(&page.path), usize::MAX - 1);
-        for promise in lessons::promises::load(&workspace.root, chapter).map_err(|what| anyhow!(what))? {
+        for promise in lessons::promises::load(&workspace.root, chapter)? {
             let name = forks::name(chapter, &promise.id);
             let file = forks::folder(&workspace.root).join(format!("{name}.json"));
             // `cargo book check` reports a missing recording.

@@ -167,6 +167,7 @@ fn an_exercise_without_a_time_estimate_is_reported() {
     let book = SmallBook::new("# A\n\n{{#times}}\n\n## Two\n");
     let pace =
         "[pace]\nwords_a_minute = 200\nseconds_a_line = 2\nseconds_a_drawing = 30\nseconds_a_command = 15\n";
+    book.write("solutions/wire/exercises/0.1.toml", "id = \"0.1\"\nchapter = \"a.html#two\"\n");
     book.write(
         "tests/lab-0/catalog.json",
         r#"{"exercises":[{"id":"0.1","title":"t","chapter":"a.html#two"}]}"#,
