@@ -82,9 +82,7 @@ pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<()> {
     let path = lab.lab.join(&exercise.file);
     let text = source::read(&repo.path(&path))?;
     let regions = region::parse(&path, &text)?;
-    if !regions.iter().any(|region| region.id == *what) {
-        bail!(missing_marker(&path, what));
-    }
+    ensure!(regions.iter().any(|region| region.id == *what), missing_marker(&path, what));
     let text = region::replace(&text, &regions, |region| {
         (region.id == *what).then(|| format!("{}{}\n", region.indent, generate::unwritten(&exercise)))
     });

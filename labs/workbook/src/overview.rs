@@ -96,11 +96,8 @@ fn labs(repo: &Repo, progress: &Progress) -> Result<()> {
     for lab in &repo.labs {
         let exercises = exercises::load(repo, lab)?;
         let of: u64 = exercises.iter().map(|exercise| exercise.points).sum();
-        let points: u64 = exercises
-            .iter()
-            .filter(|exercise| progress.passed(&exercise.id))
-            .map(|exercise| exercise.points)
-            .sum();
+        let passing = exercises.iter().filter(|exercise| progress.passed(&exercise.id));
+        let points: u64 = passing.map(|exercise| exercise.points).sum();
         let task = exercises::task(repo, lab)?;
         let stars = task.as_ref().map_or(String::new(), |task| stars(progress, &task.id));
         let score = format!("{points} of {of}");

@@ -118,7 +118,7 @@ fn side_by_side(
         true => (0, rows),
         false => (middle.saturating_sub(BEFORE), rows.min(middle + AFTER)),
     };
-    let mut shown = vec![format!("  {} │ {}", padded("yours", column), "reference")];
+    let mut shown = vec![format!("  {:column$} │ reference", "yours")];
     if from > 0 {
         shown.push(format!("  … {from} rows before, identical in both (`--all` shows them)"));
     }
@@ -130,17 +130,13 @@ fn side_by_side(
         for part in 0..left.len().max(right.len()) {
             let [left, right] = [&left, &right].map(|parts| parts.get(part).map_or("", String::as_str));
             let mark = if part == 0 { mark } else { ' ' };
-            shown.push(format!("{mark} {} │ {right}", padded(left, column)).trim_end().to_owned());
+            shown.push(format!("{mark} {left:column$} │ {right}").trim_end().to_owned());
         }
     }
     if to < rows {
         shown.push(format!("  … {} rows after", rows - to));
     }
     shown
-}
-
-fn padded(text: &str, width: usize) -> String {
-    format!("{text}{}", " ".repeat(width.saturating_sub(text.chars().count())))
 }
 
 /// Wraps a line to `width`, and indents the continuation lines.

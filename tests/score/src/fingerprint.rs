@@ -37,14 +37,7 @@ fn shorten(text: String) -> String {
         return text;
     }
     let cut: String = text.chars().take(LONGEST).collect();
-    format!("{cut}… {:016x}", checksum(text.as_bytes()))
-}
-
-/// FNV-1a: short, and the same on every machine.
-fn checksum(bytes: &[u8]) -> u64 {
-    bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
-        (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
-    })
+    format!("{cut}… {}", regions::seals::checksum(&text))
 }
 
 #[cfg(test)]

@@ -72,7 +72,7 @@ fn verdict(shown: &Shown, window: Window) -> Verdict {
             verdict.details = detail.lines().map(str::to_string).collect();
         }
         (None, Some((message, location))) => {
-            judge::explain_panic(&mut verdict, "design", &message, &location)
+            judge::explain_panic(&mut verdict, "design", &message, &location);
         }
         (None, None) => {}
     }

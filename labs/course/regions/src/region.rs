@@ -70,8 +70,8 @@ pub fn marker(line: &str) -> Option<Marker> {
 /// What is wrong with a marker. Regions are given by name, and lines count from 1.
 #[derive(Debug)]
 pub enum MarkerError {
-    /// The opening marker, which has this name, is malformed.
-    Malformed(String),
+    /// An opening marker has no valid ID, more than one label, or no closing `>`.
+    Malformed,
     /// A region opens inside this region, which starts on this line.
     Nested(String, usize),
     /// A closing marker has no opening marker.
@@ -80,16 +80,11 @@ pub enum MarkerError {
     Unclosed(String),
     /// This region already exists, on this line.
     Duplicate(String, usize),
-    /// The opening marker does not end in `>`.
-    Unterminated,
 }
 
 impl fmt::Display for MarkerError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Malformed(name) => {
-                write!(f, "`<exercise {name}>` needs an exercise ID such as 0.3, and at most one label")
-            }
             Self::Nested(name, line) => {
                 write!(f, "a region opens inside the region {name} of line {line}; regions do not nest")
             }
@@ -98,7 +93,7 @@ impl fmt::Display for MarkerError {
             Self::Duplicate(name, line) => {
                 write!(f, "duplicate region {name} (the first is at line {line}); give each its own label")
             }
-            Self::Unterminated => {
+            Self::Malformed => {
                 write!(f, "a marker looks like `// <exercise 0.3>` or `// <exercise 0.3 label>`")
             }
         }
@@ -117,15 +112,11 @@ pub fn parse(file: &Path, text: &str) -> Result<Vec<Region>> {
             (Marker::Open(_), Some(open)) => {
                 return fail(number, MarkerError::Nested(open.name(), open.open + 1));
             }
-            (Marker::Open(_), None) if !line.trim_end().ends_with('>') => {
-                return fail(number, MarkerError::Unterminated);
-            }
             (Marker::Open(name), None) => {
                 let mut words = name.split(' ').map(str::to_string);
-                let (Some(id), label, None) =
-                    (words.next().filter(|id| is_id(id)), words.next(), words.next())
-                else {
-                    return fail(number, MarkerError::Malformed(name));
+                let id = words.next().filter(|id| is_id(id) && line.trim_end().ends_with('>'));
+                let (Some(id), label, None) = (id, words.next(), words.next()) else {
+                    return fail(number, MarkerError::Malformed);
                 };
                 let indent = line[..line.len() - line.trim_start().len()].to_string();
                 pending = Some(Region { id, label, open: number, close: 0, indent });
@@ -258,6 +249,7 @@ impl X {
 
     #[test]
     fn errors_name_file_and_line() {
+        let malformed = format!("src/x.rs:1: {}", MarkerError::Malformed);
         for (text, expected) in [
             (
                 "a\n// <exercise 0.1>\n",
@@ -268,14 +260,8 @@ impl X {
                 "// <exercise 0.1>\n// <exercise 0.2>\n",
                 "src/x.rs:2: a region opens inside the region 0.1 of line 1; regions do not nest",
             ),
-            (
-                "// <exercise one>\n",
-                "src/x.rs:1: `<exercise one>` needs an exercise ID such as 0.3, and at most one label",
-            ),
-            (
-                "// <exercise 0.1\n",
-                "src/x.rs:1: a marker looks like `// <exercise 0.3>` or `// <exercise 0.3 label>`",
-            ),
+            ("// <exercise one>\n", &malformed),
+            ("// <exercise 0.1\n", &malformed),
             (
                 "// <exercise 0.1>\n// </exercise>\n// <exercise 0.1>\n// </exercise>\n",
                 "src/x.rs:4: duplicate region 0.1 (the first is at line 1); give each its own label",

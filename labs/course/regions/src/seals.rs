@@ -29,7 +29,7 @@ pub fn unsealed(body: &str) -> Result<String> {
     }
 }
 
-/// The checksum of a handout's key.
+/// The checksum of a trimmed text, in hexadecimal. It is stored for handout keys and in long fingerprints.
 pub fn checksum(key: &str) -> String {
     format!("{:016x}", code::checksum(key.trim().as_bytes()))
 }

@@ -28,7 +28,9 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>> {
-    ignore_ctrl_c()?;
+    // Ctrl-C reaches all programs of a terminal. Without `exec`, this one must outlive `workbook`.
+    #[cfg(not(unix))]
+    ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
     let here =
         env::current_exe().map_err(|error| format!("cannot find the path of this program: {error}"))?;
     // Cargo puts all binaries in the same folder.
@@ -80,19 +82,6 @@ fn run_workbook(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode>
 #[cfg(not(unix))]
 fn run_workbook(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
     Command::new(workbook).args(arguments).status().map(code)
-}
-
-/// On Unix, Ctrl-C may end this program, which only runs while cargo builds.
-#[cfg(unix)]
-#[expect(clippy::unnecessary_wraps, reason = "it can fail on Windows")]
-fn ignore_ctrl_c() -> Result<(), Box<dyn Error>> {
-    Ok(())
-}
-
-/// Ignores Ctrl-C, which reaches all programs of a terminal, so that `workbook` can stop its nodes first.
-#[cfg(not(unix))]
-fn ignore_ctrl_c() -> Result<(), Box<dyn Error>> {
-    ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}").into())
 }
 
 fn code(status: ExitStatus) -> ExitCode {

@@ -10,20 +10,18 @@ use crate::repo::{self, Lab, Repo};
 
 /// Maps each known mistake of a lab to the promise that it breaks, which may belong to another chapter.
 fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<String, Promise>> {
+    let mut known = Vec::new();
+    for Exercise { id, mistakes, .. } in exercises {
+        known.extend(mistakes.iter().map(|mistake| format!("{id}/{}", mistake.name)));
+    }
     let mut broken = BTreeMap::new();
     for chapter in repo.labs.iter().filter(|lab| repo.path(&lab.solution).join("promises.toml").is_file()) {
         for promise in lessons::promises::load(&repo.root, chapter.id)? {
             let names = promise.mistakes.iter().chain(&promise.also_broken_by);
             for name in names.filter(|name| name.starts_with(&format!("{}.", lab.id))) {
-                let has_it = |exercise: &Exercise| {
-                    exercise
-                        .mistakes
-                        .iter()
-                        .any(|mistake| *name == format!("{}/{}", exercise.id, mistake.name))
-                };
                 ensure!(
-                    exercises.iter().any(has_it),
-                    "the promise {} names {name}, which is no known mistake",
+                    known.contains(name),
+                    "the promise {} names {name}, which is not a known mistake",
                     promise.id
                 );
                 let address = exercises::address_without(repo, chapter, &promise.id)?;
@@ -70,37 +68,30 @@ pub(crate) fn text_with(
 ) -> Result<String> {
     let exercises = exercises::load_all(repo, lab)?;
     let promises = promises(repo, lab, &exercises)?;
-    let file = |exercise: &Exercise| format!("{}/{}", repo::slashes(&lab.lab), exercise.file);
-    let (tasks, exercises): (Vec<&Exercise>, Vec<&Exercise>) =
-        exercises.iter().partition(|exercise| exercise.world.is_some());
-    let task = tasks.first().map(|task| catalog::Exercise {
-        id: task.id.clone(),
-        title: task.title.clone(),
-        display_title: Some(task.display_title.clone()),
-        chapter: task.chapter.clone(),
-        file: file(task),
-        ..catalog::Exercise::default()
-    });
-    let entries = exercises.iter().map(|exercise| catalog::Exercise {
+    let common = |exercise: &Exercise| catalog::Exercise {
         id: exercise.id.clone(),
         title: exercise.title.clone(),
         display_title: Some(exercise.display_title.clone()),
+        chapter: exercise.chapter.clone(),
+        file: format!("{}/{}", repo::slashes(&lab.lab), exercise.file),
+        ..catalog::Exercise::default()
+    };
+    let (tasks, exercises): (Vec<&Exercise>, Vec<&Exercise>) =
+        exercises.iter().partition(|exercise| exercise.world.is_some());
+    let task = tasks.first().map(|task| common(task));
+    let entry = |id: &str, mistake: &lessons::mistakes::Mistake| Mistake {
+        name: mistake.name.clone(),
+        why: mistake.why.clone(),
+        breaks: promises.get(&format!("{id}/{}", mistake.name)).cloned(),
+        fingerprint: fingerprint(id, &mistake.name),
+    };
+    let entries = exercises.iter().map(|exercise| catalog::Exercise {
         points: exercise.points,
         core: exercise.core,
         rule: exercise.rule.clone(),
-        chapter: exercise.chapter.clone(),
-        file: file(exercise),
         needs: needs(&exercise.id),
-        mistakes: exercise
-            .mistakes
-            .iter()
-            .map(|mistake| Mistake {
-                name: mistake.name.clone(),
-                why: mistake.why.clone(),
-                breaks: promises.get(&format!("{}/{}", exercise.id, mistake.name)).cloned(),
-                fingerprint: fingerprint(&exercise.id, &mistake.name),
-            })
-            .collect(),
+        mistakes: exercise.mistakes.iter().map(|mistake| entry(&exercise.id, mistake)).collect(),
+        ..common(exercise)
     });
     let exercises = entries.collect();
     let catalog = Catalog {

@@ -116,12 +116,8 @@ fn tables(learners: &[Learner]) -> Vec<String> {
         let of = labs.entry(report.lab).or_default();
         *of = report.of.max(*of);
     }
-    let width = learners
-        .iter()
-        .map(|learner| learner.name.chars().count())
-        .max()
-        .unwrap_or(0)
-        .max("understood".len());
+    let width =
+        learners.iter().map(|learner| learner.name.chars().count()).fold("understood".len(), usize::max);
     let head: String = labs.keys().map(|lab| format!("{lab:>6}")).collect();
     let mut lines = vec![String::new(), format!("  {:<width$}{head}   points", "written")];
     for learner in learners {

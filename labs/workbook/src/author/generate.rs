@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 
 use crate::author::catalog;
 use crate::exercises::{self, Exercise};
@@ -72,26 +72,21 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
         let text = repo::read(&repo.path(&path))?;
         let regions = region::parse(&path, &text)?;
         for region in &regions {
-            let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
-            let exercise = exercise.with_context(|| {
-                let location = format!("{}:{}", repo::slashes(&path), region.open + 1);
-                format!("{location}: no exercises/{}.toml declares this region", region.id)
-            })?;
-            seen.push((exercise.id.clone(), path.clone()));
+            let (id, location) = (&region.id, format!("{}:{}", repo::slashes(&path), region.open + 1));
+            let is_declared = exercises.iter().any(|exercise| exercise.id == *id);
+            ensure!(is_declared, "{location}: no exercises/{id}.toml declares this region");
+            seen.push((id.clone(), path.clone()));
         }
         files.insert(lab.lab.join("src").join(&file), starter(lab, &path, &text, exercises)?);
     }
     for exercise in exercises {
         let expected = lab.solution.join(&exercise.file);
-        if !seen.iter().any(|(id, path)| *id == exercise.id && *path == expected) {
-            bail!(
-                "{}/exercises/{}.toml: no region `// <exercise {}>` in {}",
-                repo::slashes(&lab.solution),
-                exercise.id,
-                exercise.id,
-                repo::slashes(&expected)
-            );
-        }
+        let (id, solution) = (&exercise.id, repo::slashes(&lab.solution));
+        ensure!(
+            seen.contains(&(id.clone(), expected.clone())),
+            "{solution}/exercises/{id}.toml: no region `// <exercise {id}>` in {}",
+            repo::slashes(&expected)
+        );
     }
     Ok(files)
 }

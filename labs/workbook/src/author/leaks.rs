@@ -104,10 +104,8 @@ impl Answers {
             }
             for exercise in exercises::load(repo, lab)? {
                 for mistake in &exercise.mistakes {
-                    answers.take(
-                        &format!("{}/{}", exercise.id, mistake.name),
-                        mistake.body.as_deref().unwrap_or_default(),
-                    );
+                    let body = mistake.body.as_deref().unwrap_or_default();
+                    answers.take(&format!("{}/{}", exercise.id, mistake.name), body);
                 }
             }
         }

@@ -52,7 +52,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> 
     let ids: Vec<&str> = exercises.iter().map(|exercise| exercise.id.as_str()).collect();
     let (clean, reached) = runner.run_unchanged(&exercises)?;
     ensure!(
-        !clean.open().next().is_some(),
+        clean.open().next().is_none(),
         "the solution itself does not pass, so its mutants cannot be tested"
     );
     let mut left = 0;

@@ -131,16 +131,8 @@ impl<'s> Drawing<'s> {
             let slots = row.map(|row| ranges(&row.slots)).unwrap_or_default();
             let [name, state, slots] =
                 [&node.name, state, &slots].map(|text| painted(text, Some(Color::Red)));
-            return [
-                name,
-                node.port.to_string(),
-                state,
-                slots,
-                String::new(),
-                String::new(),
-                String::new(),
-                process,
-            ];
+            let none = String::new;
+            return [name, node.port.to_string(), state, slots, none(), none(), none(), process];
         };
         fact(Aspect::Process, "runs");
         let is_master = row.has("master");

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 
 use super::shape::Node;
 use super::talk;
@@ -32,9 +32,7 @@ pub(super) fn sides(
     if !rest.is_empty() {
         sides.push(rest);
     }
-    if sides.len() < 2 {
-        bail!("all nodes are on one side: there is nothing to cut");
-    }
+    ensure!(sides.len() >= 2, "all nodes are on one side: there is nothing to cut");
     Ok(sides)
 }
 

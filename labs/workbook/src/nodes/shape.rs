@@ -42,11 +42,8 @@ impl Node {
         let Some(without) = &self.without else { return Ok(Vec::new()) };
         let missing = without.load(repo)?;
         let only = if matches!(without, Without::Riddle(_)) { missing.nodes() } else { Vec::new() };
-        Ok(if only.is_empty() || only.contains(&self.number) {
-            missing.mistakes().to_vec()
-        } else {
-            Vec::new()
-        })
+        let is_affected = only.is_empty() || only.contains(&self.number);
+        Ok(if is_affected { missing.mistakes().to_vec() } else { Vec::new() })
     }
 
     /// The program's label: `redis-server`, `ha-server`, or `ha-server, your 7,9`.

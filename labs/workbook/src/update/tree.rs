@@ -106,7 +106,12 @@ impl File {
             fs::create_dir_all(parent).with_context(context)?;
         }
         fs::write(path, &self.bytes).with_context(context)?;
-        if self.executable { make_executable(path).with_context(context) } else { Ok(()) }
+        #[cfg(unix)]
+        if self.executable {
+            use std::os::unix::fs::PermissionsExt;
+            fs::set_permissions(path, fs::Permissions::from_mode(0o755)).with_context(context)?;
+        }
+        Ok(())
     }
 }
 
@@ -116,18 +121,7 @@ fn is_executable(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|found| found.permissions().mode() & 0o100 != 0)
 }
 
-#[cfg(unix)]
-fn make_executable(path: &Path) -> std::io::Result<()> {
-    use std::os::unix::fs::PermissionsExt;
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755))
-}
-
 #[cfg(not(unix))]
 fn is_executable(_: &Path) -> bool {
     false
-}
-
-#[cfg(not(unix))]
-fn make_executable(_: &Path) -> std::io::Result<()> {
-    Ok(())
 }

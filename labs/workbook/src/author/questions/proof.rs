@@ -54,7 +54,7 @@ impl Transcript {
 
     fn of_mistake(path: &Path) -> Result<Transcript> {
         let run = FailedRun::read(path).context("the mistake produced no failing run")?;
-        ensure!(!run.seed.is_some(), "the mistake passes the fixed scenario; add the case to it");
+        ensure!(run.seed.is_none(), "the mistake passes the fixed scenario; add the case to it");
         let verdict = format!("failed: {}", run.details.join(" "));
         Ok(Transcript::new(run.yours.iter().map(String::as_str), &verdict))
     }
