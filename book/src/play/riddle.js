@@ -1,14 +1,15 @@
-// t("Which promise is missing?"): nodes that break one of the chapter's promises. The reader tries them out, and names the promise.
+// t("Which promise is missing?"): nodes that break one of the chapter's promises. The reader gets a ticket with
+// the symptom, investigates the nodes, and names the promise.
 
 import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, drawRun, playButton } from "./fork.js";
 import { sentences, spaced, t } from "./language.js";
-import { START, fromAddress, riddles, shuffled, toAddress } from "./riddles.js";
+import { START, fromAddress, hintOrder, riddles, toAddress } from "./riddles.js";
 import { withStorage } from "./storage.js";
 import { styles } from "./styles.js";
 
-const INTRODUCTION = t("The code of these nodes has one mistake, which breaks one of this chapter's promises. Find out which one.");
+const INTRODUCTION = t("You are on call. The code of these nodes has one bug, which breaks one of this chapter's promises. Read the ticket, reproduce the problem, and name the promise.");
 /** How long the nodes run if the reader does nothing, and how often their client writes. */
 const LENGTH = 60_000;
 const PACE = 500;
@@ -45,7 +46,8 @@ export async function open(element) {
             withStorage(storage => storage.setItem(key, recent.join(" ")));
             const link = make("a", { href: address }, t("Link to riddle {id}", { id: address.slice(START.length) }));
             const last = make("div", { class: "play-row" }, button(t("Another riddle"), another), link);
-            root.replaceChildren(make("p", {}, INTRODUCTION), ...trials(riddle, address), guess(riddle), last);
+            const used = { hints: 0, wrong: new Set() };
+            root.replaceChildren(make("p", {}, INTRODUCTION), drawTicket(riddle.ticket), ...liveNodes(riddle), hints(riddle, address, used), guess(riddle, used), last);
         } else {
             invite(t("The riddle in this address is not in this chapter any more, or the address was cut off."));
         }
@@ -60,20 +62,40 @@ export async function open(element) {
     addEventListener("hashchange", follow);
 }
 
-/** The ways to try the nodes out: by hand, and with experiments whose timing no hand could meet. */
-function trials({ missing, choices }, address) {
-    const experiments = shuffled(choices, address).map(({ promise, run }, place) => {
-        const title = make("summary", {}, make("b", {}, spaced(t("Experiment {number}.", { number: place + 1 }))), withCode(beginning(promise.recorded)));
-        return make("details", { class: "riddle-experiment" }, title, playable(run));
-    });
+function drawTicket({ title, text }) {
+    const heading = make("p", {}, make("b", {}, t("Ticket: {title}" /* A report of a problem, for the engineer on call. */, { title })));
+    return make("div", { class: "riddle-ticket" }, heading, make("p", {}, withCode(text)));
+}
+
+/** The riddle's nodes for the reader to break and query, and suggestions for commands. */
+function liveNodes({ missing, chapter, choices }) {
     // In the scene of its own experiment, the missing promise is sure to matter.
-    const request = missing.recorded.without.request ?? choices.find(({ run }) => run.request)?.run.request;
-    const about = t("Choose a node, and kill it, cut it off or ask it. Go back in time to try something else.");
+    const request = missing.recorded.without.request ?? choices.find(({ run }) => run?.request).run.request;
+    const about = t("Choose a host, and kill it, freeze it or cut it off. Send it commands under “Ask a node”. Go back in time to try something else.");
+    const commands = chapter.commands.flatMap(command => [" ", make("code", {}, command)]);
     return [
-        make("div", {}, playButton(t("Kill, cut and ask them yourself"), { request: request && undisturbed(request) }, about)),
-        make("p", {}, t("Some mistakes show only with exact timing. Open a prepared experiment to see what this code does.")),
-        make("div", {}, experiments),
+        make("div", {}, playButton(t("Investigate the live nodes"), { request: undisturbed(request) }, about)),
+        make("p", { class: "riddle-commands" }, t("Useful commands:"), commands),
+        ...chapter.note ? [make("p", {}, withCode(chapter.note))] : [],
     ];
+}
+
+/** The prepared experiments. A button reveals one at a time, and counts them in `used`. */
+function hints(riddle, address, used) {
+    const experiments = hintOrder(riddle, address).map(({ promise, run }, index) => {
+        const title = make("summary", {}, make("b", {}, spaced(t("Hint {number}.", { number: index + 1 }))), withCode(beginning(promise.recorded)));
+        return make("details", { class: "riddle-experiment", hidden: true }, title, playable(run));
+    });
+    const label = () => t("Show a hint ({count} left)", { count: experiments.length - used.hints });
+    const next = button(label(), () => {
+        const experiment = experiments[used.hints++];
+        experiment.hidden = false;
+        experiment.firstChild.focus();
+        next.textContent = label();
+        next.hidden = used.hints === experiments.length;
+    }, "riddle-hint");
+    const about = t("Some bugs appear only with exact timing. Each hint is a prepared experiment: try it yourself, or open it to see what these nodes do.");
+    return make("div", { class: "riddle-hints" }, make("p", {}, about), experiments, next);
 }
 
 /** How an experiment begins, in words that are the same whichever promise is missing. */
@@ -93,17 +115,36 @@ function playable(run) {
     return [drawRun(run), make("div", { class: "play-row fork-after" }, play)];
 }
 
-/** A button for each promise. A wrong one gets the run in which these nodes keep that promise, the right one its fork. */
-function guess({ missing, choices }) {
+/** The verdict on a wrong guess, and the run in which these nodes keep that promise. */
+function refutation({ promise: { name, recorded }, run }) {
+    if (!run) {
+        const text = t("Not this one, but it is related: the bug also disturbs the experiment for “{name}”. Try a simpler fault.", { name });
+        return { text, evidence: [] };
+    }
+    const contrast = make("p", {}, withCode(t("Without that promise, the result would be: {outcome}", recorded.without)));
+    const [drawn, play] = playable(run);
+    return { text: t("Not this one. Here these nodes keep “{name}”:", { name }), evidence: [drawn, contrast, play] };
+}
+
+/** The verdict on the right guess, and the runs with and without the promise. */
+function solution({ name, recorded }, { hints, wrong }) {
+    const score = t("Hints used: {hints}. Wrong guesses: {wrong}.", { hints, wrong: wrong.size });
+    return { text: sentences(t("Right: “{name}” is missing.", { name }), recorded.change, score), evidence: [drawFork(recorded)] };
+}
+
+/** A button for each promise, and the verdict on the last guess. */
+function guess({ missing, choices }, used) {
     const verdict = make("p", { class: "play-answer play-verdict", role: "status" });
     const proof = make("div", { class: "riddle-proof" });
-    const buttons = choices.map(({ promise, run }) => button(withCode(promise.name), ({ currentTarget }) => {
-        const { name, recorded } = promise;
-        const isRight = promise === missing;
-        const text = isRight ? sentences(t("Right: “{name}” is missing.", { name }), recorded.change) : t("Not this one. Here these nodes keep “{name}”:", { name });
+    /** Set once, so that exploring a solved riddle does not change its score. */
+    let solved;
+    const buttons = choices.map(choice => button(withCode(choice.promise.name), ({ currentTarget }) => {
+        const isRight = choice.promise === missing;
+        if (!isRight) used.wrong.add(choice);
+        const { text, evidence } = isRight ? solved ??= solution(missing, used) : refutation(choice);
         currentTarget.className = isRight ? "right" : "wrong";
         verdict.replaceChildren(make("span", {}, withCode(text)));
-        proof.replaceChildren(...isRight ? [drawFork(recorded)] : playable(run));
+        proof.replaceChildren(...evidence);
         bringIntoView(proof, verdict);
     }));
     const question = make("fieldset", { class: "play-question" }, make("legend", {}, t("Name the missing promise")), make("div", { class: "play-row riddle-choices" }, buttons));

@@ -6,23 +6,32 @@
 
 import { check } from "./address.js";
 import { wholeRun } from "./fork.js";
+import { CHAPTERS } from "./tickets.js";
 
 export const START = "#riddle=";
-/** With fewer choices, guessing is faster than thinking. */
-const FEWEST_CHOICES = 3;
+/** With fewer experiments, the hints cannot tell the promises apart. */
+const FEWEST_EXPERIMENTS = 3;
 
 /**
- * The riddles `{missing, choices}` for promises that have their `recorded` fork. Each choice `{promise, run}` has the run of that promise's
- * experiment on the riddle's nodes. One wrong answer can disturb the experiment of a second promise. Then the second one is no choice, so
- * that exactly one experiment of a riddle goes wrong.
+ * The riddles `{missing, chapter, ticket, choices}` for promises that have their `recorded` experiment. Each
+ * choice `{promise, run}` has the run of that promise's experiment on the riddle's nodes. If the missing
+ * promise disturbs that experiment, the choice has no run. So exactly one run of a riddle goes wrong.
  */
 export function riddles(promises) {
     const inCode = promises.filter(promise => !promise.habit);
     const all = inCode.map(missing => {
         const choices = inCode.map(promise => ({ promise, run: promise === missing ? wholeRun(missing.recorded) : promise.recorded.despite[missing.id] }));
-        return { missing, choices: choices.filter(({ run }) => run) };
+        return { missing, choices };
     });
-    return all.filter(({ choices }) => choices.length >= FEWEST_CHOICES);
+    return all.filter(({ choices }) => choices.filter(({ run }) => run).length >= FEWEST_EXPERIMENTS).map(withTicket);
+}
+
+function withTicket(riddle) {
+    const { id, fork } = riddle.missing;
+    const chapter = CHAPTERS[fork.split("-")[0]];
+    const ticket = chapter?.tickets.find(({ promises }) => promises.includes(id));
+    if (!ticket) throw new Error(`tickets.js has no ticket for ${fork}`);
+    return { ...riddle, chapter, ticket };
 }
 
 export function toAddress({ missing }, salt = Math.random().toString(36).slice(2, 8)) {
@@ -35,8 +44,9 @@ export function fromAddress(all, address) {
     return all.find(riddle => toAddress(riddle, salt) === address);
 }
 
-/** The choices in an order that depends only on the address. */
-export function shuffled(choices, address) {
+/** The choices that have a run, in an order that depends only on the address. Those that fit the ticket come first. */
+export function hintOrder({ ticket, choices }, address) {
+    const fits = ({ promise }) => ticket.promises.includes(promise.id);
     const key = ({ promise }) => parseInt(check(address + promise.id), 36);
-    return [...choices].sort((one, other) => key(one) - key(other));
+    return choices.filter(({ run }) => run).sort((one, other) => fits(other) - fits(one) || key(one) - key(other));
 }

@@ -32,6 +32,44 @@
         return player.run;
     };
 
+    const checkTicket = ({ ticket, choices }) => {
+        require(shows(part(".riddle-ticket"), ticket.text), "the ticket");
+        const text = part(".riddle-ticket").textContent.toLowerCase();
+        require(!choices.some(({ promise }) => text.includes(promise.name.replaceAll("`", "").toLowerCase())), "a ticket that names no promise");
+    };
+    /** Reveals all hints, and returns their number. */
+    const checkHints = ({ missing, choices }) => {
+        const { with: kept, without } = missing.recorded;
+        require(kept.outcome !== without.outcome, `an experiment that shows the lack of ${missing.id}`);
+        const visible = () => all(".riddle-experiment").filter(hint => hint.offsetHeight);
+        const experiments = choices.filter(({ run }) => run);
+        experiments.forEach((_, count) => {
+            require(visible().length === count, `${count} visible hints`);
+            part(".riddle-hint").click();
+            require(document.activeElement.parentNode === visible().at(-1), "the focus on the new hint");
+        });
+        require(!all(".riddle-hint")[0].offsetHeight, "no button after the last hint");
+        for (const { promise, run } of experiments) require(visible().some(hint => showsRun(hint, run)), `the experiment of ${promise.id}`);
+        return experiments.length;
+    };
+    const checkGuesses = ({ missing, choices }, hints) => {
+        const { without } = missing.recorded;
+        const mistakes = ({ request }) => String(Object.values(request.mistakes)[0]);
+        const says = text => shows(part(".riddle .play-verdict"), text);
+        choices.forEach(({ promise, run }, index) => {
+            if (promise === missing) return;
+            all(".riddle-choices button")[index].click();
+            require(says("Not this one") && says("it is related") === !run, `${promise.id} to be wrong`);
+            if (!run) return;
+            require(run.outcome !== promise.recorded.without.outcome, `another outcome than without ${promise.id}`);
+            require(!run.request || !without.request || mistakes(run) === mistakes(without), "the riddle's own wrong answers");
+            require(showsRun(part(".riddle-proof"), run), `a run in which ${promise.id} holds`);
+        });
+        require(tryAll() === missing.name.replaceAll("`", ""), `${missing.id} to be right`);
+        part(".riddle-choices .right").click();
+        require(says(`Hints used: ${hints}. Wrong guesses: ${choices.length - 1}.`), "the score");
+    };
+
     Object.assign(window, {
         promises: () => JSON.parse(all("ha-promises")[0].dataset.block),
         toggle: place => all(".promise-toggle")[place],
@@ -73,30 +111,22 @@
             require(all(".riddle-choices .right").length === 1, "one right choice");
             return part(".right").textContent;
         },
-        /** Opens each riddle by its address. Returns how many choices each has. */
+        /** Opens each riddle by its address. Returns how many hints each has. */
         checkRiddles: async () => {
             const { toAddress } = await import(new URL("play/riddles.js", location));
             const { riddles } = all("ha-riddle")[0];
             require(riddles.length >= 3, "three riddles or more");
+            const listed = riddles[0].chapter.tickets.flatMap(ticket => ticket.promises);
+            require(String(listed.sort()) === String(riddles.map(({ missing }) => missing.id).sort()), "exactly one ticket for each riddle");
+            const counts = [];
             for (const riddle of riddles) {
-                const { missing, choices } = riddle;
                 location.hash = toAddress(riddle, "salt");
                 await until(() => part(`a[href="${location.hash}"]`));
-                require(choices.length < 10, "at most ten actions: all experiments, and one guess");
-                const { with: kept, without } = missing.recorded;
-                require(kept.outcome !== without.outcome, `an experiment that shows the lack of ${missing.id}`);
-                choices.forEach(({ promise, run }, place) => {
-                    require(all(".riddle-experiment").some(shown => showsRun(shown, run)), `the experiment of ${promise.id}`);
-                    if (promise === missing) return;
-                    require(run.outcome !== promise.recorded.without.outcome, `another outcome than without ${promise.id}`);
-                    const mistakes = ({ request }) => String(Object.values(request.mistakes)[0]);
-                    require(!run.request || !without.request || mistakes(run) === mistakes(without), "the riddle's own wrong answers");
-                    all(".riddle-choices button")[place].click();
-                    require(showsRun(part(".riddle-proof"), run), `a run in which ${promise.id} holds`);
-                });
-                require(tryAll() === missing.name.replaceAll("`", ""), `${missing.id} to be right`);
+                checkTicket(riddle);
+                counts.push(checkHints(riddle));
+                checkGuesses(riddle, counts.at(-1));
             }
-            return riddles.map(({ choices }) => choices.length);
+            return counts;
         },
     });
 }
