@@ -21,13 +21,37 @@ if (!customElements.get("ha-quiz")) {
     const prose = text => text.split("`").map((part, index) => (index % 2 ? element("code", {}, part) : part));
     const button = (label, onclick) => element("button", { type: "button", onclick }, label);
     const link = (label, page) => element("a", { href: new URL(page, root) }, label);
-    const understood = questions => questions.filter(storage.isUnderstood).length;
 
     /** The questions of an element: those of its chapter, or only those about its exercise or its promise. */
     const questionsOf = ({ dataset: { chapter, exercise, promise } }) =>
         bank.chapters.find(one => one.number === Number(chapter)).questions
             .filter(question => !exercise || question.exercise === exercise)
             .filter(question => !promise || question.promises.includes(promise));
+
+    /** A radio button for each choice. `read` returns the index of the reader's choice, and `mark` shows the verdict. */
+    function choiceControls(question) {
+        const radios = question.choices.map(() => element("input", { type: "radio", name: "choice", required: true }));
+        const labels = question.choices.map((choice, index) => element("label", {}, radios[index], element("span", {}, prose(choice.text))));
+        const mark = chosen => {
+            labels[chosen].className = "quiz-wrong";
+            labels[question.answer].className = "quiz-right";
+        };
+        return { role: "radiogroup", labels, read: () => radios.findIndex(radio => radio.checked), mark };
+    }
+
+    /** A field for a number, with the same interface. `read` returns -1 for a number that is none of the choices. */
+    function numberControls(question) {
+        const input = element("input", { type: "text", inputMode: "numeric", autocomplete: "off", required: true });
+        // The browser then refuses to submit the form, so a typo does not count as a wrong answer.
+        input.oninput = () => input.setCustomValidity(haQuiz.parseNumber(input.value) === null ? t("Type a whole number.") : "");
+        const label = element("label", {}, t("Your answer:"), input);
+        return {
+            role: "group",
+            labels: [label],
+            read: () => question.choices.findIndex(choice => Number(choice.text) === haQuiz.parseNumber(input.value)),
+            mark: chosen => label.classList.add(chosen === question.answer ? "quiz-right" : "quiz-wrong"),
+        };
+    }
 
     class Quiz extends HTMLElement {
         connectedCallback() {
@@ -46,10 +70,15 @@ if (!customElements.get("ha-quiz")) {
             this.replaceChildren(details);
             if (this.isMixed) this.body.append(...this.invitation(t("Start")));
             storage.watch(() => {
-                const [done, all] = [understood(this.own), this.own.length];
-                const text = this.isMixed ? t("{done} of {all} understood in this chapter", { done, all }) : t("{done} of {all} understood", { done, all });
-                count.textContent = `${done === all ? "✓ " : ""}${text}`;
+                count.textContent = this.tally();
             });
+        }
+
+        tally() {
+            const [done, all, missing] = [this.own.filter(storage.isRight).length, this.own.length, storage.missingAnswers(this.own)];
+            if (missing === 0) return `✓ ${t("{done} of {all} understood", { done, all })}`;
+            if (done === all) return t("{done} of {all} right. Repeat {missing} on a later day.", { done, all, missing });
+            return this.isMixed ? t("{done} of {all} right in this chapter", { done, all }) : t("{done} of {all} right", { done, all });
         }
 
         /** The button that starts a round, with the chapters that the round is mixed from. */
@@ -77,13 +106,10 @@ if (!customElements.get("ha-quiz")) {
 
         ask(index) {
             const question = this.round[index];
-            const choices = question.choices.map((choice, value) => {
-                const radio = element("input", { type: "radio", name: "choice", value, required: true });
-                return element("label", {}, radio, element("span", {}, prose(choice.text)));
-            });
+            const controls = question.numeric ? numberControls(question) : choiceControls(question);
             const place = element("small", {}, t("Question {number} of {all}", { number: index + 1, all: this.round.length }), " ");
             const legend = element("legend", {}, place, prose(question.situation));
-            const group = element("fieldset", { role: "radiogroup", tabIndex: -1 }, legend, choices);
+            const group = element("fieldset", { role: controls.role, tabIndex: -1 }, legend, controls.labels);
             const feedback = element("div", { role: "status" });
             // One button answers and then goes on, so the focus stays in place while a screen reader speaks the feedback.
             const submit = element("button", {}, t("Answer" /* Also the button that sends a choice, and shows the answer. */));
@@ -92,12 +118,11 @@ if (!customElements.get("ha-quiz")) {
             form.onsubmit = event => {
                 event.preventDefault();
                 if (group.disabled) return isLast ? this.finish() : this.ask(index + 1);
-                const chosen = Number(form.elements.choice.value);
+                const chosen = controls.read();
                 const isRight = chosen === question.answer;
                 this.rightAnswers += Number(isRight);
                 storage.setRecord(question, haQuiz.answered(storage.record(question), isRight, now()));
-                choices[chosen].className = "quiz-wrong";
-                choices[question.answer].className = "quiz-right";
+                controls.mark(chosen);
                 feedback.append(...this.explanation(question, chosen));
                 submit.textContent = isLast ? t("Finish" /* A button. */) : t("Next question");
                 submit.focus();
@@ -109,15 +134,16 @@ if (!customElements.get("ha-quiz")) {
 
         explanation(question, chosen) {
             const [choice, right] = [question.choices[chosen], question.choices[question.answer]];
+            const answer = /[.。]$/.test(right.text) ? right.text : t("{answer}." /* The right answer, as a sentence. */, { answer: right.text });
             const paragraph = (lead, text) => element("p", {}, element("strong", {}, lead), gap(lead), prose(text));
             const section = link(prose(question.heading), question.section);
             // Another page opens beside this one, so that the round goes on.
             if (section.pathname !== location.pathname) section.target = "_blank";
             return [
-                paragraph(choice === right ? t("Right.") : t("Not quite."), choice.why),
-                choice !== right && paragraph(t("The right answer:"), right.text + gap(right.text) + right.why),
+                paragraph(choice === right ? t("Right.") : t("Not quite."), choice?.why ?? ""),
+                choice !== right && paragraph(t("The right answer:"), answer + gap(answer) + right.why),
                 element("p", {}, tParts("Read: {section}", { section })),
-                !storage.isUnderstood(question) && element("small", {}, t("A right answer counts again one hour after a wrong one.")),
+                !storage.isRight(question) && element("small", {}, t("A right answer counts again one hour after a wrong one.")),
                 storage.isRefused() && element("small", {}, t("Your browser does not store your answers. They last until you leave this page.")),
             ].filter(Boolean);
         }
@@ -132,16 +158,14 @@ if (!customElements.get("ha-quiz")) {
         }
     }
 
-    /** Counts a chapter's understood questions, or with `data-promises` the promises whose questions are all understood. */
+    /** Counts a chapter's understood exercises, or with `data-promises` its understood promises. */
     class Understood extends HTMLElement {
         connectedCallback() {
             const questions = questionsOf(this);
-            const promises = [...new Set(questions.flatMap(question => question.promises))];
-            const groups = "promises" in this.dataset
-                ? promises.map(id => questions.filter(question => question.promises.includes(id)))
-                : questions.map(question => [question]);
+            const subjects = question => ("promises" in this.dataset ? question.promises : [question.exercise]);
+            const groups = [...new Set(questions.flatMap(subjects))].map(id => questions.filter(question => subjects(question).includes(id)));
             storage.watch(() => {
-                const value = groups.filter(group => group.every(storage.isUnderstood)).length;
+                const value = groups.filter(group => storage.missingAnswers(group) === 0).length;
                 this.replaceChildren(t("{done} of {all}", { done: value, all: groups.length }), element("progress", { max: groups.length, value, ariaHidden: "true" }));
             });
         }

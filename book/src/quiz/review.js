@@ -1,4 +1,4 @@
-// When a question counts as understood, and which questions a quiz asks. `labs/course/lessons/src/review.rs` has the same rules for
+// When an exercise counts as understood, and which questions a quiz asks. `labs/course/lessons/src/review.rs` has the same rules for
 // the terminal, and explains them.
 //
 // The quiz consists of classic scripts that share `haQuiz`, because browsers load no modules from a disk. The page to print
@@ -21,6 +21,23 @@ window.haQuiz ??= (() => {
         return priority(record, now) === RECENT ? record : { ...record, streak: record.streak + 1, at: now };
     }
 
+    /** How many more right answers a group of questions needs before it is understood. */
+    function missingAnswers(records) {
+        const sum = value => records.reduce((total, record) => total + value(record), 0);
+        const needed = Math.max(records.length + sum(record => record.misses), bank.minRightAnswers);
+        return Math.max(needed - sum(record => record.streak), sum(record => Number(record.streak === 0)));
+    }
+
+    /** A whole number as a reader types it, or null. `parse_number` in `labs/course/lessons/src/questions.rs` is the same. */
+    function parseNumber(typed) {
+        const text = typed.trim().toLowerCase().replace(/[！-～]/g, char => String.fromCharCode(char.charCodeAt(0) - 0xfee0));
+        const word = "zero one two three four five six seven eight nine ten".split(" ").indexOf(text);
+        if (word >= 0) return word;
+        const digits = text.match(/^[\p{L}\s]*\+?(\d+(?:[\s,.'_]\d{3})*)(?:\.0)?[\p{L}\s.。]*$/u)?.[1];
+        const number = Number(digits?.replace(/\D/g, ""));
+        return number < 2 ** 32 ? number : null;
+    }
+
     /** The most urgent of `questions`. Half of the places are reserved for those that are also in `preferred`. */
     function round(questions, preferred, recordOf, now) {
         const sorted = questions
@@ -34,5 +51,5 @@ window.haQuiz ??= (() => {
         return sorted.filter(question => chosen.includes(question));
     }
 
-    return { bank, RECENT, priority, answered, round };
+    return { bank, RECENT, priority, answered, missingAnswers, parseNumber, round };
 })();

@@ -40,7 +40,8 @@ haQuiz.storage ??= (() => {
     return {
         record,
         setRecord: (question, value) => write(`question/${question.id}`, value),
-        isUnderstood: question => record(question).streak > 0,
+        isRight: question => record(question).streak > 0,
+        missingAnswers: questions => haQuiz.missingAnswers(questions.map(record)),
         /** Unless the reader says otherwise, an earlier chapter counts as read. A detour counts after its first answer. */
         isRead: chapter => read(`read/${chapter.number}`) ?? (!chapter.detour || chapter.questions.some(one => record(one).at > 0)),
         setRead: (chapter, isRead) => write(`read/${chapter.number}`, isRead),

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
 use colored::Colorize;
-use lessons::questions::{self, Question};
+use lessons::questions::{self, Choice, Question, parse_number};
 use lessons::review::{Priority, ROUND};
 
 use crate::exercises;
@@ -90,56 +90,80 @@ impl Dialogue<'_> {
         for (number, question) in (1..).zip(&round) {
             let heading = format!("Question {number} of {}", round.len());
             (self.print)(&format!("\n  {} · exercise {}\n\n", heading.bold(), question.exercise));
-            let Some(chosen) = self.ask(question)? else { break };
+            let Some(answer) = self.ask(question)? else { break };
+            let choice = question.choices.iter().find(|choice| choice.text == answer);
             // Save the answer before showing the right one, so that Ctrl-C cannot lose or undo it.
             progress = Progress::edit(repo, |progress| {
-                let record = progress.record(question).answered(chosen == question.answer(), (self.clock)());
+                let record =
+                    progress.record(question).answered(choice.is_some_and(Choice::is_right), (self.clock)());
                 progress.questions.insert(question.id.clone(), record);
             })?;
-            self.explain(question, chosen, progress.record(question).is_understood());
+            self.explain(question, choice, progress.record(question).is_understood());
         }
         let tally = progress.understanding(&pool);
-        (self.print)(&format!("\n  {}  {tally} questions\n", "Understood".bold()));
-        if tally.understood < tally.of {
+        (self.print)(&format!("\n  {}       {tally} questions\n", "Right".bold()));
+        let ids: BTreeSet<_> = pool.iter().map(|question| &question.exercise).collect();
+        let understood = ids.iter().filter(|id| progress.understood(id, &pool) == Some(true)).count();
+        (self.print)(&format!("  {}  {understood} of {} exercises\n", "Understood".bold(), ids.len()));
+        if understood < ids.len() {
             let name = name.map_or(String::new(), |name| format!(" {name}"));
-            let is_open = |question| progress.record(question).priority((self.clock)()) <= Priority::New;
-            let when = if pool.iter().any(is_open) { "Continue" } else { "In an hour" };
+            let is_open = |question| progress.record(question).priority((self.clock)()) != Priority::Recent;
+            let when = if pool.iter().any(is_open) {
+                "Continue"
+            } else if tally.understood < tally.of {
+                "In an hour"
+            } else {
+                (self.print)("  Each wrong answer requires an extra right one, on a later day.\n");
+                "Repeat"
+            };
             (self.print)(&format!("  {when:<10}  cargo workbook quiz{name}\n"));
         }
         (self.print)("\n");
         Ok(())
     }
 
-    /// Returns the index of the learner's choice, or `None` if the learner quits or the input ends.
-    fn ask(&mut self, question: &Question) -> Result<Option<usize>> {
+    /// Returns the text of the learner's choice or number, or `None` if the learner quits or the input ends.
+    fn ask(&mut self, question: &Question) -> Result<Option<String>> {
         self.paragraph("  ", &question.situation);
-        (self.print)("\n");
-        let letters = &LETTERS[..question.choices.len()];
-        for (letter, choice) in letters.iter().zip(&question.choices) {
-            self.paragraph(&format!("    {letter}) "), &choice.text);
-        }
+        let choices = || LETTERS.into_iter().zip(&question.choices);
+        let (options, hint) = if question.is_numeric() {
+            ("a number".to_string(), "a whole number")
+        } else {
+            (self.print)("\n");
+            choices().for_each(|(letter, choice)| self.paragraph(&format!("    {letter}) "), &choice.text));
+            (LETTERS[..question.choices.len()].join(", "), "one of the letters")
+        };
         loop {
-            (self.print)(&format!("\n  Your answer ({}; q to quit): ", letters.join(", ")));
+            (self.print)(&format!("\n  Your answer ({options}; q to quit): "));
             let mut line = Vec::new();
             self.input.read_until(b'\n', &mut line).context("cannot read your answer")?;
             let typed = String::from_utf8_lossy(&line).trim().trim_end_matches(')').to_lowercase();
             if line.is_empty() || ["q", "quit", "exit"].contains(&typed.as_str()) {
                 return Ok(None);
             }
-            match letters.iter().position(|letter| *letter == typed) {
-                Some(chosen) => return Ok(Some(chosen)),
-                None => (self.print)("  Type one of the letters, then Enter."),
+            let answer = if question.is_numeric() {
+                parse_number(&typed).map(|number| number.to_string())
+            } else {
+                choices().find(|(letter, _)| *letter == typed).map(|(_, choice)| choice.text.clone())
+            };
+            if answer.is_some() {
+                return Ok(answer);
             }
+            (self.print)(&format!("  Type {hint}, then Enter."));
         }
     }
 
-    fn explain(&mut self, question: &Question, chosen: usize, is_understood: bool) {
-        let (choice, right) = (&question.choices[chosen], &question.choices[question.answer()]);
-        let verdict = if choice.is_right() { "✓ Right.".green() } else { "✗ Not quite.".red() };
+    /// `choice` is `None` for a number that no known mistake gives.
+    fn explain(&mut self, question: &Question, choice: Option<&Choice>, is_understood: bool) {
+        let (right, is_right) = (&question.choices[question.answer()], choice.is_some_and(Choice::is_right));
+        let verdict = if is_right { "✓ Right.".green() } else { "✗ Not quite.".red() };
         (self.print)(&format!("\n  {}\n", verdict.bold()));
-        self.paragraph("    ", &choice.why);
-        if !choice.is_right() {
-            self.paragraph("    ", &format!("The right answer: {} {}", right.text, right.why));
+        if let Some(choice) = choice {
+            self.paragraph("    ", &choice.why);
+        }
+        if !is_right {
+            let text = right.text.trim_end_matches('.');
+            self.paragraph("    ", &format!("The right answer: {text}. {}", right.why));
         }
         if !is_understood {
             self.paragraph("    ", "A right answer counts again one hour after a wrong one.");
@@ -182,9 +206,23 @@ mod tests {
             assert!(screen.contains(part), "{part}: {screen}");
         }
         assert!(play(&repo, "0", b"b\nb\n", 60).unwrap().contains("1 of 2 questions"));
-        assert!(play(&repo, "", b"b\nq\n", 3600).unwrap().contains("2 of 2 questions"));
+        assert!(play(&repo, "", b"b\nq\n", 3600).unwrap().contains("0 of 1 exercises\n  Each wrong answer"));
+        assert!(play(&repo, "", b"b\nq\n", 90_000).unwrap().contains("1 of 1 exercises"));
         let file = std::fs::read_to_string(repo.path("progress.toml")).unwrap();
         assert!(file.contains("\"0.1\" = { written = false, understood = true }"), "{file}");
+    }
+
+    #[test]
+    fn a_number_is_typed_and_its_choices_stay_hidden() {
+        let (_folder, repo) = small_workbook();
+        let path = repo.path("solutions/wire/questions.toml");
+        let text = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(&path, text.replace("Yes.", "1000").replace("No.", "7")).unwrap();
+        let screen = play(&repo, "0", b"a\n0.5\n8\n1,000 ms\n", 0).unwrap();
+        assert_eq!(screen.matches("Type a whole number").count(), 2, "{screen}");
+        assert!(screen.contains("The right answer: 1000. It") && screen.contains("1 of 2 questions"));
+        assert!(!screen.contains('7') && !screen.contains("Writes are lost."), "{screen}");
+        assert!(play(&repo, "0", b"seven\n", 3600).unwrap().contains("Writes are lost."));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use lessons::promises::{self, Promise};
 use lessons::questions::{self, Question};
-use lessons::review::{INTERVALS, ROUND};
+use lessons::review::{INTERVALS, MIN_RIGHT_ANSWERS, ROUND};
 use regex::Regex;
 use serde::Serialize;
 
@@ -54,15 +54,18 @@ struct Entry {
     #[serde(flatten)]
     question: Question,
     answer: usize,
+    numeric: bool,
     /// The title of the section that explains it.
     heading: String,
 }
 
 /// The data for a page's scripts.
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Bank<'a> {
     intervals: &'a [u64],
     round: usize,
+    min_right_answers: u64,
     chapters: &'a [Chapter],
 }
 
@@ -85,12 +88,16 @@ impl Quiz {
             let section = contents.section(&question.section.replacen(".html", ".md", 1));
             let (_, section) = section.with_context(|| format!("question {}", question.id))?;
             question.situation = language.text(&question.situation, "A question of the quiz.");
+            let numeric = question.is_numeric();
             for choice in &mut question.choices {
-                choice.text = language.text(&choice.text, "A choice for the question above.");
+                if !numeric {
+                    choice.text = language.text(&choice.text, "A choice for the question above.");
+                }
                 choice.why = language.text(&choice.why, "Why that choice is right or wrong.");
             }
             Ok(Entry {
                 answer: question.answer(),
+                numeric,
                 heading: language.text(&section.title, syllabus::HEADING),
                 question,
             })
@@ -146,7 +153,7 @@ impl Quiz {
 
     /// The overview as Markdown: a table of the chapters, then each chapter's promises with their questions.
     pub(crate) fn overview(&self, language: &dyn Language) -> String {
-        let mut out = language.document("| Chapter | Promises | Questions |\n|---|---|---|\n");
+        let mut out = language.document("| Chapter | Promises | Exercises |\n|---|---|---|\n");
         for Chapter { number, name, .. } in &self.chapters {
             let count = |what| format!("<ha-understood data-chapter=\"{number}\" {what}></ha-understood>");
             let _ =
@@ -190,8 +197,8 @@ impl Chapter {
 /// opened from disk cannot fetch one. Base64 hides the answers from a casual look at the source, and keeps
 /// any text from closing the element.
 fn scripts(chapters: &[Chapter]) -> String {
-    let bank = serde_json::to_vec(&Bank { intervals: &INTERVALS, round: ROUND, chapters });
-    let bank = BASE64_STANDARD.encode(bank.expect("it has only texts and numbers"));
+    let bank = Bank { intervals: &INTERVALS, round: ROUND, min_right_answers: MIN_RIGHT_ANSWERS, chapters };
+    let bank = BASE64_STANDARD.encode(serde_json::to_vec(&bank).expect("it has only texts and numbers"));
     let scripts = ["review", "storage", "elements"]
         .map(|name| format!("<script defer src=\"quiz/{name}.js\"></script>\n"));
     format!(

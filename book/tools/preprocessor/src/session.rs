@@ -268,9 +268,7 @@ impl Block {
         format!(
             "\n<details class=\"every-step\"><summary>{}</summary>\n\
              <pre class=\"session\">{}</pre></details>",
-            escape(
-                &language.text("Full transcript", "The title of a fold below a terminal session.")
-            ),
+            escape(&language.text("Full transcript", "The title of a fold below a terminal session.")),
             commands.join("\n")
         )
     }

@@ -92,7 +92,7 @@ pub struct Diagnosis {
 pub struct Understanding {
     /// Whether the exercise passes.
     pub written: bool,
-    /// Whether all of its questions are understood. `None` if it has no questions.
+    /// Whether the quiz counts the exercise as understood. `None` if it has no questions.
     pub understood: Option<bool>,
 }
 

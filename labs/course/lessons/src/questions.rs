@@ -64,6 +64,29 @@ impl Question {
     pub fn answer(&self) -> usize {
         self.choices.iter().position(Choice::is_right).expect("a question has a right choice")
     }
+
+    /// Whether all choices are whole numbers. The reader then types the answer, and does not see them.
+    pub fn is_numeric(&self) -> bool {
+        self.choices.iter().all(|choice| choice.text.parse::<u32>().is_ok())
+    }
+}
+
+/// Parses a whole number as people type it: `1000`, `1,000`, `1 000 ms`, `offset 160`, `four`, `４`.
+pub fn parse_number(typed: &str) -> Option<u32> {
+    // Chinese input methods produce the full-width forms of ASCII characters.
+    let narrow =
+        |ch: char| if ('！'..='～').contains(&ch) { char::from((ch as u32 - 0xfee0) as u8) } else { ch };
+    let text: String = typed.trim().to_lowercase().chars().map(narrow).collect();
+    let words = "zero one two three four five six seven eight nine ten".split(' ');
+    if let Some((number, _)) = (0..).zip(words).find(|(_, word)| *word == text) {
+        return Some(number);
+    }
+    let is_unit = |ch: char| ch.is_alphabetic() || ch.is_whitespace();
+    let digits = text.trim_start_matches(is_unit).trim_end_matches(|ch| is_unit(ch) || ".。".contains(ch));
+    let digits = digits.strip_suffix(".0").unwrap_or(digits);
+    let groups: Vec<&str> = digits.split(|ch: char| ch.is_whitespace() || ",.'_".contains(ch)).collect();
+    let is_grouped = !groups[0].is_empty() && groups[1..].iter().all(|group| group.len() == 3);
+    groups.concat().parse().ok().filter(|_| is_grouped)
 }
 
 /// The questions of a chapter. `root` is the repository root. Choices are sorted by their text, so that their

@@ -1,4 +1,4 @@
-//! When a question counts as understood, and when it is asked again.
+//! When an exercise counts as understood, and when a question is asked again.
 //!
 //! `book/src/quiz/review.js` has the same rules for the page. A test in
 //! `book/tools/check/tests/proof/quiz.rs` compares the two.
@@ -13,6 +13,18 @@ pub const INTERVALS: [u64; 4] = [HOUR, 24 * HOUR, 7 * 24 * HOUR, 30 * 24 * HOUR]
 
 /// The maximum number of questions in one quiz.
 pub const ROUND: usize = 10;
+
+/// One right answer may be luck, so it is never enough for a group of questions.
+pub const MIN_RIGHT_ANSWERS: u64 = 2;
+
+/// How many more right answers a group of questions, such as an exercise's, needs before it is understood.
+/// Each question needs one, and each wrong answer requires an extra one. A reader who guesses and retries
+/// therefore falls further behind.
+pub fn missing_answers(records: &[Record]) -> u64 {
+    let sum = |value: fn(&Record) -> u32| records.iter().map(|record| u64::from(value(record))).sum::<u64>();
+    let needed = (records.len() as u64 + sum(|record| record.misses)).max(MIN_RIGHT_ANSWERS);
+    needed.saturating_sub(sum(|record| record.streak)).max(sum(|record| u32::from(record.streak == 0)))
+}
 
 /// How a reader has answered one question so far. The default is a question that was never asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,6 +92,19 @@ mod tests {
         assert!(!missed.is_understood());
         assert_eq!(missed.answered(true, 9 + HOUR), missed);
         assert!(missed.answered(true, 10 + HOUR).is_understood());
+    }
+
+    #[test]
+    fn each_wrong_answer_requires_an_extra_right_one() {
+        let missing = |records: &[(u32, u32)]| {
+            missing_answers(&Vec::from_iter(records.iter().map(|&(streak, misses)| Record {
+                streak,
+                misses,
+                at: 0,
+            })))
+        };
+        assert_eq!([missing(&[(1, 0); 3]), missing(&[(1, 2); 3]), missing(&[(1, 0)])], [0, 6, 1]);
+        assert_eq!([missing(&[(1, 1), (2, 0)]), missing(&[(9, 0), (0, 0)])], [0, 1]);
     }
 
     #[test]

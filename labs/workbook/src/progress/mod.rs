@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use formats::report::{CURRENT_LAB, HISTORY, Report, Star, State, Tally};
 use lessons::questions::{self, Question};
-use lessons::review::Record;
+use lessons::review::{Record, missing_answers};
 use serde::{Deserialize, Serialize};
 
 use crate::repo::{Lab, Repo};
@@ -134,10 +134,11 @@ impl Progress {
         Tally { understood, of: questions.len() }
     }
 
-    /// Whether all questions about an exercise are understood. `None` if it has no questions.
+    /// Whether an exercise is understood. `None` if it has no questions.
     pub(crate) fn understood(&self, id: &str, questions: &[Question]) -> Option<bool> {
-        let mut own = questions.iter().filter(|question| question.exercise == id).peekable();
-        own.peek().is_some().then(|| own.all(|question| self.record(question).is_understood()))
+        let own = questions.iter().filter(|question| question.exercise == id);
+        let records: Vec<_> = own.map(|question| self.record(question)).collect();
+        (!records.is_empty()).then(|| missing_answers(&records) == 0)
     }
 
     /// Reads, changes and writes the file, and returns the result. Takes a lock, because a quiz may run

@@ -15,11 +15,21 @@ void Object.assign(window, {
     plain: text => text.replaceAll("`", ""),
     /** The question on the screen, found by its words. */
     asked: () => questions().find(question => part("legend").textContent.endsWith(plain(question.situation))),
-    understood: () => Number(part(".quiz-count").textContent.match(/\d+/)),
+    rightAnswers: () => Number(part(".quiz-count").textContent.match(/\d+/)),
+    type(text) {
+        part("[type=text]").value = text;
+        part("[type=text]").dispatchEvent(new Event("input"));
+    },
+    /** Replaces the round with these questions, in this order. */
+    ask(...ids) {
+        quiz.round = ids.map(id => questions().find(question => question.id === id));
+        quiz.ask(0);
+    },
     answer(isRight) {
         const question = asked();
         const chosen = question.choices.findIndex(choice => (choice.mistake === null) === isRight);
-        quiz.querySelectorAll("label")[chosen].click();
+        if (question.numeric) type(question.choices[chosen].text);
+        else quiz.querySelectorAll("label")[chosen].click();
         part("button").click();
         return question;
     },

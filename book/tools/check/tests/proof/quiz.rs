@@ -3,7 +3,8 @@
 use std::fs;
 
 use chapters::workspace::Workspace;
-use lessons::review::{INTERVALS, Record};
+use lessons::questions::parse_number;
+use lessons::review::{INTERVALS, Record, missing_answers};
 use serde_json::json;
 
 use crate::reader::{PAGES, Reader, on_disk};
@@ -70,7 +71,7 @@ fn by_keyboard_with_a_screen_reader(reader: &mut Reader) {
     begin(reader, 800);
     reader.value("part('summary').focus()");
     reader.press(&["Enter"]);
-    reader.value("opened");
+    reader.value("opened.then(() => ask('two-of-four-answer', 'votes-of-six'))");
     let group = names(reader, "radiogroup").remove(0);
     assert!(group.starts_with("Question 1 of") && group.ends_with('?'), "{group}");
     assert_eq!(
@@ -85,9 +86,9 @@ fn by_keyboard_with_a_screen_reader(reader: &mut Reader) {
     assert_eq!(names(reader, "button"), ["Next question"]);
     reader.press(&["Enter"]);
     reader.holds("document.activeElement.textContent.startsWith('Question 2 of')");
-    // Without a choice there is no answer.
-    reader.press(&["Tab", "Tab", "Enter"]);
-    reader.holds("part('[role=status]').textContent === ''");
+    // A typo is not an answer. A number that no mistake gives gets only the right answer.
+    reader.holds("type('4x4'); part('button').click(); part('[role=status]').textContent === ''");
+    reader.holds("type('6 votes'); part('button').click(); /quite. The right answer: 4. A/.test(quiz.innerText.replace(/\\s+/g, ' '))");
 }
 
 fn the_review_rules_match_the_terminal_quiz(reader: &mut Reader) {
@@ -101,13 +102,37 @@ fn the_review_rules_match_the_terminal_quiz(reader: &mut Reader) {
     }
     let rules = "([record, now]) => [haQuiz.priority(record, now), [true, false].map(is => haQuiz.answered(record, is, now))]";
     assert_eq!(reader.value(&format!("{}.map({rules})", json!(cases))), json!(expected));
+    let groups: Vec<Vec<Record>> = (0..cases.len() - 36)
+        .step_by(12)
+        .map(|first| cases[first..].iter().step_by(36).take(3).map(|case| case.0).collect())
+        .collect();
+    let missing = Vec::from_iter(groups.iter().map(|group| missing_answers(group)));
+    assert_eq!(reader.value(&format!("{}.map(haQuiz.missingAnswers)", json!(groups))), json!(missing));
+    let typed = [
+        "1,000",
+        " 1 000 ms.",
+        "Offset 160",
+        "Four",
+        "４票",
+        "+4.0",
+        "0.5",
+        ".500",
+        "-1",
+        "1 2",
+        "",
+        "4294967296",
+    ];
+    let numbers = json!([1000, 1000, 160, 4, 4, 4, null, null, null, null, null, null]);
+    assert_eq!(json!(typed.map(parse_number)), numbers);
+    assert_eq!(reader.value(&format!("{}.map(haQuiz.parseNumber)", json!(typed))), numbers);
 }
 
 fn trying_every_choice_earns_nothing(reader: &mut Reader) {
     begin(reader, 800);
     reader.value("unfold()");
-    reader.holds("play(false); play(true); understood() === 0");
-    reader.holds("anHourPasses(); play(true).length === understood() && understood() >= 3");
+    reader.holds("play(false); play(true); rightAnswers() === 0");
+    reader.holds("anHourPasses(); play(true).length === rightAnswers() && rightAnswers() >= 3");
+    reader.holds("part('.quiz-count').textContent.endsWith('Repeat 4 on a later day.')");
 }
 
 fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) {
@@ -125,12 +150,12 @@ fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) 
 }
 
 fn the_overview_counts_promises(reader: &mut Reader) {
-    // The reader leaves in the middle of a round.
     begin(reader, 800);
-    reader.value("unfold().then(() => answer(true))");
+    reader.value("unfold().then(() => play(true))");
     open(reader, "understood.html", 800);
-    reader.value("var [promises, answers] = document.querySelectorAll('ha-understood[data-chapter=\"5\"]')");
-    reader.holds("answers.textContent.startsWith('1 of ')");
+    reader
+        .value("var [promises, exercises] = document.querySelectorAll('ha-understood[data-chapter=\"5\"]')");
+    reader.holds("exercises.textContent.startsWith('1 of ')");
     reader.value(
         "localStorage.clear(); select('[data-chapter=\"5\"][data-promise=a-majority-of-all]'); unfold()",
     );
@@ -140,16 +165,17 @@ fn the_overview_counts_promises(reader: &mut Reader) {
 fn storage_is_damaged_or_refused(reader: &mut Reader) {
     reader.value("questions().forEach(({ id }, index) => localStorage.setItem(`ha-quiz/question/${id}`, ['{', '7', '{\"streak\":1}'][index % 3]))");
     open(reader, CHAPTER, 800);
-    reader.holds(&format!("{EXERCISE}; understood() === 0"));
+    reader.holds(&format!("{EXERCISE}; rightAnswers() === 0"));
     reader.value(
         "Object.defineProperty(window, 'localStorage', { get() { throw new Error('refused'); } }); unfold()",
     );
-    reader.holds("answer(true); understood() === 1 && quiz.textContent.includes('does not store')");
+    reader.holds("answer(true); rightAnswers() === 1 && quiz.textContent.includes('does not store')");
 }
 
 fn on_a_phone(reader: &mut Reader) {
     reader.call("Emulation.setTouchEmulationEnabled", json!({"enabled": true}));
     begin(reader, 360);
+    reader.value("void (opened = opened.then(() => ask('two-of-four-answer')))");
     for part in ["summary", "label", "button"] {
         let finger = reader.value(&format!("var tapped = next(quiz, 'click'); target('{part}')"));
         reader.call("Input.dispatchTouchEvent", json!({"type": "touchStart", "touchPoints": [finger]}));
@@ -167,7 +193,7 @@ fn in_two_tabs(reader: &mut Reader) {
     let open = "var tab = open(location.href); next(tab, 'load')";
     reader.call("Runtime.evaluate", json!({"expression": open, "userGesture": true, "awaitPromise": true}));
     reader.value("var changed = next(tab, 'storage'); answer(true); changed");
-    reader.holds("select('[data-exercise=\"5.2\"]', tab.document); understood() === 1");
+    reader.holds("select('[data-exercise=\"5.2\"]', tab.document); rightAnswers() === 1");
     reader.value("changed = next(window, 'storage'); unfold().then(() => answer(true)).then(() => changed)");
-    reader.holds(&format!("{EXERCISE}; understood() === 2"));
+    reader.holds(&format!("{EXERCISE}; rightAnswers() === 2"));
 }

@@ -1,47 +1,157 @@
-//! Checks that guessing does not pay. Authors tend to make the right choice the longest, and to ask questions
-//! whose answer is "no". Over the whole book, no such strategy may do much better or worse than chance.
+//! Checks that guessing does not pay. Authors tend to make the right choice the longest or the most cautious.
+//! Over the whole book, no such strategy may beat chance, or get many exercises understood by retrying.
 
-use lessons::questions::Question;
+use std::collections::{BTreeMap, BTreeSet};
+
+use core_types::Rng;
+use lessons::questions::{Question, parse_number};
+use lessons::review::{Priority, Record, missing_answers};
 
 use crate::author::check::Problems;
 
-/// How far a strategy may be from chance, in standard deviations.
+/// How far a strategy may be above chance, in standard deviations.
 const TOLERANCE: f64 = 2.0;
 
-/// A guessing strategy: whether it picks this choice, given all choices of the question.
-type Rule = fn(&str, &[&str]) -> bool;
+/// A guesser must get less than this percentage of the exercises understood.
+const MAX_UNDERSTOOD: f64 = 10.0;
 
-const RULES: [(&str, Rule); 6] = [
-    ("the first choice", |text, all| all.first() == Some(&text)),
-    ("the last choice", |text, all| all.last() == Some(&text)),
-    ("the longest choice", |text, all| all.iter().all(|other| other.len() <= text.len())),
-    ("the shortest choice", |text, all| all.iter().all(|other| other.len() >= text.len())),
-    ("\"yes\"", |text, _| begins_with(text, &["Yes"])),
-    ("\"no\"", |text, _| begins_with(text, &["No", "Not", "None", "Nothing", "Nobody", "Never", "Neither"])),
+/// Each list makes two strategies: prefer a choice with one of its words, or avoid it.
+const CUES: [&str; 8] = [
+    "yes",
+    "no not none nothing nobody never neither",
+    "although but though however",
+    "because so since as",
+    "all always both every only",
+    "may might about most some",
+    "wait waits keeps leaves after later until",
+    "error refuses rejects ignores aborts",
 ];
 
-fn begins_with(text: &str, words: &[&str]) -> bool {
-    text.split(|ch: char| !ch.is_alphabetic()).next().is_some_and(|word| words.contains(&word))
+/// The score that a guesser gives to the choice with this index.
+type Score = Box<dyn Fn(&Question, usize) -> i64>;
+
+/// Reports each strategy that pays, and returns a summary of the best results.
+pub(super) fn check(questions: &[Question], problems: &mut Problems) -> String {
+    let (typed, chosen): (Vec<_>, Vec<_>) = questions.iter().partition(|question| question.is_numeric());
+    let (number, hits) = best_number(&typed);
+    // Typing a number must be at least as hard as picking one of four choices.
+    if 4 * hits.len() > typed.len() {
+        problems.push(format!("{number} is right in {} of {} numeric questions", hits.len(), typed.len()));
+    }
+    let chance: f64 = chosen.iter().map(|question| 1.0 / question.choices.len() as f64).sum();
+    let (mut most_right, mut most_understood) = (0.0, 0.0);
+    for (name, score) in scores(&chosen) {
+        for (verb, sign) in [("preferring", 1), ("avoiding", -1)] {
+            let mut odds: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
+            let (mut right, mut variance) = (0.0, 0.0);
+            for question in &chosen {
+                // The guesser picks at random among the choices with the best score.
+                let scores =
+                    Vec::from_iter((0..question.choices.len()).map(|index| sign * score(question, index)));
+                let best = scores.iter().max();
+                let ties = scores.iter().filter(|score| Some(*score) == best).count() as f64;
+                let probability = f64::from(scores.get(question.answer()) == best) / ties;
+                right += probability;
+                variance += (1.0 / ties - 1.0 / scores.len() as f64) / scores.len() as f64;
+                odds.entry(&question.exercise).or_default().push(probability);
+            }
+            for question in &typed {
+                odds.entry(&question.exercise).or_default().push(f64::from(hits.contains(&&question.id)));
+            }
+            let mut rng = Rng::new(1);
+            let understood =
+                odds.values().map(|odds| percent_understood(odds, &mut rng)).sum::<f64>() / odds.len() as f64;
+            if right - chance > TOLERANCE * f64::sqrt(variance) + 1e-9 || understood >= MAX_UNDERSTOOD {
+                problems.push(format!(
+                    "{verb} {name} is right in {right:.0} questions (by chance in {chance:.0}), and gets \
+                     {understood:.1}% of the exercises understood: reword or add some choices"
+                ));
+            }
+            (most_right, most_understood) = (right.max(most_right), understood.max(most_understood));
+        }
+    }
+    format!(
+        "Guessing gets at most {most_right:.0} of {} choices (chance: {chance:.0}), {} of {} numbers, and \
+         {most_understood:.1}% of the exercises.",
+        chosen.len(),
+        hits.len(),
+        typed.len()
+    )
 }
 
-/// Reports the strategies that differ too much from chance.
-pub(super) fn clues(questions: &[Question]) -> Problems {
-    let clue = |(name, takes): &(&str, Rule)| {
-        let (mut right, mut expected, mut variance) = (0.0, 0.0, 0.0);
-        for question in questions {
-            let texts: Vec<&str> = question.choices.iter().map(|choice| choice.text.as_str()).collect();
-            let chance = texts.iter().filter(|text| takes(text, &texts)).count() as f64 / texts.len() as f64;
-            right += f64::from(takes(texts[question.answer()], &texts));
-            expected += chance;
-            variance += chance * (1.0 - chance);
+fn words(text: &str) -> BTreeSet<String> {
+    text.split(|ch: char| !ch.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+fn scores(questions: &[&Question]) -> Vec<(String, Score)> {
+    let shared = |a: &str, b: &str| words(a).intersection(&words(b)).count() as i64;
+    // A word's weight in a question: 1 if its choice is right, minus the chance of that, in twelfths.
+    let mut learnt: BTreeMap<String, Vec<(String, i64)>> = BTreeMap::new();
+    for Question { id, choices, .. } in questions {
+        for choice in choices {
+            let weight = 12 * i64::from(choice.is_right()) - 12 / choices.len() as i64;
+            for word in words(&choice.text) {
+                learnt.entry(word).or_default().push((id.clone(), weight));
+            }
         }
-        (f64::abs(right - expected) > TOLERANCE * f64::sqrt(variance)).then(|| {
-            format!(
-                "{name} is right in {right} questions, and by chance in {expected:.0}: reword some choices"
-            )
+    }
+    let learnt = move |question: &Question, index: usize| {
+        let weights = words(&question.choices[index].text).into_iter().flat_map(|word| &learnt[&word]);
+        weights.filter(|(id, _)| *id != question.id).map(|(_, weight)| weight).sum()
+    };
+    let echo =
+        move |question: &Question, index: usize| shared(&question.choices[index].text, &question.situation);
+    let mut scores: Vec<(String, Score)> = vec![
+        ("no choice in particular".into(), Box::new(|_, _| 0)),
+        ("late choices".into(), Box::new(|_, index| index as i64)),
+        ("long choices".into(), Box::new(|question, index| question.choices[index].text.len() as i64)),
+        ("the question's words".into(), Box::new(echo)),
+        ("words learnt from the other questions".into(), Box::new(learnt)),
+    ];
+    for cue in CUES {
+        let score =
+            move |question: &Question, index: usize| shared(&question.choices[index].text, cue).min(1);
+        scores.push((format!("\"{cue}\""), Box::new(score)));
+    }
+    scores
+}
+
+/// The best strategy for numeric questions, and the IDs of the questions that it gets right.
+fn best_number<'a>(questions: &[&'a Question]) -> (String, Vec<&'a String>) {
+    let mut hits: BTreeMap<String, Vec<&String>> = BTreeMap::new();
+    for question in questions {
+        let answer = &question.choices[question.answer()].text;
+        let numbers = || {
+            question.situation.split([' ', '`']).filter_map(|word| parse_number(word.trim_end_matches(',')))
+        };
+        hits.entry(format!("the number {answer}")).or_default().push(&question.id);
+        for (name, guess) in [("smallest", numbers().min()), ("greatest", numbers().max())] {
+            if guess == answer.parse().ok() {
+                hits.entry(format!("the question's {name} number")).or_default().push(&question.id);
+            }
+        }
+    }
+    hits.into_iter().max_by_key(|(_, ids)| ids.len()).unwrap_or_default()
+}
+
+/// The percentage of 25 simulated guessers who get an exercise understood. `odds` has their probability of a
+/// right answer for each question. They answer whatever is due: hourly at first, then daily for a month.
+fn percent_understood(odds: &[f64], rng: &mut Rng) -> f64 {
+    let succeeds = |_: &u32| {
+        let mut records = vec![Record::default(); odds.len()];
+        (0..8).chain((24..=720).step_by(24)).map(|hour| hour * 3600).any(|now| {
+            for (record, probability) in records.iter_mut().zip(odds) {
+                if record.priority(now) != Priority::Recent {
+                    *record = record.answered((rng.below(12) as f64) < (probability * 12.0).round(), now);
+                }
+            }
+            missing_answers(&records) == 0
         })
     };
-    RULES.iter().filter_map(clue).collect()
+    if odds.contains(&0.0) { 0.0 } else { 4.0 * (0..25).filter(succeeds).count() as f64 }
 }
 
 #[cfg(test)]
@@ -49,24 +159,28 @@ mod tests {
     use super::*;
     use crate::author::questions::tests::question;
 
-    /// Ten questions with these choices, in both orders.
-    fn ten(wrong: &str, right: &str) -> Vec<Question> {
+    /// The problems of an exercise with ten questions that have these choices, in both orders.
+    fn problems(wrong: &str, right: &str) -> String {
         let mut question = question();
         (question.choices[0].text, question.choices[1].text) = (wrong.into(), right.into());
-        let mut questions = vec![question; 10];
+        let mut questions =
+            Vec::from_iter((0..10).map(|id| Question { id: id.to_string(), ..question.clone() }));
         questions.iter_mut().step_by(2).for_each(|question| question.choices.reverse());
-        questions
+        let mut problems = Problems::new();
+        check(&questions, &mut problems);
+        problems.join("\n")
     }
 
     #[test]
-    fn a_bias_in_position_length_or_wording_is_reported() {
-        for (questions, clue) in [
-            (vec![question(); 10], "the last choice is right in 10 questions, and by chance in 5"),
-            (ten("Two.", "Three, a majority."), "the longest choice is right in 10"),
-            (ten("Yes", "No."), "\"no\" is right in 10"),
-        ] {
-            assert!(clues(&questions).iter().any(|found| found.starts_with(clue)), "{clue}");
-        }
-        assert!(clues(&[ten("Yes.", "No."), ten("No.", "Yes.")].concat()).is_empty());
+    fn a_bias_in_length_wording_or_numbers_is_reported() {
+        assert!(
+            problems("Two.", "Three.").contains(
+                "preferring long choices is right in 10 questions (by chance in 5), and gets 100.0%"
+            )
+        );
+        assert!(problems("Yes, but", "Yes, and").contains("avoiding \"although but"));
+        assert!(problems("Red", "Tan").starts_with("preferring words learnt"));
+        assert!(problems("2", "3").starts_with("the number 3 is right in 10 of 10"));
+        assert_eq!(problems("Same.", "Same!"), "");
     }
 }

@@ -15,8 +15,8 @@ use crate::author::check::Problems;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};
 
-/// The minimum number of questions for a core exercise.
-const PER_CORE_EXERCISE: usize = 3;
+/// The minimum number of questions for a core exercise, and for an extra that has any.
+const PER_EXERCISE: usize = 3;
 
 /// Checks the questions of all chapters.
 pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
@@ -46,7 +46,7 @@ pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
             all.push(question);
         }
     }
-    problems.extend(guessing::clues(&all));
+    println!("  {}", guessing::check(&all, problems));
     Ok(())
 }
 
@@ -57,13 +57,13 @@ struct Chapter {
 }
 
 impl Chapter {
-    /// Core exercises and promises that have too few questions.
+    /// Exercises and promises that have too few questions.
     fn gaps(&self, questions: &[Question]) -> Problems {
         let mut gaps = Problems::new();
-        for Exercise { id, .. } in self.exercises.iter().filter(|exercise| exercise.core) {
+        for Exercise { id, core, .. } in &self.exercises {
             let count = questions.iter().filter(|question| question.exercise == *id).count();
-            if count < PER_CORE_EXERCISE {
-                gaps.push(format!("core exercise {id} needs {PER_CORE_EXERCISE} questions, and has {count}"));
+            if count < PER_EXERCISE && (*core || count > 0) {
+                gaps.push(format!("exercise {id} needs {PER_EXERCISE} questions, and has {count}"));
             }
         }
         for promise in &self.promises {
@@ -144,7 +144,7 @@ mod tests {
         assert!(chapter().gaps(&vec![question(); 3]).is_empty());
         assert_eq!(
             chapter().gaps(&vec![Question { promises: Vec::new(), ..question() }; 2]),
-            ["core exercise 5.2 needs 3 questions, and has 2", "promise majority needs a question"]
+            ["exercise 5.2 needs 3 questions, and has 2", "promise majority needs a question"]
         );
     }
 

@@ -67,7 +67,15 @@ impl Transcript {
             (_, rest) = found.with_context(|| format!("the run does not reach the case: {piece}"))?;
         }
         let rest = rest.trim_start();
-        let follows = |choice: &Choice| rest.starts_with(&format!("{}\n", choice.result));
+        // A line `…` in a result skips any number of lines.
+        let follows = |choice: &Choice| {
+            let mut parts = choice.result.split("\n…");
+            let rest =
+                parts.next().and_then(|first| rest.strip_prefix(first)).filter(|rest| rest.starts_with('\n'));
+            parts
+                .fold(rest, |rest, part| Some(&rest?[rest?.find(&format!("{part}\n"))? + part.len()..]))
+                .is_some()
+        };
         if !follows(choice) {
             let now: Vec<&str> = rest.lines().take(choice.result.lines().count().max(1)).collect();
             bail!(
@@ -122,6 +130,14 @@ mod tests {
         let mut question = question();
         question.choices[0].result = "3".into();
         assert!(problems(question, &["quorum 1", "of 4 ⇒ 3"], None).contains("the same result"));
+    }
+
+    #[test]
+    fn a_result_may_skip_lines() {
+        let mut question = question();
+        question.choices[0].result = "2\n…\nof 6 ⇒ 3".into();
+        let run = |last| problems(question.clone(), &["quorum 1", "of 4 ⇒ 2", "of 5 ⇒ 3", last], None);
+        assert_eq!(["of 6 ⇒ 3", "of 6 ⇒ 33"].map(|last| run(last).is_empty()), [true, false]);
     }
 
     #[test]
