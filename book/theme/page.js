@@ -30,7 +30,8 @@
     });
 
     for (const listing of /** @type {NodeListOf<HTMLElement>} */ (main.querySelectorAll("pre > code"))) {
-        const lines = (listing.textContent ?? "").split("\n");
+        // A Chinese character takes two columns.
+        const lines = (listing.textContent ?? "").replace(/[\u2e80-\u9fff\uff01-\uff60]/g, "..").split("\n");
         listing.style.setProperty("--columns", String(Math.max(...lines.map(line => line.length))));
     }
 

@@ -14,7 +14,7 @@ const MOST = 40;
 export class SpaceTime {
     /** `show` is called when the reader opens the figure: it is drawn only then. */
     constructor(show) {
-        this.figure = make("div", { class: "play-spacetime", tabindex: 0, "aria-label": t("Messages, the latest at the bottom") });
+        this.figure = make("div", { class: "play-spacetime", role: "group", tabindex: 0, "aria-label": t("Messages, the latest at the bottom") });
         this.root = make("details", { ontoggle: show }, make("summary", {}, t("Who said what")), this.figure);
     }
 
