@@ -25,8 +25,8 @@
 //!   process waits for that replica. Our node always disconnects it.
 //! - Redis times its `PING`s from the start of the server. Our node sends each one a period after the last.
 
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
+// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts
+// from generated code: `cargo workbook reset N.M` puts a body back.
 //
 // The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.

@@ -28,8 +28,8 @@
 //! - `master-reboot-down-after-period` limits how long a restarted master may answer `LOADING`. The node
 //!   applies it outside this layer, so [`Contact::answered`] ignores it.
 
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
+// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts
+// from generated code: `cargo workbook reset N.M` puts a body back.
 //
 // The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.

@@ -25,8 +25,8 @@
 //! - A vote counts as long as its epoch is the current one ([`leader()`]). Redis forgets a sentinel's vote,
 //!   together with its opinion, when that sentinel has not answered for more than five seconds.
 
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
+// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts
+// from generated code: `cargo workbook reset N.M` puts a body back.
 //
 // The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.

@@ -40,8 +40,8 @@
 //!   client whose incomplete command or unread replies exceed 1 GiB (the pool settings
 //!   `client_query_buffer_limit` and `client_output_buffer_limit`, in bytes).
 
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
+// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts
+// from generated code: `cargo workbook reset N.M` puts a body back.
 //
 // The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.

@@ -23,8 +23,8 @@
 //! - In Redis 7.0 a master without slots may report a failure, although only masters with slots are counted
 //!   for the majority. Here, as in Valkey since version 8.0, only masters with slots report.
 
-// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
-// generated code: `cargo workbook reset N.M` puts a body back.
+// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts
+// from generated code: `cargo workbook reset N.M` puts a body back.
 //
 // The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.

@@ -150,8 +150,8 @@ pub(crate) fn without_tests(text: &str) -> String {
 /// Its last line must stay as it is: earlier releases had two `allow` lines after it, and git reports a
 /// conflict if a line changes next to lines that a learner has deleted.
 const INTRODUCTION: &str = concat!(
-    "// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from\n",
-    "// generated code: `cargo workbook reset N.M` puts a body back.\n",
+    "// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts\n",
+    "// from generated code: `cargo workbook reset N.M` puts a body back.\n",
     "//\n",
     "// The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.\n",
     "// While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.\n",

@@ -142,6 +142,7 @@ fn commands() -> BTreeMap<String, PathBuf> {
     let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/PAGES.md"]
         .into_iter()
         .chain(["ARCHITECTURE.md", "labs/README.md", "solutions/README.md", "tests/README.md"])
+        .chain(["solutions/sim/README.md"])
         .map(|page| root.join(page))
         .collect();
     let matching = |pattern: &str| {
