@@ -41,11 +41,11 @@ fn one_more(keys: &Keys) -> Plot {
         "What moves when a server joins",
         Shape::Lines,
         Axis::new("servers before", Unit::Number),
-        Axis::new("keys that live elsewhere afterwards", Unit::Percent),
+        Axis::new("keys that change servers", Unit::Percent),
     )
     .series("modulo", moved(Scheme::Modulo))
     .formula("n / (n + 1)", counts.map(|count| (count as f64, 100.0 * count as f64 / (count + 1) as f64)))
-    .series("ring, 160 points a server", moved(Scheme::Ring(160)))
+    .series("ring, 160 points per server", moved(Scheme::Ring(160)))
     .series("slots", moved(Scheme::Slots))
     .formula("1 / (n + 1)", counts.map(|count| (count as f64, 100.0 / (count + 1) as f64)))
 }
@@ -87,8 +87,8 @@ fn even(keys: &Keys) -> Plot {
     Plot::new(
         "How even a ring is",
         Shape::Lines,
-        Axis::log("points a server", Unit::Number),
-        Axis::new("keys of a server, of the average", Unit::Percent),
+        Axis::log("points per server", Unit::Number),
+        Axis::new("keys per server, relative to the average", Unit::Percent),
     )
     .series("fullest of ten servers", rows.iter().map(|(points, row)| (*points, 100.0 * row.fullest())))
     .series("emptiest of ten servers", rows.iter().map(|(points, row)| (*points, 100.0 * row.emptiest())))
@@ -100,7 +100,7 @@ fn small_ring() -> Table {
     let ring = Ring::with_points(&compare::servers(3), 4);
     let mut table = Table::new(
         "A ring of three servers, four points each",
-        &[("point", Unit::Number), ("server", Unit::Number), ("owns of the circle", Unit::Percent)],
+        &[("point", Unit::Number), ("server", Unit::Number), ("share of the ring", Unit::Percent)],
     );
     let mut before = ring.points().last().map_or(0, |point| point.at);
     for point in ring.points() {
@@ -121,9 +121,9 @@ fn pipeline() -> Table {
         &[
             ("nodes", Unit::Number),
             ("trips, one by one", Unit::Number),
-            ("a batch each change", Unit::Number),
-            ("a batch each node", Unit::Number),
-            ("writes for it", Unit::Number),
+            ("a batch per node change", Unit::Number),
+            ("a batch per node", Unit::Number),
+            ("socket writes", Unit::Number),
         ],
     );
     for count in [1, 3, 6, 12] {
@@ -146,9 +146,9 @@ fn heartbeat() -> Table {
             ("nodes", Unit::Number),
             ("told of", Unit::Number),
             ("bytes", Unit::Number),
-            ("of it slots", Unit::Percent),
+            ("slot bitmap", Unit::Percent),
             ("with 65,536", Unit::Number),
-            ("of it slots", Unit::Percent),
+            ("slot bitmap", Unit::Percent),
         ],
     );
     for nodes in [3, 6, 30, 200, 1000] {

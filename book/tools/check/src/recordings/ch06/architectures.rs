@@ -61,13 +61,13 @@ pub(super) fn table() -> Table {
     let all = [on_a_ring(), by_proxy(), in_a_cluster()];
     let mut head = vec![("", Unit::Number)];
     head.extend(columns.map(|name| (name, Unit::Number)));
-    let mut table = Table::new("Three architectures, the same work", &head);
+    let mut table = Table::new("Three architectures, the same workload", &head);
     let rows: [(&str, Cost); 10] = [
         ("requests on the wire for 10,000 `GET`", |costs| costs.gets),
         ("connections at each server", |costs| costs.connections),
         ("requests for 1,000 `MGET` of ten keys", |costs| costs.mgets),
-        ("… that the client must take apart", |costs| costs.refused),
-        ("one joins: keys that live elsewhere", |costs| costs.moved),
+        ("… that the client must split", |costs| costs.refused),
+        ("one joins: keys that move", |costs| costs.moved),
         ("… and are not found there", |costs| costs.lost),
         ("… who needs a new configuration", |costs| costs.reconfigured),
         ("… requests for 10,000 `GET` after that", |costs| costs.after_join),

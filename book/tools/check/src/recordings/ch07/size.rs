@@ -43,7 +43,7 @@ fn deaths(run: Run) -> Vec<Detection> {
 fn bandwidth() -> Table {
     let sizes = [TIMEOUT, Millis::from_secs(20)].map(|timeout| of(200, timeout));
     let mut table = Table::new(
-        "What leaves one of 20 machines with 200 nodes",
+        "Traffic of one of 20 machines, with 200 nodes",
         &[("node timeout", Unit::Number), ("15 s", Unit::BitsPerSecond), ("20 s", Unit::BitsPerSecond)],
     )
     .row(["published".into(), 25e6.into(), "< 15 Mb/s".into()]);
@@ -105,10 +105,10 @@ fn spread() -> Plot {
         (*nodes, worst.unwrap_or(0) as f64)
     });
     Plot::new(
-        "From death to FAIL",
+        "From crash to FAIL",
         Shape::Lines,
         Axis::log("nodes", Unit::Number),
-        Axis::new("time since the death", Unit::Millis),
+        Axis::new("time since the crash", Unit::Millis),
     )
     .series("the first node suspects it (median)", median(|death| death.suspected))
     .series("all nodes know that it has failed (median)", median(|death| death.known))
