@@ -28,7 +28,7 @@ fn partitioned(scripts: &Scripts) -> Result<Trace> {
     trace.begin_at(cut.context("the cable breaks")?.at);
     let (acknowledged, lost) = (loss.acknowledged, loss.lost);
     let outcome =
-        format!("A got OK {acknowledged} times after the cut, and {lost} of these orders are lost");
+        format!("A was told OK {acknowledged} times after the cut, and {lost} of these orders are lost");
     trace.note(trace.now(), None, outcome);
     scripts.get("partitioned-master")?.view.apply(&mut trace)?;
     Ok(trace)
