@@ -9,16 +9,19 @@ impl Slot {
     pub const COUNT: u16 = 16384;
 
     /// The slot of this number, if it is below [`COUNT`](Slot::COUNT).
+    #[inline]
     pub const fn new(number: u16) -> Option<Slot> {
         if number < Slot::COUNT { Some(Slot(number)) } else { None }
     }
 
     /// Its number, from 0 to 16383.
+    #[inline]
     pub const fn number(self) -> u16 {
         self.0
     }
 
     /// Its number as an index into a table of all slots.
+    #[inline]
     pub const fn index(self) -> usize {
         self.0 as usize
     }
@@ -113,11 +116,13 @@ impl SlotSet {
     }
 
     /// True if the set contains `slot`.
+    #[inline]
     pub fn contains(&self, slot: Slot) -> bool {
         self.words[slot.index() / 64] & (1 << (slot.index() % 64)) != 0
     }
 
     /// Adds a slot. Returns `false` if it was already present.
+    #[inline]
     pub fn insert(&mut self, slot: Slot) -> bool {
         let new = !self.contains(slot);
         self.words[slot.index() / 64] |= 1 << (slot.index() % 64);
@@ -126,6 +131,7 @@ impl SlotSet {
     }
 
     /// Removes a slot. Returns `false` if it was not present.
+    #[inline]
     pub fn remove(&mut self, slot: Slot) -> bool {
         let present = self.contains(slot);
         self.words[slot.index() / 64] &= !(1 << (slot.index() % 64));

@@ -1,3 +1,4 @@
+use std::cmp::Ordering;
 use std::error::Error;
 use std::fmt;
 use std::str::FromStr;
@@ -7,7 +8,7 @@ use crate::Rng;
 macro_rules! forty_digits {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         pub struct $name([u8; $name::LEN]);
 
         impl $name {
@@ -36,6 +37,21 @@ macro_rules! forty_digits {
             /// The first eight digits: enough to tell IDs apart in a log or a transcript.
             pub fn short(&self) -> &str {
                 &self.as_str()[..8]
+            }
+        }
+
+        /// The order of the text. It compares eight bytes at a time, which is faster than calling `memcmp`.
+        impl Ord for $name {
+            fn cmp(&self, other: &$name) -> Ordering {
+                let word = |id: &$name, index: usize| u64::from_be_bytes(id.0.as_chunks().0[index]);
+                let mut orders = (0..$name::LEN / 8).map(|index| word(self, index).cmp(&word(other, index)));
+                orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
+            }
+        }
+
+        impl PartialOrd for $name {
+            fn partial_cmp(&self, other: &$name) -> Option<Ordering> {
+                Some(self.cmp(other))
             }
         }
 
@@ -184,6 +200,16 @@ impl fmt::Debug for Endpoint {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ids_are_ordered_like_their_text() {
+        let mut rng = Rng::new(1);
+        for shared in 0..=NodeId::LEN {
+            let (one, mut other) = (NodeId::random(&mut rng), NodeId::random(&mut rng));
+            other.0[..shared].copy_from_slice(&one.0[..shared]);
+            assert_eq!(one.cmp(&other), one.as_str().cmp(other.as_str()));
+        }
+    }
 
     #[test]
     fn next_epoch_saturates_at_the_maximum() {

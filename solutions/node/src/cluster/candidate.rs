@@ -284,8 +284,7 @@ impl Context<'_> {
                 }
                 Step::BecomeMaster => self.become_master("failover"),
                 Step::Claim(slots) => {
-                    let me = cluster.me();
-                    slots.iter().for_each(|slot| cluster.assign(slot, me));
+                    cluster.assign_all(&slots.iter().collect::<Vec<_>>(), cluster.me());
                     self.continue_migrations();
                 }
                 // Later packets wait until the change is durable.

@@ -33,10 +33,9 @@ pub(crate) struct Member {
     pub(super) shard: ShardId,
     /// It was named in `CLUSTER MEET`, and has not connected to us yet.
     pub(super) is_invited: bool,
-    /// Change this only through `Cluster::assign`.
-    pub(super) slots: SlotSet,
+    slots: SlotSet,
     /// The slots in wire format, cached by [`bitmap`](Member::bitmap).
-    cached_bitmap: Option<(SlotSet, Box<Bitmap>)>,
+    cached_bitmap: Option<Box<Bitmap>>,
     /// When the pending ping was sent; zero if there is none.
     pub(crate) ping_sent: Millis,
     /// When the last pong arrived; zero if none has.
@@ -109,13 +108,15 @@ impl Member {
         &self.slots
     }
 
+    /// Only for `Cluster`, which keeps its table of owners in step.
+    pub(super) fn slots_mut(&mut self) -> &mut SlotSet {
+        self.cached_bitmap = None;
+        &mut self.slots
+    }
+
     /// The slots in wire format. It is cached, because every heartbeat is compared with it.
     pub(crate) fn bitmap(&mut self) -> &Bitmap {
-        if self.cached_bitmap.as_ref().is_none_or(|(slots, _)| *slots != self.slots) {
-            self.cached_bitmap = None;
-        }
-        let slots = &self.slots;
-        &self.cached_bitmap.get_or_insert_with(|| (slots.clone(), Box::new(to_wire(slots)))).1
+        self.cached_bitmap.get_or_insert_with(|| Box::new(to_wire(&self.slots)))
     }
 
     pub(crate) fn is_master(&self) -> bool {

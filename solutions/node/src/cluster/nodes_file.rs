@@ -181,12 +181,9 @@ impl Cluster {
             marks.insert(slot, other);
         }
         for (first, last) in line.slots {
-            for slot in (first..=last).filter_map(Slot::new) {
-                // If two members list a slot, the first one keeps it.
-                if self.owner(slot).is_none() {
-                    self.assign(slot, line.id);
-                }
-            }
+            // If two members list a slot, the first one keeps it.
+            let free = (first..=last).filter_map(Slot::new).filter(|slot| self.owner(*slot).is_none());
+            self.assign_all(&free.collect::<Vec<_>>(), line.id);
         }
         Ok(())
     }

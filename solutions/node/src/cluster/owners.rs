@@ -25,21 +25,25 @@ impl Owners {
         Some(self.ids[usize::from(index)].0)
     }
 
-    pub(crate) fn set(&mut self, slot: Slot, owner: Option<NodeId>) {
-        if let Some(index) = self.indices[slot.index()].checked_sub(1) {
-            self.ids[usize::from(index)].1 -= 1;
-            self.assigned -= 1;
-        }
-        self.indices[slot.index()] = match owner {
-            None => 0,
-            Some(id) => {
-                let index = self.index_of(id);
-                self.ids[index].1 += 1;
-                self.assigned += 1;
-                // This fits, because there are no more owners than slots.
-                index as u16 + 1
+    /// Whether two slots have the same owner, or both have none.
+    pub(crate) fn is_same(&self, one: Slot, other: Slot) -> bool {
+        self.indices[one.index()] == self.indices[other.index()]
+    }
+
+    pub(crate) fn set(&mut self, slots: &[Slot], owner: Option<NodeId>) {
+        let new = owner.map(|id| self.index_of(id));
+        for slot in slots {
+            if let Some(old) = self.indices[slot.index()].checked_sub(1) {
+                self.ids[usize::from(old)].1 -= 1;
+                self.assigned -= 1;
             }
-        };
+            if let Some(new) = new {
+                self.ids[new].1 += 1;
+                self.assigned += 1;
+            }
+            // This fits, because there is at most one more entry than there are slots.
+            self.indices[slot.index()] = new.map_or(0, |new| new as u16 + 1);
+        }
     }
 
     fn index_of(&mut self, id: NodeId) -> usize {
@@ -103,7 +107,7 @@ mod tests {
                 plain.iter_mut().filter(|owner| **owner == Some(name)).for_each(|owner| *owner = None);
             } else {
                 let owner = (!rng.next_u64().is_multiple_of(5)).then_some(name);
-                owners.set(slot, owner);
+                owners.set(&[slot], owner);
                 plain[slot.index()] = owner;
             }
         }

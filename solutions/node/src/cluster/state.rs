@@ -230,17 +230,27 @@ impl Cluster {
 
     #[inline]
     pub(crate) fn is_mine(&self, slot: Slot) -> bool {
-        self.myself().slots.contains(slot)
+        self.myself().slots().contains(slot)
     }
 
     /// Moves a slot to a member. (`clusterDelSlot` and `clusterAddSlot` in Redis's `cluster.c`)
     pub(crate) fn assign(&mut self, slot: Slot, id: NodeId) {
-        self.unassign(slot);
-        self.orphaned.remove(slot);
+        self.assign_all(&[slot], id);
+    }
+
+    /// Moves several slots to a member. Each owner is looked up once per run of slots, not once per slot.
+    pub(crate) fn assign_all(&mut self, slots: &[Slot], id: NodeId) {
+        for run in slots.chunk_by(|one, next| self.owners.is_same(*one, *next)) {
+            if let Some(old) = self.owners.get(run[0]).and_then(|old| self.members.get_mut(&old)) {
+                let owned = old.slots_mut();
+                run.iter().for_each(|slot| _ = owned.remove(*slot));
+            }
+        }
+        slots.iter().for_each(|slot| _ = self.orphaned.remove(*slot));
         let member = self.members.get_mut(&id).expect("an owner is a member");
-        member.slots.insert(slot);
-        let is_first = member.slots.len() == 1;
-        self.owners.set(slot, Some(id));
+        let is_first = member.slots().is_empty() && !slots.is_empty();
+        member.slots_mut().extend(slots.iter().copied());
+        self.owners.set(slots, Some(id));
         // A new master is a target for replica migration if other masters have replicas.
         if is_first && self.members.values().any(|other| !other.is_master() && other.master.is_some()) {
             self.members.get_mut(&id).expect("an owner is a member").flags.set(Flag::MigrateTo);
@@ -256,7 +266,7 @@ impl Cluster {
         if *member.bitmap() == *listed && self.orphaned.is_empty() {
             return;
         }
-        for slot in member.slots.iter() {
+        for slot in member.slots().iter() {
             match listed[slot.index() / 8] >> (slot.index() % 8) & 1 {
                 0 => self.orphaned.insert(slot),
                 _ => self.orphaned.remove(slot),
@@ -273,15 +283,15 @@ impl Cluster {
     pub(crate) fn unassign(&mut self, slot: Slot) -> Option<NodeId> {
         let id = self.owners.get(slot)?;
         if let Some(member) = self.members.get_mut(&id) {
-            member.slots.remove(slot);
+            member.slots_mut().remove(slot);
         }
-        self.owners.set(slot, None);
+        self.owners.set(&[slot], None);
         Some(id)
     }
 
     pub(crate) fn unassign_all(&mut self, id: &NodeId) {
         if let Some(member) = self.members.get_mut(id) {
-            member.slots = SlotSet::new();
+            *member.slots_mut() = SlotSet::new();
         }
         self.owners.drop_owner(*id);
     }
@@ -361,11 +371,11 @@ impl Cluster {
             if !changed {
                 continue;
             }
-            if let Some(slot) = self.owners.missing(*id, &member.slots) {
+            if let Some(slot) = self.owners.missing(*id, member.slots()) {
                 return broken(format!("{id} and the table disagree about {slot:?}"));
             }
         }
-        let counted: usize = self.members.values().map(|member| member.slots.len()).sum();
+        let counted: usize = self.members.values().map(|member| member.slots().len()).sum();
         if counted != self.owners.assigned() {
             return broken(format!("{} slots have owners, members have {counted}", self.owners.assigned()));
         }

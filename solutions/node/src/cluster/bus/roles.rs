@@ -134,13 +134,9 @@ impl Context<'_> {
             cluster.must_sync();
         }
         // The slots that our shard loses.
-        let mut lost = SlotSet::new();
-        for slot in won {
-            if cluster.owner(slot) == Some(head) {
-                lost.insert(slot);
-            }
-            cluster.assign(slot, claimant);
-        }
+        let ours = cluster.head_of(cluster.myself()).slots();
+        let lost: SlotSet = won.iter().copied().filter(|slot| ours.contains(*slot)).collect();
+        cluster.assign_all(&won, claimant);
         let left = cluster.member(&head).map_or(0, |head| head.slots().len());
         let sub_replica_of = cluster.masters_master();
         let loss = Loss { lost: lost.len(), left, claimed: total };
