@@ -36,6 +36,17 @@ pub fn may_stand(copies: Copies) -> bool {
     // </exercise>
 }
 
+/// From when the age of a replica's data counts, if it has never been linked to its master. `None`: the data
+/// count as too old.
+///
+/// A master that was just replaced has current data, and must be able to stand if its successor fails before
+/// the two have connected. `master_until` is the last time at which it was known to be the shard's master.
+pub fn current_until(master_until: Option<Millis>, has_shard_data: bool) -> Option<Millis> {
+    // <exercise 11.1 current_until>
+    master_until.filter(|_| has_shard_data)
+    // </exercise>
+}
+
 /// The offset that a replica compares with its paused master's in a manual failover, if any. Two offsets can
 /// be equal by chance: both are 0 before a master's first replica has synchronised.
 pub fn switchover_offset(applied: Offset, link_is_up: bool) -> Option<Offset> {

@@ -22,6 +22,8 @@
 //! - A replica that has not synchronised with its present shard announces offset 0 and does not stand for
 //!   election, unless an operator forces it. In Redis it can win with the offset of its old shard, and the
 //!   shard loses all its data.
+//! - A demoted master can stand before it has connected to its successor. In Redis its data count as too old,
+//!   so the shard stays without a master if the successor fails first.
 //! - Replicas with equal offsets are ranked by ID. In Redis they have the same rank, and may split the votes.
 //! - A replica that was refused by voters which it can reach holds another election after about a second, and
 //!   then at growing intervals. Redis waits for four node timeouts.
@@ -217,7 +219,7 @@ impl Context<'_> {
             abstains: config.cluster_replica_no_failover
                 || self.data.is_incomplete
                 || !self.may_replace(master),
-            too_old: too_old(self.now, self.data.master_link, &validity),
+            too_old: too_old(self.now, self.last_link(), &validity),
             by_hand: cluster.election.by_hand(),
             rank,
             delay: delay(rank, random),
@@ -272,6 +274,7 @@ impl Context<'_> {
         if !self.has_shard_data() {
             self.cluster.replicated.clear();
         }
+        self.cluster.upstream.master_until = Some(self.now);
         let cluster = &*self.cluster;
         let (mine, head) = (cluster.myself().config_epoch, cluster.head_of(cluster.myself()));
         for step in takeover(mine, epoch, head.slots()) {

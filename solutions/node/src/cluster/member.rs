@@ -31,7 +31,9 @@ pub(crate) struct Member {
     pub(super) role_epoch: (Epoch, Millis),
     /// A replica is in its master's shard, and stays in it when it is promoted. Set by `Cluster::add`.
     pub(super) shard: ShardId,
-    /// It was named in `CLUSTER MEET`, and has not connected to us yet.
+    /// When it last announced that it replicates this node, at an offset that this node has reached.
+    pub(super) followed_us_at: Option<Millis>,
+    /// It was named in `CLUSTER MEET`, and may not have completed its handshake with us yet.
     pub(super) is_invited: bool,
     slots: SlotSet,
     /// The slots in wire format, cached by [`bitmap`](Member::bitmap).
@@ -86,6 +88,7 @@ impl Member {
             config_epoch: Epoch(0),
             role_epoch: (Epoch(0), now),
             shard: ShardId(0),
+            followed_us_at: None,
             is_invited: false,
             slots: SlotSet::new(),
             cached_bitmap: None,

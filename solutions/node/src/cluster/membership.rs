@@ -200,6 +200,8 @@ impl Context<'_> {
             cluster.migrating.clear();
             cluster.importing.clear();
             cluster.upstream.data = Some(cluster.myself().shard);
+            let followed_us_at = cluster.member(&id).and_then(|successor| successor.followed_us_at);
+            cluster.upstream.master_until = cluster.upstream.master_until.max(followed_us_at);
         }
         let myself = cluster.myself_mut();
         myself.flags.clear(Flag::Master);

@@ -2,11 +2,11 @@
 //!
 //! Replication knows the master only by its address. The cluster also knows its ID and its shard.
 
-use core_types::{Endpoint, LogLevel, NodeId, Offset};
+use core_types::{Endpoint, LogLevel, Millis, NodeId, Offset};
 
 use super::{Cluster, Context, Flag, Member, Output};
 use crate::layers::election::age::MasterLink;
-use crate::layers::safeguards::history::{Copies, ShardId, has_shard_data, may_stand};
+use crate::layers::safeguards::history::{Copies, ShardId, current_until, has_shard_data, may_stand};
 use crate::layers::safeguards::identity::{may_sync, must_reconnect};
 use crate::layers::safeguards::roles::top_of_chain;
 
@@ -15,6 +15,9 @@ use crate::layers::safeguards::roles::top_of_chain;
 pub(crate) struct Upstream {
     /// The shard that the data came from.
     pub(super) data: Option<ShardId>,
+    /// The last time at which this node is known to have been its shard's master: its own promotion, or the
+    /// last packet that its successor sent as a replica.
+    pub(super) master_until: Option<Millis>,
     /// The replication link is connected, and waits for the master's next packet on the bus.
     unverified: bool,
 }
@@ -105,6 +108,7 @@ impl Context<'_> {
     pub(super) fn note_sync(&mut self) {
         if let Some(master) = self.synced_master().filter(|master| master.is_master()) {
             self.cluster.upstream.data = Some(master.shard);
+            self.cluster.upstream.master_until = None;
         }
     }
 
@@ -118,6 +122,17 @@ impl Context<'_> {
     pub(super) fn has_shard_data(&self) -> bool {
         let data = self.cluster.upstream.data;
         self.cluster.my_master().is_none_or(|master| has_shard_data(data, master.shard))
+    }
+
+    /// The link from which the age of our data is computed.
+    pub(super) fn last_link(&self) -> MasterLink {
+        match (
+            self.data.master_link,
+            current_until(self.cluster.upstream.master_until, self.has_shard_data()),
+        ) {
+            (MasterLink::Never, Some(since)) => MasterLink::Down { since },
+            (link, _) => link,
+        }
     }
 
     /// The offset that is announced to other nodes and to clients.

@@ -86,8 +86,10 @@ impl Context<'_> {
 
     /// Sends `MEET` again, in case it was lost or the other node's handshake failed.
     fn repeat_meets(&mut self) {
-        let is_due =
-            |member: &&Member| repeats_meet(!member.is_invited) && self.now.since(member.since) > MEET_TIME;
+        let is_due = |member: &&Member| {
+            repeats_meet(!member.is_invited || member.inbound.is_some())
+                && self.now.since(member.since) > MEET_TIME
+        };
         let due: Vec<NodeId> = self.cluster.members().filter(is_due).map(|member| member.id).collect();
         due.into_iter().for_each(|id| self.send_heartbeat_to(id, bus::Kind::Meet));
     }

@@ -103,7 +103,6 @@ impl Context<'_> {
             before.inbound.take_if(|link| link.id == id);
         }
         let Some(member) = self.cluster.member_mut(&sender) else { return };
-        member.is_invited = false;
         let older = member.inbound.replace(Link { id, created, connected: true });
         // The member has reconnected, and no longer uses the old link.
         if let Some(older) = older {

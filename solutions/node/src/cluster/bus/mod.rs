@@ -54,7 +54,8 @@
 //!   Redis 7.0 stops watching it, so a master that comes back with a new ID is never replaced.
 //! - A replica synchronises only after its master has answered on the bus, and follows a new address that it
 //!   learns from gossip. A Redis replica copies whichever node listens at the old address.
-//! - `MEET` is repeated until the other node has connected. Redis sends it once.
+//! - `MEET` is repeated until the other node has connected, and again if its handshake fails. Redis sends it
+//!   once.
 //! - A stale packet does not change its sender's role or slots. In Redis 7.0 it can undo a promotion.
 //! - When a master announces that it now replicates its successor, its slots pass to the successor. In Redis
 //!   7.0 they have no owner until the successor's own heartbeat arrives.

@@ -10,8 +10,10 @@ use crate::layers::safeguards::roles::{Epochs, Known, is_stale};
 impl Context<'_> {
     /// Returns the packet's sender, if it is a known member other than this node.
     pub(crate) fn sender_of(&mut self, link: LinkId, packet: &Packet<'_>) -> Option<NodeId> {
-        let member = self.cluster.member(&packet.header.sender)?;
+        let member = self.cluster.member_mut(&packet.header.sender)?;
         let sender = (!member.is_myself() && !member.flags.has(Flag::Handshake)).then_some(member.id)?;
+        // During its handshake a node sends only one packet on its link, so a second one shows the end of it.
+        member.is_invited &= member.inbound.is_none_or(|inbound| inbound.id != link);
         self.bind_inbound_link(link, sender);
         Some(sender)
     }

@@ -13,7 +13,12 @@ impl Context<'_> {
     /// Applies the role that a member announces.
     pub(super) fn receive_role(&mut self, sender: NodeId, header: &Header<'_>) {
         let cluster = &mut *self.cluster;
+        // A replica that is ahead of its master shows that the master has lost data in a restart.
+        let follows_us = header.master == Some(cluster.me()) && header.offset <= self.data.offset;
         let Some(member) = cluster.member_mut(&sender) else { return };
+        if follows_us {
+            member.followed_us_at = Some(self.now);
+        }
         let epoch_before = member.role_epoch.0;
         member.set_role_epoch(header.config_epoch.min(header.current_epoch), self.now);
         let Some(master) = header.master.filter(|master| *master != sender) else {
