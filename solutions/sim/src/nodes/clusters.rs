@@ -11,7 +11,8 @@
 //!   different masters may both win; see `Audit::check_winner`.
 //! - [`RIGHT_TO_ASK`] and [`RIGHT_TO_VOTE`]: unless forced, only a failed master's replica is a candidate.
 //! - [`ONE_FOR_EACH_MASTER`]: a voter supports one replica of a master, and gives it time to win.
-//! - [`RANK`] and [`BEST`]: a replica waits for those that have more of the data.
+//! - [`RANK`] and [`BEST`]: a replica waits for those that have more of the data. Those with the same data
+//!   [`TAKE_TURNS`].
 //! - [`FAIL_BY_MAJORITY`]: a node is flagged `FAIL` only if a majority of the masters with slots consider it
 //!   down.
 //! - [`ONE_OWNER`]: two masters claim slots in the same epoch only if one took it without votes: by
@@ -89,6 +90,8 @@ pub const ONE_FOR_EACH_MASTER: &str =
 pub const RANK: &str = "before it asks for votes, a replica waits half a second, plus a second for each replica that is ahead of it";
 /// See the [module](self).
 pub const BEST: &str = "with nothing else broken, the replica with the greatest offset asks for votes first";
+/// See the [module](self).
+pub const TAKE_TURNS: &str = "with nothing else broken, two replicas never ask for votes in the same epoch";
 /// See the [module](self).
 pub const FAIL_BY_MAJORITY: &str =
     "a node is flagged FAIL only when a majority of the masters with slots consider it down";

@@ -11,7 +11,8 @@
 //! - [`QUORUM`]: enough sentinels have really considered *that master* down; [`ONLY_MASTERS`];
 //! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one;
 //! - [`HAS_DATA`] and [`ONE_HISTORY`]: it has the group's data, and has not won by an offset of another
-//!   history.
+//!   history;
+//! - [`CAUGHT_UP`]: in a coordinated failover, the new master has the old master's whole stream.
 //!
 //! A failover that an operator forces has no election, so the rules about leaders do not apply to its epoch.
 //!
@@ -62,6 +63,8 @@ pub const HAS_DATA: &str = "a node without the group's data never takes over whi
 /// See the [module](self).
 pub const ONE_HISTORY: &str =
     "a replica of the master's history is never passed over for one of an older history";
+/// See the [module](self).
+pub const CAUGHT_UP: &str = "a replica that is behind its master never takes over in a coordinated failover";
 
 /// Returns the master if the group has converged. All hosts must be up and reachable, with no failover in
 /// progress. All sentinels must name the same address and epoch, and consider that master up. The node there

@@ -11,6 +11,8 @@ use crate::play::{AGREED, Run};
 const REPLACED: &str = "with nothing else broken, a master that died is replaced";
 const STOPS: &str = "a master that is cut off from all others stops after a node timeout";
 const OBEYED: &str = "with nothing broken, CLUSTER FAILOVER makes this replica a master";
+pub(crate) const ANNOUNCED: &str =
+    "with nothing broken, all nodes learn the roles after a failover without waiting for a heartbeat";
 
 impl Run {
     /// Kills a master that can be replaced. Some of its replicas may lag behind the others.
@@ -93,10 +95,8 @@ impl Run {
     /// Promotes replicas with `CLUSTER FAILOVER`.
     pub(crate) fn orders(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         for _ in 0..self.rng.between(1, 4) {
-            // After a vote, masters refuse other replicas of the same master for two node timeouts.
             world.run_for(Millis(self.setting.timeout.0 * 2))?;
-            // A spare replica may have migrated. As in Redis, a master that does not know this yet ignores
-            // its request.
+            // A spare replica may have migrated. A master that does not know this yet ignores its request.
             let shards = self.converge(world, Millis::from_secs(60), AGREED)?;
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
             let Some(replica) = self.rng.pick(&able).copied() else { return Ok(()) };
@@ -107,9 +107,27 @@ impl Run {
                 view.is_some_and(|view| view.myself().votes())
             };
             world.run_to(Millis::from_secs(10), OBEYED, promoted)?;
-            world.run_for(Millis(self.rng.between(0, 2000)))?;
+            let end = world.now() + Millis(self.rng.between(0, 2000));
+            self.check_announced(world, replica)?;
+            world.run_for(end.since(world.now()))?;
         }
         Ok(())
+    }
+
+    /// Waits until every node knows that the old master and its replicas follow `winner`. Two announcements
+    /// are needed, one after the other, and each waits for up to two writes of `nodes.conf`.
+    fn check_announced(&self, world: &mut World<'_>, winner: HostId) -> Result<(), Broken> {
+        let is_known = |world: &World<'_>| {
+            let mut views = self.joined.iter().filter_map(|host| rules::cluster_view(world, *host));
+            let winner = rules::cluster_view(world, winner).map(|view| view.me());
+            views.all(|view| {
+                let has_slots = |id| view.member(id).is_some_and(|master| master.votes());
+                winner.is_some_and(has_slots)
+                    && view.members().all(|member| member.master().map_or(member.votes(), has_slots))
+            })
+        };
+        let limit = Millis(100 + 16 * self.setting.disk.0 + 4 * self.setting.profile.latency.1.0);
+        world.poll_to(Millis(20), limit, ANNOUNCED, is_known).map(drop)
     }
 
     pub(crate) fn random_faults(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {

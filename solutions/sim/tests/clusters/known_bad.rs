@@ -7,13 +7,15 @@ use core_types::Rng;
 use sim::family::{Play, check_caught};
 use sim::nodes::clusters::{
     BEST, FAIL_BY_MAJORITY, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER, ONE_VOTE, ONE_WINNER, RIGHT_TO_VOTE,
-    SUCCESSOR,
+    SUCCESSOR, TAKE_TURNS,
 };
 use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{NODES_FILE, NodeHost};
-use sim::{Boot, Trace};
+use sim::{Boot, Tally, Trace};
 
 use crate::hostile::each_packet;
+use crate::kinds::ANNOUNCED;
+use crate::meeting::{self, MUTUAL};
 use crate::play::{Defect, play, play_changed};
 use crate::setting::{Kind, Setting};
 
@@ -59,6 +61,24 @@ fn a_new_master_that_keeps_the_old_epoch_is_caught() {
 #[test]
 fn a_promoted_replica_that_lacks_received_writes_is_caught() {
     check_caught(&[], 0..20, &[SUCCESSOR], one_death(loses_writes));
+}
+
+#[test]
+fn replicas_that_share_a_rank_are_caught() {
+    check_caught(&["11.2/equal-offsets-share-rank"], 20..2000, &[TAKE_TURNS], play);
+}
+
+#[test]
+fn a_meet_that_is_not_repeated_is_caught() {
+    check_caught(&["11.3/meets-only-once"], 0..20000, &[MUTUAL], meeting::play);
+}
+
+#[test]
+fn a_new_master_that_is_not_announced_is_caught() {
+    check_caught(&["11.4/new-master-unannounced"], 0..2000, &[ANNOUNCED], |seed, trace| {
+        let can_show = Setting::draw(&mut Rng::new(seed)).kind == Kind::ManualFailovers;
+        if can_show { play(seed, trace) } else { Ok(Tally::default()) }
+    });
 }
 
 /// Makes a node whose file loses the epoch of its last vote.

@@ -16,6 +16,8 @@ use sim::{FaultMix, FaultPlan, HostId, Profile, Tally, Trace, World, family};
 
 const NODES: usize = 6;
 const SEEDS: u64 = 60;
+pub(crate) const MUTUAL: &str =
+    "a node that was named in CLUSTER MEET, and has answered, adds the other one too";
 
 fn add_nodes(world: &mut World<'_>, count: usize, timeout: Millis) -> Vec<HostId> {
     let config = Config {
@@ -177,13 +179,31 @@ fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
     settle(world, &hosts, Millis(500), |view| view.len() == 4).map(drop)
 }
 
+/// The second node connects back, but the reply is held up until its handshake has timed out.
+#[test]
+fn meet_is_repeated_after_the_other_nodes_handshake_fails() -> Result<(), Broken> {
+    let world = &mut World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
+    let hosts = add_nodes(world, 2, Millis::from_secs(2));
+    let (host, other) = (hosts[0], hosts[1]);
+    world.start_all()?;
+    meet_all(world, &hosts)?;
+    world.run_to(Millis::from_secs(1), "it answers", |world| knows(world, host, other))?;
+    let sent = world.sent_between(other, host);
+    world.run_to(Millis::from_secs(1), "it pings", |world| world.sent_between(other, host) > sent)?;
+    world.inflict(sim::Fault::CutOneWay(host, other))?;
+    world.run_for(Millis::from_secs(4))?;
+    assert!(!knows(world, other, host));
+    world.heal_all()?;
+    world.run_to(Millis::from_secs(30), MUTUAL, |world| knows(world, other, host)).map(drop)
+}
+
 /// Nodes meet in random order, take random slots and follow each other, during crashes, pauses and
 /// partitions.
 ///
 /// No slot is given to two nodes. If it were, each could learn from a third node that the other owns it, and
 /// neither would claim it. Packets list only the slots that a node has, so the others would keep naming
 /// either owner until a node claims the slot. Redis behaves the same way.
-fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let profile = Profile {
         latency: (Millis(1), Millis(rng.between(1, 40))),
@@ -201,11 +221,17 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     world.plan(&FaultPlan::random(&mut rng, &hosts, &mix));
     world.start_all()?;
     let mut given: BTreeMap<HostId, BTreeSet<u16>> = BTreeMap::new();
+    let mut meetings = Vec::new();
     while world.now() < until {
         let host = hosts[rng.below(NODES as u64) as usize];
         let other = hosts[rng.below(NODES as u64) as usize];
         match rng.below(6) {
-            0 | 1 => drop(world.order(host, &format!("CLUSTER MEET {} {PORT}", other.ip()))?),
+            0 | 1 => {
+                if rules::cluster_view(&world, host).is_some_and(|view| view.members().count() == 1) {
+                    meetings.push((host, other));
+                }
+                world.order(host, &format!("CLUSTER MEET {} {PORT}", other.ip()))?;
+            }
             // An operator should not assign slots to a replica, although Redis allows it.
             2 | 3 if view(&mut world, host)?.values().all(|line| !line.contains(" slave ")) => {
                 let first = host.0 as u64 * 2700 + rng.below(2300);
@@ -228,6 +254,12 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
         world.run_for(Millis(rng.between(50, 2000)))?;
     }
     world.heal_all()?;
+    // A crash can lose a member, or the memory of an unfinished meeting.
+    if hosts.iter().all(|host| world.starts(*host) == 1) {
+        world.poll_to(Millis(100), Millis::from_secs(60), MUTUAL, |world| {
+            meetings.iter().all(|(host, other)| !knows(world, *host, *other) || knows(world, *other, *host))
+        })?;
+    }
     // The operator must repeat a handshake that timed out during a fault. Do so twice: a node that was paused
     // with a pending handshake accepts the first `MEET` as a duplicate, and then drops the handshake.
     for _ in 0..2 {
@@ -240,6 +272,11 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     }
     settle(&mut world, &hosts, Millis::from_secs(120), |view| complete(view) && epochs_differ(view))?;
     Ok(Tally::of(&world))
+}
+
+fn knows(world: &World<'_>, host: HostId, other: HostId) -> bool {
+    let views = rules::cluster_view(world, host).zip(rules::cluster_view(world, other));
+    views.is_some_and(|(view, other)| view.member(other.me()).is_some())
 }
 
 /// Reassigns the slots that a master has forgotten in a crash.

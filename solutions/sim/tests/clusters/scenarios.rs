@@ -124,3 +124,37 @@ fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Bro
     world.run_for(Millis::from_secs(6))?;
     run.settle(&mut world).map(drop)
 }
+
+/// The winner of a manual failover crashes before its old master has connected to it.
+#[test]
+fn a_demoted_master_replaces_a_successor_that_it_never_synced_with() -> Result<(), Broken> {
+    let (mut world, run) = formed(1, &[0, 1, 2])?;
+    let (master, successor) = (run.joined[0], run.joined[3]);
+    world.order(master, "CONFIG SET cluster-replica-validity-factor 10")?;
+    world.order(successor, "CLUSTER FAILOVER")?;
+    world.run_to(Millis::from_secs(5), "it is demoted", |world| slot_epoch(world, master).is_none())?;
+    world.inflict(Fault::Kill(successor))?;
+    takes_over(&mut world, master).map(drop)
+}
+
+/// The source of a migration crashes, and the operator gives the slot to the target. A running source would
+/// delete the slot's remaining keys. Its successor must do that in its place.
+#[test]
+fn a_promoted_replica_deletes_the_keys_of_a_slot_that_has_moved_away() -> Result<(), Broken> {
+    let (mut world, run) = formed(1, &[0, 1, 2])?;
+    let (source, target, successor) = (run.joined[0], run.joined[1], run.joined[3]);
+    let (from, to) = (world.query(source, "CLUSTER MYID")?, world.query(target, "CLUSTER MYID")?);
+    world.order(source, "SET {3} old")?;
+    world.order(target, &format!("CLUSTER SETSLOT 1584 IMPORTING {from}"))?;
+    world.order(source, &format!("CLUSTER SETSLOT 1584 MIGRATING {to}"))?;
+    world.run_for(Millis(500))?;
+    let has_key = |world: &World<'_>| {
+        rules::node(world, successor).is_some_and(|node| node.keyspace().db(0).get(b"{3}").is_some())
+    };
+    assert!(has_key(&world));
+    world.inflict(Fault::Kill(source))?;
+    world.order(target, &format!("CLUSTER SETSLOT 1584 NODE {to}"))?;
+    takes_over(&mut world, successor)?;
+    assert!(!has_key(&world));
+    Ok(())
+}

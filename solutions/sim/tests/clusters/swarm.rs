@@ -4,9 +4,9 @@
 //! every order ("swarm testing"). An action follows the last one after a random time, or right after
 //! something changes in the cluster. It usually hits the shard that has changed last.
 //!
-//! Safety is checked after every step by [`Lineage`]. The rules in [`liveness`] have bounds in node timeouts,
-//! and also hold while crashed nodes stay down. At the end everything is repaired, and the cluster must
-//! converge.
+//! Safety is checked after every step by [`Lineage`] and [`owners`]. The rules in [`liveness`] have bounds in
+//! node timeouts, and also hold while crashed nodes stay down. At the end everything is repaired, and the
+//! cluster must converge.
 //!
 //! `SIM_CLUSTER_SEEDS=20000` plays more seeds, and `SIM_SEED=17` replays one.
 
@@ -15,6 +15,7 @@ mod actions;
 mod known_bad;
 mod liveness;
 mod migrations;
+mod owners;
 mod setup;
 
 use std::cell::RefCell;

@@ -9,7 +9,9 @@ use node::{ClusterView, MemberView};
 use super::audit::Audit;
 use super::node_record::Candidacy;
 use super::wiretap::SentPacket;
-use super::{BEST, MAJORITY, ONE_FOR_EACH_MASTER, ONE_VOTE, ONE_WINNER, RANK, RIGHT_TO_ASK, RIGHT_TO_VOTE};
+use super::{
+    BEST, MAJORITY, ONE_FOR_EACH_MASTER, ONE_VOTE, ONE_WINNER, RANK, RIGHT_TO_ASK, RIGHT_TO_VOTE, TAKE_TURNS,
+};
 use crate::Tally;
 use crate::world::{HostId, World};
 
@@ -225,22 +227,22 @@ impl Audit {
         Ok(())
     }
 
-    /// Checks that the first candidate had the greatest of the replicas' `offsets`. Only valid if a master's
-    /// crash is the only fault. The winner may have a lower offset: if the best replicas split the vote, the
-    /// next one's delay ends while they wait to retry.
+    /// Checks that the first candidate had the greatest of the replicas' `offsets`, and had no rival. Only
+    /// valid if a master's crash is the only fault.
     ///
     /// # Errors
-    /// If another replica has a greater offset.
+    /// If another replica has a greater offset, or has asked in the same epoch.
     pub fn check_best(&self, world: &World<'_>, offsets: &[(HostId, Offset)]) -> Result<(), Broken> {
         let Some(first) = self.ballots.first else { return Ok(()) };
         let of = |host: HostId| offsets.iter().find(|(other, _)| *other == host).map(|(_, offset)| *offset);
         let Some(mine) = of(first) else { return Ok(()) };
-        match offsets.iter().find(|(_, offset)| *offset > mine) {
+        if let Some((better, offset)) = offsets.iter().find(|(_, offset)| *offset > mine) {
+            let (first, better) = (world.name(first), world.name(*better));
+            return Err(Broken::new(BEST, format!("{first} asks at {mine}, and {better} is at {offset}")));
+        }
+        match self.ballots.asked.first_key_value().filter(|(_, candidates)| candidates.len() > 1) {
+            Some((epoch, rivals)) => Err(Broken::new(TAKE_TURNS, format!("{} ask in {epoch}", rivals.len()))),
             None => Ok(()),
-            Some((better, offset)) => Err(Broken::new(
-                BEST,
-                format!("{} asks at {mine}, and {} is at {offset}", world.name(first), world.name(*better)),
-            )),
         }
     }
 }

@@ -151,7 +151,7 @@ impl Audit {
             self.check_sentinel(world, index)?;
         } else if let Some(index) = self.nodes.iter().position(|node_record| node_record.host == id) {
             self.look_at_node(world, index);
-            self.data.look_at(world, id);
+            self.data.look_at(world, id)?;
         }
         let newest = self.claims.last_key_value().map(|(_, (at, _))| at);
         let nodes = &self.roster.nodes;

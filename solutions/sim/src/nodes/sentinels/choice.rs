@@ -48,9 +48,10 @@ impl Audit {
         let is_eligible = |other: &WatchedReplica| {
             other.says_master || !replica.says_master || id(other) == watched.history().map(|its| its.id)
         };
-        let comparable = able
-            .into_iter()
-            .filter(|other| id(other).is_some() && id(other) == id(replica) && is_eligible(other));
+        let comparable = able.into_iter().filter(|other| {
+            let is_same_history = id(other).is_some() && id(other) == id(replica);
+            is_same_history && is_eligible(other) && !self.data.is_foreign(world, other)
+        });
         match comparable.min_by_key(|other| rank(other)) {
             Some(best) if rank(best) < rank(replica) => {
                 let detail =
@@ -93,6 +94,11 @@ impl Audit {
         replica: &WatchedReplica,
     ) -> Option<String> {
         let index = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
+        let running = rules::node(world, self.roster.nodes[index]).map(|node| node.run_id().to_string());
+        if replica.has_reconnected && running.is_some() && running != replica.run_id.map(|id| id.to_string())
+        {
+            return Some("it has restarted since its last INFO, and the connection is new".into());
+        }
         // A master's `INFO` has no priority. As in Redis, a returning old master counts as 100 until it is a
         // replica, and may be promoted although its file says 0.
         if self.roster.priorities[index] == 0 && !replica.says_master {

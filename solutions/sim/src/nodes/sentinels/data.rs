@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use core_types::{Broken, Millis, ReplId, Role, RunId};
-use node::{Watched, WatchedReplica};
+use node::{Node, Watched, WatchedReplica};
 
-use super::{Audit, HAS_DATA, ONE_HISTORY};
+use super::{Audit, CAUGHT_UP, HAS_DATA, ONE_HISTORY};
 use crate::nodes::rules;
 use crate::world::{HostId, World};
 
@@ -46,8 +46,8 @@ impl Audit {
 }
 
 impl DataRecord {
-    pub(super) fn look_at(&mut self, world: &World<'_>, host: HostId) {
-        let Some(node) = rules::node(world, host) else { return };
+    pub(super) fn look_at(&mut self, world: &World<'_>, host: HostId) -> Result<(), Broken> {
+        let Some(node) = rules::node(world, host) else { return Ok(()) };
         let (run_id, is_master) =
             (RunId::parse(node.run_id().as_bytes()).expect("a run ID"), *node.role() == Role::Master);
         let holds = Audit::has_data(world, host);
@@ -57,6 +57,26 @@ impl DataRecord {
         let process = self.processes.entry(host).or_insert((run_id, is_master));
         let (earlier_id, was_master) = std::mem::replace(process, (run_id, is_master));
         self.may_have_lost_writes |= earlier_id != run_id && (was_master || is_master);
+        let is_handover = is_master && !was_master && !self.may_have_lost_writes;
+        if is_handover { self.check_handover(world, host, node) } else { Ok(()) }
+    }
+
+    /// Checks a replica that has just been promoted. Its old master follows it already.
+    fn check_handover(&self, world: &World<'_>, host: HostId, node: &Node) -> Result<(), Broken> {
+        let Some(at) = node.history().earlier else { return Ok(()) };
+        let is_ahead = |other: &&Node| {
+            matches!(other.role(), Role::Replica { of } if of.host == world.ip(host))
+                && other.replication_id() == at.id
+                && other.replication_offset() > at.offset
+        };
+        match self.processes.keys().filter_map(|other| rules::node(world, *other)).find(is_ahead) {
+            Some(old) => {
+                let detail =
+                    format!("{} is at {} of {}", world.name(host), at.offset, old.replication_offset());
+                Err(Broken::new(CAUGHT_UP, detail))
+            }
+            None => Ok(()),
+        }
     }
 
     pub(super) fn look_at_master(&mut self, world: &World<'_>, watched: &Watched<'_>) {
@@ -77,6 +97,11 @@ impl DataRecord {
             Some(history) => self.held.get(&(run_id, history.id)).copied(),
             None => holds_now,
         }
+    }
+
+    /// True if a replica is known to lack the group's data. It has no claim to be chosen, whatever its offset.
+    pub(super) fn is_foreign(&self, world: &World<'_>, replica: &WatchedReplica) -> bool {
+        self.has_origin && !self.master_was_empty && self.holds_data(world, replica) == Some(false)
     }
 
     /// Checks the data of the chosen replica. `able` are the replicas that chapter 5's rules allow.

@@ -6,12 +6,13 @@
 
 use core_types::Rng;
 use sim::family::check_caught;
-use sim::nodes::clusters::{HAS_HISTORY, OWN_MASTER, OWN_OFFSET};
+use sim::nodes::clusters::{HAS_HISTORY, OWN_MASTER, OWN_OFFSET, SWITCHOVER};
 use sim::{Tally, Trace};
 
 use super::actions::Action::{self, *};
 use super::liveness::{ASKS_AGAIN, CONVERGES, GETS_MASTER, OBEYED};
 use super::migrations::{ONE_COPY, REDIRECTED};
+use super::owners::KEEPS_OWNER;
 use super::setup::Setup;
 
 fn check(mistake: &str, seed: u64, needs: &[Action], rules: &[&str]) {
@@ -33,18 +34,38 @@ fn a_candidate_without_data_is_caught() {
 }
 
 #[test]
+fn a_manual_failover_before_the_first_sync_is_caught() {
+    check("11.1/switchover-before-sync", 0, &[Replicate, Failover], &[SWITCHOVER]);
+}
+
+#[test]
+fn a_demoted_master_that_never_stands_is_caught() {
+    check("11.1/demoted-master-too-old", 0, &[Failover, Kill], &[GETS_MASTER]);
+}
+
+#[test]
 fn a_replica_that_keeps_the_old_address_is_caught() {
     check("11.3/keeps-old-master-address", 13, &[ChangeAddress], &[CONVERGES]);
 }
 
 #[test]
 fn a_master_that_is_never_replaced_after_losing_its_disk_is_caught() {
-    check("11.3/never-suspects-lost-address", 2, &[LoseDisk], &[GETS_MASTER]);
+    check("11.3/never-suspects-lost-address", 13, &[LoseDisk], &[GETS_MASTER]);
 }
 
 #[test]
 fn a_sync_from_the_wrong_node_is_caught() {
-    check("11.3/syncs-from-any-node", 2, &[LoseDisk], &[OWN_MASTER]);
+    check("11.3/syncs-from-any-node", 9, &[LoseDisk], &[OWN_MASTER]);
+}
+
+#[test]
+fn a_stale_packet_that_undoes_a_promotion_is_caught() {
+    check("11.4/believes-stale-role", 733, &[Lag], &[KEEPS_OWNER]);
+}
+
+#[test]
+fn slots_that_lose_their_owner_in_a_demotion_are_caught() {
+    check("11.4/demotion-drops-slots", 3, &[], &[KEEPS_OWNER]);
 }
 
 #[test]

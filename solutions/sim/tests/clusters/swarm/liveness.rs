@@ -188,9 +188,12 @@ impl Run {
                 let owns = |(_, slot): &(ShardId, Slot)| theirs.myself().slots().contains(*slot);
                 let knows_owner =
                     self.home_slots().filter(owns).all(|(_, slot)| view.owner(slot) == Some(theirs.me()));
-                let knows_role = view
-                    .member(theirs.me())
-                    .is_some_and(|member| member.master() == theirs.myself().master());
+                // A newcomer cannot learn of a master that has lost its disk, and with it its address.
+                let master = theirs.myself().master();
+                let is_lost = |id| view.member(id).is_none() && views.iter().all(|(_, any)| any.me() != id);
+                let knows_role = view.member(theirs.me()).is_some_and(|member| {
+                    member.master() == master || (!member.is_master() && master.is_some_and(is_lost))
+                });
                 if !knows_owner || !knows_role {
                     return Some(format!(
                         "{name} does not know the role or the slots of {}",

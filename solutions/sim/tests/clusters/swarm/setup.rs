@@ -59,6 +59,10 @@ impl Setup {
             tags[0] = FIRST_SLOT.into();
         }
         tags.extend((0..3).map(|_| tags[rng.below(3) as usize].clone()).collect::<Vec<_>>());
+        if actions.contains(&Action::Replicate) && layout.0.len() == masters + 4 {
+            // One of four replicas has only just joined, and is still an empty master.
+            layout.0[masters].master = None;
+        }
         let timeout = Millis(rng.between(1500, 2000));
         let config = Config {
             databases: 1,
@@ -108,6 +112,7 @@ impl Setup {
         };
         let is_formed = |world: &World<'_>| has_written(world) && clusters::settled(world, &nodes).is_ok();
         world.poll_to(POLL, Millis::from_secs(30), FORMED, is_formed)?;
+        self.watch_owners(world);
         for host in &nodes {
             world.order(*host, &format!("CONFIG SET repl-diskless-sync-delay {}", self.sync_delay))?;
         }

@@ -9,8 +9,11 @@
 //! | the master returns at once, without its disk | [`SURVIVES`] |
 //! | the master dies, and then its successor | [`REPLACED_AGAIN`] |
 
+use std::cmp::Reverse;
+
 use core_types::{Broken, Millis, Rng, Role};
 use node::Watched;
+use node::layers::one_replica::{LinkState, Step};
 use sim::nodes::sentinels::{self, Audit, NAME, ORIGIN};
 use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
@@ -22,6 +25,10 @@ use super::setting::Setting;
 pub(crate) const SURVIVES: &str =
     "the data survive a master that returns without them, unless an election fails";
 pub(crate) const REPLACED_AGAIN: &str = "with a majority of sentinels and a recent replica, a dead master is replaced within 40 failover timeouts";
+pub(crate) const RANKS_LAST: &str =
+    "by priority and offset, a replica that waits for the group's data ranks behind those that have them";
+pub(crate) const TIE_ENDS: &str =
+    "after all is repaired, sentinels with the same epoch name the same master within 6 seconds";
 
 /// The operator looks at the group this often.
 const STEP: Millis = Millis(50);
@@ -125,15 +132,22 @@ impl Run {
             }
         }
         world.plan(&plan);
-        let mut last_chosen = None;
+        let (mut last_chosen, mut last_order) = (None, Millis::ZERO);
         while world.now() < begin + BUSY + Millis(3000) {
             world.run_for(STEP)?;
             if !gently && self.rng.chance(10) {
                 world.order(other, &format!("SET other:0 {}", "x".repeat(4000)))?;
             }
-            if self.rng.chance(3) {
+            // Commands come in bursts, as from a script or from two operators.
+            if self.rng.chance(if world.now().since(last_order) < Millis(300) { 10 } else { 2 }) {
+                last_order = world.now();
                 self.give_order(world, other, gently)?;
             }
+            if self.rng.chance(2) {
+                let node = self.any(|all| &all.nodes);
+                self.order(world, node, "BGSAVE")?;
+            }
+            self.check_ranks(world)?;
             let chosen = self.views(world).iter().find_map(|view| world.host_at(&view.promoted()?.host));
             if let Some(host) = chosen.filter(|_| chosen != last_chosen && self.rng.chance(30)) {
                 self.crash_soon(world, host);
@@ -156,18 +170,55 @@ impl Run {
             }
             _ => (node, format!("REPLICAOF {} {PORT}", world.ip(master.unwrap_or(node)))),
         };
-        if !world.is_paused(host) {
-            world.order(host, &order)?;
+        self.order(world, host, &order).map(drop)
+    }
+
+    /// Runs a command. A paused process does not answer.
+    fn order(&self, world: &mut World<'_>, host: HostId, command: &str) -> Result<String, Broken> {
+        if world.is_paused(host) { Ok(String::new()) } else { world.order(host, command) }
+    }
+
+    /// Compares replicas as a sentinel of Redis would, which reads no replication IDs.
+    fn check_ranks(&self, world: &mut World<'_>) -> Result<(), Broken> {
+        let Some(master) = self.named_master(world).filter(|host| Audit::has_data(world, *host)) else {
+            return Ok(());
+        };
+        let find = |state: LinkState, has_data: bool| {
+            self.roster.nodes.iter().copied().find(|host| {
+                let is_in_state = rules::node(world, *host).is_some_and(|node| {
+                    matches!(node.role(), Role::Replica { of } if of.host == world.ip(master))
+                        && node.link_state() == Some(state)
+                });
+                is_in_state && Audit::has_data(world, *host) == has_data
+            })
+        };
+        let waiting = find(LinkState::Handshake(Step::Psync), false);
+        let Some((waiting, online)) = waiting.zip(find(LinkState::Online, true)) else { return Ok(()) };
+        let mut rank = |host| {
+            let info = self.order(world, host, "INFO replication")?;
+            let field = |name| info.lines().find_map(|line| line.strip_prefix(name)?.parse::<u64>().ok());
+            let priority = field("slave_priority:").filter(|priority| *priority > 0);
+            Ok::<_, Broken>(priority.zip(field("slave_repl_offset:").map(Reverse)))
+        };
+        // A priority above the default is the operator's own decision.
+        match rank(waiting)?.zip(rank(online)?) {
+            Some((first, second)) if first < second && second.0 <= 100 => Err(Broken::new(
+                RANKS_LAST,
+                format!("{} has {first:?}, before {second:?}", world.name(waiting)),
+            )),
+            _ => Ok(()),
         }
-        Ok(())
     }
 
     /// A replica that has just been chosen crashes, perhaps with its disk, and is back soon.
     fn crash_soon(&mut self, world: &mut World<'_>, host: HostId) {
-        let at = world.now() + Millis(self.rng.below(300));
+        // Short times are much more likely than long ones.
+        let [delay, downtime] =
+            [300, 1200].map(|longest| Millis(self.rng.below(longest) >> self.rng.below(6)));
+        let at = world.now() + delay;
         let fault = if self.rng.chance(50) { Fault::Kill(host) } else { Fault::LoseDisk(host) };
         let mut plan = FaultPlan::none();
-        plan.during((at, at + Millis(self.rng.between(1, 600))), fault);
+        plan.during((at, at + downtime), fault);
         world.plan(&plan);
     }
 
@@ -224,8 +275,13 @@ impl Run {
         let moved: Vec<HostId> = nodes.iter().copied().filter(|node| world.ip(*node) != node.ip()).collect();
         let is_master =
             |world: &World<'_>, host| rules::node(world, host).is_some_and(|it| *it.role() == Role::Master);
+        let mut tied_for = 0;
         for second in 1..=90 {
             world.run_for(Millis(1000))?;
+            tied_for = if self.has_tie(world) { tied_for + 1 } else { 0 };
+            if tied_for > 6 {
+                return Err(Broken::new(TIE_ENDS, format!("they differ after {second} seconds")));
+            }
             if sentinels::settled(world, &self.roster).is_some() && self.all_are_known(world) {
                 return Ok(true);
             }
@@ -247,6 +303,13 @@ impl Run {
         self.tally
             .count("groups that lost their master's address and have no candidate", u64::from(is_stranded));
         Ok(!is_stranded)
+    }
+
+    /// True if two sentinels name different masters in the same epoch.
+    fn has_tie(&self, world: &World<'_>) -> bool {
+        let claims: Vec<_> =
+            self.views(world).iter().map(|view| (view.config_epoch(), view.address())).collect();
+        claims.iter().any(|one| claims.iter().any(|other| one.0 == other.0 && one.1 != other.1))
     }
 
     fn all_are_known(&self, world: &World<'_>) -> bool {

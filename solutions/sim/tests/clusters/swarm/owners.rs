@@ -1,0 +1,36 @@
+//! A failover passes a shard's slots from one owner to the next, in whatever order its packets arrive. A node
+//! that sees a gap in between answers `CLUSTERDOWN`, and counts one voter too few.
+
+use core_types::{Broken, Slot};
+use sim::World;
+use sim::nodes::rules;
+
+use super::actions::Action::{Cut, Isolate, Pause, Replicate};
+use super::setup::Setup;
+
+pub(super) const KEEPS_OWNER: &str = "a node that misses no failover knows an owner for every slot";
+
+impl Setup {
+    /// Checks the rule after every step. It does not apply to a node that has restarted, nor in a run with
+    /// partitions or pauses. Nor does it with `CLUSTER REPLICATE`: a node may learn that an old owner is in
+    /// another shard before it learns of the new owner.
+    pub(super) fn watch_owners(&self, world: &mut World<'_>) {
+        if self.actions.iter().any(|action| [Pause, Isolate, Cut, Replicate].contains(action)) {
+            return;
+        }
+        // The last slot of each master. Only a shard's single slot is ever migrated among these.
+        let ranges = self.layout.0.iter().filter_map(|member| member.slots.clone());
+        let slots: Vec<Slot> =
+            ranges.filter(|range| range.len() > 1).filter_map(|range| Slot::new(*range.end())).collect();
+        world.always(move |world| {
+            let host = world.last_stepped();
+            let view = rules::cluster_view(world, host).filter(|_| world.starts(host) == 1);
+            match view.and_then(|view| slots.iter().find(|slot| view.owner(**slot).is_none())) {
+                Some(slot) => {
+                    Err(Broken::new(KEEPS_OWNER, format!("{} has none for slot {slot}", world.name(host))))
+                }
+                None => Ok(()),
+            }
+        });
+    }
+}
