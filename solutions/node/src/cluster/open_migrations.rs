@@ -12,13 +12,15 @@
 //! - An open slot migration survives a failover of either shard, if the promoted replica and its old master
 //!   are both ours. In Redis the promoted replica knows nothing of it, and creates keys that have already
 //!   moved a second time.
+//! - If the target has taken the slot in the meantime, the promoted replica deletes the slot's remaining keys,
+//!   as its old master would have. In Redis they stay on both masters.
 
 use std::collections::BTreeMap;
 
 use bus::Bitmap;
 use core_types::{ArgsBuf, Epoch, LogLevel, NodeId, Slot};
 
-use super::{Cluster, Context};
+use super::{Cluster, Context, Output};
 use crate::layers::safeguards::migration::{Open, replaces_peer, replicated};
 use crate::layers::sharding::from_wire;
 
@@ -103,6 +105,11 @@ impl Context<'_> {
             match open {
                 Open::Migrating(to) if cluster.is_mine(slot) && is_peer(to) => {
                     cluster.migrating.insert(slot, to)
+                }
+                // The target took the slot while the old master was down, so nobody has deleted its keys.
+                Open::Migrating(to) if cluster.owner(slot) == Some(to) && is_peer(to) => {
+                    self.ask(Output::DeleteKeys([slot].into_iter().collect()));
+                    continue;
                 }
                 Open::Importing(from) if !cluster.is_mine(slot) && is_peer(from) => {
                     cluster.importing.insert(slot, from)
