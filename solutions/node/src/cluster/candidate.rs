@@ -59,6 +59,8 @@ pub(crate) struct Election {
     delayed_until: Option<Millis>,
     /// On a replica: the manual failover in progress.
     pub(super) manual: Option<Manual>,
+    /// On a replica: that manual failover has yet to request the master's pause.
+    pub(super) needs_pause: bool,
     /// On a master: the write pause of a manual failover.
     pub(super) pause: Option<Pause>,
     /// Why the replica could not fail over at the last check.

@@ -9,6 +9,8 @@
 //!
 //! - A replica has caught up only while its link is up. In Redis a replica that has never synchronised takes
 //!   over without the data if both offsets are 0.
+//! - A replica requests the pause only once its link is up. A paused master writes nothing to its stream, so a
+//!   replica that synchronised meanwhile would not learn of open slot migrations.
 
 use core_types::{Args, LogLevel, NodeId, Offset};
 use keyspace::ErrorReply;
@@ -33,7 +35,6 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
         None => Master::Unknown,
         Some(master) => Master::Known { reachable: !master.has_failed() && master.link.is_some() },
     };
-    let asked = myself.master;
     let start = begin(mode, master).map_err(|why| format!("ERR {why}"))?;
     context.reset_manual_failover();
     let election = &mut context.cluster.election;
@@ -41,10 +42,9 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
     match start {
         Start::AskMaster => {
             election.manual = Some(Manual::new(now, mode));
+            election.needs_pause = true;
             context.log(LogLevel::Warning, "Manual failover user request accepted.");
-            if let Some(master) = asked {
-                context.request_pause(master);
-            }
+            context.check_manual_catch_up();
         }
         Start::Stand => {
             election.manual = Some(Manual::new(now, mode));
@@ -62,11 +62,16 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
 }
 
 impl Context<'_> {
-    /// On a replica: checks whether it has reached the offset at which its master paused.
+    /// On a replica whose link is up: requests the pause, and checks whether it has reached the paused offset.
     pub(super) fn check_manual_catch_up(&mut self) {
         let Some(applied) = switchover_offset(self.data.offset, self.synced_master().is_some()) else {
             return;
         };
+        if std::mem::take(&mut self.cluster.election.needs_pause)
+            && let Some(master) = self.cluster.myself().master
+        {
+            self.request_pause(master);
+        }
         let cluster = &mut *self.cluster;
         if cluster.election.manual.as_mut().is_some_and(|manual| manual.catch_up(applied)) {
             cluster.todo.election = true;
@@ -128,7 +133,7 @@ impl Context<'_> {
     /// Clears the manual failover state and resumes writes. (`resetManualFailover`)
     pub(super) fn reset_manual_failover(&mut self) {
         let election = &mut self.cluster.election;
-        election.manual = None;
+        (election.manual, election.needs_pause) = (None, false);
         if election.pause.take().is_some() {
             self.ask(Output::ResumeWrites);
         }

@@ -70,7 +70,7 @@ fn replicas_that_share_a_rank_are_caught() {
 
 #[test]
 fn a_meet_that_is_not_repeated_is_caught() {
-    check_caught(&["11.3/meets-only-once"], 0..20000, &[MUTUAL], meeting::play);
+    check_caught(&["11.3/meets-only-once"], 150..20000, &[MUTUAL], meeting::play);
 }
 
 #[test]

@@ -158,3 +158,20 @@ fn a_promoted_replica_deletes_the_keys_of_a_slot_that_has_moved_away() -> Result
     assert!(!has_key(&world));
     Ok(())
 }
+
+/// `CLUSTER FAILOVER` reaches a replica that has restarted and still waits for its snapshot.
+#[test]
+fn a_manual_failover_during_a_full_sync_keeps_an_open_migration() -> Result<(), Broken> {
+    let (mut world, run) = formed(1, &[0, 1, 2])?;
+    let (source, target, successor) = (run.joined[0], run.joined[1], run.joined[3]);
+    let to = world.query(target, "CLUSTER MYID")?;
+    world.order(source, &format!("CLUSTER SETSLOT 1584 MIGRATING {to}"))?;
+    world.order(source, "CONFIG SET repl-diskless-sync-delay 2")?;
+    world.inflict(Fault::Kill(successor))?;
+    world.inflict(Fault::Restart(successor))?;
+    world.run_for(Millis(100))?;
+    world.order(successor, "CLUSTER FAILOVER")?;
+    takes_over(&mut world, successor)?;
+    assert_eq!(rules::cluster_view(&world, successor).map(|view| view.marks().count()), Some(1));
+    Ok(())
+}

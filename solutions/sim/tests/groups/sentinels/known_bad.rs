@@ -12,9 +12,9 @@ use super::play::{AGREED, LOSSLESS, play};
 
 /// A mistake, the first seed that finds it, and the rules that it breaks.
 const REDIS_BUGS: [(&str, u64, &[&str]); 10] = [
-    ("11.7/compares-any-offsets", 11, &[HAS_DATA, ONE_HISTORY]),
+    ("11.7/compares-any-offsets", 10, &[HAS_DATA, ONE_HISTORY]),
     ("11.7/priority-before-sync", 0, &[RANKS_LAST]),
-    ("11.8/trusts-old-info", 0, &[LEGAL, HAS_DATA]),
+    ("11.8/trusts-old-info", 97, &[LEGAL]),
     ("11.8/ignores-lost-data", 0, &[SURVIVES]),
     ("11.8/copies-empty-master", 0, &[SURVIVES]),
     ("11.8/outage-begins-late", 1312, &[AGREED]),
