@@ -26,8 +26,8 @@ static LINK: LazyLock<Regex> =
 pub fn of(root: &Path, file: &str, language: &dyn Language) -> Result<String> {
     let text = std::fs::read_to_string(root.join(file)).with_context(|| file.to_string())?;
     let section = section(&text).with_context(|| format!("{file} has no section `{}…`", HEADINGS[0]))?;
-    let source =
-        language.text("From the head of `{file}`.", "Below a text from the first comment of a source file.");
+    let source = language
+        .text("From the documentation in `{file}`.", "Below a text from the first comment of a source file.");
     let source = with_code(&fill(&source, &[("file", file)]));
     Ok(format!("{}\n\n<p class=\"source\">{source}</p>", language.document(&shown(&section))))
 }
@@ -108,7 +108,7 @@ mod tests {
         assert_eq!(
             of(root.path(), "a.rs", &English).unwrap(),
             "- `Thing` and `other` are new,\n  see [`spec`](https://redis.io).\n\n\
-             <p class=\"source\">From the head of <code>a.rs</code>.</p>"
+             <p class=\"source\">From the documentation in <code>a.rs</code>.</p>"
         );
         std::fs::write(root.path().join("b.rs"), "//! # Different\n").unwrap();
         assert!(of(root.path(), "b.rs", &English).unwrap_err().to_string().contains("no section"));

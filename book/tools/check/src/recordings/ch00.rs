@@ -112,7 +112,7 @@ fn inline() -> Trace {
         let at = 20 * index as u64;
         server.receive(&mut trace, at, format!("{line}\r\n").as_bytes());
     }
-    in_order(trace, "Typed by hand")
+    in_order(trace, "Inline commands")
 }
 
 /// Records a message from the client or the server, and its arrival.
@@ -192,11 +192,7 @@ impl Server {
 
     fn note_memory(&self, trace: &mut Trace, at: u64) {
         let (held, reserved) = (self.buffer.len(), self.decoder.memory());
-        trace.note(
-            Millis(at),
-            Some("server"),
-            format!("holds {held} bytes received, {reserved} bytes set aside"),
-        );
+        trace.note(Millis(at), Some("server"), format!("{held} bytes buffered, {reserved} bytes reserved"));
     }
 }
 

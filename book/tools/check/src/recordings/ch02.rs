@@ -28,7 +28,7 @@ fn full_or_partial() -> [Plot; 2] {
     };
     let (full, partial) = points(|cost| cost.bytes);
     let bytes = Plot::new(
-        "What one lost second costs in bytes",
+        "Bytes sent after a one-second outage",
         Shape::Lines,
         x(),
         Axis::log("bytes from master to replica", Unit::Bytes),
@@ -37,10 +37,10 @@ fn full_or_partial() -> [Plot; 2] {
     .series("partial", partial);
     let (full, partial) = points(|cost| cost.time.0.max(1));
     let time = Plot::new(
-        "What one lost second costs in time",
+        "Recovery time after a one-second outage",
         Shape::Lines,
         x(),
-        Axis::log("time from the first word to in sync", Unit::Millis),
+        Axis::log("time from handshake until in sync", Unit::Millis),
     )
     .series("full", full)
     .series("partial", partial);
@@ -52,7 +52,7 @@ fn sync_parts() -> Plot {
     let sizes = [4 * MIB, 8 * MIB, 16 * MIB];
     let parts = sizes.map(|size| experiments::parts(size, MIB));
     Plot::bars(
-        "What crosses the wire in a full synchronisation",
+        "Bytes sent in a full synchronisation",
         Shape::Stacked,
         "data set",
         sizes.map(|size| format!("data set of {}", Unit::Bytes.show(size as f64))),
@@ -69,7 +69,7 @@ fn backlog_size() -> Plot {
     let mut plot = Plot::new(
         "How large a backlog must be",
         Shape::Lines,
-        Axis::new("how long nothing got through", Unit::Millis),
+        Axis::new("length of the outage", Unit::Millis),
         Axis::new("smallest backlog that led to a partial sync", Unit::Bytes),
     );
     for rate in [128 * KIB, 32 * KIB] {
@@ -101,7 +101,7 @@ fn rules_of_thumb() -> Table {
     .row([
         "backlog: 5 % of memory".into(),
         format!("2 MiB of data, 64 KiB/s written, link down for 5 s: {} of backlog", size(busy.size)).into(),
-        format!("{}; it would have taken {}", healed(busy.healed), size(busy.smallest)).into(),
+        format!("{}; it needed {}", healed(busy.healed), size(busy.smallest)).into(),
     ])
     .row([
         "backlog: 5 % of memory".into(),
@@ -110,17 +110,15 @@ fn rules_of_thumb() -> Table {
     ])
     .row([
         "timeout: twice the network delay".into(),
-        "delay 50 ms, so `repl-timeout 1`, the least there is; nobody writes for a minute".into(),
-        format!("nothing is broken, and the replica gives up its link {flaps} times").into(),
+        "delay 50 ms, so `repl-timeout 1`, the minimum; no writes for a minute".into(),
+        format!("nothing is broken, but the replica drops its link {flaps} times").into(),
     ])
     .row([
         "replica buffer: below 20 % of memory".into(),
-        format!("{} of data, 1 MiB/s of wire, 64 KiB/s written, limit at 5 %", size(data)).into(),
+        format!("{} of data, 1 MiB/s link, 64 KiB/s written, limit at 5 %", size(data)).into(),
         match progress.in_sync {
             Some(at) => format!("in sync after {}", Unit::Millis.show(at.0 as f64)).into(),
-            None => {
-                format!("{} full syncs in a minute, and none is ever finished", progress.full_syncs).into()
-            }
+            None => format!("{} full syncs in a minute, and none completes", progress.full_syncs).into(),
         },
     ])
 }

@@ -26,10 +26,10 @@ fn outgoing() -> Plot {
     let counted =
         |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::outgoing(tree, replicas, MIB) as f64));
     Plot::new(
-        "What each mebibyte written costs the master",
+        "Master's traffic per mebibyte written",
         Shape::Lines,
         Axis::new("replicas", Unit::Number),
-        Axis::new("bytes that leave the master", Unit::Bytes),
+        Axis::new("bytes sent by the master", Unit::Bytes),
     )
     .series("star", counted(Tree::Star))
     .series("tree, 3 replicas each", counted(Tree::Layers(3)))
@@ -40,7 +40,7 @@ fn spread() -> Plot {
     let counted =
         |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::spread(tree, replicas, MIB).0 as f64));
     Plot::new(
-        "When the last replica has a burst of one mebibyte",
+        "Time for a 1 MiB burst to reach all replicas",
         Shape::Lines,
         Axis::new("replicas", Unit::Number),
         Axis::new("time until the last one has it", Unit::Millis),
@@ -60,22 +60,22 @@ fn delay() -> Plot {
         points
     };
     Plot::new(
-        "How far behind each layer is",
+        "Replication delay by layer",
         Shape::Lines,
         Axis::new("layers below the master", Unit::Number),
         Axis::new("time until a write arrives", Unit::Millis),
     )
-    .series("half of the writes", points(|layer| layer.median))
-    .series("99 of 100", points(|layer| layer.slow))
+    .series("median", points(|layer| layer.median))
+    .series("99th percentile", points(|layer| layer.slow))
 }
 
 /// The master's pending output for a replica during its first synchronisation, with two buffer limits.
 fn small_buffer(runs: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
-        "A limit that is too small, and one that is not",
+        "Output buffer with a small and a sufficient limit",
         Shape::Lines,
         Axis::new("time since the replica was started", Unit::Millis),
-        Axis::new("stream that waits for the replica", Unit::Bytes),
+        Axis::new("pending output for the replica", Unit::Bytes),
     );
     let plot = runs.iter().fold(plot, |plot, (limit, progress)| {
         let points = progress.samples.iter().map(|sample| (sample.at.0 as f64, sample.waiting as f64));
@@ -87,7 +87,7 @@ fn small_buffer(runs: &[(u64, SyncProgress)]) -> Plot {
 /// The bytes that the master has sent in the same runs.
 fn small_buffer_sent(runs: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
-        "What the master sends with a limit that is too small, and with one that is not",
+        "Bytes sent with a small and a sufficient limit",
         Shape::Lines,
         Axis::new("time since the replica was started", Unit::Millis),
         Axis::new("bytes that the master has sent", Unit::Bytes),

@@ -28,7 +28,7 @@ fn loss(scripts: &Scripts) -> Result<Trace> {
         "exactly the writes that M acknowledged after the cut should be lost"
     );
     let outcome =
-        format!("client 1 was told OK {acknowledged} times after the cut, and these {lost} writes are lost");
+        format!("client 1 received OK {acknowledged} times after the cut, and these {lost} writes are lost");
     trace.note(trace.now(), None, outcome);
     Ok(trace)
 }

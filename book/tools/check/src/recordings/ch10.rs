@@ -72,7 +72,8 @@ mod tests {
     fn the_disk_logbooks_support_the_chapter_text() {
         let slow = recorded("ch10-disk-slow");
         let [replaced, recovered, converted] =
-            ["a: `ROLE`: master", "as fast as ever", "master: `ROLE`: slave"].map(|what| when(&slow, what));
+            ["a: `ROLE`: master", "back to normal speed", "master: `ROLE`: slave"]
+                .map(|what| when(&slow, what));
         let since = |at: f64, from: f64| at - from;
         assert!((5000.0..7000.0).contains(&since(replaced, 1000.0)), "{replaced}");
         assert!((10_000.0..12_000.0).contains(&since(converted, recovered)), "{recovered} {converted}");
@@ -86,7 +87,7 @@ mod tests {
         let refused = when(&full, "client: hears `MISCONF");
         assert!(when(&full, "master: `PING`: `MISCONF") <= refused && refused < when(&full, "+sdown"));
         assert!(when(&full, "+sdown") < when(&full, "a: `ROLE`: master"));
-        assert!(when(&full, "DB saved on disk") > when(&full, "there is room again"));
+        assert!(when(&full, "DB saved on disk") > when(&full, "disk space is freed"));
     }
 
     #[test]

@@ -132,11 +132,11 @@ pub(super) fn registry() -> Trace {
             }
             Due::Pause => {
                 paused = true;
-                trace.note(now, Some("billing-2"), "stops for a while; it is not dead");
+                trace.note(now, Some("billing-2"), "pauses, but is still alive");
             }
             Due::Resume => {
                 paused = false;
-                trace.note(now, Some("billing-2"), "goes on");
+                trace.note(now, Some("billing-2"), "resumes");
             }
         }
     }

@@ -12,7 +12,7 @@ use chapters::data::{Cell, Table, Unit};
 /// How long a write waits for its `OK`, by `appendfsync` policy and disk latency.
 pub(super) fn slow_disk() -> Table {
     let mut table = Table::new(
-        "How long a write waits for its OK",
+        "Write latency with a slow disk",
         &[
             ("`appendfsync`", Unit::Number),
             ("disk: 1 ms", Unit::Millis),

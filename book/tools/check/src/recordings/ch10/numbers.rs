@@ -11,7 +11,7 @@ use chapters::data::{Table, Unit};
 /// The gossip traffic that leaves one machine, for several cluster layouts.
 pub(super) fn bandwidth() -> Table {
     let mut table = Table::new(
-        "What leaves one machine, at most",
+        "Peak gossip traffic from one machine",
         &[
             ("nodes", Unit::Number),
             ("on a machine", Unit::Number),
@@ -40,7 +40,7 @@ enum Method {
 /// Compares the ways to take a master out of service while a client writes.
 pub(super) fn maintenance(scripts: &Scripts) -> Result<Table> {
     let mut table = Table::new(
-        "A master leaves its machine",
+        "Ways to take a master out of service",
         &[
             ("how", Unit::Number),
             ("longest time without an `OK`", Unit::Millis),
