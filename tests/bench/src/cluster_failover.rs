@@ -8,7 +8,6 @@
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use core_types::Frame;
-
 use system::cluster::list_of;
 use system::reply::ok;
 use system::{Cluster, Kind, Server, ask, wait};

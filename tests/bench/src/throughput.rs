@@ -9,28 +9,9 @@ use crate::measure::{Plan, Traffic, in_turn, measure};
 use crate::prepare::prepare;
 use crate::report::{self, Row};
 
-/// The default tests of `redis-benchmark`.
-const ALL: [&str; 19] = [
-    "ping_inline",
-    "ping_mbulk",
-    "set",
-    "get",
-    "incr",
-    "lpush",
-    "rpush",
-    "lpop",
-    "rpop",
-    "sadd",
-    "hset",
-    "spop",
-    "zadd",
-    "zpopmin",
-    "lrange_100",
-    "lrange_300",
-    "lrange_500",
-    "lrange_600",
-    "mset",
-];
+/// The default tests of `redis-benchmark`, in the syntax of `-t`.
+const ALL: &str = "ping_inline,ping_mbulk,set,get,incr,lpush,rpush,lpop,rpop,sadd,hset,spop,\
+                   zadd,zpopmin,lrange_100,lrange_300,lrange_500,lrange_600,mset";
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -71,10 +52,7 @@ pub(crate) fn run(options: &Options) -> Result<String> {
 
 impl Options {
     fn tests(&self) -> Vec<&str> {
-        self.tests
-            .iter()
-            .flat_map(|test| if test == "all" { ALL.to_vec() } else { vec![test.as_str()] })
-            .collect()
+        self.tests.iter().flat_map(|test| if test == "all" { ALL } else { test }.split(',')).collect()
     }
 
     fn describe(&self) -> String {

@@ -198,7 +198,7 @@ fn aof(form: &str, flags: &[&str]) {
         client.run(command);
     }
     let mut rng = Rng::new(11);
-    for (_, pattern) in grammar::PATTERNS {
+    for (_, pattern) in grammar::PATTERNS.iter() {
         if !["SETRANGE", "SETBIT", "SORT"].iter().any(|name| pattern.contains(name)) {
             client.call(&grammar::make(pattern, &mut rng));
         }
@@ -235,7 +235,7 @@ fn commands_and_replies() {
     let (mut all, mut replies) = (BytesMut::new(), BytesMut::new());
     for protocol in ["2", "3"] {
         client.run(&format!("HELLO {protocol}"));
-        for (_, pattern) in grammar::PATTERNS {
+        for (_, pattern) in grammar::PATTERNS.iter() {
             let args = grammar::make(pattern, &mut rng);
             let mut bytes = BytesMut::new();
             write_command(&mut bytes, args.iter().map(Vec::as_slice));

@@ -9,44 +9,8 @@ use solution_0::FrameDecoder;
 
 use crate::{bounded, rdb};
 
-/// Commands that read or change a value. Those for other types reply `WRONGTYPE`.
-const COMMANDS: &[&str] = &[
-    "TYPE key",
-    "OBJECT ENCODING key",
-    "MEMORY USAGE key SAMPLES 0",
-    "GETRANGE key 0 -1",
-    "BITCOUNT key",
-    "LRANGE key 0 -1",
-    "LPOS key a RANK -1",
-    "HGETALL key",
-    "HSCAN key 0 COUNT 1000",
-    "SMEMBERS key",
-    "SSCAN key 0 COUNT 1000",
-    "SRANDMEMBER key 5",
-    "ZRANGE key 0 -1 WITHSCORES",
-    "ZRANGEBYSCORE key -inf +inf",
-    "ZREVRANGEBYLEX key + -",
-    "ZSCAN key 0 COUNT 1000",
-    "SORT key ALPHA",
-    "APPEND key tail",
-    "SETRANGE key 3 middle",
-    "INCR key",
-    "LINSERT key BEFORE a b",
-    "LSET key 0 first",
-    "LREM key 0 a",
-    "LPOP key 2",
-    "RPUSH key 1 two",
-    "HSET key field value 1 2",
-    "HINCRBY key 1 1",
-    "HDEL key a b",
-    "SADD key 1 two",
-    "SMOVE key other a",
-    "SPOP key 2",
-    "ZADD key 1 one +inf two",
-    "ZINCRBY key -1 a",
-    "ZPOPMIN key",
-    "ZREMRANGEBYRANK key -1 -1",
-];
+/// Commands that read or change a value, one per line. Those for other types reply `WRONGTYPE`.
+const COMMANDS: &str = include_str!("dump_commands.txt");
 
 /// The RDB version appended to a payload. It is that of Redis 8.8, which includes all older types.
 pub const VERSION: u16 = 14;
@@ -68,7 +32,7 @@ fn check_payload(payload: &[u8]) {
         let restored = session.call(&[b"RESTORE", b"key", b"0", payload]);
         if restored == ok() {
             session.restore_copy();
-            for command in COMMANDS {
+            for command in COMMANDS.lines() {
                 session.run(command);
             }
             session.node.check_invariants().expect("an invariant of the node");

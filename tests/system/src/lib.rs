@@ -54,7 +54,7 @@ pub use ports::free_port;
 pub use process::allow_open_files;
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};
-pub use raw_replica::{raw_replica, skip_snapshot};
+pub use raw_replica::{raw_replica, snapshot_of};
 pub use sentinel::{Refusal, Sentinel, WATCHED, watching};
 pub use server::{Kind, Server};
 
@@ -78,6 +78,20 @@ pub fn redis_or_skip(flags: &[&str]) -> Option<Server> {
 /// Our kind of server, and Redis if it is installed.
 pub fn both() -> Vec<Kind> {
     if has_redis() { vec![Kind::Ours, Kind::Redis] } else { vec![Kind::Ours] }
+}
+
+/// The test cases under the heading `[section]` of a file in `scripts/`, one per line. Empty lines and `#`
+/// comments are skipped.
+///
+/// # Panics
+/// If there are none, so that a misspelled heading cannot make a test pass.
+pub fn cases<'a>(file: &'a str, section: &str) -> Vec<&'a str> {
+    let heading = format!("[{section}]");
+    let lines = file.lines().skip_while(|line| *line != heading).skip(1);
+    let lines = lines.take_while(|line| !line.starts_with('['));
+    let cases: Vec<&str> = lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
+    assert!(!cases.is_empty(), "no cases under {heading}");
+    cases
 }
 
 /// Reads a number, such as a seed or a test length, from an environment variable.

@@ -76,7 +76,7 @@ fn commands(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
         list.push(words("MULTI"));
     }
     while list.len() < BATCH_SIZE {
-        let (_, pattern) = rng.pick(PATTERNS).expect("there are patterns");
+        let (_, pattern) = rng.pick(&PATTERNS).expect("there are patterns");
         // A blocking command would stall the batch. `ZREMRANGEBYLEX` is unspecified if scores differ, so a
         // master and a replica with different encodings would remove different members.
         let left_out = pattern.contains("0.001") || pattern.contains("ZREMRANGEBYLEX");

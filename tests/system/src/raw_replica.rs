@@ -29,8 +29,15 @@ pub fn raw_replica(master: &Server, port: u16) -> Client {
 ///
 /// # Panics
 /// If something else arrives.
-pub fn skip_snapshot(replica: &mut Client) -> Vec<u8> {
+fn skip_snapshot(replica: &mut Client) -> Vec<u8> {
     let head = String::from_utf8_lossy(&replica.read_line()).trim().to_owned();
     let length = head.strip_prefix('$').and_then(|length| length.parse().ok());
     replica.read_exactly(length.unwrap_or_else(|| panic!("no snapshot: {head}")))
+}
+
+/// The snapshot that `master` sends in reply to `SYNC`.
+pub fn snapshot_of(master: &Server) -> Vec<u8> {
+    let mut client = master.client();
+    client.send(b"SYNC\r\n").expect("the server reads");
+    skip_snapshot(&mut client)
 }

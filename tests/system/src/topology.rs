@@ -113,6 +113,11 @@ pub fn each_pair(scenario: impl Fn(Kind, Kind) + Sync) {
     together(pairs, |(master, replica)| scenario(*master, *replica));
 }
 
+/// Like [`each_pair`], with two servers that are started with [`QUIET`] and not yet linked.
+pub fn each_quiet_pair(scenario: impl Fn(Server, Server) + Sync) {
+    each_pair(|master, replica| scenario(Server::start(master, &QUIET), Server::start(replica, &QUIET)));
+}
+
 /// Runs a scenario with each server newer than Redis 7.0 that is installed, at the same time; see
 /// [`newer_or_skip`](crate::newer_or_skip).
 ///

@@ -107,9 +107,7 @@ fn slots_move_from_redis_to_ours_and_back() {
 /// All nodes require a password. Both CLIs move slots between both kinds of node.
 #[test]
 fn slots_move_between_nodes_that_require_a_password() {
-    let Some(redis_cli) = redis_tool_or_skip("redis-cli") else {
-        return;
-    };
+    let Some(redis_cli) = redis_tool_or_skip("redis-cli") else { return };
     const SLOTS: u32 = 20;
     let cluster = Cluster::masters(&[Ours, Redis, Ours], &[]);
     let keys = keys_below(SLOTS, 200);

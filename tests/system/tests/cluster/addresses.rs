@@ -2,6 +2,7 @@
 
 use core_types::Frame;
 use system::compare::alike;
+use system::reply::elements;
 use system::{Cluster, Server, both, free_port, wait};
 
 use crate::mixtures;
@@ -123,12 +124,9 @@ fn each_endpoint_type_is_shown_as_redis_does() {
         let (id, port) = (cluster.id(0), owner.port_text());
         // Extracts the owner's entry from a reply.
         let about_owner = |command| {
-            let Frame::Array(entries) = asked.run(command) else { panic!("{command} is an array") };
-            entries
-                .iter()
-                .map(|entry| format!("{entry:?}"))
-                .find(|entry| entry.contains(&id))
-                .expect("it is listed")
+            let reply = asked.run(command);
+            let mut entries = elements(&reply).iter().map(|entry| format!("{entry:?}"));
+            entries.find(|entry| entry.contains(&id)).expect("it is listed")
         };
         let mut seen = Vec::new();
         for hostname in ["", "one.example.org"] {

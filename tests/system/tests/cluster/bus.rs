@@ -110,8 +110,7 @@ fn unknown_sender(slots: &Bitmap) -> Header<'_> {
     }
 }
 
-fn gossip_about<'a>(id: NodeId) -> Gossip<'a> {
-    let flags = node_flag::MASTER;
+pub(crate) fn gossip_about<'a>(id: NodeId, flags: u16) -> Gossip<'a> {
     Gossip { id, ping_sent: 0, pong_received: 9, ip: "127.0.0.1", port: 2, bus_port: 2, flags, plain_port: 0 }
 }
 
@@ -152,7 +151,8 @@ fn bad_packets_and_unknown_senders_are_handled_as_in_redis() {
         bytes
     };
     let ping = |out: &mut BytesMut| encode::beat(out, bus::Kind::Ping, &header, [], &[]);
-    let gossip = |out: &mut BytesMut| encode::beat(out, bus::Kind::Ping, &header, [gossip_about(id)], &[]);
+    let entry = gossip_about(id, node_flag::MASTER);
+    let gossip = |out: &mut BytesMut| encode::beat(out, bus::Kind::Ping, &header, [entry], &[]);
     let hostname = |out: &mut BytesMut| {
         encode::beat(out, bus::Kind::Ping, &header, [], &[bus::Extension::Hostname("example.org")]);
     };

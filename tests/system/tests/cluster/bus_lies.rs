@@ -15,6 +15,8 @@ use core_types::{Epoch, NodeId};
 use system::peer::NO_SLOTS;
 use system::{FakePeer, Kind, Server, has_redis};
 
+use crate::bus::gossip_about;
+
 /// The liar has the greatest ID, so a real node always bumps its own epoch in a collision with it.
 const LIAR: &str = "ffffffffffffffffffffffffffffffffffffffff";
 /// The bystander has the smallest ID, so a real node never does.
@@ -156,19 +158,6 @@ impl Setup {
     fn update(&self, about: NodeId, slots: Range<usize>, epoch: u64) -> Vec<u8> {
         let slots = bits(slots);
         self.liar.packet(|header, out| encode::update(out, header, Epoch(epoch), about, &slots))
-    }
-}
-
-fn gossip_about(about: NodeId, flags: u16) -> Gossip<'static> {
-    Gossip {
-        id: about,
-        ping_sent: 0,
-        pong_received: 9,
-        ip: "127.0.0.1",
-        port: 2,
-        bus_port: 2,
-        flags,
-        plain_port: 0,
     }
 }
 

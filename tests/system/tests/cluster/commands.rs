@@ -71,9 +71,7 @@ fn keys_migrate_to_and_from_redis() {
 
 #[test]
 fn nodes_conf_is_interchangeable_with_redis() {
-    let Some((mut ours, mut real)) = pair() else {
-        return;
-    };
+    let Some((mut ours, mut real)) = pair() else { return };
     for server in [&ours, &real] {
         server.run("CLUSTER ADDSLOTSRANGE 0 100 200 300 5000 5000");
         server.run("CLUSTER SET-CONFIG-EPOCH 7");

@@ -88,9 +88,7 @@ fn messages_reach_all_nodes_of_a_mixed_cluster() {
 /// Valkey nodes use light headers among themselves, but not with our nodes.
 #[test]
 fn messages_reach_our_nodes_and_newer_servers() {
-    each_newer(|newer| {
-        messages_through([Ours, newer, newer], [newer, Ours, Ours]);
-    });
+    each_newer(|newer| messages_through([Ours, newer, newer], [newer, Ours, Ours]));
 }
 
 /// Shard subscribers get `sunsubscribe` on both master and replica, even the client that removes the slot.

@@ -7,45 +7,8 @@
 use std::collections::BTreeSet;
 
 use core_types::Frame;
-use system::{Client, Cluster, Kind, has_redis};
-
-/// Commands that would end, block or reconfigure the connection or the server. Most of them have no keys.
-const LEFT_OUT: [&str; 34] = [
-    "acl",
-    "asking",
-    "auth",
-    "bgrewriteaof",
-    "bgsave",
-    "client",
-    "cluster",
-    "command",
-    "config",
-    "debug",
-    "failover",
-    "flushall",
-    "flushdb",
-    "hello",
-    "info",
-    "latency",
-    "lolwut",
-    "memory",
-    "migrate",
-    "module",
-    "monitor",
-    "multi",
-    "pfdebug",
-    "psubscribe",
-    "psync",
-    "quit",
-    "replconf",
-    "reset",
-    "save",
-    "shutdown",
-    "ssubscribe",
-    "subscribe",
-    "sync",
-    "wait",
-];
+use system::reply::{elements, text_of};
+use system::{Client, Cluster, Kind, cases, has_redis};
 
 /// Keys with known slots, on the first master (low) and on the last (high).
 struct Keys {
@@ -105,21 +68,16 @@ fn shapes(count: usize, one: &str, two: &str) -> Vec<Vec<String>> {
 /// The commands that both servers have, with their arity.
 fn table(redis: &mut Client, ours: &mut Client) -> Vec<(String, i64)> {
     let names = |client: &mut Client| -> Vec<(String, i64)> {
-        let Frame::Array(list) = client.run("COMMAND") else { panic!("no table") };
-        let entries = list.iter().filter_map(|entry| match entry {
-            Frame::Array(fields) => match (&fields[0], &fields[1]) {
-                (name, Frame::Integer(arity)) => {
-                    Some((String::from_utf8_lossy(name.as_bytes()?).into_owned(), *arity))
-                }
-                _ => None,
-            },
-            _ => None,
-        });
-        entries.collect()
+        let entry = |entry: &Frame| match elements(entry) {
+            [name, Frame::Integer(arity), ..] => (text_of(name), *arity),
+            other => panic!("no command: {other:?}"),
+        };
+        elements(&client.run("COMMAND")).iter().map(entry).collect()
     };
     let known: BTreeSet<String> = names(ours).into_iter().map(|(name, _)| name).collect();
     let mut table = names(redis);
-    table.retain(|(name, _)| known.contains(name) && !LEFT_OUT.contains(&name.as_str()));
+    let left_out = cases(include_str!("../../scripts/routing.txt"), "left out");
+    table.retain(|(name, _)| known.contains(name) && !left_out.contains(&name.as_str()));
     table.sort();
     table
 }

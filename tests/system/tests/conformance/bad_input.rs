@@ -2,7 +2,8 @@
 
 use std::io::Write;
 
-use system::{Client, Kind, Sentinel, Server, bounded, redis_or_skip};
+use solution_0::split_inline;
+use system::{Client, Kind, Sentinel, Server, bounded, cases, redis_or_skip};
 
 /// Marks the end of the replies, if the server keeps the connection open.
 const END: &[u8] = b"$8\r\nthe end.\r\n";
@@ -17,8 +18,17 @@ fn answer(server: &Server, bytes: &[u8]) -> String {
     String::from_utf8_lossy(&client.read_until(END)).into_owned()
 }
 
+/// The unquoted inputs of one section of `bad_input.txt`.
+fn inputs(section: &str) -> Vec<Vec<u8>> {
+    let unquote = |line: &str| {
+        let parsed = split_inline(line.as_bytes()).expect("balanced quotes");
+        parsed.as_args().iter().collect::<Vec<_>>().concat()
+    };
+    cases(include_str!("../../scripts/bad_input.txt"), section).into_iter().map(unquote).collect()
+}
+
 /// Sends each input to both servers, and fails with those whose replies differ.
-fn assert_same_answers(ours: &Server, real: &Server, inputs: &[&[u8]]) {
+fn assert_same_answers(ours: &Server, real: &Server, inputs: &[Vec<u8>]) {
     let mut differences = String::new();
     for input in inputs {
         let (left, right) = (answer(ours, input), answer(real, input));
@@ -34,50 +44,7 @@ fn assert_same_answers(ours: &Server, real: &Server, inputs: &[&[u8]]) {
 fn malformed_commands_get_the_same_errors_as_in_redis() {
     let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
-    assert_same_answers(
-        &ours,
-        &real,
-        &[
-            b"*-1\r\n",
-            b"*0\r\n",
-            b"*-10\r\n",
-            b"*x\r\n",
-            b"*\r\n",
-            b"*1x\r\n",
-            b"*+1\r\n",
-            b"* 1\r\n",
-            b"*01\r\n",
-            b"*2147483648\r\n",
-            b"*99999999999999999999\r\n",
-            b"*1\r\n:1\r\n",
-            b"*1\r\n\r\n",
-            b"*1\r\n*1\r\n$4\r\nPING\r\n",
-            b"*1\r\n$-1\r\n",
-            b"*1\r\n$-5\r\n",
-            b"*1\r\n$x\r\n",
-            b"*1\r\n$\r\n",
-            b"*1\r\n$4x\r\nPING\r\n",
-            b"*1\r\n$536870913\r\n",
-            b"*1\r\n$99999999999999999999\r\n",
-            b"*2\r\n$4\r\nECHO\r\n+hi\r\n",
-            b"*1\r\n$0\r\n\r\n",
-            b"*1\r\n$4\r\nPINGxx",
-            b"\r\n",
-            b"\n\n\n",
-            b"PING\r\n",
-            b"PING\n",
-            b"ping \"a b\"\r\n",
-            b"ping 'it\\'s'\r\n",
-            b"ping \"\\x41\\n\"\r\n",
-            b"ping \"a\r\n",
-            b"ping 'a'b\r\n",
-            b"ping \"a\"b\r\n",
-            b"   ping   hi  \r\n",
-            b"GET\r\n",
-            b"$4\r\nPING\r\n",
-            b"+PING\r\n",
-        ],
-    );
+    assert_same_answers(&ours, &real, &inputs("malformed"));
 }
 
 #[test]
@@ -101,74 +68,8 @@ fn unknown_commands_and_wrong_arities_get_the_same_errors_as_in_redis() {
     let ours = Server::start(Kind::Ours, &[]);
     let many = format!("NOSUCH {}\r\n", "argument ".repeat(40));
     let long = format!("{} {}\r\n", "n".repeat(300), "a".repeat(300));
-    assert_same_answers(
-        &ours,
-        &real,
-        &[
-            b"NOSUCH\r\n",
-            b"NOSUCH a b c\r\n",
-            b"nosuch \"\\r\\n\\x00\\xff\" x\r\n",
-            b"\"no\\nsuch\" y\r\n",
-            many.as_bytes(),
-            long.as_bytes(),
-            b"*1\r\n$3\r\n\xff\x00\x01\r\n",
-            b"*2\r\n$6\r\nNOSUCH\r\n$3\r\na\nb\r\n",
-            b"GET\r\n",
-            b"get a b\r\n",
-            b"SET k\r\n",
-            b"SET k v NX XX\r\n",
-            b"SET k v EX\r\n",
-            b"SET k v EX 0\r\n",
-            b"SET k v EX x\r\n",
-            b"SET k v PX 99999999999999999999\r\n",
-            b"MSET a\r\n",
-            b"MSET a 1 b\r\n",
-            b"INCR\r\n",
-            b"SET s abc\r\nINCR s\r\n",
-            b"SELECT 16\r\n",
-            b"SELECT x\r\n",
-            b"SELECT -1\r\n",
-            b"CONFIG\r\n",
-            b"CONFIG NOSUCH\r\n",
-            b"CONFIG GET\r\n",
-            b"CONFIG SET hz\r\n",
-            b"CONFIG SET hz x\r\n",
-            b"CONFIG SET nosuch x\r\n",
-            b"CONFIG SET databases 3\r\n",
-            b"CONFIG SET hz 10 hz 11\r\n",
-            b"CONFIG SET repl-timeout 0 hz 20\r\n",
-            b"CONFIG SET proto-max-bulk-len 1\r\n",
-            b"CONFIG SET slave-read-only perhaps\r\n",
-            b"CONFIG GET hz\r\n",
-            b"CONFIG GET LogLevel nosuch\r\n",
-            b"CONFIG GET slave-read-only\r\n",
-            b"EXPIRE k x\r\n",
-            b"EXPIRE k 9223372036854775807\r\n",
-            b"SCAN x\r\n",
-            b"SCAN 0 COUNT 0\r\n",
-            b"SCAN 0 NOSUCH 1\r\n",
-            b"PING a b\r\n",
-            b"ECHO\r\n",
-            b"AUTH x\r\n",
-            b"AUTH a b\r\n",
-            b"AUTH a b c\r\n",
-            b"HELLO 4\r\n",
-            b"HELLO x\r\n",
-            b"HELLO 3 NOSUCH\r\n",
-            b"HELLO 3 SETNAME\r\n",
-            b"HELLO 3 AUTH a\r\n",
-            b"CLIENT NOSUCH\r\n",
-            b"CLIENT SETNAME \"a b\"\r\n",
-            b"OBJECT ENCODING nosuch\r\n",
-            b"REPLICAOF 127.0.0.1\r\n",
-            b"REPLICAOF 127.0.0.1 x\r\n",
-            b"REPLICAOF 127.0.0.1 70000\r\n",
-            b"REPLCONF x\r\n",
-            b"REPLCONF nosuch y\r\n",
-            b"REPLCONF listening-port x\r\n",
-            b"PSYNC ?\r\n",
-        ],
-    );
+    assert_same_answers(&ours, &real, &inputs("unknown or wrong"));
+    assert_same_answers(&ours, &real, &[many.into(), long.into()]);
 }
 
 #[test]
@@ -176,28 +77,7 @@ fn an_unauthenticated_client_is_restricted_as_in_redis() {
     let password = ["--requirepass", "secret"];
     let Some(real) = redis_or_skip(&password) else { return };
     let ours = Server::start(Kind::Ours, &password);
-    assert_same_answers(
-        &ours,
-        &real,
-        &[
-            b"PING\r\n",
-            b"GET k\r\n",
-            b"NOSUCH\r\n",
-            b"GET\r\n",
-            b"QUIT\r\n",
-            b"AUTH wrong\r\n",
-            b"AUTH default wrong\r\n",
-            b"AUTH nobody secret\r\n",
-            b"AUTH default secret\r\nPING\r\n",
-            b"AUTH secret\r\nPING\r\n",
-            b"HELLO 3\r\n",
-            b"HELLO 3 AUTH default wrong\r\n",
-            b"REPLCONF listening-port 1\r\n",
-            b"PSYNC ? -1\r\n",
-            b"*11\r\n",
-            b"*1\r\n$16385\r\n",
-        ],
-    );
+    assert_same_answers(&ours, &real, &inputs("unauthenticated"));
 }
 
 #[test]

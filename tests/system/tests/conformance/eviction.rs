@@ -119,11 +119,8 @@ fn allkeys_lru_keeps_recent_keys_and_replicates_evictions() {
         assert!(evicted >= KEYS as u64 / 2, "{kind:?}: {evicted}");
         replicas.iter().for_each(|replica| replica.wait_for_offset_of(&master));
         // Check only now: pending output for replicas is used memory, but does not count against the limit.
-        assert!(
-            client.number("used_memory") <= limit + 20 * VALUE as u64,
-            "{kind:?}: {} of {limit}",
-            client.number("used_memory")
-        );
+        let used = client.number("used_memory");
+        assert!(used <= limit + 20 * VALUE as u64, "{kind:?}: {used} of {limit}");
         // Lift the limit, or even `DEBUG DIGEST` could evict another key.
         client.ok("CONFIG SET maxmemory 0");
         replicas.iter().for_each(|replica| settle(&[&master, replica]));
@@ -209,10 +206,7 @@ fn random_policies_stay_within_maxmemory() {
         assert_eq!(left(&mut client, "k"), KEYS, "{kind:?}: these do not expire");
         client.ok("CONFIG SET maxmemory-policy allkeys-random");
         press(&mut client, |client| left(client, "k") < KEYS / 2);
-        assert!(
-            client.number("used_memory") <= limit + 20 * VALUE as u64,
-            "{kind:?}: {} of {limit}",
-            client.number("used_memory")
-        );
+        let used = client.number("used_memory");
+        assert!(used <= limit + 20 * VALUE as u64, "{kind:?}: {used} of {limit}");
     }
 }

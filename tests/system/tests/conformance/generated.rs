@@ -65,7 +65,7 @@ fn run(seed: u64, protocol: &str) {
     let mut since_digest = Vec::new();
     let mut unordered = false;
     for nth in 0..setting("HA_COMMANDS", 3000) as usize {
-        let (compare, pattern) = rng.pick(PATTERNS).expect("there are patterns");
+        let (compare, pattern) = rng.pick(&PATTERNS).expect("there are patterns");
         let command = make(pattern, &mut rng);
         let shown = show_command(command.iter().map(Vec::as_slice));
         if nth % BETWEEN_EVENTS == 0 {

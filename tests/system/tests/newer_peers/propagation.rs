@@ -29,7 +29,7 @@ fn draw(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
     let command = |rng: &mut Rng| {
         let pattern = match rng.chance(15) {
             true => *rng.pick(&MORE_PATTERNS).expect("there are patterns"),
-            false => rng.pick(PATTERNS).expect("there are patterns").1,
+            false => rng.pick(&PATTERNS).expect("there are patterns").1,
         };
         // `DEBUG DIGEST` hashes the text of a score, and newer servers print inexact ones with fewer digits.
         let exact = |word: Vec<u8>| if word == b"0.1" || word == b"1e300" { b"2.5".to_vec() } else { word };

@@ -19,9 +19,7 @@ fn help_bigkeys_and_backup_work_with_redis_cli_7() {
 
 #[test]
 fn help_bigkeys_and_backup_work_with_newer_clis() {
-    each_newer(|newer| {
-        check_help_bigkeys_and_backup(&cli_of(newer), newer);
-    });
+    each_newer(|newer| check_help_bigkeys_and_backup(&cli_of(newer), newer));
 }
 
 /// A server of the tool's own `kind` restores the backups.

@@ -71,12 +71,10 @@ fn a_snapshot_under_load_is_consistent_and_loads_in_both_servers() {
                 assert_eq!(client.info("rdb_last_bgsave_status"), "ok", "{kind:?}");
             }
         });
+        let file = std::fs::read(server.dir().join("dump.rdb")).expect("the file");
         for other in both() {
             let mut reader = Server::start(other, &[]);
-            reader.restart_with_file(
-                "dump.rdb",
-                &std::fs::read(server.dir().join("dump.rdb")).expect("the file"),
-            );
+            reader.restart_with_file("dump.rdb", &file);
             assert_eq!(reader.size(), 30_000 + 6 * PAIRS as i64, "{kind:?} to {other:?}");
             let mut client = reader.client();
             for writer in 0..3 {

@@ -5,7 +5,10 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use core_types::Frame;
-use system::{Kind, Server, bounded, free_port, ha_cli, redis_or_skip, redis_tool_or_skip, skipped, wait};
+use solution_0::split_inline;
+use system::{
+    Kind, Server, bounded, cases, free_port, ha_cli, redis_or_skip, redis_tool_or_skip, skipped, wait,
+};
 
 /// Runs a program with `input`. Returns its standard output, its standard error, and whether it succeeded.
 fn run(program: &Path, args: &[&str], input: &str) -> (String, String, bool) {
@@ -39,65 +42,16 @@ fn output_is_that_of_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &["--databases", "16"]);
     let setup = ["FLUSHALL", "SET k v", "SET n 1", "MSET a 1 b 2 c 3"];
-    let pretty = "--no-raw";
-    assert_same(
-        &server,
-        &real,
-        &setup,
-        &[
-            (&["PING"], ""),
-            (&[pretty, "PING"], ""),
-            (&["GET", "k"], ""),
-            (&[pretty, "GET", "k"], ""),
-            (&["GET", "absent"], ""),
-            (&[pretty, "GET", "absent"], ""),
-            (&["INCR", "n"], ""),
-            (&[pretty, "INCR", "n"], ""),
-            (&[pretty, "ECHO", "tab\t quote\" back\\slash \u{7}\u{8} é\r\n"], ""),
-            (&["MGET", "a", "b", "absent", "c"], ""),
-            (&[pretty, "MGET", "a", "b", "absent", "c"], ""),
-            (&[pretty, "MGET", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a"], ""),
-            (&["KEYS", "nosuch"], ""),
-            (&[pretty, "KEYS", "nosuch"], ""),
-            (&["NOSUCH", "a"], ""),
-            (&[pretty, "NOSUCH", "a"], ""),
-            (&["-e", "NOSUCH", "a"], ""),
-            (&["ROLE"], ""),
-            (&[pretty, "ROLE"], ""),
-            (&[pretty, "SCAN", "0", "MATCH", "k*", "COUNT", "100"], ""),
-            (&["SCAN", "0", "MATCH", "k*", "COUNT", "100"], ""),
-            (&["-3", "CONFIG", "GET", "hz"], ""),
-            (&["-3", pretty, "CONFIG", "GET", "hz"], ""),
-            (&["-3", pretty, "GET", "absent"], ""),
-            (&["-2", pretty, "CONFIG", "GET", "hz"], ""),
-            (&["-n", "3", "SET", "three", "3"], ""),
-            (&["-n", "99", "GET", "k"], ""),
-            (&["-r", "3", "INCR", "n"], ""),
-            (&["-r", "2", "-i", "0.01", pretty, "INCR", "n"], ""),
-            (&["-x", "SET", "k"], "from\nstdin\n"),
-            (&[], "SET k \"a b\"\nGET k\n\nNOSUCH\nGET n\n"),
-            (&[pretty], "SET k \"a b\"\nGET k\nSELECT 3\nDBSIZE\n"),
-            (&["-a", "secret", "PING"], ""),
-            (&["--no-auth-warning", "-a", "secret", "PING"], ""),
-            (&["-d", ", ", "-D", ";", "MGET", "a", "absent", "c"], ""),
-            (&["--csv", "MGET", "a", "absent", "c"], ""),
-            (&["--csv", "NOSUCH"], ""),
-            (&["--csv", "-3", "CONFIG", "GET", "hz"], ""),
-            (&["--json", "MGET", "a", "absent", "c"], ""),
-            (&["--json", "ECHO", "tab\t quote\" back\\slash \u{7}\u{8} é\r\n"], ""),
-            (&["--json", "CONFIG", "GET", "hz"], ""),
-            (&["--json", "-2", "CONFIG", "GET", "hz"], ""),
-            (&["--json", "NOSUCH"], ""),
-            (&["--quoted-json", "ECHO", "tab\t \u{7} é\r\n"], ""),
-            (&["-X", "here", "SET", "k", "here"], "from\nstdin\n"),
-            (&["-X", "here", "SET", "k", "there"], "from\nstdin\n"),
-            (&[], "2 INCR n\nquit\nINCR n\n"),
-            (&[], "SET k \"unbalanced\nINCR n\r\nEXIT\nINCR n\n"),
-            (&["-3"], "CLIENT TRACKING on\nGET k\nSET k w\nGET k\n"),
-            (&["-3", "--show-pushes", "yes"], "CLIENT TRACKING on\nGET k\nSET k w\nGET k\n"),
-            (&["-c"], "SET k w\nGET k\n"),
-        ],
-    );
+    for line in cases(include_str!("../../scripts/cli.txt"), "output") {
+        let parsed = split_inline(line.as_bytes()).expect("balanced quotes");
+        let words: Vec<&str> =
+            parsed.as_args().iter().map(|word| str::from_utf8(word).expect("text")).collect();
+        let case = match words.as_slice() {
+            [args @ .., "<", input] => (args, *input),
+            args => (args, ""),
+        };
+        assert_same(&server, &real, &setup, &[case]);
+    }
 }
 
 /// The program `script` provides a terminal. All keys arrive at once, as in a paste.
@@ -120,9 +74,7 @@ fn pasted_lines_are_commands() {
 #[test]
 fn replies_of_all_types_are_printed_as_by_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
-    let Some(server) = redis_or_skip(&[]) else {
-        return;
-    };
+    let Some(server) = redis_or_skip(&[]) else { return };
     let mut cases: Vec<(Vec<&str>, &str)> = Vec::new();
     for style in ["--raw", "--no-raw", "--csv", "--json"] {
         for protocol in ["-2", "-3"] {
@@ -146,9 +98,7 @@ fn replies_of_all_types_are_printed_as_by_redis_cli() {
 #[test]
 fn uris_and_unix_sockets_work_as_in_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
-    let Some(server) = redis_or_skip(&["--unixsocket", "s"]) else {
-        return;
-    };
+    let Some(server) = redis_or_skip(&["--unixsocket", "s"]) else { return };
     server.run("SELECT 3");
     let port = server.port();
     let socket = server.dir().join("s");

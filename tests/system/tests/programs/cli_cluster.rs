@@ -290,11 +290,8 @@ fn fix_assigns_uncovered_slots_after_confirmation() {
 }
 
 fn count(nodes: &Cluster, slot: i64) -> i64 {
-    nodes
-        .servers
-        .iter()
-        .map(|server| server.client().integer(&format!("CLUSTER COUNTKEYSINSLOT {slot}")))
-        .sum()
+    let command = format!("CLUSTER COUNTKEYSINSLOT {slot}");
+    nodes.servers.iter().map(|server| server.client().integer(&command)).sum()
 }
 
 /// The sorted output of `check`, and whether it succeeded. Only `ha-cli` lists the uncovered slots.

@@ -9,7 +9,7 @@ use solution_6::{
     Asks, Distribution, Hash, HealthSettings, Join, Pool, Refusal, Server as Named, asks, key_slot,
 };
 use system::reply::{elements, ok, text_of};
-use system::{Kind, Server, free_port, has_redis, redis_or_skip, redis_tool_or_skip, wait};
+use system::{Kind, Server, cases, free_port, has_redis, redis_or_skip, redis_tool_or_skip, wait};
 
 #[test]
 fn every_key_has_the_slot_that_redis_gives_it() {
@@ -54,52 +54,7 @@ fn every_command_of_redis_is_known_to_the_proxy() {
 #[test]
 fn key_positions_match_redis() {
     let Some(redis) = redis_or_skip(&[]) else { return };
-    let lines = [
-        "GET a",
-        "SET a b EX 5",
-        "MGET a b c",
-        "DEL a b",
-        "EXISTS a a",
-        "TOUCH a b",
-        "UNLINK a",
-        "MSET a 1 b 2",
-        "MSETNX a 1 b 2",
-        "RENAME a b",
-        "COPY a b DB 0",
-        "SMOVE a b m",
-        "LMOVE a b LEFT RIGHT",
-        "RPOPLPUSH a b",
-        "BITOP AND d a b",
-        "SUNIONSTORE d a b",
-        "SINTER a b c",
-        "PFMERGE d a b",
-        "PFCOUNT a b",
-        "LCS a b",
-        "ZUNIONSTORE d 2 a b WEIGHTS 1 2",
-        "ZDIFFSTORE d 1 a",
-        "ZUNION 2 a b WITHSCORES",
-        "ZINTERCARD 2 a b LIMIT 1",
-        "SINTERCARD 2 a b",
-        "LMPOP 2 a b LEFT",
-        "ZMPOP 1 a MIN",
-        "EVAL return 2 a b c",
-        "EVALSHA f 1 a",
-        "FCALL f 2 a b",
-        "XREAD COUNT 2 STREAMS a b 0 0",
-        "XREADGROUP GROUP g c STREAMS a >",
-        "XADD s * f v",
-        "SORT a LIMIT 0 1 STORE d",
-        "SORT_RO a",
-        "GEORADIUS a 1 1 1 m STORE d",
-        "GEORADIUSBYMEMBER a m 1 m STOREDIST d",
-        "GEOSEARCHSTORE d a FROMMEMBER m BYRADIUS 1 m",
-        "ZRANGESTORE d a 0 1",
-        "HSET a f v",
-        "OBJECT ENCODING a",
-        "BITFIELD a GET u8 0",
-        "XGROUP CREATE a g 0",
-    ];
-    for line in lines {
+    for line in cases(include_str!("../../scripts/routing.txt"), "proxy") {
         let command = ArgsBuf::from_parts(line.split(' '));
         let args = command.as_args();
         let indices = match asks(&args) {

@@ -97,9 +97,7 @@ fn shutdown_stops_the_server() {
 
 #[test]
 fn a_port_in_use_gets_the_same_error_as_in_redis() {
-    let Some(redis) = redis_tool_or_skip("redis-server") else {
-        return;
-    };
+    let Some(redis) = redis_tool_or_skip("redis-server") else { return };
     let taken = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = taken.local_addr().expect("it is bound").port().to_string();
     for bind in [&["--bind", "127.0.0.1"][..], &["--bind", "192.0.2.1"], &["--bind", ""]] {

@@ -83,9 +83,7 @@ const FILES: [&str; 14] = [
 
 #[test]
 fn the_same_config_files_are_accepted_as_by_twemproxy() {
-    let Some(nutcracker) = redis_tool_or_skip("nutcracker") else {
-        return;
-    };
+    let Some(nutcracker) = redis_tool_or_skip("nutcracker") else { return };
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("nutcracker.yml");
     let with_setting = |line: &str| FILES[0].replace("  redis:", &format!("  {line}\n  redis:"));

@@ -2,7 +2,7 @@
 
 use core_types::Frame;
 use system::reply::{error, ok};
-use system::topology::{QUIET, each_pair, follow, follow_by_cable, settle, together};
+use system::topology::{QUIET, each_pair, each_quiet_pair, follow, follow_by_cable, settle, together};
 use system::{Kind, Server, both, newer_or_skip, wait};
 
 const ONE: Frame = Frame::Integer(1);
@@ -10,9 +10,8 @@ const ZERO: Frame = Frame::Integer(0);
 
 #[test]
 fn wait_counts_the_replicas_that_have_the_write() {
-    each_pair(|master, replica| {
-        let (master, near) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
-        let far = Server::start(replica, &QUIET);
+    each_quiet_pair(|master, near| {
+        let far = Server::start(near.kind(), &QUIET);
         follow(&near, master.port());
         near.wait_for_link();
         let cable = follow_by_cable(&far, &master);
@@ -70,8 +69,7 @@ fn wait_after_a_read_covers_it_in_redis_7_0_but_not_in_newer_servers() {
 
 #[test]
 fn wait_is_answered_when_a_replica_that_was_gone_is_back() {
-    each_pair(|master, replica| {
-        let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
+    each_quiet_pair(|master, replica| {
         let cable = follow_by_cable(&replica, &master);
         settle(&[&master, &replica]);
         cable.cut();
@@ -86,8 +84,7 @@ fn wait_is_answered_when_a_replica_that_was_gone_is_back() {
 
 #[test]
 fn wait_ends_when_the_master_becomes_a_replica() {
-    each_pair(|master, replica| {
-        let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
+    each_quiet_pair(|master, replica| {
         let cable = follow_by_cable(&replica, &master);
         cable.pinch();
         let mut client = master.client();

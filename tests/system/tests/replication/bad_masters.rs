@@ -4,7 +4,7 @@ use core_types::Frame;
 use system::reply::bulk;
 use system::scripted::ScriptedMaster;
 use system::topology::follow;
-use system::{Kind, Server, skip_snapshot, wait};
+use system::{Kind, Server, snapshot_of, wait};
 
 /// The prefix of the loader's error messages.
 const NOT_LOADED: &str = "Failed trying to load the MASTER synchronization DB from socket";
@@ -39,9 +39,7 @@ fn a_good_payload() -> Vec<u8> {
     for number in 0..50 {
         master.run(&format!("SET key:{number} value"));
     }
-    let mut client = master.client();
-    client.send(b"SYNC\r\n").expect("it reads");
-    skip_snapshot(&mut client)
+    snapshot_of(&master)
 }
 
 #[test]

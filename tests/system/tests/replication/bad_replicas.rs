@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 use system::compare::alike;
 use system::reply::{bulk, error};
 use system::scripted::ScriptedMaster;
-use system::topology::{QUIET, each_pair, follow, settle, together};
-use system::{Cable, Kind, Server, raw_replica, skip_snapshot, wait};
+use system::topology::{QUIET, each_quiet_pair, follow, settle, together};
+use system::{Cable, Kind, Server, cases, raw_replica, snapshot_of, wait};
 
 use Kind::Ours;
 
@@ -61,28 +61,8 @@ fn psync_is_answered_as_by_redis() {
         let ends = [end, end + 1, end + 2, end + 100_000].map(|offset| offset.to_string());
         let mut requests: Vec<String> =
             offsets.chain(ends).map(|offset| format!("PSYNC <id> {offset}")).collect();
-        for request in [
-            "PSYNC <id> x",
-            "PSYNC <id> 1x",
-            "PSYNC <id> 1.0",
-            "PSYNC <id>  1",
-            "PSYNC <id> 99999999999999999999",
-            "PSYNC <short> 1",
-            "PSYNC <id>0 1",
-            "PSYNC <ID> 1",
-            "PSYNC \"\" 1",
-            "PSYNC x 1",
-            "PSYNC ? 1",
-            "PSYNC ?? 1",
-            "PSYNC 0000000000000000000000000000000000000000 1",
-            "psync <id> 1",
-            "PSYNC <id>",
-            "PSYNC <id> 1 x",
-            "PSYNC <id> 1 FAILOVER",
-            "PSYNC ? -1 FAILOVER",
-        ] {
-            requests.push(request.to_owned());
-        }
+        let odd = cases(include_str!("../../scripts/streams.txt"), "psync");
+        requests.extend(odd.into_iter().map(str::to_owned));
         for (nth, request) in requests.iter().enumerate() {
             // Without `capa psync2`, the reply omits the replication ID.
             let able: &[&str] =
@@ -199,14 +179,6 @@ fn scripted_master(answers: Vec<Vec<u8>>) -> (ScriptedMaster, Arc<Mutex<Vec<Stri
     (master, asked)
 }
 
-/// The snapshot of an empty data set, which both kinds of servers load.
-fn empty_snapshot() -> Vec<u8> {
-    let master = Server::start(Ours, &[]);
-    let mut client = master.client();
-    client.send(b"SYNC\r\n").expect("it is sent");
-    skip_snapshot(&mut client)
-}
-
 /// Syncs a replica at offset 100 of ID `aaa…`, sends one command, and replies to its next `PSYNC` with
 /// `answer`. Returns the replica's requests and its data.
 fn asks_after(kind: Kind, snapshot: &[u8], answer: &[u8]) -> Vec<String> {
@@ -231,7 +203,8 @@ fn asks_after(kind: Kind, snapshot: &[u8], answer: &[u8]) -> Vec<String> {
 
 #[test]
 fn odd_replies_to_a_partial_sync_are_handled_as_in_redis() {
-    let snapshot = empty_snapshot();
+    // Both kinds of server load this snapshot of an empty data set.
+    let snapshot = snapshot_of(&Server::start(Ours, &[]));
     let b = "b".repeat(40);
     let answers: Vec<String> = vec![
         "+CONTINUE\r\n".into(),
@@ -275,8 +248,7 @@ fn an_unrequested_continue_causes_a_retry() {
 
 #[test]
 fn two_replicas_of_each_other_cannot_sync_until_one_is_promoted() {
-    each_pair(|first, second| {
-        let (a, b) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
+    each_quiet_pair(|a, b| {
         a.run("SET k v");
         // Hold back the first link, so that neither is connected when the other asks.
         let cable = Cable::to(b.port());
@@ -296,8 +268,7 @@ fn two_replicas_of_each_other_cannot_sync_until_one_is_promoted() {
 
 #[test]
 fn a_master_that_follows_its_own_replica_forms_a_loop_that_heals() {
-    each_pair(|first, second| {
-        let (a, b) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
+    each_quiet_pair(|a, b| {
         a.run("SET k v");
         follow(&b, a.port());
         settle(&[&a, &b]);

@@ -4,7 +4,7 @@
 use core_types::Frame;
 use system::compare::alike;
 use system::load::grow;
-use system::topology::{QUIET, Syncs, cut_off, each_pair, follow, follow_by_cable, settle};
+use system::topology::{QUIET, Syncs, cut_off, each_pair, each_quiet_pair, follow, follow_by_cable, settle};
 use system::{Cable, Client, Kind, Server, data, wait};
 
 /// A master that is turned into a replica first tries a partial sync with its own replication ID. That
@@ -13,8 +13,7 @@ const FIRST_OFFER: u64 = 1;
 
 #[test]
 fn a_short_cut_of_the_link_needs_only_a_partial_sync() {
-    each_pair(|master, replica| {
-        let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
+    each_quiet_pair(|master, replica| {
         data::write(&mut master.client(), 1, 400);
         let cable = follow_by_cable(&replica, &master);
         for round in 1..=2 {
@@ -47,8 +46,7 @@ fn an_outage_longer_than_the_backlog_needs_a_full_sync() {
 
 #[test]
 fn a_demoted_master_gets_a_partial_sync_unless_it_has_diverged() {
-    each_pair(|first, second| {
-        let (old, new) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
+    each_quiet_pair(|old, new| {
         data::write(&mut old.client(), 1, 400);
         follow(&new, old.port());
         settle(&[&old, &new]);
@@ -122,8 +120,7 @@ fn a_replica_restarted_from_its_rdb_gets_a_partial_sync() {
 
 #[test]
 fn a_master_restarted_from_its_rdb_grants_partial_syncs() {
-    each_pair(|master, replica| {
-        let (mut master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
+    each_quiet_pair(|mut master, replica| {
         follow(&replica, master.port());
         replica.wait_for_link();
         data::write(&mut master.client(), 1, 400);
@@ -145,8 +142,7 @@ fn shut_down_and_save(server: &mut Server) {
 
 #[test]
 fn a_silent_link_times_out_on_both_sides() {
-    each_pair(|master, replica| {
-        let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
+    each_quiet_pair(|master, replica| {
         let cable = follow_by_cable(&replica, &master);
         data::write(&mut master.client(), 1, 100);
         settle(&[&master, &replica]);
@@ -203,8 +199,7 @@ fn a_master_without_replicas_forgets_its_backlog_as_redis_does() {
 
 #[test]
 fn an_interrupted_full_sync_is_retried() {
-    each_pair(|master, replica| {
-        let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
+    each_quiet_pair(|master, replica| {
         data::write(&mut master.client(), 1, 2000);
         let cable = Cable::to(master.port());
         follow(&replica, cable.port());

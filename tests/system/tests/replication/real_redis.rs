@@ -2,7 +2,7 @@
 
 use core_types::Frame;
 use system::topology::each_pair;
-use system::{Kind, Server, data, redis_or_skip, wait, with_redis};
+use system::{Kind, Server, cases, data, redis_or_skip, wait, with_redis};
 
 use Kind::{Ours, Redis};
 
@@ -54,24 +54,7 @@ fn a_stream_with_transactions_and_select_is_applied() {
     let Some(master) = redis_or_skip(&[]) else { return };
     let replica = Server::start_replica(Ours, &master, &[]);
     let mut client = master.client();
-    for command in [
-        "MULTI",
-        "SET a 1",
-        "SELECT 3",
-        "SET b 2",
-        "EXEC",
-        "INCRBYFLOAT f 1.5",
-        "SET c 3 EX 1000",
-        "EXPIRE b 500",
-        "GETEX c PERSIST",
-        "MOVE b 4",
-        "SELECT 4",
-        "RENAME b d",
-        "COPY d e",
-        "SWAPDB 0 1",
-        "SET gone x",
-        "UNLINK gone",
-    ] {
+    for command in cases(include_str!("../../scripts/streams.txt"), "transactions and select") {
         let reply = client.run(command);
         assert!(!matches!(reply, Frame::Error(_)), "{command}: {reply:?}");
     }

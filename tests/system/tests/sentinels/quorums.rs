@@ -62,16 +62,12 @@ fn our_sentinel_and_two_of_redis_fail_over_our_master() {
 
 #[test]
 fn mixed_sentinels_fail_over_a_newer_master() {
-    each_newer(|newer| {
-        fails_over([Ours, Ours, newer], [newer, Ours, newer]);
-    });
+    each_newer(|newer| fails_over([Ours, Ours, newer], [newer, Ours, newer]));
 }
 
 #[test]
 fn our_sentinel_and_two_newer_ones_fail_over_our_master() {
-    each_newer(|newer| {
-        fails_over([Ours, newer, newer], [Ours, newer, Ours]);
-    });
+    each_newer(|newer| fails_over([Ours, newer, newer], [Ours, newer, Ours]));
 }
 
 #[test]

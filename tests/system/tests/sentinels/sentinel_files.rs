@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use core_types::Frame;
-use system::{Kind, Sentinel, Server, has_redis, watching};
+use system::{Kind, Sentinel, Server, cases, has_redis, watching};
 
 const MONITOR: &str = "sentinel monitor m 127.0.0.1 1 2\n";
 /// A valid sentinel ID.
@@ -59,128 +59,31 @@ fn compare(refused: bool, files: &[String]) {
     assert!(found.is_empty(), "{found}");
 }
 
-fn texts(lines: &[&str]) -> Vec<String> {
-    let fill = |line: &&str| format!("{}\n", line.replace("{id}", ID).replace(" / ", "\n"));
-    lines.iter().map(fill).collect()
+/// The files of one section of `sentinel_files.txt`.
+fn texts(section: &str) -> Vec<String> {
+    let fill = |line: &str| format!("{}\n", line.replace("{id}", ID).replace(" / ", "\n"));
+    cases(include_str!("../../scripts/sentinel_files.txt"), section).into_iter().map(fill).collect()
 }
 
 /// Like `texts`, after a line that monitors the master `m`.
-fn with_master(lines: &[&str]) -> Vec<String> {
-    texts(lines).into_iter().map(|line| format!("{MONITOR}{line}")).collect()
+fn with_master(section: &str) -> Vec<String> {
+    texts(section).into_iter().map(|line| format!("{MONITOR}{line}")).collect()
 }
 
 #[test]
 fn a_wrong_line_about_the_sentinel_itself_is_refused_alike() {
-    compare(
-        true,
-        &texts(&[
-            "nosuch 1",
-            "sentinel nosuch 1",
-            "sentinel monitor m 127.0.0.1 1",
-            "sentinel monitor m 127.0.0.1 1 2 3",
-            "sentinel monitor m 127.0.0.1 1 0",
-            "sentinel monitor m 127.0.0.1 1 x",
-            "sentinel monitor m 127.0.0.1 -1 1",
-            "sentinel monitor m 127.0.0.1 65536 1",
-            "sentinel monitor m no..host 1 1",
-            "sentinel monitor m localhost 1 1",
-            "sentinel monitor m \"\" 1 1",
-            "sentinel monitor m 127.0.0.1 1 2 / sentinel monitor m 127.0.0.1 2 2",
-            "sentinel monitor \"unbalanced 127.0.0.1 1 1",
-            "sentinel down-after-milliseconds m 1",
-            "sentinel myid x",
-            "sentinel myid {id}0",
-            "sentinel announce-ip",
-            "sentinel resolve-hostnames maybe",
-            "sentinel announce-hostnames maybe",
-            "sentinel deny-scripts-reconfig maybe",
-            "sentinel sentinel-pass a b",
-        ]),
-    );
+    compare(true, &texts("refused"));
 }
 
 #[test]
 fn a_wrong_line_about_a_master_is_refused_alike() {
-    compare(
-        true,
-        &with_master(&[
-            "sentinel down-after-milliseconds m 0",
-            "sentinel down-after-milliseconds m x",
-            "sentinel down-after-milliseconds m",
-            "sentinel down-after-milliseconds m 1 2",
-            "sentinel failover-timeout m 0",
-            "sentinel failover-timeout x 1",
-            "sentinel quorum m 3",
-            "sentinel auth-pass m",
-            "sentinel auth-pass m a b",
-            "sentinel auth-pass m \"a b",
-            "sentinel config-epoch nosuch 7",
-            "sentinel leader-epoch nosuch 9",
-            "sentinel master-reboot-down-after-period m -1",
-            "sentinel notification-script m /no/such/program",
-            "sentinel client-reconfig-script m /no/such/program",
-            "sentinel rename-command m CONFIG",
-            "sentinel rename-command m CONFIG x y",
-            "sentinel rename-command m CONFIG x / sentinel rename-command m config y",
-            "sentinel known-replica m 127.0.0.1 2 / sentinel known-replica m 127.0.0.1 2",
-            "sentinel known-replica m 127.0.0.1 99999",
-            "sentinel known-replica m no..host 2",
-            "sentinel known-replica x 127.0.0.1 2",
-            "sentinel known-sentinel m 127.0.0.1 2 {id} / sentinel known-sentinel m 127.0.0.1 3 {id}",
-            "sentinel known-sentinel m 127.0.0.1 2 {id} / sentinel known-sentinel m 127.0.0.1 2 {id}",
-            "sentinel known-sentinel m \"\" 2 {id}",
-            "sentinel known-sentinel m no..host 3 {id}",
-            "sentinel known-sentinel x 127.0.0.1 3 {id}",
-            // The file was cut off in the middle.
-            "sentinel mon",
-            "sentinel known-repl",
-            "sentinel known-replica m 127.0",
-        ]),
-    );
+    compare(true, &with_master("refused with a master"));
 }
 
 #[test]
 fn unusual_lines_are_accepted_alike() {
-    let mut files = texts(&[
-        "sentinel",
-        "SENTINEL monitor m 127.0.0.1 1 1",
-        "sentinel MONITOR m 127.0.0.1 1 1",
-        "sentinel monitor m 127.0.0.1 x 1",
-        "sentinel monitor m 127.0.0.1 0 1",
-        "sentinel monitor m 127.0.0.1 12x 1",
-        "sentinel down-after-milliseconds m 1000 / sentinel monitor m 127.0.0.1 1 2",
-        "sentinel myid {id}",
-        "sentinel myid ZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZ",
-        "sentinel current-epoch x",
-        "sentinel current-epoch 12",
-        "sentinel announce-port x",
-        "sentinel announce-port 26380",
-        "sentinel announce-ip 1.2.3.4",
-        "sentinel sentinel-user x / sentinel sentinel-pass y",
-        "sentinel deny-scripts-reconfig no",
-        "sentinel resolve-hostnames yes / sentinel announce-hostnames yes / sentinel monitor m localhost 1 1",
-    ]);
-    files.extend(with_master(&[
-        "sentinel parallel-syncs m 0",
-        "sentinel parallel-syncs m x",
-        "sentinel parallel-syncs m 7",
-        "sentinel master-reboot-down-after-period m x",
-        "sentinel master-reboot-down-after-period m 5",
-        "sentinel config-epoch m x",
-        "sentinel config-epoch m 7",
-        "sentinel leader-epoch m 9",
-        "sentinel notification-script m /bin/true",
-        "sentinel client-reconfig-script m /bin/true",
-        "sentinel auth-user m me / sentinel auth-pass m secret",
-        "sentinel rename-command m CONFIG x / sentinel rename-command m SLAVEOF y",
-        "sentinel known-replica m 127.0.0.1 2",
-        "sentinel known-replica m 127.0.0.1 0",
-        "sentinel known-replica m 127.0.0.1 x",
-        "sentinel known-sentinel m 127.0.0.1 2",
-        "sentinel known-sentinel m 127.0.0.1 2 {id}",
-        "sentinel known-sentinel m 127.0.0.1 0 {id}",
-        "sentinel known-sentinel m 127.0.0.1 x {id}",
-    ]));
+    let mut files = texts("accepted");
+    files.extend(with_master("accepted with a master"));
     compare(false, &files);
 }
 

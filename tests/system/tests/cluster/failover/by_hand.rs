@@ -53,9 +53,7 @@ fn manual_failover_with_redis_loses_no_writes() {
 
 #[test]
 fn manual_failover_with_newer_servers_loses_no_writes() {
-    each_newer(|newer| {
-        fail_over_and_back([Ours, newer, Ours], [newer, Ours, newer]);
-    });
+    each_newer(|newer| fail_over_and_back([Ours, newer, Ours], [newer, Ours, newer]));
 }
 
 /// Repeats `CLUSTER FAILOVER` until it succeeds. Voters may refuse a second vote about the same master for a

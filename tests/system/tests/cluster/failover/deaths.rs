@@ -77,7 +77,5 @@ fn failover_works_in_a_mixed_cluster() {
 
 #[test]
 fn failover_works_with_newer_servers() {
-    each_newer(|newer| {
-        each_master_dies_in_turn([Ours, newer, Ours], [newer, Ours, newer]);
-    });
+    each_newer(|newer| each_master_dies_in_turn([Ours, newer, Ours], [newer, Ours, newer]));
 }

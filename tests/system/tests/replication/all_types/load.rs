@@ -1,10 +1,10 @@
 //! Random writes. There are few keys, so that commands interact. Sometimes a key has the wrong type.
 
 use std::collections::BTreeMap;
-
-use system::words;
+use std::sync::LazyLock;
 
 use core_types::{Frame, Rng};
+use system::{cases, words};
 
 /// A command name and its arguments.
 pub(crate) type Command = Vec<Vec<u8>>;
@@ -14,6 +14,12 @@ const DATABASES: [usize; 4] = [0, 1, 3, 9];
 
 /// Keys of one type in one database.
 const KEYS: u64 = 40;
+
+/// The forms of the writes, by section. Their file explains the placeholders.
+static FORMS: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
+    let file = include_str!("../../../scripts/all_types.txt");
+    ["string", "list", "hash", "set", "zset", "any type"].map(|name| (name, cases(file, name))).into()
+});
 
 /// A source of commands.
 pub(crate) struct Load {
@@ -70,15 +76,15 @@ impl Load {
     }
 
     fn write(&mut self) -> Command {
-        let forms = match self.rng.below(20) {
-            0..4 => STRINGS,
-            4..7 => LISTS,
-            7..10 => HASHES,
-            10..13 => SETS,
-            13..16 => ZSETS,
-            _ => KEYS_OF_ANY_TYPE,
+        let section = match self.rng.below(20) {
+            0..4 => "string",
+            4..7 => "list",
+            7..10 => "hash",
+            10..13 => "set",
+            13..16 => "zset",
+            _ => "any type",
         };
-        let form = self.pick(forms);
+        let form = self.pick(&FORMS[section]);
         self.fill(form)
     }
 
@@ -170,157 +176,6 @@ impl Load {
         self.rng.pick(items).expect("there is something to pick from")
     }
 }
-
-// Placeholders: S L H T Z are keys of each type, X is a sorted set with equal scores (for lexicographic
-// ranges), and K is any other key. v is a value, m a member or field, f a score, and `*` repeats. i is an
-// integer, n and p are small ones (p > 0), and o is an offset. soon and late are TTLs.
-
-const STRINGS: &[&str] = &[
-    "SET S v",
-    "SET S v",
-    "SET S i",
-    "SET S v PX soon",
-    "SET S v EX late",
-    "SET S v PXAT ever",
-    "SET S v NX",
-    "SET S v XX GET",
-    "SET S v KEEPTTL",
-    "SETNX S v",
-    "SETEX S late v",
-    "PSETEX S soon v",
-    "GETSET S v",
-    "GETDEL S",
-    "GETEX S PX soon",
-    "GETEX S EX late",
-    "GETEX S PERSIST",
-    "GET S",
-    "APPEND S v",
-    "SETRANGE S o v",
-    "SETBIT S o 1",
-    "BITOP XOR S S S",
-    "BITOP NOT S S",
-    "INCR S",
-    "DECRBY S i",
-    "INCRBY S i",
-    "INCRBYFLOAT S f",
-    "INCRBYFLOAT S f",
-    "MSET Sv*",
-    "MSETNX Sv*",
-];
-
-const LISTS: &[&str] = &[
-    "LPUSH L v*",
-    "RPUSH L v*",
-    "RPUSH L m*",
-    "LPUSHX L v",
-    "RPUSHX L m*",
-    "LPOP L",
-    "RPOP L",
-    "LPOP L n",
-    "RPOP L n",
-    "LSET L n v",
-    "LINSERT L BEFORE m v",
-    "LINSERT L AFTER m m",
-    "LREM L 0 m",
-    "LREM L -1 m",
-    "LTRIM L n -1",
-    "LTRIM L 0 o",
-    "LMOVE L L LEFT RIGHT",
-    "LMOVE L L RIGHT LEFT",
-    "RPOPLPUSH L L",
-    "LMPOP 2 L L LEFT COUNT p",
-];
-
-const HASHES: &[&str] = &[
-    "HSET H mv*",
-    "HSET H mv*",
-    "HSET H mv*",
-    "HMSET H mv*",
-    "HSETNX H m v",
-    "HDEL H m*",
-    "HDEL H m*",
-    "HINCRBY H m i",
-    "HINCRBYFLOAT H m f",
-    "HGETALL H",
-];
-
-const SETS: &[&str] = &[
-    "SADD T m*",
-    "SADD T m*",
-    "SADD T m*",
-    "SREM T m*",
-    "SMOVE T T m",
-    "SPOP T",
-    "SPOP T",
-    "SPOP T n",
-    "SINTERSTORE T T T",
-    "SUNIONSTORE T T T",
-    "SDIFFSTORE T T T",
-];
-
-const ZSETS: &[&str] = &[
-    "ZADD Z fm*",
-    "ZADD Z fm*",
-    "ZADD Z fm*",
-    "ZADD Z NX fm*",
-    "ZADD Z XX CH fm*",
-    "ZADD Z GT fm*",
-    "ZADD Z LT CH fm*",
-    "ZADD Z INCR f m",
-    "ZINCRBY Z f m",
-    "ZREM Z m*",
-    "ZPOPMIN Z",
-    "ZPOPMAX Z n",
-    "ZMPOP 2 Z Z MIN COUNT p",
-    "ZREMRANGEBYRANK Z n o",
-    "ZREMRANGEBYSCORE Z (0 5",
-    "ZADD X 0 m 0 m 0 m",
-    "ZADD X NX 0 m 0 m 0 m",
-    "ZREM X m*",
-    "ZREMRANGEBYLEX X [m (n",
-    "ZREMRANGEBYLEX X - [2",
-    "ZRANGESTORE X X [3 + BYLEX LIMIT n o",
-    "ZRANGESTORE Z Z n o",
-    "ZRANGESTORE Z Z 0 50 BYSCORE LIMIT n p",
-    "ZUNIONSTORE Z 2 Z Z",
-    "ZUNIONSTORE Z 3 Z Z T WEIGHTS 1 0.3 2 AGGREGATE SUM",
-    "ZINTERSTORE Z 2 Z Z AGGREGATE MAX",
-    "ZINTERSTORE Z 2 Z T WEIGHTS 0.1 3",
-    "ZDIFFSTORE Z 2 Z Z",
-];
-
-const KEYS_OF_ANY_TYPE: &[&str] = &[
-    "DEL K",
-    "UNLINK K K",
-    "EXPIRE K late",
-    "EXPIRE K late NX",
-    "EXPIRE K late GT",
-    "EXPIRE K late LT",
-    "EXPIRE K -1",
-    "PEXPIRE K soon",
-    "PEXPIREAT K ever",
-    "PERSIST K",
-    "RENAME S S",
-    "RENAME L L",
-    "RENAME H H",
-    "RENAMENX T T",
-    "RENAME Z Z",
-    "RENAME K K",
-    "COPY S S REPLACE",
-    "COPY L L DB db REPLACE",
-    "COPY H H DB db",
-    "COPY T T REPLACE",
-    "COPY Z Z DB db REPLACE",
-    "MOVE K db",
-    "SORT T STORE L ALPHA",
-    "SORT T STORE L ALPHA LIMIT n p DESC",
-    "SORT L STORE L ALPHA",
-    "SORT Z BY nosort STORE L",
-    // Avoid ALPHA with BY: elements with equal weights would come in hash table order.
-    "SORT T BY h:*->5 STORE L",
-    "SORT L BY nosort GET # GET h:*->5 STORE L",
-    "TOUCH K",
-];
 
 /// Counts the error replies of a load, and collects the unexpected ones.
 #[derive(Debug, Default)]
