@@ -16,7 +16,7 @@ impl<'a> Server<'a> {
         Server { trace, now, limits, decoder: lab::CommandDecoder::new(), buffer: Vec::new(), closed: false }
     }
 
-    /// One piece arrives, shown as `shown`; the server runs every command that it completes.
+    /// Receives one piece, traced as `shown`, and runs every command that is now complete.
     fn receive_as(&mut self, shown: String, piece: &[u8]) -> Result<(), Broken> {
         self.now += Millis(1);
         self.trace.message(self.now, "client", "server", shown);
@@ -78,7 +78,7 @@ fn commands(trace: &mut Trace) -> Result<(), Broken> {
     server.receive(b"*2\r\n$4\r\nECHO\r\n$5\r\nhello\r\n")?;
     server.receive(b"*1\r\n$4\r\nPING")?;
     server.receive(b"\r\n")?;
-    // In pieces: inside a count, inside a length, inside an argument, before and inside its CR LF.
+    // Split inside a count, inside a length, inside an argument, and before and inside its CR LF.
     for piece in [
         &b"*"[..],
         b"3",
@@ -94,13 +94,13 @@ fn commands(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         server.receive(piece)?;
     }
-    // Three at once, and the start of a fourth.
+    // Three commands at once, and the start of a fourth.
     server
         .receive(b"*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n*1\r\n$4\r\nPING\r\n*2\r\n$3\r\nGE")?;
     server.receive(b"T\r\n$4\r\nname\r\n")?;
     // An argument is delimited by its length, so it may contain any bytes.
     server.receive(b"*3\r\n$3\r\nSET\r\n$4\r\n\r\n$3\r\n$14\r\n*1\r\n$4\r\nPING\r\n\r\n")?;
-    // In pieces, so that a decoder that forgets the length misreads the argument as the next length.
+    // Split after the length, to catch a decoder that forgets it and reads the argument as a length.
     server.receive(b"*2\r\n$4\r\nECHO\r\n$14\r\n")?;
     server.receive(b"*1\r\n$4\r\nPI")?;
     server.receive(b"NG\r\n\r\n")?;

@@ -21,7 +21,7 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// One piece arrives, shown as `shown`; the client takes every reply that it completes.
+    /// Receives one piece, traced as `shown`, and takes every reply that is now complete.
     fn receive_as(&mut self, shown: String, piece: &[u8]) -> Result<(), Broken> {
         self.now += Millis(1);
         self.trace.message(self.now, "server", "client", shown);
@@ -82,13 +82,13 @@ fn replies(trace: &mut Trace) -> Result<(), Broken> {
     let mut client = Client::new(trace);
     client.receive(b"+OK\r\n")?;
     client.receive(b"-ERR no\r\n:-7\r\n$5\r\nhello\r\n$-1\r\n*-1\r\n*0\r\n$0\r\n\r\n")?;
-    // In pieces: inside a length, inside a text, before and inside its CR LF.
+    // Split inside a length, inside a string, and before and inside its CR LF.
     for piece in [&b"$1"[..], b"1\r\nhello", b" world", b"\r", b"\n"] {
         client.receive(piece)?;
     }
     client.receive(b"*3\r\n$1\r\na\r\n:2\r\n")?;
     client.receive(b"$-1\r\n")?;
-    // Lists inside lists, and one value that closes three of them.
+    // Nested arrays, and one value that completes three of them at once.
     client.receive(b"*2\r\n*2\r\n:1\r\n*0\r\n*2\r\n:2\r\n*1\r\n")?;
     client.receive(b":3\r\n:4\r\n")?;
     client.receive(b"$4\r\n\r\n:1\r\n")?;

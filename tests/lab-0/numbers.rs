@@ -120,7 +120,7 @@ fn claim<T: ToString>(answer: Result<T, lab::ProtocolError>) -> String {
     answer.map_or_else(|error| format!("-ERR Protocol error: {error}"), |value| value.to_string())
 }
 
-/// False if a length exceeds both the general and the unauthenticated limit: either error would be correct.
+/// Whether at most one limit is exceeded. If both are, either error would be correct.
 fn has_one_reason(text: &str, max: i64, limits: &lab::Limits) -> bool {
     limits.authenticated || text.parse::<i64>().map_or(true, |claimed| claimed <= max)
 }

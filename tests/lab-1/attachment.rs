@@ -1,6 +1,6 @@
 // 1.4: what the master sends to one replica, and when.
 
-/// A master with one replica. `stream` is everything it has written, `sent` what went to the replica.
+/// A master with one replica. `stream` holds all written bytes, and `sent` the bytes sent to the replica.
 struct Master<'t> {
     trace: &'t mut Trace,
     replica: Attachment,
@@ -89,7 +89,7 @@ impl<'t> Master<'t> {
         Ok(())
     }
 
-    /// An online replica has been sent exactly what was written since its snapshot was started.
+    /// Checks that an online replica was sent exactly the bytes written since its snapshot started.
     fn check(&self) -> Result<(), Broken> {
         let missed = &self.stream[self.start..];
         if self.replica.phase() == Phase::Online && !self.sent.ends_with(missed) {
@@ -146,7 +146,8 @@ fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
                 _ => master.ack(rng.below(1 + master.stream.len() as u64))?,
             },
         }
-        // Only a faulty or hostile replica sends an ACK before its snapshot. It must not come online.
+        // Only a faulty or hostile replica sends an ACK before its snapshot. That ACK must not bring it
+        // online.
         if !sent && rng.chance(5) {
             master.ack(0)?;
         }

@@ -34,7 +34,7 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A millisecond later.
+/// The trace's current time plus one millisecond.
 fn later(trace: &Trace) -> Millis {
     trace.now() + Millis(1)
 }

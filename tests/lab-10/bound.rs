@@ -5,9 +5,9 @@ const OPEN: &str =
     "No write is refused while at most one replica is dead, or while the other data centre has a hiccup.";
 
 fn bounded(trace: &mut Trace) -> Result<(), Broken> {
-    // The stall takes most of the bound, so a lag of half the bound fails.
+    // The stall lasts over half the bound, so a `min-replicas-max-lag` of half the bound fails.
     let shop = lab::bound::Shop { replicas: 4, beside: 1, hiccup: Millis(8000), bound: Millis(13_000) };
-    // With this seed, the link breaks at a time at which a lag equal to the bound is too long.
+    // This seed times the link failure so that a `min-replicas-max-lag` equal to the bound fails.
     bounded_in(&shop, 1, trace)?;
     judged(
         trace,
@@ -29,7 +29,6 @@ fn bounded_in(shop: &lab::bound::Shop, seed: u64, trace: &mut Trace) -> Result<(
     showing_settings(&settings, trace, |trace| judge_bound(shop, &settings, seed, trace))
 }
 
-/// Generates a shop from a seed.
 pub(crate) fn shop(seed: u64) -> lab::bound::Shop {
     let mut rng = Rng::new(seed ^ 0xb0);
     let replicas = rng.between(2, 5);
@@ -142,7 +141,6 @@ fn first_refusal(said: &[Exchange], until: Millis) -> Option<Exchange> {
     said.iter().filter(|said| said.at < until).find(refused).cloned()
 }
 
-/// Formats a reply for the trace.
 fn answer(said: &Exchange) -> String {
     match &said.answer {
         None => "(nothing)".into(),

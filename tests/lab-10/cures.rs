@@ -4,7 +4,7 @@ const ONE_LINE: &str = "One line in the file of one node is enough.";
 const RECOVERS: &str = "A replica is allowed to stand, has its master's data, which is not too old, reaches the masters, and gets \
                      the votes of a majority of them in time.";
 
-/// The answers, in the order of the clusters.
+/// The learner's answers, in the order of the clusters.
 fn fixes_given() -> [Settings; 6] {
     use lab::cures as answers;
     [

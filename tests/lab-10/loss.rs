@@ -29,7 +29,6 @@ struct LossDrill {
     title: &'static str,
 }
 
-/// The outcome of a [`LossDrill`].
 struct LossOutcome {
     /// The client's writes, and whether the final master has each of them.
     writes: Vec<(Write, bool)>,

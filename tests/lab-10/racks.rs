@@ -36,10 +36,10 @@ fn placements_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_placement(&site, lab::racks::place, seed, trace)
 }
 
-/// Clusters of up to this many nodes are simulated. For seeded sites, only every twentieth seed is.
+/// Clusters of up to this many nodes are simulated. Of the random sites, only one in twenty is simulated.
 const MAX_SIMULATED: usize = 10;
 
-/// Checks that the placement is valid, or that the answer is right that none exists.
+/// Checks that the placement is valid or, if the answer is `None`, that no placement exists.
 pub(crate) fn judge_placement(
     site: &Site,
     place: impl Fn(&Site) -> Option<Vec<Spot>>,

@@ -27,12 +27,11 @@ fn sized_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 fn sized_for(load: &lab::sizes::Load, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let settings = lab::sizes::sizes(load);
-    // An early refusal must not show the run of the previous load.
+    // Clear the trace, so that a failure before the run does not show the previous load's run.
     *trace = Trace::default();
     showing_settings(&settings, trace, |trace| judge_sizes(load, &settings, seed, trace))
 }
 
-/// Generates a workload from a seed.
 pub(crate) fn workload(seed: u64) -> lab::sizes::Load {
     let mut rng = Rng::new(seed ^ 0x512e);
     let wire = rng.between(256, 1024) << 10;
@@ -120,7 +119,7 @@ fn in_sync_within(drill: &mut Drill<'_>, rate: u64, limit: Millis) -> Result<boo
     Ok(false)
 }
 
-/// Checks that neither size is excessive.
+/// Checks that neither the output buffer limit nor the backlog is too large.
 fn frugal(load: &lab::sizes::Load, drill: &Drill<'_>) -> Result<(), Broken> {
     let Some(node) = drill.node("master") else { return Ok(()) };
     let set = [node.config().client_output_buffer_limit[1].hard, node.config().repl_backlog_size as u64];

@@ -70,7 +70,7 @@ fn showing_settings(
     })
 }
 
-/// Replaces the trace with the verdict alone, without the times and names that an answer may choose.
+/// Replaces the trace with only the verdict, because times and names differ between correct answers.
 fn judged(trace: &mut Trace, rows: &[(&str, &str)]) {
     *trace = Trace::table(trace.title.clone());
     for (what, outcome) in rows {

@@ -83,7 +83,7 @@ fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
     trim(trace, &mut backlog, end, Some(Offset(1000 + BLOCK as u64 - 1)))?;
     append(trace, &mut backlog, &mut end, 1)?;
     trim(trace, &mut backlog, end, Some(Offset(1000 + BLOCK as u64)))?;
-    // Exactly `size` bytes remain without the first block.
+    // After this append, dropping the first block leaves exactly `size` bytes.
     append(trace, &mut backlog, &mut end, BLOCK - 1)?;
     trim(trace, &mut backlog, end, None)?;
     append(trace, &mut backlog, &mut end, 5 * BLOCK + 7)?;

@@ -12,7 +12,7 @@ fn beat(
 ) -> Vec<MasterBeat<&'static str>> {
     let mut out = Vec::new();
     lab::master_beat(at, &TIMERS, pinged_at, may_ping, peers, &mut out);
-    // In which order replicas are served does not matter.
+    // The order in which replicas are served does not matter.
     out.sort();
     for beat in &out {
         match beat {

@@ -30,7 +30,7 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A millisecond later.
+/// The trace's current time plus one millisecond.
 fn later(trace: &Trace) -> Millis {
     trace.now() + Millis(1)
 }
@@ -49,7 +49,6 @@ fn id(digit: char) -> ReplId {
     digit.to_string().repeat(ReplId::LEN).parse().expect("it has 40 characters")
 }
 
-/// A random element of `choices`.
 fn any_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     choices[rng.below(choices.len() as u64) as usize]
 }

@@ -1,6 +1,6 @@
 // 3.1 and 3.2: what the log must keep, and what each replica is sent next.
 
-/// One row: what the log must keep now, and how far each of the three replicas is behind.
+/// Traces one row: what the log must keep now, and how far each of the three replicas is behind.
 fn show_cursors(trace: &mut Trace, event: String, fanout: &Fanout<char>, end: Offset) {
     let needed = fanout.needed().map_or("nothing".into(), |at| format!("all after {at}"));
     trace.call(format!("{event}; the log must keep"), needed);
@@ -60,7 +60,7 @@ struct TestLog {
 }
 
 impl TestLog {
-    /// Pieces of these lengths, from byte `start` of the stream on.
+    /// A log with pieces of these lengths, which begins at offset `start`.
     fn new(start: u64, lengths: &[usize]) -> TestLog {
         let mut log = TestLog { start: Offset(start), pieces: Vec::new() };
         for &length in lengths {
@@ -90,7 +90,7 @@ impl TestLog {
     }
 }
 
-/// The byte after `offset`: letters in a sequence with a long period.
+/// The test stream's byte after `offset`. The stream is a sequence of letters with a long period.
 fn byte_at(offset: u64) -> u8 {
     b'a' + ((offset + offset / 26 + offset / 676) % 26) as u8
 }

@@ -63,8 +63,8 @@ impl Peer {
     }
 }
 
-/// Nodes write, are promoted, and change masters. A node that may continue must hold a prefix of its master's
-/// data. Otherwise two histories share one ID.
+/// Nodes write, are promoted, and change masters. Checks that a node whose `PSYNC` is accepted holds a prefix
+/// of its master's data. If it does not, two histories share one replication ID.
 fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("promotions");
     let mut rng = Rng::new(seed);

@@ -1,6 +1,6 @@
 // 3.5: what a replica forwards to its own replicas.
 
-/// A replica with sub-replicas. It must forward (`passed`) exactly what it has `applied`.
+/// A replica with sub-replicas. The bytes it forwards (`passed`) must equal the bytes it has `applied`.
 struct Middle<'t> {
     trace: &'t mut Trace,
     relay: Relay,

@@ -42,7 +42,7 @@ fn named(letter: char) -> ReplId {
     ReplId::parse(letter.to_string().repeat(ReplId::LEN).as_bytes()).expect("forty letters are an id")
 }
 
-/// The letter of an id made by `named`.
+/// The letter of an ID made by `named`.
 fn letter(id: ReplId) -> char {
     id.as_str().chars().next().expect("an id is never empty")
 }

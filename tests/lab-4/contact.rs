@@ -9,7 +9,7 @@ fn show_contact(now: Millis, contact: &Contact) -> String {
     format!("{waits}; last reply {} ago, valid {} ago", ago(contact.heard_at), ago(contact.alive_at))
 }
 
-/// Sends a `PING` if `answer` is `None`, and otherwise receives the reply.
+/// Records `answer` as a reply, or records a sent `PING` if `answer` is `None`.
 fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Frame>) {
     let now = Millis(at);
     let text = match &answer {

@@ -45,7 +45,7 @@ fn sightings(trace: &mut Trace) -> Result<(), Broken> {
     meet(trace, &two, id('b'), &at(3));
     meet(trace, &two, id('c'), &at(3));
     meet(trace, &two, id('c'), &at(2));
-    // b now has the address that is known as a's: b has moved, and a stays on the list.
+    // Sentinel b has moved to the known address of sentinel a, which must stay on the list.
     meet(trace, &two, id('b'), &at(1));
     let other_port = Endpoint::new("10.0.0.1", 26_380);
     meet(trace, &two, id('c'), &other_port);

@@ -10,7 +10,7 @@ fn ask_due(
     periods: &Periods,
 ) {
     let mut probes = lab::due(NOW, kind, contact, in_trouble, Millis(down_after), periods);
-    // In which order they are sent does not matter.
+    // The order in which the probes are sent does not matter.
     probes.sort_unstable();
     let words: Vec<&str> = probes
         .iter()
@@ -23,7 +23,7 @@ fn ask_due(
     trace.call(text, if words.is_empty() { "nothing".into() } else { words.join(", ") });
 }
 
-/// The last reply came `heard` ms ago and was valid, the last `PING` was sent `pinged` ms ago.
+/// Sets the last valid reply to `heard` ms ago, and the last `PING` to `pinged` ms ago.
 fn pinged_ago(contact: &mut Contact, heard: u64, pinged: u64) {
     (contact.heard_at, contact.alive_at, contact.pinged_at) = (ago(heard), ago(heard), ago(pinged));
 }

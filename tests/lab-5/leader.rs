@@ -30,7 +30,7 @@ fn tallies(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Small letters are votes of epoch 7, capital ones of epoch 6.
+/// Parses votes: a lowercase letter is a vote in epoch 7, an uppercase one a vote in epoch 6.
 fn ballots(letters: &str) -> Vec<(RunId, Epoch)> {
     let vote = |letter: char| {
         (id(letter.to_ascii_lowercase()), Epoch(if letter.is_ascii_uppercase() { 6 } else { 7 }))

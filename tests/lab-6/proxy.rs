@@ -51,7 +51,7 @@ fn list(text: &str) -> Frame {
     Frame::Array(text.split_whitespace().map(value).collect())
 }
 
-/// Calls `join`. The parts have only their elements, because their commands are not needed for merging.
+/// Calls `join`. The parts have no commands, because merging needs only their element indexes.
 fn reply(trace: &mut Trace, how: Join, elements: &[&[usize]], replies: Vec<Frame>) {
     let parts: Vec<Part> = elements
         .iter()

@@ -86,7 +86,8 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// Simulates how news about the last member spreads from one node. In each round, every informed node sends a
-/// heartbeat to a random node. Good news needs about a hundred rounds, and bad news about a dozen.
+/// heartbeat to a random node. Ordinary news needs about a hundred rounds, and a `PFAIL` (`bad_news`) about a
+/// dozen.
 fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
     let (what, rounds) = if bad_news { ("bad news", 60) } else { ("good news", 600) };
     let mut rng = Rng::new(11);

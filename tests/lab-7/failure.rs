@@ -58,8 +58,7 @@ fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
     watch(trace, &Outage { masters: 5, replicas: 1, minority: 2, lost: 10, seed: 4 })
 }
 
-/// A fault scenario. If `minority` is 0, the last master dies. Otherwise that many masters are partitioned
-/// off.
+/// A fault scenario: `minority` masters are partitioned off or, if `minority` is 0, the last master dies.
 struct Outage {
     masters: usize,
     replicas: usize,

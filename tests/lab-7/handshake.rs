@@ -75,8 +75,7 @@ fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A few nodes that exchange heartbeats in rounds. The answers under test decide which members each one
-/// knows.
+/// A few nodes that exchange heartbeats in rounds. The answers under test decide which nodes become members.
 struct Cluster {
     /// For each node, the other members that it knows.
     knows: Vec<BTreeSet<usize>>,

@@ -169,8 +169,7 @@ fn show_indexes(drawn: &BTreeSet<usize>) -> String {
     if shown.is_empty() { "none".into() } else { shown.join(" ") }
 }
 
-/// Checks that five draws among twenty members hit four or five distinct ones, and that the draws are
-/// uniform.
+/// Checks that the draws are uniform, and that five draws of twenty members give at least four distinct ones.
 fn check_randomness(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
     const ROUNDS: usize = 1000;
     let mut times = [0; 20];

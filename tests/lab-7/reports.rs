@@ -53,8 +53,8 @@ fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Four masters suspect a fifth. They start `apart` milliseconds after each other, and each reports it every
-/// half second for `last` milliseconds.
+/// Four masters suspect a fifth. They start `apart` ms after each other, and each repeats its failure report
+/// every half second for `last` ms.
 fn suspicions(trace: &mut Trace, apart: u64, last: u64) {
     let mut reports = Reports::new();
     for step in 0..=90 {
@@ -87,7 +87,8 @@ fn reports_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         let master = name(rng.below(5) as usize);
         match rng.below(10) {
             0..5 => {
-                // Only `count` drops expired reports, so call it first: it affects whether a report is new.
+                // Call `count` first: only it drops expired reports, and that decides whether `add` sees a
+                // new one.
                 tally(trace, &mut reports, at, timeout);
                 last.insert(master, at);
                 add(trace, &mut reports, at, master);

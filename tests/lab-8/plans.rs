@@ -151,7 +151,7 @@ fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
         (&[4096, 4096, 4096, 4096], &[1.0, 1.0, 2.0, 4.0], 2.0),
         (&[6000, 5000, 3000, 2384], &even, 2.0),
         (&[4000, 4000, 4000, 4000, 384], &even, 2.0),
-        // For this case, and for the same nodes with equal weights above, redis-cli 7.0.15 plans the same.
+        // redis-cli 7.0.15 makes the same plan here, and for the same nodes with equal weights above.
         (&[6000, 5000, 3000, 2384], &[0.0, 1.0, 1.0, 4.0], 2.0),
         (&[16384], &even, 2.0),
         (&[], &even, 2.0),

@@ -81,8 +81,7 @@ fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<
     Some(nodes)
 }
 
-/// Returns the node that owns the slot and all its keys after the repair. The order and number of steps are
-/// free.
+/// Returns the node that owns the slot and all its keys after the repair, whatever steps were used.
 fn owner_of_all(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Result<char, Broken> {
     let Some(after) = repaired(findings, repairs) else {
         return Err(Broken::new("Every step of a repair can be carried out.", show_repairs(repairs)));

@@ -28,7 +28,7 @@ struct World {
 const NAMES: [&str; 10] = ["k0", "k1", "k2", "k3", "k4", "k5", "k6", "k7", "k8", "k9"];
 
 impl World {
-    /// S has the slot and some keys; T and O are other masters.
+    /// The source S has the slot and some keys; T and O are other masters.
     fn new(seed: u64) -> World {
         let mut rng = Rng::new(seed);
         let last_slot = rng.chance(30);

@@ -54,7 +54,8 @@ struct VoterEpochs {
     voted: Epoch,
 }
 
-/// Candidates request votes from one voter, which sometimes crashes. The test decides the votes, as in 9.3.
+/// Candidates request votes from one voter, which sometimes crashes. The test applies the rules of 9.3
+/// itself.
 fn order_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a voter that crashes");
     let mut rng = Rng::new(seed);

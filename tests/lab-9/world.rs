@@ -1,7 +1,6 @@
 // An election simulation for 9.3 and 9.5, with the replicas of a dead master and the masters that vote.
 // Packets are delayed or lost, and voters crash and restart from their saved state.
 
-/// A voter.
 struct Elector {
     name: char,
     memory: VoterEpochs,
@@ -41,7 +40,7 @@ enum Event {
 struct Election {
     under_test: UnderTest,
     rng: Rng,
-    /// Packets are lost and voters crash.
+    /// Whether packets are lost and voters crash.
     has_faults: bool,
     queue: BTreeMap<(Millis, u64), Event>,
     sequence: u64,

@@ -34,11 +34,11 @@ pub struct Decoder {
 pub enum Arrival {
     /// A whole packet, for [`Packet::parse`](crate::Packet::parse).
     Packet(Bytes),
-    /// An invalid packet. Its bytes are skipped as they arrive. Redis still counts it as received.
+    /// An invalid packet, whose bytes are skipped as they arrive. Redis counts such a packet as received.
     Dropped {
         /// The packet's type number.
         kind: u16,
-        /// Why it is invalid.
+        /// Why the packet is invalid.
         why: PacketError,
     },
 }
@@ -50,7 +50,7 @@ impl Decoder {
         Decoder { buffer: BytesMut::new(), to_skip: 0, max_publish }
     }
 
-    /// Appends received bytes. Those of a dropped packet are discarded.
+    /// Appends received bytes. Bytes of a dropped packet are discarded.
     pub fn feed(&mut self, mut data: &[u8]) {
         let skipped = self.to_skip.min(data.len() as u64);
         self.to_skip -= skipped;
@@ -88,7 +88,7 @@ impl Decoder {
         }
         let packet = self.buffer.split_to(length as usize).freeze();
         if self.buffer.is_empty() {
-            // Let go of the allocation, so that it is freed with the packet.
+            // Release the buffer, so that its memory is freed together with the packet.
             self.buffer = BytesMut::new();
         }
         Ok(Some(Arrival::Packet(packet)))

@@ -45,13 +45,13 @@ pub fn beat<'g>(
     }
 }
 
-/// `Fail`: the majority agrees that `about` is down.
+/// Encodes a `Fail`: the majority agrees that `about` is down.
 pub fn fail(out: &mut BytesMut, header: &Header<'_>, about: NodeId) {
     let body = start(out, Kind::Fail, header, NodeId::LEN);
     body.copy_from_slice(about.as_str().as_bytes());
 }
 
-/// `Update`: tells the receiver that `node` owns these slots in `config_epoch`.
+/// Encodes an `Update`, which tells the receiver that `node` owns these slots in `config_epoch`.
 pub fn update(out: &mut BytesMut, header: &Header<'_>, config_epoch: Epoch, node: NodeId, slots: &Bitmap) {
     let body = start(out, Kind::Update, header, UPDATE_LEN);
     body[..8].copy_from_slice(&config_epoch.0.to_be_bytes());
@@ -59,7 +59,7 @@ pub fn update(out: &mut BytesMut, header: &Header<'_>, config_epoch: Epoch, node
     body[8 + NodeId::LEN..].copy_from_slice(slots);
 }
 
-/// `Publish` or `PublishShard`. Returns false and writes nothing if the message is too long for a packet.
+/// Encodes a `Publish` or `PublishShard`. If the message is too long, writes nothing and returns false.
 ///
 /// # Panics
 /// If `kind` is neither of the two.
@@ -77,7 +77,7 @@ pub fn publish(out: &mut BytesMut, kind: Kind, header: &Header<'_>, channel: &[u
     true
 }
 
-/// `AuthRequest`, `AuthAck` or `FailoverStart`, which have no body.
+/// Encodes an `AuthRequest`, `AuthAck` or `FailoverStart`. These packets have no body.
 ///
 /// # Panics
 /// If `kind` is none of the three.

@@ -13,7 +13,7 @@ mod number {
     pub(super) const SHARD_ID: u16 = 3;
 }
 
-/// An optional field after a heartbeat's gossip. Redis 7.0 has the host name; 7.2 adds the others.
+/// An optional field after a heartbeat's gossip. Redis 7.0 has only `Hostname`; 7.2 adds the other kinds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extension<'a> {
     /// The host name that clients should use for the sender.

@@ -53,11 +53,11 @@ pub struct Header<'a> {
     pub sender: NodeId,
     /// The greatest epoch that the sender has seen.
     pub current_epoch: Epoch,
-    /// The epoch of the sender's slots; a replica's is its master's.
+    /// The sender's configuration epoch. A replica sends its master's epoch.
     pub config_epoch: Epoch,
     /// The sender's replication offset.
     pub offset: Offset,
-    /// The sender's slots; a replica sends its master's.
+    /// The sender's slots. A replica sends its master's slots.
     pub slots: &'a Bitmap,
     /// The sender's master, if it is a replica.
     pub master: Option<NodeId>,
@@ -73,7 +73,7 @@ pub struct Header<'a> {
     pub flags: u16,
     /// Whether the sender's cluster state is `fail`.
     pub down: bool,
-    /// The packet's [`message_flag`]s. The encoder sets `EXTENSIONS` when it writes any.
+    /// The packet's [`message_flag`]s. The encoder sets `EXTENSIONS` if it writes an extension.
     pub message_flags: u8,
 }
 

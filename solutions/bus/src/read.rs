@@ -28,7 +28,7 @@ pub(crate) fn id_at(bytes: &[u8], at: usize) -> Result<NodeId, PacketError> {
     }
 }
 
-/// `NET_IP_STR_LEN` in Redis's `server.h`: the longest IPv6 text and its final zero.
+/// `NET_IP_STR_LEN` in Redis's `server.h`: the longest IPv6 address text, plus a terminating zero.
 pub(crate) const IP_LEN: usize = 46;
 
 /// Reads a zero-terminated address. An invalid one is returned as empty, because a space, a comma or an `@`

@@ -2,7 +2,7 @@
 //!
 //! A master's *claim* is the slots and the configuration epoch in its heartbeat. For each slot, the greater
 //! epoch wins. A master that missed a failover returns with an old epoch, so it cannot take its slots back. A
-//! node that knows the newer owner sends it an `UPDATE`.
+//! node that knows the newer owner sends the old master an `UPDATE`.
 
 use core_types::{Epoch, NodeId, Slot, SlotSet};
 
@@ -33,8 +33,8 @@ pub fn won(
     // </exercise>
 }
 
-/// If the claim is out of date, returns the newer owner, about which the claimant should get an `UPDATE`.
-/// That is never the claimant itself. The arguments are those of [`won`].
+/// If the claim is out of date, returns the newer owner, so that the claimant can be sent an `UPDATE`. The
+/// newer owner is never the claimant itself. The arguments are those of [`won`].
 ///
 /// If there are several newer owners, return any one. An `UPDATE` lists all slots of that owner, and the next
 /// heartbeat reveals any other outdated slots.
@@ -50,7 +50,7 @@ pub fn behind(
 }
 
 // ANCHOR: loss
-/// The slots that a claim has taken from this node (for a replica: its master).
+/// The slots that a claim has taken from this node or, if this node is a replica, from its master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Loss {
     /// How many slots the claimant has taken.
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn the_greater_epoch_wins_slot_by_slot() {
+    fn each_slot_goes_to_the_claim_with_the_greater_epoch() {
         let mut rng = Rng::new(3);
         let [a, b, c] = std::array::from_fn(|_| NodeId::random(&mut rng));
         // Slot 0 has no owner, `a` owns 1 (epoch 4), `b` owns 2 (epoch 9), `c` owns 3, and 4 is importing.

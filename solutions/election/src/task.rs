@@ -115,7 +115,7 @@ impl Process {
         self.copy.epoch as usize % io.members()
     }
 
-    /// Updates the copy and saves it. This must happen before the copy is sent to any node.
+    /// Updates and saves the copy. Call this before the copy is sent to any node.
     fn write(&mut self, copy: Copy, io: &mut Io<Self>) {
         if copy.epoch > self.copy.epoch {
             self.written.fill(None);

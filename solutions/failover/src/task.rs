@@ -37,7 +37,7 @@ pub struct Ballot {
 
 enum Role {
     Follower,
-    /// Which members have voted for it. A duplicated vote counts once.
+    /// Which members have voted for this candidate. A duplicated vote counts once.
     Candidate(Vec<bool>),
     Leader,
 }
@@ -80,8 +80,8 @@ impl Member for Process {
         match message {
             Message::Stand(_) if self.disk.vote.is_none_or(|vote| vote == from) => {
                 self.disk.vote = Some(from);
-                // Save before sending. A crash in between then only loses a vote; in the other order, this
-                // member could vote twice.
+                // Save before sending, so that a crash in between only loses a vote. In the opposite order,
+                // this member could vote twice.
                 io.save(&self.disk);
                 io.send(from, Message::Vote(epoch));
                 self.wait(io);

@@ -37,7 +37,7 @@ pub struct Due {
     pub reconnect: bool,
     /// Send a ping.
     pub ping: bool,
-    /// Set its `PFAIL` flag.
+    /// Flag the member `PFAIL`.
     pub suspect: bool,
 }
 // ANCHOR_END: contact
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unanswered_ping_causes_one_reconnect_and_then_pfail() {
+    fn an_unanswered_ping_leads_to_pfail_after_one_reconnect() {
         let pinged = Contact { ping_sent: Millis(10_100), ..contact() };
         assert!(!due(Millis(10_600), &pinged, TIMEOUT).reconnect);
         let due_then = due(Millis(10_601), &pinged, TIMEOUT);

@@ -40,11 +40,11 @@ pub struct Candidate {
     pub myself: bool,
     /// The member is still in a handshake, and has a temporary ID.
     pub handshake: bool,
-    /// The sender does not know its address.
+    /// The sender does not know the member's address.
     pub no_address: bool,
-    /// The sender suspects it (`PFAIL`).
+    /// The sender suspects the member (`PFAIL`).
     pub suspected: bool,
-    /// The sender has a connection to it, or is opening one.
+    /// The sender has a connection to the member, or is opening one.
     pub linked: bool,
     /// The member owns slots.
     pub owns_slots: bool,
@@ -84,9 +84,9 @@ pub fn choose<N: Copy>(rng: &mut Rng, members: impl IntoIterator<Item = (N, Cand
 pub struct GossipEntry {
     /// The sender has flagged the member `PFAIL` or `FAIL`.
     pub failing: bool,
-    /// The sender does not know its address.
+    /// The sender does not know the member's address.
     pub no_address: bool,
-    /// The sender has the same address for it as this node.
+    /// The sender and this node have the same address for the member.
     pub same_address: bool,
     /// When the sender last received a pong from the member.
     pub pong_received: Millis,
@@ -97,13 +97,13 @@ pub struct GossipEntry {
 pub struct Known {
     /// The member is this node.
     pub myself: bool,
-    /// This node has flagged it `PFAIL` or `FAIL`.
+    /// This node has flagged the member `PFAIL` or `FAIL`.
     pub failing: bool,
-    /// This node has pinged it, and the ping is pending.
+    /// This node has a pending ping to the member.
     pub waiting: bool,
-    /// A master reports it as failing, and that report has not expired.
+    /// A master reports the member as failing, and that report has not expired.
     pub reported: bool,
-    /// The time of its last pong, as far as this node knows.
+    /// The time of the member's last pong, as far as this node knows.
     pub pong_received: Millis,
 }
 
@@ -134,7 +134,7 @@ pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: boo
     let plausible = heard <= now + AHEAD && heard > known.pong_received;
     Belief {
         report,
-        // While any node suspects the member, only a reply to this node's own ping counts.
+        // While any node suspects the member, ignore gossiped pong times: only a direct pong counts.
         heard: (!rumour.failing && !known.waiting && !known.reported && plausible).then_some(heard),
         take_address: known.failing && !rumour.failing && !rumour.no_address && !rumour.same_address,
     }
@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_heartbeat_covers_a_tenth_of_the_members_excluding_sender_and_receiver() {
+    fn a_heartbeat_has_gossip_entries_for_a_tenth_of_the_members() {
         let sizes = [(0, 0), (1, 0), (2, 0), (3, 1), (4, 2), (5, 3), (30, 3), (49, 4), (1000, 100)];
         for (known, expected) in sizes {
             assert_eq!(wanted(known), expected, "{known}");
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn only_reports_from_masters_about_other_nodes_count() {
+    fn a_failure_report_must_come_from_a_master_and_name_another_node() {
         let bad = GossipEntry { failing: true, ..rumour() };
         assert_eq!(merge(Millis(0), &bad, &known(), true).report, Some(true));
         assert_eq!(merge(Millis(0), &rumour(), &known(), true).report, Some(false));

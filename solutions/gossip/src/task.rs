@@ -32,9 +32,9 @@ pub struct Process {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Knows(Vec<Id>);
 
-/// How many nodes are notified at once of a new death. That reaches most nodes quickly.
+/// How many nodes are notified immediately of a new death. This is enough to reach most nodes quickly.
 const FANOUT: usize = 4;
-/// The interval between comparisons, which reach the nodes that missed the notification.
+/// The interval between list comparisons, which inform the nodes that missed a notification.
 const SYNC_INTERVAL: Millis = Millis(500);
 
 impl Member for Process {

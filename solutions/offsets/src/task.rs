@@ -42,7 +42,6 @@ pub struct Past {
     /// For each promotion, the length of the list and an ID. The ID is random, because two masters that do
     /// not know of each other must not choose the same one.
     reigns: Vec<(usize, u32)>,
-    /// How many writes there are.
     count: usize,
 }
 
@@ -77,7 +76,7 @@ impl Member for Process {
                 let shared = self.past.shared(&theirs);
                 let begin = theirs.count - end.len();
                 let is_old = theirs.reigns == self.past.reigns && theirs.count <= self.past.count;
-                // After a gap, the reply to the next heartbeat has all missing writes.
+                // Ignore a stale message, or one after a gap: the next heartbeat fetches the missing writes.
                 if is_old || begin > shared {
                     return;
                 }
@@ -123,8 +122,8 @@ impl Member for Process {
 }
 
 impl Past {
-    /// The length of the common prefix of two lists. Within one master's term, they are equal as far as both
-    /// go.
+    /// The length of the common prefix of two lists. Within one master's term, one list is a prefix of the
+    /// other.
     fn shared(&self, other: &Past) -> usize {
         let same = self.reigns.iter().zip(&other.reigns).take_while(|(ours, theirs)| ours == theirs).count();
         self.end_of(same).min(other.end_of(same))

@@ -39,7 +39,7 @@ pub struct Process {
 pub enum Message {
     /// The replica has everything up to this change.
     Have(u64),
-    /// The keys that changed after the first number, with their values as of the second.
+    /// Two change numbers, and the keys that changed between them, with their new values.
     Changed(u64, u64, Vec<(char, Option<Value>)>),
 }
 
@@ -71,7 +71,7 @@ impl Member for Process {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Have(theirs) if theirs < self.last => io.send(from, self.since(theirs)),
-            // Ignore a message that follows a gap (the next heartbeat repairs it), or that is stale.
+            // Ignore a stale message, or one after a gap: the next heartbeat fetches the missing changes.
             Message::Changed(after, last, keys) if after <= self.last && self.last < last => {
                 self.last = last;
                 self.keys.extend(keys.into_iter().map(|(key, value)| (key, (last, value))));

@@ -16,7 +16,7 @@ pub struct Topology {
 pub struct Shard {
     /// The address of the master.
     pub master: Endpoint,
-    /// Its slots.
+    /// The master's slots.
     pub ranges: Vec<SlotRange>,
     /// The addresses of its replicas.
     pub replicas: Vec<Endpoint>,
@@ -134,7 +134,7 @@ fn endpoint(host: Option<&Frame>, port: &Frame, asked: &Endpoint) -> Option<Endp
     match host {
         None | Some(Frame::Null) => Some(Endpoint::new(asked.host.clone(), port)),
         Some(host) => match std::str::from_utf8(host.as_bytes()?).ok()? {
-            // The node should be reached by its host name, but has none.
+            // The node prefers host names as endpoints, but has no host name.
             "?" => None,
             "" => Some(Endpoint::new(asked.host.clone(), port)),
             host => Some(Endpoint::new(host, port)),
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn cluster_errors_are_parsed_and_other_errors_are_plain_replies() {
+    fn moved_ask_tryagain_and_clusterdown_are_the_only_errors_parsed() {
         let slot = Slot::new(9252).unwrap();
         let read = |text| read_error(text, &asked());
         assert_eq!(read("MOVED 9252 ::1:7001"), Answer::Moved(slot, Endpoint::new("::1", 7001)));

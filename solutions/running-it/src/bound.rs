@@ -17,8 +17,8 @@ pub struct Shop {
     /// The longest stall of the replicas in the other data centre, in whole seconds. A stall must not cause
     /// any write to be refused.
     pub hiccup: Millis,
-    /// For how long after the link breaks the master may acknowledge writes that will be lost. This is in
-    /// whole seconds, and at least five seconds more than `hiccup`.
+    /// The time after the link breaks during which the master may acknowledge writes that will be lost. It is
+    /// in whole seconds, and at least five seconds more than `hiccup`.
     pub bound: Millis,
 }
 
@@ -30,7 +30,7 @@ pub struct Shop {
 /// - no write is refused while at most one replica is dead, or while the other data centre stalls.
 pub fn bounded_loss(shop: &Shop) -> Settings {
     // <exercise 10.2>
-    // The lag is counted in whole seconds and checked once a second, so two more seconds may pass.
+    // The lag is counted in whole seconds and checked once a second, so writes stop up to 2 s late.
     let lag = shop.bound.as_secs() - 2;
     Settings::new()
         .nodes(format!("min-replicas-to-write {}", shop.beside + 1))

@@ -15,7 +15,7 @@ use drill::{Map, REST, Schedule, cut};
 pub fn stops_the_cluster(map: &Map) -> Schedule {
     // <exercise 10.7>
     let masters = map.masters();
-    // The masters that stay are not a majority, and replicas do not count.
+    // The masters that stay connected are not a majority, and replicas do not count towards one.
     let stay = masters.len() / 2;
     let leave = masters.iter().skip(stay);
     leave.fold(Schedule::new(), |schedule, master| schedule.at(Millis(1_000), cut(&[*master], &[REST])))

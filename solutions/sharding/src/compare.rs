@@ -65,7 +65,7 @@ pub struct Row {
     pub keys: Vec<usize>,
     /// How many keys change servers when one more server joins.
     pub join: usize,
-    /// How many of those keys move needlessly, from one old server to another.
+    /// How many of the `join` keys move needlessly, from one old server to another.
     pub astray: usize,
     /// How many keys change servers when the last server leaves.
     pub leave: usize,
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn slots_are_divided_as_redis_cli_divides_them() {
+    fn slot_ranges_match_redis_cli_cluster_create() {
         let shown = |count| even(count).iter().map(ToString::to_string).collect::<Vec<_>>();
         assert_eq!(shown(1), ["0-16383"]);
         assert_eq!(shown(3), ["0-5460", "5461-10922", "10923-16383"]);

@@ -45,7 +45,7 @@ impl Member for Process {
 /// Rendezvous hashing: each server draws a pseudo-random time for the key, and the lowest time wins. A server
 /// of twice the size wins twice as often.
 ///
-/// Adding or removing a server does not change the other servers' times, so only its own keys move.
+/// Adding or removing a server does not change the other servers' times, so only that server's keys move.
 fn owner(key: u64, servers: &[Server]) -> u64 {
     let key = hash(key);
     let time = |server: &&Server| {

@@ -36,17 +36,16 @@ pub struct Process {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// The writes that follow the given number of earlier writes.
+    /// A count of earlier writes, and the writes that follow them.
     After(usize, Vec<Write>),
-    /// Requests the writes after this many.
+    /// The sender has this many writes, and requests the rest.
     Have(usize),
 }
 
-/// The number of children of each node.
 const CHILDREN: usize = 3;
 /// A node requests writes elsewhere when its parent has been silent for this long.
 const SILENCE: Millis = Millis(250);
-/// How long a node is fed after a request. It renews the request in time if it still needs to.
+/// How long a node receives writes after its request. It repeats the request if it needs more.
 const LEASE: Millis = Millis(500);
 
 impl Member for Process {
@@ -83,8 +82,8 @@ impl Member for Process {
         }
     }
 
-    /// Asks a random node with a smaller number. Allowing greater numbers could make two nodes wait for each
-    /// other. A fixed node could die. And if all nodes asked the master, they would exhaust its bandwidth.
+    /// Requests writes from a random node with a smaller ID. With greater IDs, two nodes could wait for each
+    /// other. A fixed node could die, and the master lacks the bandwidth to serve all nodes.
     fn alarm(&mut self, io: &mut Io<Self>) {
         if io.me() != MASTER {
             let other = io.random(0..io.me() as u64) as Id;
@@ -111,7 +110,6 @@ impl Process {
     }
 }
 
-/// The parent of `node` in the tree.
 fn parent(node: Id) -> Id {
     node.saturating_sub(1) / CHILDREN
 }

@@ -41,7 +41,7 @@ pub enum Message {
 }
 
 const BEAT: Millis = Millis(1000);
-/// A longer timeout mistakes fewer pauses for a crash. The rest of the five seconds is needed to agree.
+/// A longer timeout mistakes fewer pauses for a crash, but must leave time to agree within five seconds.
 const SILENCE: Millis = Millis(4300);
 /// Messages can be lost, so a sentinel repeats `Missed` at this interval.
 const RESEND: Millis = Millis(100);

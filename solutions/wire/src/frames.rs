@@ -80,9 +80,9 @@ impl FrameDecoder {
         // </exercise>
     }
 
-    /// Adds a value to the innermost open collection, and closes every collection that is now complete;
-    /// `close` turns it into a value. Returns the reply if the outermost collection is complete, or if none
-    /// was open.
+    /// Adds a value to the innermost open collection, and calls `close` on every collection that is now
+    /// complete, to turn it into a value. Returns the reply if the outermost collection is complete, or if
+    /// none was open.
     ///
     /// `close` returns `None` for attributes. They are not part of the reply: drop them, and wait for the
     /// next value.
@@ -163,7 +163,7 @@ impl FrameDecoder {
             b'$' => Frame::Bulk(text),
             b'!' => Frame::Error(String::from_utf8_lossy(&text).into_owned()),
             _ => {
-                // Three letters, a colon, the text.
+                // A verbatim string is a three-letter format, a colon, and the text.
                 let format =
                     text.get(..4).and_then(|head| head.strip_suffix(b":")).ok_or(FrameError::BadValue)?;
                 Frame::Verbatim(utf8(format)?, text.slice(4..))

@@ -3,9 +3,9 @@ use std::ops::Index;
 /// Where one argument lies in the buffer it was read into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Span {
-    /// Index of its first byte.
+    /// Index of the argument's first byte.
     pub start: usize,
-    /// Index of the first byte after it.
+    /// Index of the first byte after the argument.
     pub end: usize,
 }
 

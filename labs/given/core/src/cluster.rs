@@ -14,13 +14,13 @@ impl Slot {
         if number < Slot::COUNT { Some(Slot(number)) } else { None }
     }
 
-    /// Its number, from 0 to 16383.
+    /// The slot's number, from 0 to 16383.
     #[inline]
     pub const fn number(self) -> u16 {
         self.0
     }
 
-    /// Its number as an index into a table of all slots.
+    /// The slot's number, as an index into a table of all slots.
     #[inline]
     pub const fn index(self) -> usize {
         self.0 as usize
@@ -60,7 +60,7 @@ impl SlotRange {
         (self.last.0 - self.first.0) as usize + 1
     }
 
-    /// Its slots, in order.
+    /// The slots in the range, in order.
     pub fn slots(self) -> impl DoubleEndedIterator<Item = Slot> + Clone {
         (self.first.0..=self.last.0).map(Slot)
     }
@@ -139,7 +139,7 @@ impl SlotSet {
         present
     }
 
-    /// Its slots, in order.
+    /// The slots in the set, in order.
     pub fn iter(&self) -> impl Iterator<Item = Slot> + '_ {
         self.words.iter().enumerate().flat_map(|(index, &word)| {
             let mut left = word;

@@ -20,8 +20,8 @@ macro_rules! forty_digits {
                 $name(rng.hex40())
             }
 
-            /// Reads 40 bytes. They need not be hexadecimal digits: like Redis, we compare IDs as text, so
-            /// other text simply matches no ID.
+            /// Parses a 40-byte ID. The bytes need not be hexadecimal digits: like Redis, we compare IDs as
+            /// text, so other text simply matches no ID.
             pub fn parse(text: &[u8]) -> Result<$name, ParseIdError> {
                 match text.try_into() {
                     Ok(bytes) if text.iter().all(u8::is_ascii_graphic) => Ok($name(bytes)),
@@ -40,7 +40,7 @@ macro_rules! forty_digits {
             }
         }
 
-        /// The order of the text. It compares eight bytes at a time, which is faster than calling `memcmp`.
+        /// IDs are ordered like their text. Comparing eight bytes at a time is faster than `memcmp`.
         impl Ord for $name {
             fn cmp(&self, other: &$name) -> Ordering {
                 let word = |id: &$name, index: usize| u64::from_be_bytes(id.0.as_chunks().0[index]);
@@ -91,8 +91,8 @@ forty_digits! {
 }
 
 forty_digits! {
-    /// A node's ID in a cluster: 40 lowercase hexadecimal digits that it has chosen itself and keeps in its
-    /// `nodes.conf`. The node's address may change, its ID does not.
+    /// A node's ID in a cluster: 40 lowercase hexadecimal digits that the node chooses and keeps in its
+    /// `nodes.conf`. The node's address may change, but its ID does not.
     NodeId
 }
 
@@ -116,8 +116,8 @@ impl Error for ParseIdError {}
 pub struct Offset(pub u64);
 
 impl Offset {
-    /// The greatest offset that a node may report, because Redis counts in signed 64-bit numbers. No stream
-    /// comes near it, so adding to it never wraps.
+    /// The greatest offset that a node may report, because Redis counts in signed 64-bit numbers. Real
+    /// streams stay far below this limit, so adding to an offset never wraps.
     pub const MAX: Offset = Offset(i64::MAX as u64);
 
     /// The offset that is `bytes` further on.

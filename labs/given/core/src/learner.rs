@@ -1,8 +1,8 @@
 //! Counts how often functions that the learner has written have run on this thread.
 //!
-//! Only nodes that `cargo workbook cluster up --mine` has built count anything. In them, the body of each
-//! function that the learner has written begins with a call of [`ran`]. No decision depends on these counts,
-//! so all decisions stay deterministic.
+//! Calls are counted only in nodes built by `cargo workbook cluster up --mine`, where each function that the
+//! learner has written begins with a call of [`ran`]. No decision depends on these counts, so all decisions
+//! stay deterministic.
 
 use std::cell::RefCell;
 
@@ -11,16 +11,17 @@ use std::cell::RefCell;
 pub struct Exercise {
     /// `(5, 1)` for exercise 5.1.
     pub id: (u32, u32),
-    /// What its code does, as in "voted by your code".
+    /// What the exercise's code does, as in "voted by your code".
     pub phrase: &'static str,
-    /// Prefixes of the log lines that report its decisions. If there are none, only its first run is logged.
+    /// Prefixes of the log lines that report the exercise's decisions. If empty, only its first run is
+    /// logged.
     pub log: &'static [&'static str],
 }
 
 struct Runs {
     exercise: &'static Exercise,
     times: u64,
-    /// The value of `times` when the log mentioned this exercise last.
+    /// The value of `times` when this exercise was last logged.
     logged: u64,
 }
 

@@ -19,7 +19,7 @@ pub trait Machine {
     /// When the driver must next wake the state machine if no event occurs. Extra wake-ups are harmless.
     fn next_deadline(&self) -> Option<Millis>;
 
-    /// Checks what must be true after every step. The simulator calls this each time.
+    /// Checks the invariants. The simulator calls this after every step.
     fn check_invariants(&self) -> Result<(), Broken>;
 }
 

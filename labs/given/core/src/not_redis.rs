@@ -30,7 +30,7 @@ impl NotRedis {
         if self.is_airplay { "AirPlay" } else { "a web server" }
     }
 
-    /// Whether it is a Mac's AirPlay: a node can listen on the same port of 127.0.0.1.
+    /// Whether the server is a Mac's AirPlay, which still lets a node listen on this port of 127.0.0.1.
     pub fn is_airplay(&self) -> bool {
         self.is_airplay
     }

@@ -5,12 +5,12 @@ use crate::{Endpoint, Offset, ReplId};
 /// Whether a node takes writes or follows another node.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum Role {
-    /// It takes writes and writes the replication stream. Every node starts as a master.
+    /// The node accepts writes and produces the replication stream. Every node starts as a master.
     #[default]
     Master,
-    /// It follows one master.
+    /// The node follows one master.
     Replica {
-        /// The node it follows, as `REPLICAOF` named it.
+        /// The master's address, as given to `REPLICAOF`.
         of: Endpoint,
     },
 }
@@ -27,11 +27,11 @@ pub enum Origin {
 /// What a node does with an expired key when a command uses it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ExpiredKey {
-    /// Delete it, and tell the replicas with a `DEL`.
+    /// Delete the key, and propagate a `DEL` to the replicas.
     Delete,
-    /// Leave it in memory, and answer as if it were gone.
+    /// Leave the key in memory, and answer as if it were gone.
     Hide,
-    /// Treat it as any other key.
+    /// Treat the key as not expired.
     Keep,
 }
 
@@ -58,7 +58,7 @@ pub struct History {
     /// The current replication ID (`master_replid` in `INFO`).
     pub id: ReplId,
     /// The secondary replication ID (`master_replid2`), and the offset at which the shared history ends.
-    /// `second_repl_offset` in `INFO` is one more: the first byte after it.
+    /// `second_repl_offset` in `INFO` is that offset plus one.
     pub earlier: Option<Position>,
 }
 // ANCHOR_END: history

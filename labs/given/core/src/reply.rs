@@ -13,7 +13,7 @@ pub trait Reply {
     fn bulk(&mut self, bytes: &[u8]);
     /// No value.
     fn null(&mut self);
-    /// No value where a list was expected. RESP2 has a null of its own for this.
+    /// A null where an array was expected. RESP2 writes this as `*-1`.
     fn null_array(&mut self);
     /// The next `len` replies form a list.
     fn array(&mut self, len: usize);

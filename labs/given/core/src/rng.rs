@@ -64,14 +64,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn known_sequence_never_changes() {
+    fn a_fixed_seed_gives_the_recorded_sequence() {
         let mut rng = Rng::new(1);
         assert_eq!(rng.next_u64(), 10451216379200822465);
         assert_eq!(rng.next_u64(), 13757245211066428519);
     }
 
     #[test]
-    fn below_returns_every_value_under_the_bound() {
+    fn rng_below_can_return_every_value_under_its_bound() {
         let mut rng = Rng::new(7);
         let mut seen = [0u32; 5];
         for _ in 0..5000 {

@@ -8,7 +8,7 @@ pub struct Periods {
     pub ping: Millis,
     /// The interval between `INFO`s to one instance, while its master is up.
     pub info: Millis,
-    /// The interval at which another sentinel is asked about a master that this one considers down.
+    /// The interval between queries to another sentinel, while this sentinel considers a master down.
     pub ask: Millis,
     /// The interval between hellos.
     pub hello: Millis,

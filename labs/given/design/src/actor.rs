@@ -11,7 +11,7 @@ pub enum Call<'a, R> {
     Start(Option<&'a [u8]>),
     /// A message from another member.
     Message(Id, &'a [u8]),
-    /// Its alarm fires.
+    /// The process's alarm fires.
     Alarm,
     /// A request from a client or an operator.
     Request(R),

@@ -18,7 +18,7 @@ pub struct Incr(pub Client);
 /// A node's reply to a client.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// Its ticket: the counter's new value.
+    /// The client's ticket: the counter's new value.
     Ticket(Client, u64),
     /// The given node owns the slot. The client retries there.
     Moved(Client, Id),

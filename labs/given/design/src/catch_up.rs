@@ -17,7 +17,7 @@ pub enum CatchUp {}
 pub enum Request {
     /// The operator makes this member the master, with the data that it has.
     Lead,
-    /// The operator makes it a replica of that member.
+    /// The operator makes this member a replica of the given member.
     Follow(Id),
     /// A client writes. A master appends the write to its list, and a replica ignores it.
     Write(Write),
@@ -46,7 +46,7 @@ impl Write {
         Write { text, number }
     }
 
-    /// For the simulator only, which must distinguish equal writes. A design cannot.
+    /// The write's unique number. Only the simulator may use it, to distinguish equal writes.
     #[doc(hidden)]
     pub const fn number(self) -> u32 {
         self.number

@@ -6,8 +6,8 @@ use crate::{Id, Task};
 #[derive(Debug)]
 pub enum EverybodyKnows {}
 
-/// This node has died permanently. The simulator sends this request to the one node that notices. Every node
-/// reports it as soon as it knows, and again after a crash.
+/// The given node has died permanently. The simulator sends this request to the one node that notices. Every
+/// node reports the death as soon as it knows of it, and again after a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dead(pub Id);
 

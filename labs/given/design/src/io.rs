@@ -12,7 +12,7 @@ pub struct Io<M: Member> {
     pub(crate) effects: Vec<Effect<<M::Task as Task>::Report>>,
 }
 
-/// The limit on effects per call: more than any design needs, but too few to exhaust memory.
+/// The limit on effects per call: more than any design needs, but too low to exhaust memory.
 const MAX_EFFECTS: usize = 10_000;
 /// The maximum size of one message or one save.
 const MAX_BYTES: usize = 1 << 20;

@@ -19,7 +19,7 @@ pub const KEYS: u64 = 1000;
 pub struct Server {
     /// A unique ID, which is never reused.
     pub id: u64,
-    /// Gigabytes of memory. Its share of the keys should be proportional to this.
+    /// Gigabytes of memory. The server's share of the keys should be proportional to its size.
     pub size: u64,
 }
 
@@ -29,7 +29,7 @@ impl fmt::Debug for Server {
     }
 }
 
-/// Where a client sends each key: the `id` of a server for key 0, for key 1, and so on. `collect()` makes it.
+/// The `id` of the server that a client uses for each key, indexed by key. Build it with `collect()`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Places(pub Vec<u64>);
 

@@ -18,7 +18,7 @@ pub type Client = u64;
 /// One of the slot's keys.
 pub type Key = usize;
 
-/// The value of a key, a counter that begins with 0: 200 bytes in a message and on a disk.
+/// The value of a key: a counter that starts at 0. It takes 200 bytes in a message and on disk.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Value(u64);
 
@@ -27,7 +27,7 @@ pub struct Value(u64);
 pub enum Request {
     /// This client sends `INCR key`.
     Incr(Client, Key),
-    /// An operator asks to move the slot to the given node, repeatedly during the storm.
+    /// An operator asks to move the slot to the given node. The request is repeated during the storm.
     Move(Id),
 }
 

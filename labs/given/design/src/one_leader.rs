@@ -13,7 +13,7 @@ pub enum OneLeader {}
 pub struct Leader {
     /// The epoch. The leader of the greatest epoch is the current leader.
     pub epoch: u64,
-    /// The member that leads it.
+    /// The member that leads this epoch.
     pub id: Id,
 }
 

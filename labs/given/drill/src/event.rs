@@ -37,7 +37,7 @@ pub enum Event {
     Jump(String, i64),
     /// This host sends a command. Spaces separate its words, and a `"quoted part"` is one word.
     Say(String, String),
-    /// From now on the host writes this many bytes a second; 0 ends it.
+    /// From now on the host writes this many bytes a second; 0 stops the load.
     Load(String, u64),
 }
 
@@ -65,7 +65,7 @@ pub enum Sort {
 }
 
 impl Sort {
-    /// The name of this kind in the error for an event that is not allowed.
+    /// The name of this kind, for the error message when an event is not allowed.
     pub fn word(self) -> &'static str {
         match self {
             Sort::Cut => "cut cables",
@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rest_expands_to_the_hosts_not_on_the_other_side() {
+    fn the_rest_placeholder_expands_to_all_other_hosts() {
         let event = cut(&["master", "client"], &[REST]);
         let (one, other) = event.sides(&["master", "a", "b", "client"]).expect("a cut has sides");
         assert_eq!(one, ["master", "client"]);

@@ -15,7 +15,7 @@ pub struct Map {
 pub struct Shard {
     /// The master.
     pub master: String,
-    /// Its replicas; there may be none.
+    /// The master's replicas; there may be none.
     pub replicas: Vec<String>,
 }
 // ANCHOR_END: map
@@ -24,7 +24,7 @@ pub struct Shard {
 const LETTERS: &[u8; 26] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 impl Map {
-    /// A cluster with one master per entry of `replicas`, which gives its number of replicas.
+    /// A cluster with one master per entry of `replicas`. Each entry is that master's number of replicas.
     ///
     /// # Panics
     /// If there are more than 26 masters.

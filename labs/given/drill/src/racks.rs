@@ -10,7 +10,7 @@ pub struct Site {
     pub room: usize,
     /// How many masters the cluster has. Each owns about as many slots as any other.
     pub shards: usize,
-    /// How many replicas each of them has.
+    /// How many replicas each master has.
     pub replicas: usize,
 }
 
@@ -25,7 +25,7 @@ pub struct Spot {
 // ANCHOR_END: site
 
 impl Spot {
-    /// The racks of all its nodes, the master's first.
+    /// The racks of all nodes of the shard, starting with the master's.
     pub fn nodes(&self) -> impl Iterator<Item = usize> {
         std::iter::once(self.master).chain(self.replicas.iter().copied())
     }

@@ -42,7 +42,7 @@ impl Settings {
         self.with(ConfigTarget::Of(host.into()), line.into())
     }
 
-    /// Adds all lines of other settings, after its own.
+    /// Appends all lines of `others`.
     #[must_use]
     pub fn and(mut self, others: &Settings) -> Settings {
         self.lines.extend_from_slice(&others.lines);
@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_host_gets_its_lines_in_order() {
+    fn each_host_gets_its_config_lines_in_order() {
         let settings = Settings::new()
             .nodes("min-replicas-to-write 1")
             .sentinels("sentinel parallel-syncs shop 2")

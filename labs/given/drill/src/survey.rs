@@ -10,8 +10,8 @@ pub trait Probe {
 
     /// Sends a command such as `"SCAN 0 COUNT 100"` to one of the masters, and returns its reply.
     ///
-    /// Each call uses up one of the commands that are [left](Probe::left). A command that would block other
-    /// clients is not sent, and the reply is an error that says why. The same happens when none is left.
+    /// Each call uses up one of the commands that are [left](Probe::left). If no command is left, or if the
+    /// command would block other clients, it is not sent, and the reply is an error that says why.
     fn ask(&mut self, master: usize, command: &str) -> Frame;
 
     /// How many commands are left.
@@ -36,9 +36,9 @@ pub struct Survey {
 pub struct Move {
     /// The slot.
     pub slot: Slot,
-    /// The master that has it.
+    /// The master that owns the slot.
     pub from: usize,
-    /// The master that gets it.
+    /// The master that gets the slot.
     pub to: usize,
 }
 // ANCHOR_END: probe

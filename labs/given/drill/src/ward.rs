@@ -8,9 +8,9 @@ use crate::{Event, Map, REST, Schedule, Settings, cut, kill, slow};
 /// A cluster in which no replica is promoted after master `A` dies.
 #[derive(Clone, Debug)]
 pub struct StuckCluster {
-    /// Its name in the chapter.
+    /// The cluster's name in the chapter.
     pub name: &'static str,
-    /// Its nodes.
+    /// The cluster's nodes.
     pub map: Map,
     /// The lines in the nodes' files, besides those that every node of a cluster needs.
     /// `cluster-node-timeout` is 3000 unless a line changes it. Everything else has Redis's defaults.
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn master_a_has_replicas_and_dies_in_every_cluster() {
+    fn every_stuck_cluster_kills_a_master_that_has_replicas() {
         for stuck in ward() {
             assert!(stuck.death() >= Millis::from_secs(10), "{}", stuck.name);
             assert!(stuck.map.shards[0].master == "A" && !stuck.map.shards[0].replicas.is_empty());

@@ -16,7 +16,7 @@ fn id(seed: u64) -> NodeId {
     NodeId::random(&mut Rng::new(seed))
 }
 
-/// A header whose every field follows from `seed`.
+/// A header whose fields are all derived from `seed`.
 fn header<'a>(seed: u64, slots: &'a Bitmap, ip: &'a str) -> Header<'a> {
     let mut rng = Rng::new(seed);
     Header {
@@ -182,7 +182,6 @@ proptest! {
     }
 }
 
-/// A stream of valid and invalid packets.
 fn stream_with_bad_packets(header: &Header<'_>) -> BytesMut {
     let mut out = BytesMut::new();
     encode::beat(&mut out, Kind::Ping, header, [gossip(1, "1.2.3.4")], &[]);
@@ -261,7 +260,7 @@ fn a_bad_signature_or_length_is_detected_at_once() {
 }
 
 #[test]
-fn a_malformed_extension_drops_the_packet_and_an_unknown_one_is_skipped() {
+fn a_wrong_extension_length_drops_the_packet() {
     let slots = [0; 2048];
     let header = header(9, &slots, "");
     let with = |change: &dyn Fn(&mut BytesMut)| {

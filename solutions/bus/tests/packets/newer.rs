@@ -15,7 +15,7 @@ fn bare_header() -> Vec<u8> {
     packet
 }
 
-/// Length, kind, two spare bytes, data, zeros up to a multiple of eight.
+/// Builds an extension: length, kind, two unused bytes, and the data, padded to a multiple of eight bytes.
 fn extension(kind: u16, data: &[u8]) -> Vec<u8> {
     let length = 8 + data.len().next_multiple_of(8);
     let mut bytes = (length as u32).to_be_bytes().to_vec();
@@ -49,7 +49,7 @@ fn forgotten(seconds: u64) -> Vec<u8> {
 }
 
 #[test]
-fn the_extensions_redis_7_2_are_read() {
+fn redis_7_2_extensions_are_parsed() {
     let packet = heartbeat(&[
         extension(0, b"one.example.org\0"),
         extension(1, b"a name for people\0"),
@@ -67,7 +67,7 @@ fn the_extensions_redis_7_2_are_read() {
 }
 
 #[test]
-fn an_unknown_extension_is_skipped_and_the_next_is_read() {
+fn parsing_continues_after_an_unknown_extension() {
     for kind in [4, 77, u16::MAX] {
         for data in [&[][..], &[0xff; 3], &[0; 4000]] {
             let packet = heartbeat(&[extension(kind, data), extension(0, b"one.example.org\0")]);
@@ -100,7 +100,7 @@ fn a_known_extension_with_malformed_data_is_skipped() {
 }
 
 #[test]
-fn a_truncated_packet_is_rejected_and_the_next_is_read() {
+fn decoding_continues_after_a_truncated_packet() {
     let whole = heartbeat(&[extension(2, &forgotten(1)), extension(3, NAME.as_bytes())]);
     for length in HEADER_LEN..whole.len() {
         let mut cut = whole[..length].to_vec();
@@ -114,8 +114,8 @@ fn a_truncated_packet_is_rejected_and_the_next_is_read() {
     }
 }
 
-/// Valkey marks a light header with the highest bit of the type, and sends it only to nodes that support it;
-/// real ones are in `valkey.rs`. On a full-size packet, that bit gives an unknown type.
+/// Valkey marks a light header with the highest bit of the packet type, and sends it only to nodes that
+/// support it (see `valkey.rs`). On a full-size packet, that bit makes the type unknown.
 #[test]
 fn the_light_header_bit_gives_an_unknown_packet_type() {
     let mut short = heartbeat(&[]);

@@ -1,8 +1,8 @@
 //! Packets captured from redis-server 7.0.15: parsed, and encoded again byte for byte.
 //!
-//! They come from three servers and a listener that acted as a fourth member. It answered pings, claimed
-//! slots with an old epoch, reported a stopped node as down, asked for a vote, and became the master of one
-//! server. Addresses, IDs and times are those of that run.
+//! The packets come from three servers and a listener that acted as a fourth member. The listener answered
+//! pings, claimed slots with an old epoch, reported a stopped node as down, asked for a vote, and became the
+//! master of one server. Addresses, IDs and times are those of that run.
 
 use bus::{Body, Decoder, Extension, Kind, Packet, encode, message_flag, node_flag};
 use bytes::BytesMut;
@@ -12,7 +12,6 @@ pub(crate) fn captured(name: &str) -> Vec<u8> {
     std::fs::read(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Encodes a parsed packet again.
 pub(crate) fn reencode(packet: &Packet<'_>) -> BytesMut {
     let mut out = BytesMut::new();
     let header = &packet.header;
@@ -48,7 +47,7 @@ const ALL: [(&str, Kind); 11] = [
 ];
 
 #[test]
-fn every_captured_packet_is_written_again_byte_for_byte() {
+fn captured_packets_round_trip_byte_for_byte() {
     let mut decoder = Decoder::new(1000);
     for (name, kind) in ALL {
         let bytes = captured(name);
@@ -64,7 +63,7 @@ fn every_captured_packet_is_written_again_byte_for_byte() {
 fn parsed_fields_match_the_captured_scenario() {
     let bytes = captured("ping");
     let ping = Packet::parse(&bytes).unwrap();
-    // Slots 0 to 100 and the last one, in epoch 5, at a server on port 17591.
+    // The sender listens on port 17591, and owns slots 0 to 100 and the last slot in epoch 5.
     assert_eq!((ping.header.port, ping.header.bus_port, ping.header.ip), (17591, 27591, ""));
     assert_eq!(ping.header.config_epoch.0, 5);
     assert_eq!(ping.header.slots[..13], [255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 31]);

@@ -1,9 +1,9 @@
 //! Packets captured from valkey-server 9.1.2, parsed as far as a Redis 7.0 node needs.
 //!
-//! They come from three masters, a replica, and a listener that acted as one more member. It answered pings,
-//! announced support for extensions and light headers (and later withdrew it), replicated one master, claimed
-//! slots with an old epoch, asked for a vote, and became the master of one server. Addresses, IDs and times
-//! are those of the runs. Each file describes its packet.
+//! The packets come from three masters, a replica, and a listener that acted as one more member. The listener
+//! answered pings, announced support for extensions and light headers (and later withdrew it), replicated one
+//! master, claimed slots with an old epoch, asked for a vote, and became the master of one server. Addresses,
+//! IDs and times are those of the runs. Each file describes its packet.
 //!
 //! Synthetic packets that go beyond what a real node sends are in `newer.rs`.
 
@@ -52,7 +52,7 @@ const ALL: [(&str, Kind); 14] = [
 ];
 
 #[test]
-fn every_packet_with_a_whole_header_is_read() {
+fn every_packet_with_a_full_size_header_is_parsed() {
     let mut decoder = Decoder::new(1000);
     for (name, kind) in ALL {
         let bytes = captured(name);
@@ -71,7 +71,7 @@ fn every_packet_with_a_whole_header_is_read() {
 
 /// Parsing loses nothing except the extensions added after 7.2, which we never send.
 #[test]
-fn parsed_packets_are_encoded_again_byte_for_byte() {
+fn captured_packets_round_trip_byte_for_byte() {
     for (name, _) in ALL {
         let bytes = captured(name);
         let packet = Packet::parse(&bytes).expect("a good packet");
@@ -87,7 +87,7 @@ fn id(text: &str) -> NodeId {
 }
 
 #[test]
-fn known_extensions_are_read_and_newer_ones_are_skipped() {
+fn only_extensions_newer_than_redis_7_2_are_skipped() {
     let shard = Extension::ShardId(id("d9a74bddb76d873981628975c5a21135cd673f69"));
     // The client IPv4 and IPv6 addresses, and the node's availability zone.
     let newer = [Extension::Other(4), Extension::Other(5), Extension::Other(8)];
@@ -140,7 +140,7 @@ fn parsed_fields_match_the_captured_scenario() {
 /// A light header has sixteen bytes and no sender ID. Valkey sends it only to nodes that announce support,
 /// which we do not. Like Redis 7.0, we treat it as too short for a header, which ends the stream.
 #[test]
-fn a_light_header_ends_the_connection_as_it_does_in_redis_7_0() {
+fn a_light_header_closes_the_connection_as_in_redis_7_0() {
     for (name, length) in [("publish_light", 40), ("publishshard_light", 41)] {
         let packet = captured(name);
         assert_eq!(packet.len(), length);
