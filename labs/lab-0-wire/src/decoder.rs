@@ -17,7 +17,7 @@ const KEPT_SPANS: usize = 4096;
 pub struct CommandDecoder {
     /// How many arguments of this command are still missing; `None` between commands.
     missing: Option<usize>,
-    /// Length of the next argument: its `$` line has been read, but it has not arrived.
+    /// The length of the next argument, if its `$` line has been read but its bytes are incomplete.
     bulk: Option<usize>,
     /// Index of the first byte that the decoder has not read yet.
     position: usize,
@@ -123,7 +123,6 @@ impl CommandDecoder {
         // </exercise>
     }
 
-    /// Reads an inline command.
     fn read_inline(&mut self, buffer: &[u8], limits: &Limits) -> Result<Option<usize>, ProtocolError> {
         let Some(line) = find_inline(buffer, limits)? else { return Ok(None) };
         self.inline = Some(split_inline(&buffer[line.span.start..line.span.end])?);

@@ -100,7 +100,7 @@ pub enum HelloError {
     UnsupportedVersion,
     /// The option is unknown, or some of its words are missing.
     Syntax(String),
-    /// The name has a character that would make its line in `CLIENT LIST` unreadable.
+    /// The client name has a character that would make its line in `CLIENT LIST` unreadable.
     BadName,
 }
 // ANCHOR_END: hello_error

@@ -67,9 +67,9 @@ impl FrameDecoder {
         // </exercise>
     }
 
-    /// Adds a value to the innermost open collection, and closes every collection that is now complete;
-    /// `close` turns it into a value. Returns the reply if the outermost collection is complete, or if none
-    /// was open.
+    /// Adds a value to the innermost open collection, and calls `close` on every collection that is now
+    /// complete, to turn it into a value. Returns the reply if the outermost collection is complete, or if
+    /// none was open.
     ///
     /// `close` returns `None` for attributes. They are not part of the reply: drop them, and wait for the
     /// next value.

@@ -8,7 +8,7 @@ use crate::{HelloError, parse_integer};
 /// What a client asks for with `HELLO`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Hello<'a> {
-    /// The protocol to speak, starting with the reply; `None` leaves it as it is.
+    /// The protocol to use, starting with the reply to `HELLO`; `None` keeps the current one.
     pub protocol: Option<Protocol>,
     /// User and password.
     pub auth: Option<(&'a [u8], &'a [u8])>,

@@ -12,14 +12,12 @@ pub struct Limits {
     pub multibulk: i64,
     /// Longest argument in bytes (`proto-max-bulk-len`).
     pub bulk: i64,
-    /// False until the client has logged in. Until then, `STRANGER_MULTIBULK` and
-    /// `STRANGER_BULK` also apply.
+    /// The client has logged in. If false, `STRANGER_MULTIBULK` and `STRANGER_BULK` also apply.
     pub authenticated: bool,
 }
 
 impl Limits {
-    /// What Redis allows by default (`PROTO_INLINE_MAX_SIZE`, `INT_MAX`,
-    /// `proto-max-bulk-len`).
+    /// What Redis allows by default (`PROTO_INLINE_MAX_SIZE`, `INT_MAX`, `proto-max-bulk-len`).
     pub const DEFAULT: Limits = Limits {
         inline: 64 * 1024,
         multibulk: i32::MAX as i64,

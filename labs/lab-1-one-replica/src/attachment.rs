@@ -25,10 +25,9 @@ use crate::transfer::MARK_LEN;
 /// The progress of one replica's synchronisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
-    /// It has asked for a snapshot. The master has not started one yet.
+    /// The replica has asked for a snapshot, and the master has not started one yet.
     WaitSnapshot,
-    /// The master is creating the snapshot, which has the data as of its
-    /// start.
+    /// The master is creating the snapshot, which holds the data from the moment it was started.
     Snapshotting,
     /// The snapshot is being sent to the replica.
     Sending,
@@ -75,7 +74,7 @@ impl Attachment {
         self.acked
     }
 
-    /// True if its snapshot ends with an EOF delimiter, false if the length is sent first.
+    /// True if the snapshot ends with an EOF delimiter, false if its length is sent first.
     pub fn eof(&self) -> bool {
         self.eof
     }

@@ -17,22 +17,20 @@ pub struct Gate {
     pub read_only: bool,
     /// The replica is connected to its master and has its data.
     pub link_up: bool,
-    /// `replica-serve-stale-data`, by default yes: a replica answers
-    /// even while its link is down.
+    /// `replica-serve-stale-data`, by default yes: a replica answers even while its link is down.
     pub serve_stale: bool,
-    /// The node is loading a snapshot, and has no complete data set to
-    /// answer from.
+    /// The node is loading a snapshot, and has no complete data set to answer from.
     pub loading: bool,
 }
 
-/// What kind of command it is.
+/// The properties of a command that decide whether it may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommandTraits {
-    /// It may change data.
+    /// The command may change data.
     pub write: bool,
-    /// It may run while the link is down (`INFO`, `REPLICAOF`, …).
+    /// The command may run while the link is down (`INFO`, `REPLICAOF`, …).
     pub while_stale: bool,
-    /// It may run while the node is loading a snapshot.
+    /// The command may run while the node is loading a snapshot.
     pub while_loading: bool,
 }
 // ANCHOR_END: gate
@@ -42,7 +40,7 @@ pub struct CommandTraits {
 pub enum Refusal {
     /// A client sent a write to a read-only replica.
     ReadOnly,
-    /// The replica's link is down, and it may not serve stale data.
+    /// The replica's link is down, and `replica-serve-stale-data` is off.
     MasterDown,
     /// The node is loading a snapshot.
     Loading,
@@ -74,9 +72,9 @@ pub fn may_run(gate: &Gate, origin: Origin, command: CommandTraits) -> Result<()
 
 /// Decides what happens to an expired key when a command touches it.
 ///
-/// Only the master deletes it, and sends a `DEL` in the stream. Until the `DEL` arrives, a replica hides the
-/// key from its clients. A command from the master's stream still finds it, because the key existed when the
-/// master ran that command. (A master follows no stream, so that combination does not occur.)
+/// Only the master deletes the key, and sends a `DEL` in the stream. Until the `DEL` arrives, a replica hides
+/// the key from its clients. A command from the master's stream still finds the key, because it existed when
+/// the master ran that command. (A master never gets commands from [`Origin::MasterLink`].)
 pub fn expired_key(role: &Role, origin: Origin) -> ExpiredKey {
     // <exercise 1.8>
     todo!("lab 1.8: Keys whose time is up")

@@ -22,7 +22,7 @@ pub struct LinkConfig {
     pub password: Option<String>,
     /// The port that this node's clients connect to. The master shows it in `INFO` and `ROLE`.
     pub listening_port: u16,
-    /// `replica-announce-ip`: the address that the master should show instead of the connection's.
+    /// `replica-announce-ip`: the address that the master should show instead of the connection's address.
     pub announce_ip: Option<String>,
     /// `repl-timeout`: how long the master may be silent before the replica closes the link. 60 s in Redis.
     pub timeout: Millis,
@@ -70,8 +70,7 @@ pub enum Step {
 pub enum Next {
     /// Send the command of this step.
     Send(Step),
-    /// `PSYNC` has been answered. [`parse_psync_reply`] reads how to
-    /// synchronise.
+    /// `PSYNC` has been answered. Pass the reply to [`parse_psync_reply`].
     Synchronise,
     /// Close the connection, and try again later.
     GiveUp,
@@ -89,8 +88,7 @@ pub enum PsyncReply {
         /// The stream's offset when the master started the snapshot.
         offset: Offset,
     },
-    /// `+CONTINUE [id]`: no snapshot; the stream continues at the requested
-    /// offset (chapter 2).
+    /// `+CONTINUE [id]`: no snapshot; the stream continues at the requested offset (chapter 2).
     Continue {
         /// The new replication ID, if it has changed.
         id: Option<ReplId>,

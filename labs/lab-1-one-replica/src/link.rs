@@ -45,7 +45,7 @@ pub enum LinkState {
 // ANCHOR_END: state
 
 impl LinkState {
-    /// The word that `ROLE` shows for it (`roleCommand` in Redis's `replication.c`).
+    /// The name of this state in the reply to `ROLE` (`roleCommand` in Redis's `replication.c`).
     pub fn role_word(&self) -> &'static str {
         match self {
             LinkState::Waiting(_) => "connect",
@@ -128,13 +128,13 @@ pub struct Link {
     transfer: Transfer,
     /// The master's offset when it started the snapshot.
     offset: Offset,
-    /// The snapshot's header has arrived. Until then the master is preparing the snapshot.
+    /// The snapshot's header has arrived. Before the header, the master is still preparing the snapshot.
     begun: bool,
     /// How many bytes the snapshot has, if the master sent its length.
     length: Option<u64>,
     /// The `PSYNC` to send, if the node has data to continue from.
     request: Option<ArgsBuf>,
-    /// While the link is online, the node handles the replication timeout instead of the link.
+    /// True if the node, not the link, handles the replication timeout while the link is online.
     node_watches: bool,
 }
 
@@ -162,7 +162,7 @@ impl Link {
         self.request = Some(request);
     }
 
-    /// Leaves the timeout of an online link to the node, which then calls [`Link::give_up`] (chapter 2).
+    /// Makes the node responsible for the timeout of an online link; see [`Link::give_up`] (chapter 2).
     pub fn let_node_watch(&mut self) {
         self.node_watches = true;
     }
@@ -206,7 +206,7 @@ impl Link {
         self.buffer.len()
     }
 
-    /// Changes passwords, addresses and times. They apply from the next attempt or tick.
+    /// Changes passwords, addresses and timeouts. The changes apply from the next attempt or tick.
     pub fn set_config(&mut self, config: LinkConfig) {
         self.config = config;
     }
@@ -398,7 +398,6 @@ impl Link {
         self.start_over(now, out);
     }
 
-    /// Handles a part of the snapshot transfer.
     fn transferred(&mut self, chunk: Chunk, out: &mut Vec<LinkOutput>) {
         match chunk {
             Chunk::Begin(framing) => {

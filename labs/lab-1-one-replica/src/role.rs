@@ -18,11 +18,9 @@ pub enum ReplicaOf {
 /// One step of the change. The node carries out the steps in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoleStep {
-    /// Close the link to the current master, and drop an incomplete
-    /// snapshot.
+    /// Close the link to the current master, and drop an incomplete snapshot.
     CloseLink,
-    /// Disconnect this node's own replicas. They reconnect at once, and
-    /// learn the new replication ID.
+    /// Disconnect this node's own replicas. They reconnect at once, and learn the new replication ID.
     CloseReplicas,
     /// Start a new history, with a new replication ID.
     NewReplicationId,

@@ -16,7 +16,7 @@ pub struct StreamWriter {
 }
 
 impl StreamWriter {
-    /// A stream with `offset` bytes.
+    /// A stream that already has `offset` bytes.
     pub fn new(offset: Offset) -> StreamWriter {
         StreamWriter { offset, db: None }
     }
@@ -55,12 +55,12 @@ impl StreamWriter {
 /// What the replica does with one command of the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Apply {
-    /// Run it, in this database.
+    /// Run the command in this database.
     Run {
         /// The database that the stream has selected.
         db: usize,
     },
-    /// Do nothing except count its bytes.
+    /// Only count the command's bytes.
     Nothing,
     /// Reply to the master with `REPLCONF ACK` and this offset.
     Ack(Offset),

@@ -27,9 +27,9 @@ pub const MARK_LEN: usize = 40;
 /// How the replica recognises the end of the snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Framing {
-    /// `$<length>`: it ends after this many bytes.
+    /// `$<length>`: the snapshot ends after this many bytes.
     Length(u64),
-    /// `$EOF:<delimiter>`: it ends where this delimiter begins.
+    /// `$EOF:<delimiter>`: the snapshot ends where this delimiter begins.
     Mark([u8; MARK_LEN]),
 }
 
@@ -40,8 +40,7 @@ pub enum Chunk {
     Begin(Framing),
     /// The next bytes of the snapshot, at least one.
     Payload(Bytes),
-    /// The snapshot is complete. The bytes that are left in the buffer
-    /// belong to the stream.
+    /// The snapshot is complete. The bytes that are left in the buffer belong to the stream.
     Done,
 }
 // ANCHOR_END: chunk
@@ -87,7 +86,6 @@ pub struct Transfer {
 }
 
 // ANCHOR: state
-/// The progress of the transfer.
 #[derive(Clone, Copy, Debug, Default)]
 enum State {
     /// The header has not been read yet.

@@ -17,8 +17,8 @@ pub struct Shop {
     /// The longest stall of the replicas in the other data centre, in whole seconds. A stall must not cause
     /// any write to be refused.
     pub hiccup: Millis,
-    /// For how long after the link breaks the master may acknowledge writes that will be lost. This is in
-    /// whole seconds, and at least five seconds more than `hiccup`.
+    /// The time after the link breaks during which the master may acknowledge writes that will be lost. It is
+    /// in whole seconds, and at least five seconds more than `hiccup`.
     pub bound: Millis,
 }
 

@@ -33,5 +33,5 @@ pub fn sizes(load: &Load) -> Settings {
     // </exercise>
 }
 
-/// A size of up to this many bytes is never too large.
+/// The test never rejects a size of up to this many bytes as too large.
 pub const SLACK: u64 = 128 * 1024;

@@ -11,26 +11,26 @@ use drill::{Move, Probe, Survey};
 /// A key and its statistics. Change this type as you like: only the result of [`survey`] is scored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Key {
-    /// Its name.
+    /// The key's name.
     pub name: String,
-    /// The master that has it.
+    /// The master that has the key.
     pub master: usize,
-    /// Its slot.
+    /// The key's slot.
     pub slot: Slot,
-    /// Its memory, in bytes.
+    /// The key's memory use, in bytes.
     pub bytes: u64,
-    /// Its access frequency, from `OBJECT FREQ`.
+    /// The key's access frequency, from `OBJECT FREQ`.
     pub used: u64,
 }
 
 /// The statistics of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Weight {
-    /// The master that has it.
+    /// The master that owns the slot.
     pub master: usize,
-    /// How many keys it has.
+    /// How many keys the slot has.
     pub keys: usize,
-    /// Their memory, in bytes.
+    /// The memory use of those keys, in bytes.
     pub bytes: u64,
 }
 
@@ -61,7 +61,7 @@ pub fn text(frame: &Frame) -> String {
     String::from_utf8_lossy(frame.as_bytes().unwrap_or_default()).into_owned()
 }
 
-/// The number of a reply, or 0 if the reply is not a number.
+/// The integer in a reply, or 0 if the reply is not a number.
 pub fn number(frame: &Frame) -> u64 {
     if let Frame::Integer(number) = frame { number.unsigned_abs() } else { 0 }
 }

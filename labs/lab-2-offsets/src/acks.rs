@@ -2,8 +2,8 @@
 //!
 //! A replica sends `REPLCONF ACK <offset>` once a second, and when the master asks with `REPLCONF GETACK *`
 //! in the stream. The master records the offset and the time. `WAIT` uses the offset to count the replicas
-//! that have *one* write. The write gate (`min-replicas-to-write`) uses only the time, so it guarantees no
-//! write.
+//! that have a *particular* write. The write gate (`min-replicas-to-write`) uses only the time, so it does
+//! not guarantee that any write is replicated.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,9 +20,9 @@ pub struct Acks<K> {
 /// What one replica has acknowledged.
 #[derive(Clone, Copy, Debug)]
 struct Ack {
-    /// The greatest offset that it has acknowledged; 0 at first.
+    /// The greatest offset that the replica has acknowledged; 0 at first.
     offset: Offset,
-    /// When it last sent an ACK, or came online.
+    /// When the replica last sent an ACK, or came online.
     heard: Millis,
 }
 // ANCHOR_END: acks
@@ -103,10 +103,9 @@ impl<K: Ord + Copy> Default for Acks<K> {
 /// A client that has called `WAIT replicas timeout`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wait {
-    /// How many replicas it asks for.
+    /// How many replicas the client waits for.
     pub replicas: usize,
-    /// The stream's offset after this client's last command; 0 if it has
-    /// sent none.
+    /// The stream's offset after this client's last command; 0 if the client has sent none.
     pub offset: Offset,
     /// When `WAIT` times out; `None` if never (timeout 0).
     pub deadline: Option<Millis>,
@@ -120,18 +119,16 @@ pub enum Moment {
         /// False in a transaction, where a client may not block.
         may_block: bool,
     },
-    /// The client is blocked, and an ACK has arrived, a replica has
-    /// connected or disconnected, or time has passed.
+    /// The client is blocked, and something has changed: an ACK, the set of replicas, or the time.
     Waiting,
 }
 
 /// What the master does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WaitStep {
-    /// Answer with this number.
+    /// Reply to `WAIT` with this number of replicas.
     Answer(usize),
-    /// Block the client, and ask the replicas for their offsets (`REPLCONF
-    /// GETACK *` in the stream).
+    /// Block the client, and ask the replicas for their offsets (`REPLCONF GETACK *` in the stream).
     Ask,
     /// Keep the client blocked.
     Keep,
@@ -151,11 +148,9 @@ pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: 
 /// The settings that make a master refuse writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteGate {
-    /// `min-replicas-to-write`: how many good replicas a write needs. 0,
-    /// the default, turns the gate off.
+    /// `min-replicas-to-write`: how many good replicas a write needs. 0, the default, turns the gate off.
     pub replicas: usize,
-    /// `min-replicas-max-lag`: the greatest lag of a good replica, 10 s
-    /// by default. 0 turns the gate off.
+    /// `min-replicas-max-lag`: the greatest lag of a good replica, 10 s by default. 0 turns the gate off.
     pub max_lag: Millis,
 }
 // ANCHOR_END: gate
@@ -178,7 +173,7 @@ impl fmt::Display for NoReplicas {
 
 impl std::error::Error for NoReplicas {}
 
-/// Decides whether a master with `good` good replicas accepts writes.
+/// Decides whether a master accepts writes. `good` is its number of good replicas.
 pub fn may_write(gate: &WriteGate, good: usize) -> Result<(), NoReplicas> {
     // <exercise 2.8 may_write>
     todo!("lab 2.8: The write gate")

@@ -26,7 +26,7 @@ pub const BLOCK: usize = 16 * 1024;
 /// The most recent part of the replication stream.
 #[derive(Clone, Debug)]
 pub struct Backlog {
-    /// `repl-backlog-size`: how many bytes to keep at least.
+    /// `repl-backlog-size`: the minimum number of bytes to keep.
     size: usize,
     /// The backlog holds the bytes after this offset.
     start: Offset,
@@ -57,7 +57,7 @@ impl Backlog {
         self.full.iter().map(|block| &block[..]).chain([&self.tail[..]])
     }
 
-    /// How many bytes to keep at least (`repl_backlog_size` in `INFO`).
+    /// The minimum number of bytes to keep (`repl_backlog_size` in `INFO`).
     pub fn size(&self) -> usize {
         self.size
     }
@@ -74,7 +74,7 @@ impl Backlog {
         self.start
     }
 
-    /// How many bytes the stream has.
+    /// The offset at which the stream ends.
     pub fn end(&self) -> Offset {
         self.start.plus(self.len())
     }
@@ -121,8 +121,8 @@ impl Backlog {
         // </exercise>
     }
 
-    /// Returns whether a reader that has everything up to `at` can continue from this backlog. It can if its
-    /// next byte is in the backlog, or if it is up to date.
+    /// Returns whether a reader at offset `at` can continue from this backlog: true if the reader's next byte
+    /// is in the backlog, or if the reader is up to date.
     pub fn covers(&self, at: Offset) -> bool {
         // <exercise 2.2 covers>
         todo!("lab 2.2: Reading it again")

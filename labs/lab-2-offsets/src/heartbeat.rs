@@ -20,22 +20,20 @@ pub const ACK_PERIOD: Millis = Millis::from_secs(1);
 pub struct Timers {
     /// `repl-ping-replica-period`, 10 s by default.
     pub ping_period: Millis,
-    /// `repl-timeout`, 60 s by default: a peer that has been silent for
-    /// longer counts as dead.
+    /// `repl-timeout`, 60 s by default: a peer that has been silent for longer counts as dead.
     pub timeout: Millis,
 }
 
 /// What a master expects from one of its replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PeerState {
-    /// Nothing: the replica is waiting for its snapshot.
+    /// The replica is waiting for its snapshot, and sends nothing.
     Waiting,
-    /// Progress in reading the snapshot.
+    /// The replica must make progress in reading the snapshot.
     Sending,
-    /// Regular ACKs.
+    /// The replica must send regular ACKs.
     Online,
-    /// Nothing: it used the old command `SYNC`, as `redis-cli --replica`
-    /// does, and never sends an ACK.
+    /// The replica used the old `SYNC` command, as `redis-cli --replica` does, and never sends an ACK.
     Mute,
 }
 
@@ -44,9 +42,9 @@ pub enum PeerState {
 pub struct Peer<K> {
     /// Identifies the replica.
     pub replica: K,
-    /// What the master expects from it.
+    /// What the master expects from the replica.
     pub state: PeerState,
-    /// When it last made progress or sent an ACK, or entered this state.
+    /// When the replica last made progress, sent an ACK, or entered this state.
     pub heard: Millis,
 }
 
@@ -57,8 +55,7 @@ pub enum MasterBeat<K> {
     Ping,
     /// Send an empty line to this replica, outside the stream.
     Newline(K),
-    /// Close the connection of this replica, because it has been silent
-    /// for too long.
+    /// Close the connection of this replica, because it has been silent for too long.
     TimedOut(K),
 }
 // ANCHOR_END: timers
@@ -75,7 +72,7 @@ impl Default for Timers {
 ///
 /// - It is due when [`Timers::ping_period`] has passed since the last one, and there is a replica in any
 ///   state.
-/// - `pinged_at` is the time of the last one. Set it when you write the next.
+/// - `pinged_at` is the time of the last `PING`. Update it when you write one.
 /// - Write none while `may_ping` is false: on a replica, which only relays its master's stream, and while
 ///   writes are paused for a failover. A `PING` that becomes due meanwhile is written as soon as it is
 ///   allowed.
@@ -99,8 +96,7 @@ pub fn master_beat<K: Copy>(
 }
 
 // ANCHOR: pulse
-/// The replica's timers for an online link: when it last received data from
-/// its master, and when it last sent an ACK.
+/// The replica's timers for an online link: when it last received data, and when it last sent an ACK.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Keepalive {
     heard: Millis,
@@ -111,10 +107,9 @@ pub struct Keepalive {
 /// What a replica does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaBeat {
-    /// Send `REPLCONF ACK` with the number of bytes that it has applied.
+    /// Send `REPLCONF ACK` with the offset that the replica has applied.
     Ack,
-    /// Close the connection, because the master has been silent for too
-    /// long.
+    /// Close the connection, because the master has been silent for too long.
     TimedOut,
 }
 // ANCHOR_END: pulse

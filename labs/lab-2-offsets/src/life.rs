@@ -11,11 +11,11 @@ use core_types::{History, Millis, ReplId};
 pub struct Holder {
     /// The node has a backlog.
     pub backlog: bool,
-    /// It is a replica, and has its master's data.
+    /// The node is a replica, and has its master's data.
     pub follows: bool,
-    /// How many replicas it has, in any state.
+    /// How many replicas the node has, in any state.
     pub replicas: usize,
-    /// When its last replica left. Ignore this while it has replicas.
+    /// When the node's last replica left. Ignore this time while the node has replicas.
     pub alone_since: Millis,
 }
 

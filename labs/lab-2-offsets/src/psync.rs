@@ -13,13 +13,12 @@
 use core_types::{ArgsBuf, History, Offset, ReplId};
 
 // ANCHOR: window
-/// The part of the stream that a master's backlog holds: the bytes
-/// after `start`, up to `end`.
+/// The part of the stream that a master's backlog holds: the bytes after `start`, up to `end`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
     /// The smallest offset from which a replica can continue.
     pub start: Offset,
-    /// How many bytes the stream has.
+    /// The offset at which the stream ends.
     pub end: Offset,
 }
 
@@ -28,30 +27,27 @@ pub struct Window {
 pub enum Verdict {
     /// `+CONTINUE`, and then the rest of the stream.
     Continue {
-        /// The replica has this many bytes, and gets those after them.
+        /// The replica's offset. The master sends the bytes after it.
         from: Offset,
     },
     /// `+FULLRESYNC`: the replica has to load a snapshot.
     Full(Why),
 }
 
-/// Why a replica cannot continue. If several reasons apply, the first
-/// one in this list counts.
+/// Why a replica cannot continue. If several reasons apply, the first one in this list counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Why {
-    /// It asked for a snapshot: its ID begins with `?`.
+    /// The replica asked for a snapshot: the ID in its `PSYNC` begins with `?`.
     Asked,
-    /// Its ID is neither this node's current replication ID nor its
-    /// secondary one.
+    /// The requested ID is neither this node's current replication ID nor its secondary one.
     OtherHistory,
-    /// Its ID is the secondary one, but its offset is beyond the shared
-    /// history.
+    /// The requested ID is the secondary one, but the offset is beyond the shared history.
     BeyondCommonPast,
-    /// Its history is the right one, but this node keeps no backlog.
+    /// The requested ID matches, but this node keeps no backlog.
     NoBacklog,
-    /// The first byte that it wants is older than the backlog.
+    /// The first requested byte is no longer in the backlog.
     Forgotten,
-    /// It claims to have more bytes than were ever written.
+    /// The replica claims to have more bytes than were ever written.
     Future,
 }
 // ANCHOR_END: window
@@ -83,12 +79,11 @@ pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) 
 /// A replica's position in the stream when its link broke.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held {
-    /// The replication ID of its data.
+    /// The replication ID of the replica's data.
     pub id: ReplId,
     /// How many bytes have arrived.
     pub received: Offset,
-    /// How many of them it has applied. This is less if only part of a
-    /// command or transaction has arrived.
+    /// How many bytes the replica has applied. An incomplete command or transaction does not count.
     pub applied: Offset,
 }
 // ANCHOR_END: held

@@ -13,12 +13,10 @@ use bytes::Bytes;
 use core_types::{Offset, StreamLog};
 
 // ANCHOR: fanout
-/// The cursors of all replicas. `K` names a replica, for example by the
-/// number of its connection.
+/// The cursors of all replicas. `K` identifies a replica, for example by its connection number.
 #[derive(Clone, Debug)]
 pub struct Fanout<K> {
-    /// How many bytes of the stream each replica has been sent. It still
-    /// needs every byte after them.
+    /// How many bytes of the stream each replica has been sent. The replica needs every later byte.
     cursors: BTreeMap<K, Offset>,
 }
 // ANCHOR_END: fanout
@@ -62,8 +60,7 @@ impl<K: Ord + Copy> Fanout<K> {
         // </exercise>
     }
 
-    /// The offset after which the log must keep every byte for the replicas. `None` if no replica is
-    /// attached.
+    /// The offset after which the log must keep every byte for the replicas; `None` if none is attached.
     pub fn needed(&self) -> Option<Offset> {
         // <exercise 3.1 needed>
         todo!("lab 3.1: What the log must keep")

@@ -21,31 +21,28 @@ use core_types::{History, Offset, Position, ReplId};
 /// The origin of a node's data when it starts to follow a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Past {
-    /// It was a master, and wrote the data itself.
+    /// The node was a master, and wrote the data itself.
     Master {
-        /// Its replication IDs.
+        /// The node's replication IDs.
         history: History,
-        /// How many bytes it has written.
+        /// How many bytes the node has written to the stream.
         offset: Offset,
     },
-    /// It was in sync with a master. The link may be down by now, or a new
-    /// snapshot may be arriving, but the node still has its old data.
+    /// The node was in sync with a master. The link may be down by now, or a new snapshot may be arriving,
+    /// but the node still has its old data.
     Replica {
-        /// The replication IDs from its master.
+        /// The replication IDs that the node got from its master.
         history: History,
-        /// How many bytes of the stream it has applied.
+        /// How many bytes of the stream the node has applied.
         applied: Offset,
-        /// How many bytes it has received. Half a command, or a
-        /// transaction without its `EXEC`, is received and not applied.
+        /// How many bytes the node has received, including an incomplete command or transaction.
         received: Offset,
     },
-    /// An incomplete snapshot has replaced part of its data.
+    /// An incomplete snapshot has replaced part of the node's data.
     HalfReplaced,
-    /// It has just been started, and has loaded its RDB file, if there is
-    /// one.
+    /// The node has just started, and has loaded its RDB file, if there is one.
     Loaded {
-        /// The position in that file (`repl-id` and `repl-offset`), if
-        /// any.
+        /// The position in the RDB file (`repl-id` and `repl-offset`), if any.
         saved: Option<Position>,
     },
 }
@@ -87,8 +84,8 @@ pub fn restarted(saved: Option<Position>, new: ReplId) -> (History, Offset) {
     // </exercise>
 }
 
-/// Returns the position from which a node asks its new master to continue: that of the data it holds. `None`
-/// if it needs a full synchronisation.
+/// Returns the position of the node's data, from which it asks its new master to continue. Returns `None` if
+/// the node needs a full synchronisation.
 pub fn offer(past: &Past) -> Option<Position> {
     // <exercise 3.7 offer>
     todo!("lab 3.7: What a node can offer")

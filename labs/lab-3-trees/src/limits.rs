@@ -11,13 +11,12 @@
 use core_types::Millis;
 
 // ANCHOR: limit
-/// `client-output-buffer-limit` for one class of clients, in bytes. 0
-/// switches a limit off.
+/// `client-output-buffer-limit` for one class of clients, in bytes. 0 switches a limit off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutputLimit {
-    /// A reader that reaches it is disconnected at once.
+    /// A reader that reaches this limit is disconnected at once.
     pub hard: u64,
-    /// A reader that stays at or above it for too long is disconnected.
+    /// A reader that stays at or above this limit for too long is disconnected.
     pub soft: u64,
     /// How long a reader may stay at or above the soft limit.
     pub patience: Millis,
@@ -28,7 +27,7 @@ pub struct OutputLimit {
 pub enum Exceeded {
     /// The hard limit.
     Hard,
-    /// The soft limit, for too long.
+    /// The soft limit was exceeded for too long.
     Soft,
 }
 
@@ -44,7 +43,7 @@ impl OutputLimit {
     pub const REPLICA: OutputLimit =
         OutputLimit { hard: 256 << 20, soft: 64 << 20, patience: Millis::from_secs(60) };
 
-    /// This limit as it applies to a replica of a master whose backlog has `backlog` bytes.
+    /// Adjusts this limit for a replica, given the master's `backlog` size in bytes.
     ///
     /// A hard limit below the size of the backlog is raised to that size. The soft limit stays as it is, and
     /// a limit that is switched off stays off.

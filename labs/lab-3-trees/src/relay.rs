@@ -23,10 +23,10 @@ pub struct Relay {
 }
 
 // ANCHOR: own
-/// A command of its own that a node might add to the stream.
+/// A command that a node might add to the stream itself, instead of forwarding it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Own {
-    /// A client's write. (At a replica: with `replica-read-only no`.)
+    /// A client's write. A replica accepts one only with `replica-read-only no`.
     Write,
     /// The `DEL` of an expired key.
     Expired,

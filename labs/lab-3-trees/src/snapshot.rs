@@ -15,10 +15,9 @@ use core_types::{Millis, Offset};
 pub struct Waiter<K> {
     /// Identifies the replica.
     pub replica: K,
-    /// When it asked.
+    /// When the replica requested the synchronisation.
     pub since: Millis,
-    /// It supports an EOF delimiter (`REPLCONF capa eof`), so it can receive
-    /// a diskless snapshot.
+    /// The replica supports an EOF delimiter (`REPLCONF capa eof`), so it can receive a diskless snapshot.
     pub eof: bool,
 }
 
@@ -28,11 +27,9 @@ pub struct SnapshotPolicy {
     /// `repl-diskless-sync`, by default yes: stream a snapshot while it is
     /// being created, to replicas that support this.
     pub diskless: bool,
-    /// `repl-diskless-sync-delay`, by default 5 s: how long the first
-    /// replica waits for others.
+    /// `repl-diskless-sync-delay`, by default 5 s: how long the first replica waits for others.
     pub delay: Millis,
-    /// `repl-diskless-sync-max-replicas`, by default 0 (off): start at once
-    /// when this many replicas are waiting.
+    /// `repl-diskless-sync-max-replicas`, by default 0 (off): start at once when this many replicas wait.
     pub max_replicas: usize,
 }
 
@@ -47,11 +44,9 @@ pub enum Start<K> {
     At(Millis),
     /// Start one snapshot for all of these replicas.
     Now {
-        /// They are sent the snapshot while it is being made, with an EOF
-        /// delimiter.
+        /// The replicas that get the snapshot while it is being made, with an EOF delimiter.
         streamed: Vec<K>,
-        /// They are sent the snapshot when it is complete, with its length
-        /// first.
+        /// The replicas that get the snapshot when it is complete, with its length first.
         whole: Vec<K>,
     },
 }
@@ -61,8 +56,8 @@ pub enum Start<K> {
 pub struct Running {
     /// How many bytes the stream had when the snapshot was started.
     pub offset: Offset,
-    /// A complete copy is also kept, and sent when it is finished. If false,
-    /// the snapshot is only streamed, and its start is already sent.
+    /// A complete copy of the snapshot is kept, and sent when it is finished. If false, the snapshot is only
+    /// streamed, and its first bytes are already gone.
     pub whole: bool,
     /// The log still has the bytes after this offset.
     pub log_start: Offset,
@@ -90,7 +85,7 @@ pub fn start_snapshot<K: Copy>(
 
 /// Decides whether a late replica can share the snapshot in progress.
 ///
-/// It needs the snapshot from its first byte, and then every byte of the stream since the snapshot started.
+/// The replica needs the snapshot from its first byte, and all of the stream since the snapshot started.
 pub fn may_join(running: &Running) -> bool {
     // <exercise 3.3 may_join>
     todo!("lab 3.3: One snapshot for many")

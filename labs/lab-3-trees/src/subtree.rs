@@ -1,8 +1,8 @@
 //! Sub-replicas: when a node keeps, disconnects or refuses its own replicas.
 //!
 //! A sub-replica knows only its direct master, not the top one. It relies on one guarantee: while it is
-//! connected, its stream is one unbroken history with one replication ID. When its master can no longer
-//! guarantee that, the master closes the connection.
+//! connected, its stream is one unbroken history with one replication ID. A master that can no longer give
+//! this guarantee closes the connection.
 //!
 //! In Redis: the callers of `disconnectSlaves` in `replication.c`, and the first refusals of `syncCommand`.
 //! Each result of [`fate`] was checked against 7.0.15.
@@ -24,24 +24,22 @@ pub enum Upstream {
     ContinuedSame,
     /// The link is back, with `+CONTINUE` and a new replication ID.
     ContinuedUnderNewId,
-    /// `+FULLRESYNC`: a snapshot is on its way. The node still has its old
-    /// data.
+    /// `+FULLRESYNC`: a snapshot is on its way. The node still has its old data.
     Resynchronising,
     /// The snapshot has arrived completely, and has replaced the old data.
     Replaced,
     /// The node became a master itself.
     Promoted,
-    /// The node, replica or master, was told to follow another master,
-    /// which has not answered yet.
+    /// The node, replica or master, was told to follow another master, which has not answered yet.
     Repointed,
 }
 
 /// What happens to the node's own replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// They stay connected, and notice nothing.
+    /// The replicas stay connected, and notice nothing.
     Keep,
-    /// They are disconnected. They will reconnect and send `PSYNC` again.
+    /// The replicas are disconnected. They will reconnect and send `PSYNC` again.
     Disconnect,
 }
 // ANCHOR_END: upstream
@@ -56,9 +54,9 @@ pub fn fate(upstream: Upstream) -> Fate {
 /// Why a node refuses new replicas. Displays as the error that they get.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoMasterLink {
-    /// It is a replica, and not in sync with its own master.
+    /// The node is a replica, and not in sync with its own master.
     LinkDown,
-    /// It is failing over to a replica (`FAILOVER`).
+    /// The node is failing over to a replica (`FAILOVER`).
     FailingOver,
 }
 

@@ -8,8 +8,7 @@ use core_types::{Frame, Millis};
 pub struct Contact {
     /// When the command connection was opened. `None`: not connected.
     pub connected_at: Option<Millis>,
-    /// When the oldest `PING` without a valid reply was sent. `None`: there is no such
-    /// `PING`.
+    /// When the oldest `PING` without a valid reply was sent. `None`: there is no such `PING`.
     pub unanswered_since: Option<Millis>,
     /// When the last `PING` was sent.
     pub pinged_at: Millis,
@@ -25,8 +24,8 @@ pub struct Contact {
 // ANCHOR_END: contact
 
 impl Contact {
-    /// An instance that was just discovered. It counts as pinged at `now`, so it is silent from now until its
-    /// first valid reply.
+    /// An instance that was just discovered. It counts as pinged at `now`, and as silent until its first
+    /// valid reply.
     pub fn new(now: Millis) -> Contact {
         Contact {
             connected_at: None,

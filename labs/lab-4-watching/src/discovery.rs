@@ -6,9 +6,9 @@ use core_types::{Endpoint, RunId};
 /// An entry of the list of other sentinels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// Its run ID. `None`: only its address is known, from an old configuration file.
+    /// The peer's run ID. `None`: only its address is known, from an old configuration file.
     pub id: Option<RunId>,
-    /// Its last known address.
+    /// The peer's last known address.
     pub at: Endpoint,
 }
 
@@ -23,8 +23,7 @@ pub enum Sighting {
     Moved(usize),
     /// A sentinel that is not on the list yet (`+sentinel`).
     New {
-        /// The index of the peer that was known at this address (`+sentinel-invalid-addr`). It leaves the
-        /// list.
+        /// The index of the peer to remove, because it was known at this address (`+sentinel-invalid-addr`).
         replaces: Option<usize>,
     },
 }

@@ -1,7 +1,7 @@
 //! Hello messages: how sentinels find each other, and how a new configuration spreads.
 //!
-//! Every sentinel publishes them on the channel `__sentinel__:hello` of each master and replica that it
-//! watches, and subscribes there. So no sentinel needs a configured list of the others.
+//! Every sentinel publishes hellos on the channel `__sentinel__:hello` of each master and replica that it
+//! watches, and subscribes to that channel. So no sentinel needs a configured list of the others.
 
 use std::error::Error;
 use std::fmt;
@@ -14,15 +14,15 @@ use core_types::{Endpoint, Epoch, RunId};
 pub struct Hello {
     /// Where the sentinel listens.
     pub from: Endpoint,
-    /// Its run ID.
+    /// The sentinel's run ID.
     pub id: RunId,
-    /// The highest epoch it has seen.
+    /// The highest epoch that the sentinel has seen.
     pub current_epoch: Epoch,
     /// The name that the operator gave the master.
     pub master_name: String,
     /// That master's address, according to this sentinel.
     pub master: Endpoint,
-    /// The epoch in which that address was decided.
+    /// The configuration epoch of the master's address.
     pub config_epoch: Epoch,
 }
 // ANCHOR_END: hello
@@ -30,7 +30,7 @@ pub struct Hello {
 /// Why a message is not a hello.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HelloError {
-    /// It does not have exactly eight fields.
+    /// The message does not have exactly eight fields.
     Fields,
     /// A port is not a number from 1 to 65535.
     Port,

@@ -20,7 +20,6 @@ pub struct Opinions {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Opinion {
     down: bool,
-    /// When the answer came.
     at: Millis,
 }
 
@@ -30,7 +29,7 @@ impl Opinions {
         Opinions::default()
     }
 
-    /// Records whether the sentinel `who` considers the master down. It may have answered before.
+    /// Records whether the sentinel `who` considers the master down. `who` may have answered before.
     pub fn heard(&mut self, now: Millis, who: RunId, down: bool) {
         // <exercise 4.7 heard>
         todo!("lab 4.7: Objectively down")
@@ -75,9 +74,9 @@ pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> 
 /// Another sentinel that could be asked about a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Question {
-    /// There is a connection to it.
+    /// There is a connection to that sentinel.
     pub connected: bool,
-    /// When it last answered. `None`: it never has.
+    /// When that sentinel last answered. `None`: never.
     pub answered_at: Option<Millis>,
 }
 // ANCHOR_END: question
@@ -86,8 +85,8 @@ pub struct Question {
 ///
 /// - Ask nobody unless this sentinel itself considers the master down (`own`).
 /// - Ask only sentinels that are connected.
-/// - Skip a sentinel whose last answer is *less* than [`Periods::ask`] old, unless `at_once` is set. (Then a
-///   failover has begun, and the request asks for a vote.)
+/// - Skip a sentinel whose last answer is *less* than [`Periods::ask`] old, unless `at_once` is set.
+///   (`at_once` means that a failover has begun, so the request asks for a vote.)
 pub fn whom_to_ask(
     now: Millis,
     own: bool,

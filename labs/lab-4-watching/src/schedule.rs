@@ -10,7 +10,7 @@ use crate::contact::Contact;
 pub enum Kind {
     /// A master that the configuration names.
     Master,
-    /// One of its replicas, found in its `INFO`.
+    /// A replica, discovered in its master's `INFO`.
     Replica,
     /// Another sentinel that watches the same master, found by its hello.
     Sentinel,
@@ -35,7 +35,7 @@ pub const INFO_PERIOD_IN_TROUBLE: Millis = Millis(1000);
 
 /// Returns the probes that are due for a connected instance, in the order `Info`, `Ping`, `Hello`.
 ///
-/// A probe is not due when exactly its period has passed, only after that.
+/// A probe is due only when *more* than its period has passed.
 ///
 /// - `INFO` goes to masters and replicas. It is due if no reply ever came, or if the last reply is older than
 ///   [`Periods::info`]. For a replica `in_trouble` the period is [`INFO_PERIOD_IN_TROUBLE`]; for a master

@@ -1,7 +1,7 @@
 //! TILT: when a sentinel does not trust its own clock.
 //!
-//! A sentinel's decisions depend on elapsed times. If the clock jumps or the process is paused, all of them
-//! are wrong at once, and every instance may look dead. So a sentinel first checks that its timer runs
+//! A sentinel's decisions depend on elapsed times. If the clock jumps or the process is paused, all these
+//! times are wrong at once, and every instance may look dead. So a sentinel first checks that its timer runs
 //! regularly.
 
 use core_types::{Millis, Periods};
@@ -9,7 +9,7 @@ use core_types::{Millis, Periods};
 /// What a tick of the timer has changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TiltStep {
-    /// Nothing.
+    /// Nothing has changed.
     Same,
     /// TILT begins (`+tilt`), or starts over.
     Enter,
@@ -30,7 +30,7 @@ impl Tilt {
         Tilt { last_tick: now, since: None }
     }
 
-    /// When TILT last began. `None`: it is off.
+    /// When TILT last began. `None`: TILT is off.
     pub fn since(&self) -> Option<Millis> {
         self.since
     }

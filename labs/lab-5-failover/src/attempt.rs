@@ -19,15 +19,15 @@ pub struct Timing {
 /// When the last attempt began, by this sentinel or by another one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attempt {
-    /// The wait before the next attempt counts from this time. The random delay can put it in the future.
-    /// `None`: no attempt yet.
+    /// The start of the wait before the next attempt. Because of the random delay, this time can be in the
+    /// future. `None`: no attempt yet.
     pub at: Option<Millis>,
 }
 // ANCHOR_END: attempt
 
 impl Attempt {
-    /// Records that this sentinel has started an attempt, or has voted in another sentinel's attempt. Both
-    /// delay its own next attempt.
+    /// Records that this sentinel has started an attempt, or has voted in another sentinel's attempt. Either
+    /// event delays this sentinel's next attempt.
     ///
     /// The recorded time is `now` plus a random delay below [`MAX_DESYNC`]. `rng.below(n)` returns a number
     /// below `n`.

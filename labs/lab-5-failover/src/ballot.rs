@@ -26,7 +26,7 @@ pub struct Vote {
 /// The answer to a request, and what the request has changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VoteAnswer {
-    /// The candidate that got the last vote. It may not be the requester.
+    /// The candidate that got the last vote, which may differ from the requester.
     pub leader: Option<RunId>,
     /// The epoch of that vote.
     pub leader_epoch: Epoch,

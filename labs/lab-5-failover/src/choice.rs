@@ -6,21 +6,21 @@ use core_types::{Millis, Offset, Periods, RunId};
 /// What a sentinel knows about a replica from its last replies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Candidate {
-    /// Its run ID, if it has reported one.
+    /// The replica's run ID, if it has reported one.
     pub id: Option<RunId>,
-    /// It is subjectively down.
+    /// The replica is subjectively down.
     pub down: bool,
-    /// This sentinel is connected to it.
+    /// This sentinel is connected to the replica.
     pub connected: bool,
-    /// When its last valid `PING` reply arrived.
+    /// When the replica's last valid `PING` reply arrived.
     pub alive_at: Millis,
-    /// When its last `INFO` reply arrived.
+    /// When the replica's last `INFO` reply arrived.
     pub info_at: Option<Millis>,
-    /// How long its link to the master had been down at that `INFO`; zero if the link was up.
+    /// How long the replica's link to the master had been down, per its last `INFO`; zero if it was up.
     pub without_master: Millis,
-    /// `replica-priority`: the lowest wins; 0 means never.
+    /// `replica-priority`: the lowest wins, but a replica with 0 is never promoted.
     pub priority: u32,
-    /// How much of the master's stream it had applied at that `INFO`.
+    /// The replica's replication offset in its last `INFO`.
     pub offset: Offset,
 }
 

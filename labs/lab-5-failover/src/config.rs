@@ -8,7 +8,7 @@ use core_types::{Endpoint, Epoch, Millis};
 pub struct AdvertisedConfig {
     /// The master's address.
     pub master: Endpoint,
-    /// The epoch of the failover that made it the master.
+    /// The epoch of the failover that promoted this master.
     pub epoch: Epoch,
 }
 // ANCHOR_END: claim
@@ -30,16 +30,16 @@ pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
 /// The role reported by an instance that is a replica in our configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reported {
-    /// It reports the role of a master.
+    /// The instance reports that it is a master.
     Master {
-        /// When its `INFO` first reported this.
+        /// When its `INFO` first reported this role.
         since: Millis,
     },
-    /// It reports that it is a replica.
+    /// The instance reports that it is a replica.
     ReplicaOf {
         /// The master that its `INFO` names.
         master: Endpoint,
-        /// When its `INFO` first reported this.
+        /// When its `INFO` first named this master.
         since: Millis,
     },
 }
@@ -49,9 +49,9 @@ pub enum Reported {
 pub enum Correction {
     /// Do nothing for now.
     Leave,
-    /// It reports being a master: make it a replica of ours (`+convert-to-slave`).
+    /// The instance reports being a master: make it a replica of our master (`+convert-to-slave`).
     Convert,
-    /// It follows another master: point it to ours (`+fix-slave-config`).
+    /// The instance follows another master: point it to our master (`+fix-slave-config`).
     Fix,
 }
 // ANCHOR_END: reported
@@ -62,7 +62,7 @@ pub enum Correction {
 pub struct Standing {
     /// The master of our configuration.
     pub master: Endpoint,
-    /// That master is up, and has recently reported the role of a master.
+    /// Our master is up, and has recently reported that it is a master.
     pub master_is_sane: bool,
     /// This sentinel is promoting the instance right now.
     pub promoted: bool,

@@ -14,8 +14,8 @@ pub fn votes_needed(known: usize, quorum: usize) -> usize {
     // </exercise>
 }
 
-/// Returns how many of `known` sentinels can fail without preventing a failover. The rest must still reach
-/// the quorum and elect a leader.
+/// Returns how many of `known` sentinels can fail without preventing a failover. The remaining sentinels must
+/// still reach the quorum and elect a leader.
 pub fn losses_survived(known: usize, quorum: usize) -> usize {
     known.saturating_sub(votes_needed(known, quorum))
 }

@@ -10,9 +10,9 @@ pub enum Reconfiguration {
     Waiting,
     /// `REPLICAOF` was sent at this time (`+slave-reconf-sent`).
     Sent(Millis),
-    /// Its `INFO` names the new master (`+slave-reconf-inprog`).
+    /// The replica's `INFO` names the new master (`+slave-reconf-inprog`).
     InProgress,
-    /// Its link to the new master is up (`+slave-reconf-done`).
+    /// The replica's link to the new master is up (`+slave-reconf-done`).
     Done,
 }
 

@@ -21,13 +21,13 @@ use crate::attempt::Timing;
 pub enum Stage {
     /// This sentinel is waiting to be elected.
     WaitElection,
-    /// It is the leader, and has to choose a replica.
+    /// This sentinel is the leader, and has to choose a replica.
     ChooseReplica,
-    /// It has to send `REPLICAOF NO ONE` to the chosen replica.
+    /// The leader has to send `REPLICAOF NO ONE` to the chosen replica.
     SendNoOne,
-    /// It has sent the command, and waits for `role:master` in `INFO`.
+    /// The leader has sent `REPLICAOF NO ONE`, and waits for `role:master` in `INFO`.
     WaitPromotion,
-    /// It reconfigures the other replicas to follow the new master.
+    /// The leader reconfigures the other replicas to follow the new master.
     Rewire,
     /// The configuration has to be replaced.
     SwitchOver,
@@ -36,7 +36,7 @@ pub enum Stage {
 /// The inputs to one step of the failover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
-    /// This sentinel is the leader of the attempt's epoch. A forced failover does not need this.
+    /// This sentinel is the leader of the attempt's epoch. A forced failover needs no election.
     pub elected: bool,
     /// The election has timed out.
     pub election_over: bool,
@@ -44,9 +44,9 @@ pub struct Facts {
     pub choice: Option<usize>,
     /// This sentinel is connected to the replica that it promotes.
     pub promoted_connected: bool,
-    /// That replica's last `INFO` reports that it is a master.
+    /// The chosen replica's last `INFO` reports that it is a master.
     pub promoted_is_master: bool,
-    /// That replica is subjectively down.
+    /// The chosen replica is subjectively down.
     pub promoted_down: bool,
     /// All other replicas that are up follow the promoted one.
     pub rewired: bool,
@@ -87,9 +87,9 @@ pub struct Failover {
     pub epoch: Epoch,
     /// The current stage.
     pub stage: Stage,
-    /// When that stage began.
+    /// When the current stage began.
     pub since: Millis,
-    /// An operator forced it (`SENTINEL FAILOVER`), so it needs no quorum and no election.
+    /// An operator forced the failover (`SENTINEL FAILOVER`), so it needs no quorum and no election.
     pub forced: bool,
 }
 // ANCHOR_END: failover

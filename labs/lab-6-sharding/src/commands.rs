@@ -9,7 +9,7 @@ use core_types::Args;
 /// How a command must be routed when keys are distributed over several servers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Asks {
-    /// The command needs no server. It concerns the connection, and the proxy answers it.
+    /// The command concerns only the connection, so the proxy answers it without a server.
     Own,
     /// The command has one key, the argument at this index.
     One(usize),
@@ -34,7 +34,7 @@ pub enum Join {
     List,
     /// The sum of numbers (`DEL`, `UNLINK`, `EXISTS`, `TOUCH`).
     Sum,
-    /// One status for all (`MSET`).
+    /// One status reply for the whole command (`MSET`).
     Status,
 }
 
@@ -97,7 +97,7 @@ enum Keys {
     Own,
     First,
     Each(Join, usize),
-    /// Every `step`th argument from `first` to `last`; `None` is the last argument.
+    /// The keys are every `step`th argument from `first` to `last`; `None` means the last argument.
     From {
         first: usize,
         last: Option<usize>,

@@ -65,7 +65,7 @@ pub struct Row {
     pub keys: Vec<usize>,
     /// How many keys change servers when one more server joins.
     pub join: usize,
-    /// How many of those keys move needlessly, from one old server to another.
+    /// How many of the `join` keys move needlessly, from one old server to another.
     pub astray: usize,
     /// How many keys change servers when the last server leaves.
     pub leave: usize,

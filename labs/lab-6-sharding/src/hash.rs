@@ -9,7 +9,7 @@ use md5::{Digest, Md5};
 /// A 32-bit hash function, named as in Twemproxy's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Hash {
-    /// `fnv1a_64`, Twemproxy's default. Only the lower 32 bits of the 64 are computed.
+    /// `fnv1a_64`, Twemproxy's default. Only the lower 32 bits of the 64-bit hash are computed.
     #[default]
     Fnv1a64,
     /// `fnv1_64`, truncated to its lower 32 bits.

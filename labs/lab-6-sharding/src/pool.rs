@@ -28,9 +28,9 @@ pub struct Pool {
     hash: Hash,
     tag: Option<[u8; 2]>,
     /// The servers in the order that [`modulo`] uses. As in Twemproxy, they are sorted by name length and
-    /// then by name. With the order of the file, swapping two lines would move nearly all keys.
+    /// then by name. If they were in file order, swapping two lines would move nearly all keys.
     order: Vec<usize>,
-    /// The weights in that order; 0 for ejected servers.
+    /// The servers' weights, in the same order as `order`; 0 for ejected servers.
     weights: Vec<u32>,
     ring: Ring,
 }

@@ -10,16 +10,16 @@ use crate::commands::{Asks, Join, Refusal, asks};
 /// What the proxy does with a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
-    /// Forward it unchanged to this server.
+    /// Forward the command unchanged to this server.
     Forward(usize),
-    /// Split it, and merge the replies with [`join`].
+    /// Split the command, and merge the replies with [`join`].
     Split {
         /// How the replies are merged.
         join: Join,
         /// One part per server, ordered by each server's first key.
         parts: Vec<Part>,
     },
-    /// Answer it without contacting a server.
+    /// Answer the command without contacting a server.
     Own,
     /// Reply with this error.
     Refuse(Refusal),
@@ -32,8 +32,8 @@ pub struct Part {
     pub server: usize,
     /// The command to send to that server.
     pub command: ArgsBuf,
-    /// The indexes of its elements in the whole command, ascending from 0.
-    /// An element is a key, plus its value if the command has values.
+    /// The indexes of this part's elements in the whole command, ascending from 0. An element is a key, plus
+    /// its value if the command has values.
     pub elements: Vec<usize>,
 }
 // ANCHOR_END: route

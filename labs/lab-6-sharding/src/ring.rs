@@ -9,19 +9,18 @@ pub const POINTS_PER_SERVER: u32 = 160;
 /// A server that keys are distributed to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Server {
-    /// Its points are computed from this name. A server that keeps its name
-    /// keeps its keys, even at another address.
+    /// The server's points are computed from this name, so the server keeps its keys if its address changes.
     pub name: String,
-    /// Its share of the keys, relative to the other weights.
+    /// The server's share of the keys, relative to the other weights.
     pub weight: u32,
 }
 
 /// A point on the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Point {
-    /// Its position.
+    /// The point's position on the ring.
     pub at: u32,
-    /// Its server, as an index into the list of servers.
+    /// The point's server, as an index into the list of servers.
     pub server: usize,
 }
 

@@ -7,7 +7,7 @@ use core_types::Millis;
 
 use crate::rumour::wanted;
 
-/// The size in bytes of a heartbeat without entries. The sender's slot bitmap takes 2,048 of them.
+/// The size in bytes of a heartbeat without gossip entries, including the 2,048-byte slot bitmap.
 pub const HEADER: usize = 2256;
 
 /// The length of one gossip entry, in bytes.
@@ -19,7 +19,7 @@ pub const ENTRY: usize = 104;
 pub struct Plan {
     /// How many nodes there are.
     pub nodes: usize,
-    /// How many of them run on the machine whose traffic is estimated.
+    /// How many nodes run on the machine whose traffic is estimated.
     pub here: usize,
     /// How many gossip entries a heartbeat has.
     pub told: usize,
@@ -49,10 +49,10 @@ impl Plan {
         // </exercise>
     }
 
-    /// The maximum number of bits that leave the machine per second. The same number arrives.
+    /// The maximum number of bits that the machine sends per second. It receives the same number.
     ///
-    /// Every ping is answered by a heartbeat of the same length. Traffic between two nodes of this machine
-    /// does not leave it.
+    /// Every ping is answered by a heartbeat of the same length. Traffic between two nodes on this machine
+    /// does not count.
     pub fn bits_out(&self) -> f64 {
         // <exercise 7.9 bits_out>
         todo!("lab 7.9: What it costs")

@@ -15,11 +15,11 @@ pub const UNDO_AFTER: u64 = 2;
 pub struct Opinion {
     /// This node suspects the member itself (`PFAIL`).
     pub suspected: bool,
-    /// How many other voters report it, not counting expired reports.
+    /// How many other voters report the member as failing, not counting expired reports.
     pub reports: usize,
     /// This node is a voter: a master that owns slots.
     pub i_vote: bool,
-    /// How many voters the cluster has, dead or alive, this node included if it is one.
+    /// How many voters the cluster has, dead or alive. This node counts too, if it is a voter.
     pub voters: usize,
     /// The member is flagged `FAIL` already.
     pub already: bool,

@@ -30,9 +30,9 @@ pub enum Greeting {
 pub struct Welcome {
     /// Reply with a pong.
     pub answer: bool,
-    /// Begin a handshake with its sender.
+    /// Begin a handshake with the heartbeat's sender.
     pub handshake: bool,
-    /// Read its gossip entries.
+    /// Process the heartbeat's gossip entries.
     pub listen: bool,
 }
 // ANCHOR_END: welcome
@@ -54,20 +54,20 @@ pub fn welcome(greeting: Greeting, known: bool) -> Welcome {
 pub enum Expected<N = NodeId> {
     /// A node in a handshake, whose ID is not known yet.
     Anybody,
-    /// This member.
+    /// The member with this ID.
     Member(N),
 }
 
 /// What the sender ID in a pong means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Introduction {
-    /// It is the expected member.
+    /// The sender is the expected member.
     AsExpected,
     /// The handshake is complete: the node becomes a member, with this ID.
     Named,
     /// The handshake is complete, but the node is already a member, or is this node.
     AlreadyKnown,
-    /// Another node has the member's address now. The member's own address is unknown.
+    /// Another node now has the expected member's address, so the member's address is unknown.
     SomebodyElse,
 }
 // ANCHOR_END: introduced

@@ -1,7 +1,8 @@
 //! When a node stops serving, and when it resumes.
 //!
 //! A master that cannot reach a majority of the masters stops serving: it may be replaced, and its new writes
-//! would be lost. It waits before it resumes, to learn whether it was replaced.
+//! would be lost. After the partition heals, the master waits before it resumes, so it can learn whether it
+//! was replaced.
 
 use core_types::Millis;
 
@@ -20,9 +21,9 @@ pub const MOST_REJOIN: Millis = Millis(5_000);
 pub struct Seen {
     /// This node is a master. Only masters wait before they resume, because replicas take no writes.
     pub i_am_master: bool,
-    /// How many masters own slots, dead or alive.
+    /// How many voters (masters that own slots) there are, dead or alive.
     pub voters: usize,
-    /// How many of those masters are flagged neither `PFAIL` nor `FAIL`, including this node if it is one.
+    /// How many voters are flagged neither `PFAIL` nor `FAIL`. This node counts too, if it is a voter.
     pub reachable: usize,
     /// Every slot has an owner, and no owner is flagged `FAIL`.
     pub covered: bool,
@@ -44,7 +45,7 @@ pub enum DownReason {
 /// Whether this node serves clients (`clusterUpdateState` in Redis's `cluster.c`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Serving {
-    /// This node serves.
+    /// This node serves clients.
     pub ok: bool,
     /// Why the node does not serve, or `None` if it serves.
     pub why: Option<DownReason>,

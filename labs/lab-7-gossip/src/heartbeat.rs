@@ -37,7 +37,7 @@ pub struct Due {
     pub reconnect: bool,
     /// Send a ping.
     pub ping: bool,
-    /// Set its `PFAIL` flag.
+    /// Flag the member `PFAIL`.
     pub suspect: bool,
 }
 // ANCHOR_END: contact

@@ -40,11 +40,11 @@ pub struct Candidate {
     pub myself: bool,
     /// The member is still in a handshake, and has a temporary ID.
     pub handshake: bool,
-    /// The sender does not know its address.
+    /// The sender does not know the member's address.
     pub no_address: bool,
-    /// The sender suspects it (`PFAIL`).
+    /// The sender suspects the member (`PFAIL`).
     pub suspected: bool,
-    /// The sender has a connection to it, or is opening one.
+    /// The sender has a connection to the member, or is opening one.
     pub linked: bool,
     /// The member owns slots.
     pub owns_slots: bool,
@@ -70,9 +70,9 @@ pub fn choose<N: Copy>(rng: &mut Rng, members: impl IntoIterator<Item = (N, Cand
 pub struct GossipEntry {
     /// The sender has flagged the member `PFAIL` or `FAIL`.
     pub failing: bool,
-    /// The sender does not know its address.
+    /// The sender does not know the member's address.
     pub no_address: bool,
-    /// The sender has the same address for it as this node.
+    /// The sender and this node have the same address for the member.
     pub same_address: bool,
     /// When the sender last received a pong from the member.
     pub pong_received: Millis,
@@ -83,13 +83,13 @@ pub struct GossipEntry {
 pub struct Known {
     /// The member is this node.
     pub myself: bool,
-    /// This node has flagged it `PFAIL` or `FAIL`.
+    /// This node has flagged the member `PFAIL` or `FAIL`.
     pub failing: bool,
-    /// This node has pinged it, and the ping is pending.
+    /// This node has a pending ping to the member.
     pub waiting: bool,
-    /// A master reports it as failing, and that report has not expired.
+    /// A master reports the member as failing, and that report has not expired.
     pub reported: bool,
-    /// The time of its last pong, as far as this node knows.
+    /// The time of the member's last pong, as far as this node knows.
     pub pong_received: Millis,
 }
 

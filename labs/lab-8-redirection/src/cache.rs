@@ -27,11 +27,11 @@ pub struct Cache {
 pub struct InFlightRequest {
     /// The slot of its keys, if it has keys.
     pub slot: Option<Slot>,
-    /// The node that it is sent to.
+    /// The node that the command is sent to.
     pub to: Endpoint,
-    /// Send `ASKING` directly before it, on the same connection.
+    /// Send `ASKING` directly before the command, on the same connection.
     pub asking: bool,
-    /// How many times it has been retried.
+    /// How many times the command has been retried.
     pub again: u32,
 }
 
@@ -111,8 +111,8 @@ impl Cache {
         self.stale = false;
     }
 
-    /// Creates the request for a new command. If the command has no keys or its slot's master is unknown, it
-    /// goes to any node, which may redirect it. Returns `None` if the client knows no node.
+    /// Creates the request for a new command. If the command has no keys or its slot's master is unknown, the
+    /// request goes to any node, which may redirect it. Returns `None` if the client knows no node.
     pub fn send(&self, slot: Option<Slot>) -> Option<InFlightRequest> {
         let to = slot.and_then(|slot| self.master(slot)).or(self.places.first())?;
         Some(InFlightRequest { slot, to: to.clone(), asking: false, again: 0 })

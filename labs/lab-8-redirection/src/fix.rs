@@ -16,7 +16,7 @@ pub struct Finding<N> {
     pub migrating: Option<N>,
     /// The source, if the node has flagged the slot `IMPORTING`.
     pub importing: Option<N>,
-    /// How many keys of the slot the node has.
+    /// How many keys the node has in the slot.
     pub keys: usize,
 }
 
@@ -66,7 +66,7 @@ pub enum Repair<N> {
     },
 }
 
-/// No node owns the slot, and none has keys of it. [`cover`] it first.
+/// No node owns the slot or has keys in it. Call [`cover`] first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unclear;
 // ANCHOR_END: fix

@@ -19,7 +19,7 @@ use std::fmt;
 /// The two migration flags that a node can set on a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moving<N> {
-    /// `MIGRATING` to that node. It applies only while this node owns the slot.
+    /// `MIGRATING` to that node. The flag applies only while this node owns the slot.
     pub to: Option<N>,
     /// `IMPORTING` from that node.
     pub from: Option<N>,
@@ -59,8 +59,8 @@ pub struct Effects {
     pub bump_epoch: bool,
     /// Announce the new ownership to all nodes at once, with a `PONG`.
     pub tell_all: bool,
-    /// The node has given the slot away. If it was its last, it becomes a replica
-    /// of the new owner (unless `cluster-allow-replica-migration` is `no`).
+    /// The node has given the slot away. A node that loses its last slot becomes a replica of the new owner
+    /// (unless `cluster-allow-replica-migration` is `no`).
     pub lost: bool,
 }
 
@@ -71,7 +71,7 @@ pub enum SetSlotError {
     NotTheOwner,
     /// `IMPORTING`, but this node already owns the slot.
     AlreadyTheOwner,
-    /// `NODE` would give the slot away, but this node still has keys of it.
+    /// `NODE` would give the slot away, but this node still has keys in the slot.
     KeysLeft,
 }
 // ANCHOR_END: moving

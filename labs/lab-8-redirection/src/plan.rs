@@ -8,7 +8,7 @@ use core_types::{Slot, SlotSet};
 pub struct Share<N> {
     /// The node.
     pub node: N,
-    /// Its slots.
+    /// The node's slots.
     pub slots: SlotSet,
     /// The default is 1. A node of weight 2 should have twice as many slots, and one of weight 0 none.
     pub weight: f32,
@@ -19,7 +19,7 @@ pub struct Share<N> {
 pub struct Pick<N> {
     /// The slot.
     pub slot: Slot,
-    /// The node that has it.
+    /// The node that owns the slot.
     pub from: N,
 }
 
@@ -39,9 +39,9 @@ pub struct Portion<N> {
 pub struct Move<N> {
     /// The slot.
     pub slot: Slot,
-    /// The node that has it.
+    /// The node that owns the slot.
     pub from: N,
-    /// The node that will get it.
+    /// The node that will get the slot.
     pub to: N,
 }
 // ANCHOR_END: plan
@@ -53,7 +53,7 @@ impl<N> Share<N> {
     }
 }
 
-/// Takes `count` slots from the sources, from each in proportion to the slots that it has.
+/// Takes `count` slots from the sources. Each source gives in proportion to its number of slots.
 ///
 /// - Begin with the source that has the most slots. Ties keep their original order.
 /// - Round this first source's share up, and all other shares down.

@@ -14,15 +14,15 @@ use crate::moving::Moving;
 /// counts as one command with the keys of all its commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Asked {
-    /// The slot of its first key, or `None` if it has no keys.
+    /// The slot of the command's first key, or `None` if the command has no keys.
     pub slot: Option<Slot>,
-    /// Its keys are in more than one slot.
+    /// The command's keys are in more than one slot.
     pub crosses: bool,
-    /// It names at least two different keys.
+    /// The command names at least two different keys.
     pub several: bool,
-    /// It may change data.
+    /// The command may change data.
     pub write: bool,
-    /// It is `MIGRATE`.
+    /// The command is `MIGRATE`.
     pub migrate: bool,
     /// The client has sent `ASKING` just before, or the command implies it (`RESTORE-ASKING`).
     pub asking: bool,
@@ -37,7 +37,7 @@ pub struct Asked {
 pub struct View<N> {
     /// This node.
     pub me: N,
-    /// Its master, if it is a replica.
+    /// This node's master, if this node is a replica.
     pub my_master: Option<N>,
     /// The owner of the slot, as far as this node knows.
     pub owner: Option<N>,
@@ -145,8 +145,7 @@ impl<N: fmt::Display> fmt::Display for Route<N> {
 }
 
 // ANCHOR: route
-/// Routes a command. `held` looks up the keys, which is slow, so it is called
-/// only if the slot is being migrated.
+/// Routes a command. `held` looks up the keys, which is slow, so it is called only during a migration.
 pub fn route<N: Copy + Eq>(asked: &Asked, view: &View<N>, held: impl FnOnce() -> KeyCounts) -> Route<N> {
     if asked.slot.is_none() {
         return Route::Serve;

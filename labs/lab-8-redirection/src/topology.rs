@@ -16,7 +16,7 @@ pub struct Topology {
 pub struct Shard {
     /// The address of the master.
     pub master: Endpoint,
-    /// Its slots.
+    /// The master's slots.
     pub ranges: Vec<SlotRange>,
     /// The addresses of its replicas.
     pub replicas: Vec<Endpoint>,
@@ -134,7 +134,7 @@ fn endpoint(host: Option<&Frame>, port: &Frame, asked: &Endpoint) -> Option<Endp
     match host {
         None | Some(Frame::Null) => Some(Endpoint::new(asked.host.clone(), port)),
         Some(host) => match std::str::from_utf8(host.as_bytes()?).ok()? {
-            // The node should be reached by its host name, but has none.
+            // The node prefers host names as endpoints, but has no host name.
             "?" => None,
             "" => Some(Endpoint::new(asked.host.clone(), port)),
             host => Some(Endpoint::new(host, port)),

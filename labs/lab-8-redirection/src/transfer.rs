@@ -25,9 +25,9 @@ use core_types::Slot;
 pub struct Transfer<N> {
     /// The slot.
     pub slot: Slot,
-    /// The node that has it.
+    /// The node that owns the slot.
     pub source: N,
-    /// The node that will get it.
+    /// The node that will get the slot.
     pub target: N,
     /// The other masters.
     pub others: Vec<N>,
@@ -50,7 +50,7 @@ pub enum Stage {
     Send {
         /// The keys.
         keys: Vec<Bytes>,
-        /// With `REPLACE`: if the target already has one of them, overwrite it.
+        /// Send `REPLACE`, which overwrites keys that the target already has.
         replace: bool,
     },
     /// Tell the target that it owns the slot.
@@ -133,7 +133,7 @@ pub enum Progress {
     GoOn,
     /// Send the command of the same stage again.
     Again,
-    /// Nothing: the slot has moved.
+    /// The slot has moved, and nothing is left to do.
     Done,
     /// Stop. The slot stays open until an operator repairs it (`fix`).
     Stuck,
@@ -193,7 +193,7 @@ impl<N: Copy> Transfer<N> {
     /// - **The target already owns the slot** (`Importing`): an earlier attempt has completed `HandOver`.
     ///   Continue with `Release`.
     /// - **The source has become a replica** (`Release`): treat this as `Ok`.
-    /// - **Any reply, or none, to `Announce`**: continue with the next node. Gossip spreads it anyway.
+    /// - **Any reply, or none, to `Announce`**: continue with the next node. Gossip also spreads the owner.
     /// - Anything else: `Stuck`, in the same stage.
     pub fn answered(&mut self, told: Told) -> Progress {
         // <exercise 8.7>

@@ -24,7 +24,7 @@ pub enum MasterLink {
     Never,
 }
 
-/// The settings that limit the age.
+/// The settings that limit the age of a replica's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Validity {
     /// `cluster-node-timeout`

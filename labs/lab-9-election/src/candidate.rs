@@ -36,7 +36,7 @@ pub enum ByHand {
 pub struct View {
     /// The replica knows its master, and that master owns slots to take over.
     pub has_cause: bool,
-    /// A majority has agreed that this master has failed.
+    /// A majority has agreed that the replica's master has failed.
     pub master_failed: bool,
     /// `cluster-replica-no-failover`: the replica starts no election, unless `by_hand` is `Ready`.
     pub abstains: bool,
@@ -44,7 +44,7 @@ pub struct View {
     pub too_old: bool,
     /// The state of a manual failover.
     pub by_hand: ByHand,
-    /// How many siblings have more of the master's data now.
+    /// How many siblings have more of the master's data than this replica.
     pub rank: usize,
     /// How long a replica of this rank waits, if it schedules its election now.
     pub delay: Millis,
@@ -61,7 +61,7 @@ pub struct View {
 /// What the node has to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
-    /// An election is scheduled. The node sends its offset to its siblings in a PONG, for their ranks.
+    /// An election is scheduled. The node sends a PONG with its offset, so siblings can rank themselves.
     Schedule {
         /// When the replica will ask for votes.
         at: Millis,
@@ -82,7 +82,7 @@ pub enum Act {
         /// The request has the flag FORCEACK: voters accept that the master is alive.
         forced: bool,
     },
-    /// A majority has voted for this replica. It takes over, with this epoch.
+    /// A majority has voted for this replica, which takes over with this epoch.
     Win(Epoch),
     /// Nothing can be done yet.
     Wait(Reason),
@@ -91,18 +91,18 @@ pub enum Act {
 /// Why a replica whose master has failed does not take over yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// Its data is too old.
+    /// The replica's data is too old.
     DataAge,
-    /// Its delay is not over.
+    /// The election delay is not over.
     Delay,
     /// This attempt has expired, and it is too early to retry.
     Expired,
-    /// It does not have enough votes yet.
+    /// The replica does not have enough votes yet.
     Votes,
 }
 // ANCHOR_END: act
 
-/// As in Redis's log, after "Currently unable to failover: ".
+/// The text that follows "Currently unable to failover: " in Redis's log.
 impl std::fmt::Display for Reason {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -117,13 +117,13 @@ impl std::fmt::Display for Reason {
     }
 }
 
-/// How long votes count after the request's scheduled time: two node timeouts, and at least two seconds.
+/// How long after a request's scheduled time its votes count: two node timeouts, and at least two seconds.
 pub fn auth_timeout(node_timeout: Millis) -> Millis {
     (node_timeout + node_timeout).max(Millis(2000))
 }
 
-/// How long after the scheduled time of the last request a replica may schedule another election: twice
-/// [`auth_timeout`]. By then a master that voted for a sibling may vote again.
+/// The wait before another election may be scheduled: twice [`auth_timeout`], counted from the last request's
+/// scheduled time. After this wait, a master that voted for a sibling may vote again.
 pub fn retry_time(node_timeout: Millis) -> Millis {
     auth_timeout(node_timeout) + auth_timeout(node_timeout)
 }
@@ -138,7 +138,7 @@ pub struct Candidate {
     pub rank: usize,
     /// The epoch in which the replica has requested votes.
     pub asked: Option<Epoch>,
-    /// The masters that have voted for it in that epoch.
+    /// The masters that have voted for this replica in the epoch `asked`.
     pub votes: BTreeSet<NodeId>,
 }
 // ANCHOR_END: candidate

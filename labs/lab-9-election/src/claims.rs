@@ -2,7 +2,7 @@
 //!
 //! A master's *claim* is the slots and the configuration epoch in its heartbeat. For each slot, the greater
 //! epoch wins. A master that missed a failover returns with an old epoch, so it cannot take its slots back. A
-//! node that knows the newer owner sends it an `UPDATE`.
+//! node that knows the newer owner sends the old master an `UPDATE`.
 
 use core_types::{Epoch, NodeId, Slot, SlotSet};
 
@@ -25,8 +25,8 @@ pub fn won(
     // </exercise>
 }
 
-/// If the claim is out of date, returns the newer owner, about which the claimant should get an `UPDATE`.
-/// That is never the claimant itself. The arguments are those of [`won`].
+/// If the claim is out of date, returns the newer owner, so that the claimant can be sent an `UPDATE`. The
+/// newer owner is never the claimant itself. The arguments are those of [`won`].
 ///
 /// If there are several newer owners, return any one. An `UPDATE` lists all slots of that owner, and the next
 /// heartbeat reveals any other outdated slots.
@@ -42,7 +42,7 @@ pub fn behind(
 }
 
 // ANCHOR: loss
-/// The slots that a claim has taken from this node (for a replica: its master).
+/// The slots that a claim has taken from this node or, if this node is a replica, from its master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Loss {
     /// How many slots the claimant has taken.

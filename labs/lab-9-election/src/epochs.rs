@@ -6,8 +6,8 @@
 
 use core_types::{Epoch, NodeId};
 
-/// Whether this node (`me`) takes a new configuration epoch to resolve a collision. It does if the epochs are
-/// equal and its own ID is the *smaller* one. The other master keeps its epoch.
+/// Whether this node (`me`) takes a new configuration epoch to resolve a collision: true if the epochs are
+/// equal and `me` is the *smaller* ID. The other master keeps its epoch.
 pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> bool {
     // <exercise 9.8 yields>
     todo!("lab 9.8: Two with one epoch")

@@ -10,8 +10,8 @@
 //!   asks for votes, wins, takes over
 //! ```
 //!
-//! `FORCE` is for an unreachable master: it skips the pause, but still needs votes. `TAKEOVER` is for when
-//! too few voters are left: it needs neither the master nor votes.
+//! `FORCE` is for an unreachable master: it skips the pause, but still needs votes. `TAKEOVER` is for a
+//! cluster with too few voters left: it needs neither the master nor votes.
 
 use core_types::{Millis, NodeId, Offset};
 
@@ -115,7 +115,7 @@ impl Manual {
     }
 
     /// Records the offset at which the master has paused. The first such offset becomes the target, even if
-    /// it is 0, and later ones are ignored. Returns whether this was the first.
+    /// it is 0, and later ones are ignored. Returns whether this call set the target.
     pub fn hear_pause(&mut self, offset: Offset) -> bool {
         // <exercise 9.9 hear_pause>
         todo!("lab 9.9: By hand")
@@ -132,7 +132,7 @@ impl Manual {
         // </exercise>
     }
 
-    /// Whether the failover has timed out. That happens after `until`, not at `until`.
+    /// Whether the failover has timed out. At exactly `until`, it has not.
     pub fn is_over(&self, now: Millis) -> bool {
         // <exercise 9.9 is_over>
         todo!("lab 9.9: By hand")
@@ -159,9 +159,9 @@ pub struct Pause {
 }
 // ANCHOR_END: pause
 
-/// Handles a request to pause (`MFSTART`). A master accepts it only from its own replicas, or any node could
-/// block its writes. The failover times out after [`TIMEOUT`], and writes pause for [`PAUSE_FACTOR`] times
-/// that.
+/// Handles a request to pause (`MFSTART`). A master accepts the request only from its own replicas, so that
+/// other nodes cannot block its writes. The failover times out after [`TIMEOUT`], and writes pause for
+/// [`PAUSE_FACTOR`] × [`TIMEOUT`].
 pub fn pause(now: Millis, sender: NodeId, is_my_replica: bool) -> Option<Pause> {
     // <exercise 9.9 pause>
     todo!("lab 9.9: By hand")

@@ -17,11 +17,11 @@ pub const RANDOM_DELAY: Millis = Millis(500);
 pub const RANK_DELAY: Millis = Millis(1000);
 // ANCHOR_END: delays
 
-/// This replica's rank, from 0: how many siblings have more of the master's data. A sibling with the same
-/// offset does not count, and neither does one that abstains (`cluster-replica-no-failover`).
+/// This replica's rank, from 0: how many siblings have more of the master's data. Siblings with the same
+/// offset do not count, nor do those that abstain (`cluster-replica-no-failover`).
 ///
-/// `mine` is this replica's offset. Each of `siblings` is the offset in that replica's last heartbeat, and
-/// whether it abstains.
+/// `mine` is this replica's offset. Each item of `siblings` holds the offset in a sibling's last heartbeat,
+/// and whether that sibling abstains.
 pub fn rank(mine: Offset, siblings: impl IntoIterator<Item = (Offset, bool)>) -> usize {
     // <exercise 9.1 rank>
     todo!("lab 9.1: Who stands first")

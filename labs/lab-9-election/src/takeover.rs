@@ -1,4 +1,4 @@
-//! Promotes the winner of an election: it takes over the slots, and announces that to all nodes.
+//! Promotes the winner of an election, which takes over the slots and announces the change to all nodes.
 //!
 //! No other node announces the result. The winner claims its master's slots under the epoch of the election.
 //! That epoch is greater than the old master's, so every node accepts the claim.

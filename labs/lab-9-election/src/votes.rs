@@ -19,9 +19,9 @@ use core_types::{Epoch, Millis, Slot, SlotSet};
 pub struct Request<'a> {
     /// The epoch in which the replica wants to be elected.
     pub epoch: Epoch,
-    /// Its master's configuration epoch, as the replica knows it.
+    /// The configuration epoch of the replica's master, as the replica knows it.
     pub config_epoch: Epoch,
-    /// Its master's slots, as the replica knows them.
+    /// The slots of the replica's master, as the replica knows them.
     pub slots: &'a SlotSet,
     /// This is a manual failover (FORCEACK), so the master need not have failed.
     pub forced: bool,
@@ -30,15 +30,15 @@ pub struct Request<'a> {
 /// The sender of a request, as the voter knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asker {
-    /// A master. It has no master to replace.
+    /// The sender is a master, so it has no master to replace.
     Master,
     /// A replica of a master that the voter does not know.
     OfUnknown,
     /// A replica of a known master.
     Replica {
-        /// A majority has agreed that its master has failed (`FAIL`; `PFAIL` is not enough).
+        /// A majority has agreed that the sender's master has failed (`FAIL`; `PFAIL` is not enough).
         master_failed: bool,
-        /// When the voter last voted for a replica of that master. `None`: not since it started.
+        /// When the voter last voted for a replica of that master. `None`: not since the voter started.
         voted_at: Option<Millis>,
     },
 }
@@ -48,16 +48,17 @@ pub enum Asker {
 pub struct Voter {
     /// The voter is a master that owns slots. Only such masters vote.
     pub has_voice: bool,
-    /// The greatest epoch that it has seen, including the request's.
+    /// The greatest epoch that the voter has seen, including the request's.
     pub current_epoch: Epoch,
-    /// The last epoch in which it has voted, or won its own slots; see [`last_used`].
+    /// The last epoch in which the voter has voted, or won its own slots; see [`last_used`].
     pub last_vote_epoch: Epoch,
     /// `cluster-node-timeout`
     pub node_timeout: Millis,
 }
 // ANCHOR_END: request
 
-/// The last epoch in which a voter may no longer vote, because it has voted or won its own slots in it.
+/// The last epoch that a voter has used, by voting or by winning its own slots. It may not vote in that
+/// epoch.
 pub fn last_used(voted: Epoch, won: Epoch) -> Epoch {
     voted.max(won)
 }
@@ -75,7 +76,7 @@ pub enum Answer {
 /// Why a voter does not vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// The voter is not a master with slots. This one is not logged.
+    /// The voter is not a master with slots. This refusal is not logged.
     NoVoice,
     /// The request's epoch is older than the voter's current epoch.
     OldEpoch {
@@ -92,16 +93,16 @@ pub enum Refusal {
     MasterUnknown,
     /// The requester's master has not failed, and the request is not forced.
     MasterIsUp,
-    /// The voter has just voted for a replica of the same master, which needs time to take over.
+    /// The voter has just voted for a replica of the same master, and that replica needs time to take over.
     TooSoon {
         /// How much longer the voter will refuse.
         wait: Millis,
     },
     /// The voter knows a newer owner of one of the slots.
     OldSlots {
-        /// Any such slot.
+        /// One of the slots that have a newer owner.
         slot: Slot,
-        /// Its owner's configuration epoch.
+        /// The configuration epoch of that owner.
         held: Epoch,
         /// The request's `config_epoch`.
         asked: Epoch,
@@ -109,7 +110,7 @@ pub enum Refusal {
 }
 // ANCHOR_END: answer
 
-/// As in Redis's log, after "Failover auth denied to <id>: ".
+/// The text that follows "Failover auth denied to <id>: " in Redis's log.
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -161,8 +162,8 @@ pub enum Step {
 }
 // ANCHOR_END: steps
 
-/// Returns the voter's steps, in order, for a request with epoch `heard`. `current` is its current epoch
-/// before the request, and `answer` is its decision.
+/// Returns the voter's steps, in order, for a request with epoch `heard`. `current` is the voter's current
+/// epoch before the request, and `answer` is the voter's decision.
 ///
 /// A greater epoch becomes the current one, whatever the decision. That change alone need not be saved,
 /// because the next packet from any node repeats it. A vote must be durable before it is sent.

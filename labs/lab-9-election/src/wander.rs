@@ -1,4 +1,4 @@
-//! Replica migration: an *orphan*, a master that has lost all its replicas, gets another master's spare.
+//! Replica migration: a spare replica moves to an *orphan*, a master that has lost all its replicas.
 //!
 //! There is no coordinator. Each replica computes which replica should migrate, so all replicas with the same
 //! view must get the same result (`clusterHandleSlaveMigration` in Redis's `cluster.c`).
@@ -19,7 +19,8 @@ pub struct Shard {
     pub failed: bool,
     /// The master owns slots.
     pub has_slots: bool,
-    /// The master has had replicas (the `migrate-to` flag). A master that never had any does not get one.
+    /// The master has had replicas (the `migrate-to` flag). No replica migrates to a master that never had
+    /// any.
     pub had_replicas: bool,
     /// Since when this node has seen the master as an [orphan](is_orphan).
     pub orphan_since: Option<Millis>,
@@ -47,9 +48,9 @@ pub struct MigrationCandidate {
     pub master: NodeId,
     /// `cluster-allow-replica-migration`
     pub allowed: bool,
-    /// `cluster-migration-barrier`: how many good replicas its old master must keep.
+    /// `cluster-migration-barrier`: how many good replicas this node's master must keep.
     pub barrier: usize,
-    /// The cluster is up, as this node sees it. Otherwise no replica migrates.
+    /// The cluster is up, as this node sees it. No replica migrates while the cluster is down.
     pub serving: bool,
 }
 // ANCHOR_END: shard
@@ -57,7 +58,7 @@ pub struct MigrationCandidate {
 /// The earlier name of [`MigrationCandidate`].
 pub type Wanderer = MigrationCandidate;
 
-/// Whether this master is an orphan: it has not failed, it has had replicas, and all have failed or left.
+/// Whether this master is an orphan: it has not failed, but all its former replicas have failed or left.
 pub fn is_orphan(shard: &Shard) -> bool {
     // <exercise 9.10 is_orphan>
     todo!("lab 9.10: A replica moves over")
@@ -70,7 +71,7 @@ pub fn is_orphan(shard: &Shard) -> bool {
 /// - Its master has not failed, and has more good replicas than the barrier. Good means neither failed nor
 ///   suspected; this replica counts, too.
 /// - Its master has at least two replicas that have not failed, and no living master has more.
-/// - It has the smallest ID among the replicas of all masters with that many, including failed replicas.
+/// - It has the smallest ID among the replicas, failed or not, of all masters with that same count.
 /// - A master with slots has been an orphan for more than [`ORPHAN_DELAY`]. If there are several, the replica
 ///   migrates to the one with the smallest ID.
 pub fn destination(now: Millis, wanderer: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
