@@ -326,6 +326,6 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             }
         }
         (b"numpat", _) => conn.encoder().integer(node.listeners.subscribed_channels(Space::Pattern) as i64),
-        _ => help::answer(&mut conn.encoder(), "PUBSUB", help::PUBSUB),
+        _ => help::answer(&mut conn.encoder(), "PUBSUB"),
     }
 }

@@ -30,7 +30,7 @@ pub(crate) fn command(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is
         Some(b"docs") => docs::docs(reply, args, names, is_sentinel),
         Some(b"getkeys") => getkeys(reply, args, names, false),
         Some(b"getkeysandflags") => getkeys(reply, args, names, true),
-        Some(_) => help::answer(reply, "COMMAND", help::COMMAND),
+        Some(_) => help::answer(reply, "COMMAND"),
     }
 }
 

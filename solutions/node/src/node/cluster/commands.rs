@@ -65,7 +65,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             Some(Err(text)) => conn.encoder().error(&text),
             lines => conn.encoder().list(&lines.and_then(Result::ok).unwrap_or_default()),
         },
-        b"help" => return help::answer(&mut conn.encoder(), "CLUSTER", help::CLUSTER),
+        b"help" => return help::answer(&mut conn.encoder(), "CLUSTER"),
         _ => return wrong_arguments(conn, &args[1], "CLUSTER"),
     }
     node.answer_when_saved(conn, begin, args);

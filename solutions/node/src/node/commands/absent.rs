@@ -19,7 +19,7 @@ pub(super) fn module(conn: &mut Conn, args: Args<'_>) {
         b"list" => reply.array(0),
         b"load" | b"loadex" => reply.error("ERR Modules cannot be loaded here"),
         b"unload" => reply.error("ERR Error unloading module: no such module with that name"),
-        _ => help::answer(&mut reply, "MODULE", help::MODULE),
+        _ => help::answer(&mut reply, "MODULE"),
     }
 }
 
@@ -36,7 +36,7 @@ pub(super) fn script(conn: &mut Conn, args: Args<'_>) {
         b"kill" => reply.error(NOT_BUSY),
         b"debug" if args.is(2, "no") => reply.simple("OK"),
         b"load" | b"debug" => reply.error("ERR Scripts cannot run here"),
-        _ => help::answer(&mut reply, "SCRIPT", help::SCRIPT),
+        _ => help::answer(&mut reply, "SCRIPT"),
     }
 }
 
@@ -62,7 +62,7 @@ pub(super) fn function(conn: &mut Conn, args: Args<'_>) {
         b"kill" => reply.error(NOT_BUSY),
         b"restore" => restore(conn, args),
         b"load" => reply.error(NO_FUNCTIONS),
-        _ => help::answer(&mut reply, "FUNCTION", help::FUNCTION),
+        _ => help::answer(&mut reply, "FUNCTION"),
     }
 }
 

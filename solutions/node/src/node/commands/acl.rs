@@ -48,7 +48,7 @@ pub(crate) fn acl(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"log" => show_log(&mut node.acl, node.now, conn, args),
         b"dryrun" => dry_run(node, conn, args),
         b"load" | b"save" => node.begin_users_file(conn, args),
-        _ => help::answer(&mut conn.encoder(), "ACL", help::ACL),
+        _ => help::answer(&mut conn.encoder(), "ACL"),
     }
 }
 

@@ -72,7 +72,7 @@ pub(crate) fn client(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"tracking" if args.is(2, "off") => conn.encoder().simple("OK"),
         // This server does not track what clients read, so it cannot send invalidations.
         b"tracking" => conn.encoder().error("ERR Client tracking is not supported by this server"),
-        _ => help::answer(&mut conn.encoder(), "CLIENT", help::CLIENT),
+        _ => help::answer(&mut conn.encoder(), "CLIENT"),
     }
 }
 

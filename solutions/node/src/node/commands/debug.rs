@@ -22,7 +22,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         );
     }
     match (args[1].to_ascii_lowercase().as_slice(), args.len()) {
-        (b"help", 2) => help::answer(&mut conn.encoder(), "DEBUG", help::DEBUG),
+        (b"help", 2) => help::answer(&mut conn.encoder(), "DEBUG"),
         (b"sleep", 3) => {
             let seconds: f64 = String::from_utf8_lossy(&args[2]).parse().unwrap_or(0.0);
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);

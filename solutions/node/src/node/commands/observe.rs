@@ -20,7 +20,7 @@ pub(crate) fn slowlog(slowlog: &mut Slowlog, conn: &mut Conn, args: Args<'_>) {
             slowlog.entries.clear();
             conn.encoder().simple("OK");
         }
-        _ => help::answer(&mut conn.encoder(), "SLOWLOG", help::SLOWLOG),
+        _ => help::answer(&mut conn.encoder(), "SLOWLOG"),
     }
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn latency(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"histogram" => latency::histogram(&node.stats, conn, args),
         b"doctor" => spikes::doctor(&node.diagnostics.spikes, node.config.latency_monitor_threshold, conn),
         b"graph" => spikes::graph(&node.diagnostics.spikes, node.now, conn, args),
-        _ => help::answer(&mut conn.encoder(), "LATENCY", help::LATENCY),
+        _ => help::answer(&mut conn.encoder(), "LATENCY"),
     }
 }
 
@@ -81,7 +81,7 @@ pub(crate) fn memory(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().verbatim("txt", b"The allocator of this server keeps no statistics\n");
         }
         b"purge" => conn.encoder().simple("OK"),
-        _ => help::answer(&mut conn.encoder(), "MEMORY", help::MEMORY),
+        _ => help::answer(&mut conn.encoder(), "MEMORY"),
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().simple("OK");
         }
         b"rewrite" => super::rewrite::rewrite(node, conn, args, false),
-        _ => help::answer(&mut conn.encoder(), "CONFIG", help::CONFIG),
+        _ => help::answer(&mut conn.encoder(), "CONFIG"),
     }
 }
 

@@ -228,7 +228,7 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let mut reply = Encoder::new(&mut answer, protocol);
     let may_run = |path: &str| node.gauges.meters.may_run(path);
     if !host.machine.command(now, args, &may_run, &mut reply) {
-        return crate::table::help::answer(&mut conn.encoder(), "SENTINEL", crate::table::help::SENTINEL);
+        return crate::table::help::answer(&mut conn.encoder(), "SENTINEL");
     }
     // A vote that was just cast may not be durable yet, so a repeated request for it must wait too.
     let depends = host.machine.wants_to_save() || args.is(1, "is-master-down-by-addr");
