@@ -3,7 +3,7 @@
 
 use super::Config;
 use super::error::ValueError;
-use super::table::{Change, Directive, INT_MAX, Kind, all, directive, hidden, renamed};
+use super::table::{Change, Directive, INT_MAX, Kind, all, directive, hidden};
 use super::values;
 
 /// The values that an inert directive accepts.
@@ -95,7 +95,7 @@ pub(super) static INERT: &[Directive] = &[
     inert("aof_rewrite_cpulist", AtStart, TEXT, ""),
     inert("bgsave_cpulist", AtStart, TEXT, ""),
     inert("bio_cpulist", AtStart, TEXT, ""),
-    renamed("lua-time-limit", inert("busy-reply-threshold", Any, ANY, "5000")),
+    inert("busy-reply-threshold", Any, ANY, "5000"),
     inert("crash-log-enabled", Any, YES_NO, "yes"),
     inert("crash-memcheck-enabled", Any, YES_NO, "yes"),
     inert("disable-thp", AtStart, YES_NO, "yes"),

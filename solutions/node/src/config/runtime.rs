@@ -46,7 +46,7 @@ impl Config {
             // Names are lower-case, and Redis ignores case here.
             let pattern = pattern.to_ascii_lowercase();
             for directive in all().filter(|directive| !directive.hidden) {
-                for name in [Some(directive.name), directive.alias].into_iter().flatten() {
+                for name in [Some(directive.name), directive.alias()].into_iter().flatten() {
                     if keyspace::matches(&pattern, name.as_bytes()) {
                         add(name, directive);
                     }

@@ -16,8 +16,6 @@ use super::words::{
 /// The declaration of one directive.
 pub(super) struct Directive {
     pub(super) name: &'static str,
-    /// The name it had before Redis 5, if it had another.
-    pub(super) alias: Option<&'static str>,
     pub(super) change: Change,
     /// `CONFIG GET` patterns do not match it, because it is for tests.
     pub(super) hidden: bool,
@@ -46,7 +44,35 @@ pub(super) enum Kind {
     Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), ValueError> },
 }
 
+/// The old and current names of the directives that Redis has renamed.
+const ALIASES: &[(&str, &str)] = &[
+    ("cluster-slave-no-failover", "cluster-replica-no-failover"),
+    ("cluster-slave-validity-factor", "cluster-replica-validity-factor"),
+    ("hash-max-ziplist-entries", "hash-max-listpack-entries"),
+    ("hash-max-ziplist-value", "hash-max-listpack-value"),
+    ("list-max-ziplist-size", "list-max-listpack-size"),
+    ("lua-time-limit", "busy-reply-threshold"),
+    ("min-slaves-max-lag", "min-replicas-max-lag"),
+    ("min-slaves-to-write", "min-replicas-to-write"),
+    ("repl-ping-slave-period", "repl-ping-replica-period"),
+    ("slave-announce-ip", "replica-announce-ip"),
+    ("slave-announce-port", "replica-announce-port"),
+    ("slave-ignore-maxmemory", "replica-ignore-maxmemory"),
+    ("slave-lazy-flush", "replica-lazy-flush"),
+    ("slave-priority", "replica-priority"),
+    ("slave-read-only", "replica-read-only"),
+    ("slave-serve-stale-data", "replica-serve-stale-data"),
+    ("slaveof", "replicaof"),
+    ("zset-max-ziplist-entries", "zset-max-listpack-entries"),
+    ("zset-max-ziplist-value", "zset-max-listpack-value"),
+];
+
 impl Directive {
+    /// Its old name, if it has been renamed.
+    pub(super) fn alias(&self) -> Option<&'static str> {
+        ALIASES.iter().find(|(_, current)| *current == self.name).map(|(old, _)| *old)
+    }
+
     /// The value as `CONFIG GET` prints it.
     pub(super) fn show(&self, config: &Config) -> String {
         match self.kind {
@@ -96,10 +122,8 @@ pub(super) fn all() -> impl Iterator<Item = &'static Directive> {
 /// Finds a directive by its current, older or newer name, ignoring case.
 pub(super) fn find(name: &str) -> Option<&'static Directive> {
     let name = newer::name_in_redis_7(name);
-    all().find(|directive| {
-        directive.name.eq_ignore_ascii_case(name)
-            || directive.alias.is_some_and(|alias| alias.eq_ignore_ascii_case(name))
-    })
+    let name = ALIASES.iter().find(|(old, _)| old.eq_ignore_ascii_case(name)).map_or(name, |(_, new)| new);
+    all().find(|directive| directive.name.eq_ignore_ascii_case(name))
 }
 
 /// A C `int`'s largest value: the upper bound of most numbers in Redis's own table.
@@ -109,11 +133,7 @@ pub(super) const INT_MAX: i64 = i32::MAX as i64;
 const MAX_DATABASES: i64 = 1 << 20;
 
 pub(super) const fn directive(name: &'static str, change: Change, kind: Kind) -> Directive {
-    Directive { name, alias: None, change, hidden: false, kind }
-}
-
-pub(super) const fn renamed(alias: &'static str, directive: Directive) -> Directive {
-    Directive { alias: Some(alias), ..directive }
+    Directive { name, change, hidden: false, kind }
 }
 
 pub(super) const fn hidden(directive: Directive) -> Directive {
@@ -254,18 +274,8 @@ static DIRECTIVES: &[Directive] = &[
     directive("cluster-node-timeout", Any, number!(cluster_node_timeout.0, 0, i64::MAX)),
     directive("cluster-port", AtStart, number!(cluster_port, 0, 65535)),
     directive("cluster-preferred-endpoint-type", Any, choice!(cluster_preferred_endpoint_type)),
-    renamed(
-        "cluster-slave-no-failover",
-        directive("cluster-replica-no-failover", Any, yes_no!(cluster_replica_no_failover)),
-    ),
-    renamed(
-        "cluster-slave-validity-factor",
-        directive(
-            "cluster-replica-validity-factor",
-            Any,
-            number!(cluster_replica_validity_factor, 0, INT_MAX),
-        ),
-    ),
+    directive("cluster-replica-no-failover", Any, yes_no!(cluster_replica_no_failover)),
+    directive("cluster-replica-validity-factor", Any, number!(cluster_replica_validity_factor, 0, INT_MAX)),
     directive("cluster-require-full-coverage", Any, yes_no!(cluster_require_full_coverage)),
     directive("daemonize", AtStart, yes_no!(daemonize)),
     directive("databases", AtStart, number!(databases, 1, MAX_DATABASES)),
@@ -273,14 +283,8 @@ static DIRECTIVES: &[Directive] = &[
     directive("dir", Protected, text!(dir)),
     directive("enable-debug-command", AtStart, choice!(enable_debug_command)),
     directive("enable-protected-configs", AtStart, choice!(enable_protected_configs)),
-    renamed(
-        "hash-max-ziplist-entries",
-        directive("hash-max-listpack-entries", Any, number!(compact.hash_entries, 0, i64::MAX)),
-    ),
-    renamed(
-        "hash-max-ziplist-value",
-        directive("hash-max-listpack-value", Any, memory(number!(compact.hash_value, 0, i64::MAX))),
-    ),
+    directive("hash-max-listpack-entries", Any, number!(compact.hash_entries, 0, i64::MAX)),
+    directive("hash-max-listpack-value", Any, memory(number!(compact.hash_value, 0, i64::MAX))),
     directive(
         "hz",
         Any,
@@ -306,10 +310,7 @@ static DIRECTIVES: &[Directive] = &[
     ),
     directive("lfu-decay-time", Any, number!(lfu_decay_time, 0, INT_MAX)),
     directive("lfu-log-factor", Any, number!(lfu_log_factor, 0, INT_MAX)),
-    renamed(
-        "list-max-ziplist-size",
-        directive("list-max-listpack-size", Any, number!(compact.list_node, i32::MIN as i64, INT_MAX)),
-    ),
+    directive("list-max-listpack-size", Any, number!(compact.list_node, i32::MIN as i64, INT_MAX)),
     hidden(directive(
         "loading-process-events-interval-bytes",
         Any,
@@ -328,11 +329,8 @@ static DIRECTIVES: &[Directive] = &[
     ),
     directive("maxmemory-policy", Any, choice!(maxmemory_policy)),
     directive("maxmemory-samples", Any, number!(maxmemory_samples, 1, INT_MAX)),
-    renamed("min-slaves-max-lag", directive("min-replicas-max-lag", Any, seconds!(min_replicas_max_lag, 0))),
-    renamed(
-        "min-slaves-to-write",
-        directive("min-replicas-to-write", Any, number!(min_replicas_to_write, 0, INT_MAX)),
-    ),
+    directive("min-replicas-max-lag", Any, seconds!(min_replicas_max_lag, 0)),
+    directive("min-replicas-to-write", Any, number!(min_replicas_to_write, 0, INT_MAX)),
     directive(
         "notify-keyspace-events",
         Any,
@@ -382,33 +380,18 @@ static DIRECTIVES: &[Directive] = &[
     directive("repl-diskless-sync", Any, yes_no!(repl_diskless_sync)),
     directive("repl-diskless-sync-delay", Any, seconds!(repl_diskless_sync_delay, 0)),
     directive("repl-diskless-sync-max-replicas", Any, number!(repl_diskless_sync_max_replicas, 0, INT_MAX)),
-    renamed(
-        "repl-ping-slave-period",
-        directive("repl-ping-replica-period", Any, seconds!(repl_ping_replica_period, 1)),
-    ),
+    directive("repl-ping-replica-period", Any, seconds!(repl_ping_replica_period, 1)),
     directive("repl-timeout", Any, seconds!(repl_timeout, 1)),
-    renamed("slave-announce-ip", directive("replica-announce-ip", Any, optional!(replica_announce_ip))),
-    renamed(
-        "slave-announce-port",
-        directive("replica-announce-port", Any, number!(replica_announce_port, 0, 65535)),
-    ),
+    directive("replica-announce-ip", Any, optional!(replica_announce_ip)),
+    directive("replica-announce-port", Any, number!(replica_announce_port, 0, 65535)),
     directive("replica-announced", Any, yes_no!(replica_announced)),
     directive("replica-ignore-disk-write-errors", Any, yes_no!(replica_ignore_disk_write_errors)),
-    renamed(
-        "slave-ignore-maxmemory",
-        directive("replica-ignore-maxmemory", Any, yes_no!(replica_ignore_maxmemory)),
-    ),
-    renamed("slave-lazy-flush", directive("replica-lazy-flush", Any, yes_no!(replica_lazy_flush))),
-    renamed("slave-priority", directive("replica-priority", Any, number!(replica_priority, 0, INT_MAX))),
-    renamed("slave-read-only", directive("replica-read-only", Any, yes_no!(replica_read_only))),
-    renamed(
-        "slave-serve-stale-data",
-        directive("replica-serve-stale-data", Any, yes_no!(replica_serve_stale_data)),
-    ),
-    renamed(
-        "slaveof",
-        directive("replicaof", AtStart, Kind::Words { get: show_replicaof, set: set_replicaof }),
-    ),
+    directive("replica-ignore-maxmemory", Any, yes_no!(replica_ignore_maxmemory)),
+    directive("replica-lazy-flush", Any, yes_no!(replica_lazy_flush)),
+    directive("replica-priority", Any, number!(replica_priority, 0, INT_MAX)),
+    directive("replica-read-only", Any, yes_no!(replica_read_only)),
+    directive("replica-serve-stale-data", Any, yes_no!(replica_serve_stale_data)),
+    directive("replicaof", AtStart, Kind::Words { get: show_replicaof, set: set_replicaof }),
     directive("requirepass", Any, optional!(requirepass)),
     directive("save", Any, Kind::Words { get: show_save, set: set_save }),
     directive("set-max-intset-entries", Any, number!(compact.set_intset, 0, i64::MAX)),
@@ -442,12 +425,6 @@ static DIRECTIVES: &[Directive] = &[
         AtStart,
         Kind::Words { get: |config| format!("{:o}", config.unixsocketperm), set: process::set_permissions },
     ),
-    renamed(
-        "zset-max-ziplist-entries",
-        directive("zset-max-listpack-entries", Any, number!(compact.zset_entries, 0, i64::MAX)),
-    ),
-    renamed(
-        "zset-max-ziplist-value",
-        directive("zset-max-listpack-value", Any, memory(number!(compact.zset_value, 0, i64::MAX))),
-    ),
+    directive("zset-max-listpack-entries", Any, number!(compact.zset_entries, 0, i64::MAX)),
+    directive("zset-max-listpack-value", Any, memory(number!(compact.zset_value, 0, i64::MAX))),
 ];
