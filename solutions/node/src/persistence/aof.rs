@@ -318,7 +318,7 @@ impl Context<'_> {
     /// Starts a rewrite or the first base, or schedules it if it cannot start now.
     pub(super) fn begin_rewrite(&mut self) {
         // Inside a transaction, the base would hold part of it and the increment all of it.
-        if self.persistence.job.is_some() || self.host.in_transaction || !self.persistence.aof.may_rewrite() {
+        if self.persistence.is_busy() || self.host.in_transaction || !self.persistence.aof.may_rewrite() {
             self.persistence.aof.rewrite_scheduled = true;
             return;
         }
@@ -368,7 +368,8 @@ impl Context<'_> {
     /// Applies the AOF directives after `CONFIG SET`.
     pub(crate) fn refresh_appendonly(&mut self) {
         match (self.config.appendonly, self.persistence.aof.on) {
-            (true, false) => self.start_aof(),
+            // At startup, the AOF is off until it has been loaded.
+            (true, false) if !self.persistence.is_loading() => self.start_aof(),
             (false, true) => self.stop_aof(),
             _ => {}
         }

@@ -114,9 +114,9 @@ impl Persistence {
         self.job.as_ref().is_some_and(|job| job.purpose() == Some(purpose))
     }
 
-    /// Is a snapshot in progress?
-    pub(crate) fn is_saving(&self) -> bool {
-        self.job.is_some()
+    /// Must a new snapshot wait? Only one runs at a time, and loading replaces the data that it would read.
+    pub(crate) fn is_busy(&self) -> bool {
+        self.job.is_some() || self.is_loading()
     }
 }
 

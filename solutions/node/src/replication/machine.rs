@@ -24,7 +24,7 @@ pub struct Context<'a> {
 /// What replication must know of the rest of its host.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Activity {
-    /// A snapshot is being made, for replicas or for a file. Only one can run at a time.
+    /// A snapshot is being made or files are being loaded, so no other snapshot can start.
     pub is_saving: bool,
     /// A transaction is in progress, so a snapshot taken now would contain part of it.
     pub in_transaction: bool,

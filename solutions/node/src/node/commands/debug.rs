@@ -53,6 +53,10 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"object", 3) => object(&node.keyspace, node.now, conn, args),
         (b"populate", 3..=5) => populate(node, conn, args),
+        // A reload would replace the running load, and save a partial data set over the complete file.
+        (b"reload" | b"loadaof", _) if node.is_loading() => {
+            conn.encoder().error("LOADING Redis is loading the dataset in memory");
+        }
         (b"loadaof", 2) if node.replication.is_replica() => {
             conn.encoder().error("ERR DEBUG LOADAOF needs a master: a replica's stream cannot wait");
         }

@@ -54,7 +54,7 @@ impl Node {
     #[inline]
     fn activity(&self) -> Activity {
         Activity {
-            is_saving: self.persistence.is_saving(),
+            is_saving: self.persistence.is_busy(),
             in_transaction: self.propagation.in_unit(),
             is_paused: self.is_paused(),
             is_handing_over: self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing()),

@@ -1,7 +1,7 @@
 //! AOF rewrites: the format of the files, how long they are kept, and loading them.
 
 use core_types::Millis;
-use node::config::Config;
+use node::config::{Access, Config};
 
 use super::{MANIFEST, append_only, plain};
 use crate::harness::{Disk, Operation, Process, START};
@@ -125,4 +125,28 @@ fn flushed_keys_do_not_return_after_a_restart() {
     process.pass(200);
     assert_eq!(process.run("SET b 1"), "+OK\r\n", "a save that was given up is no failure");
     assert_eq!(Process::start(config, process.disk.after_kill()).run("DBSIZE"), ":0\r\n");
+}
+
+#[test]
+fn no_snapshot_starts_while_data_is_loading() {
+    let config = Config { enable_debug_command: Access::Yes, repl_diskless_sync: false, ..append_only() };
+    // The first case is the load at startup.
+    for load in [None, Some("DEBUG RELOAD"), Some("DEBUG LOADAOF"), Some("PSYNC ? -1\r\nDEBUG RELOAD")] {
+        let mut process = Process::start(config.clone(), Disk::default());
+        process.run("MSET a 1 b 2");
+        let mut process = Process::new(config.clone(), process.disk.after_crash(), 1, START);
+        let (loader, other) = (process.client(), process.client());
+        if let Some(commands) = load {
+            process.work();
+            process.send(loader, commands);
+        }
+        assert_eq!(process.send(other, "CONFIG SET hz 20"), "+OK\r\n");
+        for refused in ["CONFIG SET appendonly yes", "BGREWRITEAOF", "DEBUG RELOAD", "DEBUG LOADAOF"] {
+            assert!(process.send(other, refused).starts_with("-LOADING"), "{load:?}: {refused}");
+        }
+        assert!(process.send(other, "INFO stats").contains("total_forks:0"), "{load:?}");
+        process.pass(1_000);
+        assert_eq!(process.run("DBSIZE"), ":2\r\n", "{load:?}");
+        assert_eq!(Process::start(config.clone(), process.disk.after_crash()).run("DBSIZE"), ":2\r\n");
+    }
 }
