@@ -39,8 +39,7 @@ pub(crate) fn setbit(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.event(Classes::STRING, "setbit", &args[1]);
         ctx.changed();
     }
-    ctx.reply.integer(i64::from(before));
-    Ok(())
+    ctx.reply_integer(i64::from(before))
 }
 
 pub(crate) fn getbit(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -50,8 +49,7 @@ pub(crate) fn getbit(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
         bit = string.as_bytes(&mut Digits::default()).get(byte).is_some_and(|byte| byte & mask != 0);
     }
-    ctx.reply.integer(i64::from(bit));
-    Ok(())
+    ctx.reply_integer(i64::from(bit))
 }
 
 /// An inclusive range of bit offsets.
@@ -98,10 +96,7 @@ impl BitRange {
 }
 
 pub(crate) fn bitcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let Some(position) = ctx.read(&args[1]) else {
-        ctx.reply.integer(0);
-        return Ok(());
-    };
+    let Some(position) = ctx.read(&args[1]) else { return ctx.reply_integer(0) };
     let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
     let mut digits = Digits::default();
     let text = string.as_bytes(&mut digits);
@@ -112,13 +107,11 @@ pub(crate) fn bitcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         let (start, end) = (integer(args, 2)?, integer(args, 3)?);
         // Redis returns 0 here before it checks the `BYTE` or `BIT` argument.
         if start < 0 && end < 0 && start > end {
-            ctx.reply.integer(0);
-            return Ok(());
+            return ctx.reply_integer(0);
         }
     }
     let bits = BitRange::parse(args, 2, text.len())?;
-    ctx.reply.integer(bits.bytes(text, false).map(|byte| i64::from(byte.count_ones())).sum());
-    Ok(())
+    ctx.reply_integer(bits.bytes(text, false).map(|byte| i64::from(byte.count_ones())).sum())
 }
 
 pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -128,8 +121,7 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     };
     let Some(position) = ctx.read(&args[1]) else {
         // A missing key is treated as an infinite string of zeros.
-        ctx.reply.integer(if wanted { -1 } else { 0 });
-        return Ok(());
+        return ctx.reply_integer(if wanted { -1 } else { 0 });
     };
     let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
     let mut digits = Digits::default();
@@ -207,8 +199,7 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         }
         ctx.changed();
     }
-    ctx.reply.integer(length as i64);
-    Ok(())
+    ctx.reply_integer(length as i64)
 }
 
 /// Combines each byte of `result` with the same byte of `other`, which is padded with zeros.

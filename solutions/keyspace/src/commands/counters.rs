@@ -35,8 +35,7 @@ fn add(ctx: &mut Ctx<'_>, key: &[u8], by: i64) -> Outcome {
     let sum = before.checked_add(by).ok_or("ERR increment or decrement would overflow")?;
     put(ctx, key, found, Str::Int(sum));
     ctx.event(Classes::STRING, "incrby", key);
-    ctx.reply.integer(sum);
-    Ok(())
+    ctx.reply_integer(sum)
 }
 
 /// Replaces the value and keeps the expiry.

@@ -92,8 +92,7 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             ctx.changed();
             ctx.effects.propagate_as([b"DEL", key]);
         }
-        ctx.reply.simple("OK");
-        return Ok(());
+        return ctx.reply_ok();
     }
     let newer = rdb::is_newer(&args[3]).then(|| rdb::dump(&value));
     let db = ctx.keyspace.db_mut(ctx.db);
@@ -121,6 +120,5 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         }
         ctx.effects.instead = Some(vec![command]);
     }
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }

@@ -69,14 +69,10 @@ fn set_expiry(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> O
     let key = &args[1];
     let condition = Condition::parse(args)?;
     let instant = unit.instant(integer(args, 2)?, ctx.now).ok_or_else(|| errors::expire_time(command))?;
-    let Some(position) = ctx.write(key) else {
-        ctx.reply.integer(0);
-        return Ok(());
-    };
+    let Some(position) = ctx.write(key) else { return ctx.reply_integer(0) };
     let db = ctx.keyspace.db_mut(ctx.db);
     if !condition.holds(db.at(position).1.expire_at(), instant) {
-        ctx.reply.integer(0);
-        return Ok(());
+        return ctx.reply_integer(0);
     }
     if times::is_past(ctx.expired, ctx.now, instant) {
         ctx.delete(key);
@@ -91,8 +87,7 @@ fn set_expiry(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> O
         }
     }
     ctx.changed();
-    ctx.reply.integer(1);
-    Ok(())
+    ctx.reply_integer(1)
 }
 
 pub(crate) fn ttl(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -126,8 +121,7 @@ fn reply_time(ctx: &mut Ctx<'_>, key: &[u8], show: impl Fn(Millis) -> u64) -> Ou
             Some(at) => show(at) as i64,
         },
     };
-    ctx.reply.integer(reply);
-    Ok(())
+    ctx.reply_integer(reply)
 }
 
 pub(crate) fn persist(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -139,6 +133,5 @@ pub(crate) fn persist(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.event(Classes::GENERIC, "persist", &args[1]);
         ctx.changed();
     }
-    ctx.reply.integer(i64::from(removed));
-    Ok(())
+    ctx.reply_integer(i64::from(removed))
 }

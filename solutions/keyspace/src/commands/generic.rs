@@ -12,20 +12,17 @@ pub(crate) fn del(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         deleted += u64::from(ctx.delete(key));
     }
     ctx.effects.dirty += deleted;
-    ctx.reply.integer(deleted as i64);
-    Ok(())
+    ctx.reply_integer(deleted as i64)
 }
 
 pub(crate) fn exists(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let count = args.from(1).iter().filter(|key| ctx.peek(key).is_some()).count();
-    ctx.reply.integer(count as i64);
-    Ok(())
+    ctx.reply_integer(count as i64)
 }
 
 pub(crate) fn touch(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let count = args.from(1).iter().filter(|key| ctx.read(key).is_some()).count();
-    ctx.reply.integer(count as i64);
-    Ok(())
+    ctx.reply_integer(count as i64)
 }
 
 pub(crate) fn type_of(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -39,14 +36,12 @@ pub(crate) fn type_of(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 pub(crate) fn rename(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     rename_key(ctx, args, true)?;
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 pub(crate) fn renamenx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let renamed = rename_key(ctx, args, false)?;
-    ctx.reply.integer(i64::from(renamed));
-    Ok(())
+    ctx.reply_integer(i64::from(renamed))
 }
 
 fn rename_key(ctx: &mut Ctx<'_>, args: Args<'_>, replace: bool) -> Result<bool, ErrorReply> {
@@ -102,8 +97,7 @@ pub(crate) fn copy(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             true
         }
     };
-    ctx.reply.integer(i64::from(copied));
-    Ok(())
+    ctx.reply_integer(i64::from(copied))
 }
 
 pub(crate) fn move_key(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -122,6 +116,5 @@ pub(crate) fn move_key(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.announce(target, key);
         ctx.changed();
     }
-    ctx.reply.integer(i64::from(moved));
-    Ok(())
+    ctx.reply_integer(i64::from(moved))
 }

@@ -48,14 +48,12 @@ fn put<'k>(
 
 pub(crate) fn hset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let new = set_fields(ctx, args, "hset")?;
-    ctx.reply.integer(new as i64);
-    Ok(())
+    ctx.reply_integer(new as i64)
 }
 
 pub(crate) fn hmset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     set_fields(ctx, args, "hmset")?;
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 fn set_fields(ctx: &mut Ctx<'_>, args: Args<'_>, command: &str) -> Result<usize, ErrorReply> {
@@ -74,8 +72,7 @@ pub(crate) fn hsetnx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if !taken {
         put(ctx, &args[1], position, [(&args[2], &args[3])], "hset");
     }
-    ctx.reply.integer(i64::from(!taken));
-    Ok(())
+    ctx.reply_integer(i64::from(!taken))
 }
 
 fn reply_value(ctx: &mut Ctx<'_>, position: Option<usize>, field: &[u8]) -> Outcome {
@@ -137,21 +134,18 @@ pub(crate) fn hdel(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 pub(crate) fn hexists(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
     let exists = found(ctx.keyspace, ctx.db, position)?.is_some_and(|hash| hash.contains(&args[2]));
-    ctx.reply.integer(i64::from(exists));
-    Ok(())
+    ctx.reply_integer(i64::from(exists))
 }
 
 pub(crate) fn hlen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
-    ctx.reply.integer(found(ctx.keyspace, ctx.db, position)?.map_or(0, Hash::len) as i64);
-    Ok(())
+    ctx.reply_integer(found(ctx.keyspace, ctx.db, position)?.map_or(0, Hash::len) as i64)
 }
 
 pub(crate) fn hstrlen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
     let value = found(ctx.keyspace, ctx.db, position)?.and_then(|hash| hash.get(&args[2]));
-    ctx.reply.integer(value.map_or(0, |value| value.text_len()) as i64);
-    Ok(())
+    ctx.reply_integer(value.map_or(0, |value| value.text_len()) as i64)
 }
 
 pub(crate) fn hincrby(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -166,8 +160,7 @@ pub(crate) fn hincrby(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     };
     let sum = before.checked_add(by).ok_or("ERR increment or decrement would overflow")?;
     put(ctx, &args[1], position, [(&args[2], Digits::default().write(sum))], "hincrby");
-    ctx.reply.integer(sum);
-    Ok(())
+    ctx.reply_integer(sum)
 }
 
 pub(crate) fn hincrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

@@ -126,8 +126,7 @@ pub(crate) fn lcs(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let lengths = Lengths::new(&a, &b, ctx.keyspace.longest_string)?;
     let length = i64::from(lengths.at(a.len(), b.len()));
     if query.length {
-        ctx.reply.integer(length);
-        return Ok(());
+        return ctx.reply_integer(length);
     }
     let mut matches = lengths.matches(&a, &b);
     if !query.indexes {
@@ -151,6 +150,5 @@ pub(crate) fn lcs(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         }
     }
     ctx.reply.bulk(b"len");
-    ctx.reply.integer(length);
-    Ok(())
+    ctx.reply_integer(length)
 }

@@ -28,8 +28,7 @@ fn push(ctx: &mut Ctx<'_>, args: Args<'_>, end: End, create: bool) -> Outcome {
         Some(position) => position,
         None if create => create_list(ctx, &args[1]),
         None => {
-            ctx.reply.integer(0);
-            return Ok(());
+            return ctx.reply_integer(0);
         }
     };
     let list = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_list_mut()?;
@@ -115,8 +114,7 @@ pub(crate) fn llen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         Some(position) => ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?.len(),
         None => 0,
     };
-    ctx.reply.integer(len as i64);
-    Ok(())
+    ctx.reply_integer(len as i64)
 }
 
 /// Converts a list index to an offset from the front. Negative indexes count from the end: -1 is the last.
@@ -139,10 +137,7 @@ pub(crate) fn lrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn lindex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let Some(position) = ctx.read(&args[1]) else {
-        ctx.reply.null();
-        return Ok(());
-    };
+    let Some(position) = ctx.read(&args[1]) else { return ctx.reply_null() };
     let list = ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;
     match resolve_index(integer(args, 2)?, list.len()).and_then(|index| list.get(index)) {
         Some(item) => reply_item(ctx.reply, item),
@@ -158,8 +153,7 @@ pub(crate) fn lset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     list.set(index, &args[3]);
     ctx.event(Classes::LIST, "lset", &args[1]);
     ctx.changed();
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 pub(crate) fn linsert(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -167,16 +161,10 @@ pub(crate) fn linsert(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if after == 0 && !args.is(2, "BEFORE") {
         return Err(errors::SYNTAX.into());
     }
-    let Some(position) = ctx.write(&args[1]) else {
-        ctx.reply.integer(0);
-        return Ok(());
-    };
+    let Some(position) = ctx.write(&args[1]) else { return ctx.reply_integer(0) };
     let list = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_list_mut()?;
     let pivot = Item::new(&args[3]);
-    let Some(index) = list.iter().position(|item| item == pivot) else {
-        ctx.reply.integer(-1);
-        return Ok(());
-    };
+    let Some(index) = list.iter().position(|item| item == pivot) else { return ctx.reply_integer(-1) };
     list.insert(index + after, &args[4]);
     ctx.reply.integer(list.len() as i64);
     ctx.event(Classes::LIST, "linsert", &args[1]);
@@ -205,8 +193,7 @@ pub(crate) fn ltrim(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.event(Classes::LIST, "ltrim", &args[1]);
         ctx.drop_if_empty(&args[1], position);
     }
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 /// The options of `LPOS`: `RANK`, `COUNT` and `MAXLEN`.

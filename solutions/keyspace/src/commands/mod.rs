@@ -97,8 +97,7 @@ fn remove(
         ctx.drop_if_empty(key, position);
     }
     ctx.effects.dirty += removed as u64;
-    ctx.reply.integer(removed as i64);
-    Ok(())
+    ctx.reply_integer(removed as i64)
 }
 
 /// Overwrites `key` with `value`, clears its expiry and records `event`. Deletes the key if `value` is
@@ -116,4 +115,25 @@ fn store(ctx: &mut Ctx<'_>, key: &[u8], value: Option<Value>, event: (Classes, &
         ctx.make_ready(ctx.db, key);
     }
     true
+}
+
+/// Replies that end a command successfully.
+impl Ctx<'_> {
+    #[inline]
+    fn reply_ok(&mut self) -> Outcome {
+        self.reply.simple("OK");
+        Ok(())
+    }
+
+    #[inline]
+    fn reply_null(&mut self) -> Outcome {
+        self.reply.null();
+        Ok(())
+    }
+
+    #[inline]
+    fn reply_integer(&mut self, number: i64) -> Outcome {
+        self.reply.integer(number);
+        Ok(())
+    }
 }

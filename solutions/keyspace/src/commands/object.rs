@@ -47,10 +47,7 @@ pub(crate) fn object(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if args.len() != 3 || subcommand == "help" {
         return Err(errors::arity(&format!("object|{subcommand}")).into());
     }
-    let Some(position) = ctx.inspect(&args[2]) else {
-        ctx.reply.null();
-        return Ok(());
-    };
+    let Some(position) = ctx.inspect(&args[2]) else { return ctx.reply_null() };
     let shared = ctx.keyspace.numbers_are_shared;
     let db = ctx.keyspace.db(ctx.db);
     let (entry, frequency) = (db.at(position).1, db.frequency(position, ctx.now));

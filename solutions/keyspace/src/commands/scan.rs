@@ -122,8 +122,7 @@ pub(crate) fn randomkey(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
     loop {
         let len = ctx.keyspace.len(ctx.db);
         if len == 0 {
-            ctx.reply.null();
-            return Ok(());
+            return ctx.reply_null();
         }
         let start = ctx.keyspace.rng.below(len as u64) as usize;
         if ctx.expired == ExpiredKey::Delete && ctx.is_gone(ctx.db, start) {

@@ -6,8 +6,7 @@ use crate::errors;
 use crate::number::parse_i64;
 
 pub(crate) fn dbsize(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
-    ctx.reply.integer(ctx.keyspace.len(ctx.db) as i64);
-    Ok(())
+    ctx.reply_integer(ctx.keyspace.len(ctx.db) as i64)
 }
 
 /// `SYNC` and `ASYNC` behave the same: memory is freed incrementally, and no client waits for it.
@@ -25,8 +24,7 @@ pub(crate) fn flushdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.effects.dirty += ctx.keyspace.len(ctx.db) as u64 + 1;
     ctx.keyspace.db_mut(ctx.db).clear();
     ctx.effects.replaced.push(ctx.db);
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 pub(crate) fn flushall(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -34,8 +32,7 @@ pub(crate) fn flushall(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.effects.dirty += ctx.keyspace.flush_all() as u64 + 1;
     ctx.effects.emptied = true;
     ctx.effects.replaced.extend(0..ctx.keyspace.databases());
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 pub(crate) fn swapdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -46,6 +43,5 @@ pub(crate) fn swapdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.keyspace.swap(first, second);
     ctx.effects.replaced.extend([first, second]);
     ctx.changed();
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }

@@ -102,8 +102,7 @@ fn store_result(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outc
     if store(ctx, &args[1], (len > 0).then_some(Value::Set(result)), (Classes::SET, event)) {
         ctx.changed();
     }
-    ctx.reply.integer(len as i64);
-    Ok(())
+    ctx.reply_integer(len as i64)
 }
 
 pub(crate) fn sinter(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -148,6 +147,5 @@ pub(crate) fn sintercard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let positions = look_up(ctx, args.from(2).iter().take(count))?;
     let sets = inputs(ctx.keyspace, ctx.db, &positions);
     let cardinality = intersection(&sets).take(limit).count();
-    ctx.reply.integer(cardinality as i64);
-    Ok(())
+    ctx.reply_integer(cardinality as i64)
 }

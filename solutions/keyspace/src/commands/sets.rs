@@ -29,8 +29,7 @@ fn add<'m>(
 pub(crate) fn sadd(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let added = add(ctx, &args[1], args.from(2).iter())?;
     ctx.effects.dirty += added as u64;
-    ctx.reply.integer(added as i64);
-    Ok(())
+    ctx.reply_integer(added as i64)
 }
 
 pub(crate) fn srem(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -43,15 +42,13 @@ pub(crate) fn srem(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 pub(crate) fn scard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
     let set = found(ctx.keyspace, ctx.db, position)?;
-    ctx.reply.integer(set.map_or(0, Set::len) as i64);
-    Ok(())
+    ctx.reply_integer(set.map_or(0, Set::len) as i64)
 }
 
 pub(crate) fn sismember(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
     let set = found(ctx.keyspace, ctx.db, position)?;
-    ctx.reply.integer(i64::from(set.is_some_and(|set| set.contains(&args[2]))));
-    Ok(())
+    ctx.reply_integer(i64::from(set.is_some_and(|set| set.contains(&args[2]))))
 }
 
 pub(crate) fn smismember(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -78,23 +75,19 @@ pub(crate) fn smove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let target = ctx.write(to);
     // Look up the source again: deleting an expired target may have moved it.
     let source = if source.is_some() { ctx.find_in(ctx.db, from) } else { None };
-    let Some(source) = source else {
-        ctx.reply.integer(0);
-        return Ok(());
-    };
+    let Some(source) = source else { return ctx.reply_integer(0) };
     found(ctx.keyspace, ctx.db, target)?;
     let set = ctx.keyspace.db_mut(ctx.db).at_mut(source).value.as_set_mut()?;
     if from == to || !set.contains(member) {
-        ctx.reply.integer(i64::from(set.contains(member)));
-        return Ok(());
+        let is_member = set.contains(member);
+        return ctx.reply_integer(i64::from(is_member));
     }
     set.remove(member);
     ctx.event(Classes::SET, "srem", from);
     ctx.drop_if_empty(from, source);
     let added = add(ctx, to, std::iter::once(member))?;
     ctx.effects.dirty += 1 + added as u64;
-    ctx.reply.integer(1);
-    Ok(())
+    ctx.reply_integer(1)
 }
 
 pub(crate) fn spop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -107,10 +100,7 @@ pub(crate) fn spop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 fn pop_one(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let key = &args[1];
-    let Some(position) = ctx.write(key) else {
-        ctx.reply.null();
-        return Ok(());
-    };
+    let Some(position) = ctx.write(key) else { return ctx.reply_null() };
     let keyspace = &mut *ctx.keyspace;
     let len = found(keyspace, ctx.db, Some(position))?.map_or(0, Set::len);
     let index = draw::one(&mut keyspace.rng, len);

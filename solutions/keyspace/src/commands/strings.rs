@@ -129,8 +129,7 @@ pub(crate) fn set(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if args.len() == 3 {
         let found = ctx.write(&args[1]);
         put(ctx, &args[1], &args[2], found, Ttl::Clear);
-        ctx.reply.simple("OK");
-        return Ok(());
+        return ctx.reply_ok();
     }
     let options = SetOptions::parse(args)?;
     let ttl = match options.expiry {
@@ -171,8 +170,7 @@ pub(crate) fn setnx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if absent {
         put(ctx, &args[1], &args[2], None, Ttl::Clear);
     }
-    ctx.reply.integer(i64::from(absent));
-    Ok(())
+    ctx.reply_integer(i64::from(absent))
 }
 
 pub(crate) fn setex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -188,8 +186,7 @@ fn set_for(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> Outc
     let found = ctx.write(&args[1]);
     put(ctx, &args[1], &args[3], found, Ttl::At(at));
     propagate_set_pxat(ctx, &args[1], &args[3], at);
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 pub(crate) fn getset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -224,10 +221,7 @@ pub(crate) fn getex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
 
     let key = &args[1];
-    let Some(position) = ctx.read(key) else {
-        ctx.reply.null();
-        return Ok(());
-    };
+    let Some(position) = ctx.read(key) else { return ctx.reply_null() };
     let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
     let until = match expiry {
         Some((unit, time)) => Some((unit, times::expiry(ctx, time, unit, "getex")?)),
@@ -261,8 +255,7 @@ pub(crate) fn strlen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         Some(position) => ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?.len(),
         None => 0,
     };
-    ctx.reply.integer(length as i64);
-    Ok(())
+    ctx.reply_integer(length as i64)
 }
 
 pub(crate) fn append(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -282,8 +275,7 @@ pub(crate) fn append(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     };
     ctx.event(Classes::STRING, "append", &args[1]);
     ctx.changed();
-    ctx.reply.integer(length as i64);
-    Ok(())
+    ctx.reply_integer(length as i64)
 }
 
 pub(crate) fn getrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -318,8 +310,7 @@ pub(crate) fn setrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         None => 0,
     };
     if patch.is_empty() {
-        ctx.reply.integer(length as i64);
-        return Ok(());
+        return ctx.reply_integer(length as i64);
     }
     let end = ctx.grown(offset, patch.len())?;
     overwrite(ctx, &args[1], found, offset..end, |bytes| bytes.copy_from_slice(patch))?;
@@ -378,8 +369,7 @@ pub(crate) fn mset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         return Err(errors::arity("mset").into());
     }
     put_pairs(ctx, args);
-    ctx.reply.simple("OK");
-    Ok(())
+    ctx.reply_ok()
 }
 
 pub(crate) fn msetnx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -390,8 +380,7 @@ pub(crate) fn msetnx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if absent {
         put_pairs(ctx, args);
     }
-    ctx.reply.integer(i64::from(absent));
-    Ok(())
+    ctx.reply_integer(i64::from(absent))
 }
 
 fn put_pairs(ctx: &mut Ctx<'_>, args: Args<'_>) {

@@ -271,8 +271,7 @@ fn store_result(ctx: &mut Ctx<'_>, args: Args<'_>, operation: Operation) -> Outc
     if store(ctx, &args[1], result, (Classes::ZSET, event)) {
         ctx.changed();
     }
-    ctx.reply.integer(len as i64);
-    Ok(())
+    ctx.reply_integer(len as i64)
 }
 
 pub(crate) fn zinter(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -303,6 +302,5 @@ pub(crate) fn zintercard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let (query, positions) = parse(ctx, args, 1, Intersection, Form::Count)?;
     let inputs = inputs(ctx.keyspace, ctx.db, &positions);
     let count = intersection(&query, &inputs).take(query.limit).count();
-    ctx.reply.integer(count as i64);
-    Ok(())
+    ctx.reply_integer(count as i64)
 }

@@ -188,8 +188,7 @@ pub(crate) fn zrangestore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if store(ctx, &args[1], result, (Classes::ZSET, "zrangestore")) {
         ctx.changed();
     }
-    ctx.reply.integer(len as i64);
-    Ok(())
+    ctx.reply_integer(len as i64)
 }
 
 pub(crate) fn zcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -204,8 +203,7 @@ fn reply_count(ctx: &mut Ctx<'_>, args: Args<'_>, by: By) -> Outcome {
     let bounds = Bounds::parse(by, args, 2, 3)?;
     let position = ctx.read(&args[1]);
     let zset = found(ctx.keyspace, ctx.db, position)?;
-    ctx.reply.integer(zset.map_or(0, |zset| bounds.ranks(zset, false).1) as i64);
-    Ok(())
+    ctx.reply_integer(zset.map_or(0, |zset| bounds.ranks(zset, false).1) as i64)
 }
 
 pub(crate) fn zremrangebyrank(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

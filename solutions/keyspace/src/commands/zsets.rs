@@ -163,8 +163,7 @@ pub(crate) fn zrem(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 pub(crate) fn zcard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
     let zset = found(ctx.keyspace, ctx.db, position)?;
-    ctx.reply.integer(zset.map_or(0, Zset::len) as i64);
-    Ok(())
+    ctx.reply_integer(zset.map_or(0, Zset::len) as i64)
 }
 
 pub(crate) fn zscore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
