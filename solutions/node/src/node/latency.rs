@@ -117,17 +117,14 @@ pub(crate) fn histogram(stats: &Stats, conn: &mut Conn, args: Args<'_>) {
                 .any(|asked| [name, family].iter().any(|name| name.as_bytes().eq_ignore_ascii_case(asked)))
     };
     let found: Vec<_> = stats.timed_commands().filter(|(name, _)| wanted(name)).collect();
-    let found: Vec<_> = found
-        .into_iter()
-        .map(|(name, stats)| (name, stats.latency.total(), stats.latency.doublings()))
-        .collect();
     let mut reply = conn.encoder();
     reply.map(found.len());
-    for (name, calls, doublings) in found {
+    for (name, stats) in found {
+        let doublings = stats.latency.doublings();
         reply.bulk(name.as_bytes());
         reply.map(2);
         reply.bulk(b"calls");
-        reply.integer(calls as i64);
+        reply.integer(stats.latency.total() as i64);
         reply.bulk(b"histogram_usec");
         reply.map(doublings.len());
         for (micros, count) in doublings {

@@ -8,8 +8,7 @@ use crate::harness::Process;
 fn commands_split_at_any_byte_are_answered_once_and_in_order() {
     let script = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\nPING\r\n";
     for cut in 0..script.len() {
-        let mut process = Process::with("");
-        let conn = process.client();
+        let (mut process, conn) = Process::with_client("");
         let answer = [&script[..cut], &script[cut..]].map(|piece| {
             process.node.receive(process.now, conn, piece);
             process.take(conn)
@@ -20,8 +19,7 @@ fn commands_split_at_any_byte_are_answered_once_and_in_order() {
 
 #[test]
 fn a_protocol_error_is_reported_and_closes_the_connection() {
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     process.tell(conn, "*1\r\n+PING\r\nPING");
     assert_eq!(process.take(conn), "-ERR Protocol error: expected '$', got '+'\r\n");
     assert_eq!(process.send(conn, "PING"), "", "a closing connection executes nothing");
@@ -30,8 +28,7 @@ fn a_protocol_error_is_reported_and_closes_the_connection() {
 
 #[test]
 fn unknown_commands_and_wrong_arity_get_redis_errors() {
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     assert_eq!(
         process.send(conn, "NOSUCH a b"),
         "-ERR unknown command 'NOSUCH', with args beginning with: 'a' 'b' \r\n"
@@ -42,8 +39,7 @@ fn unknown_commands_and_wrong_arity_get_redis_errors() {
 
 #[test]
 fn without_the_password_nothing_but_auth_is_served() {
-    let mut process = Process::with("requirepass secret");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("requirepass secret");
     assert_eq!(process.send(conn, "GET k"), "-NOAUTH Authentication required.\r\n");
     assert!(process.send(conn, "AUTH wrong").starts_with("-WRONGPASS"));
     assert_eq!(process.send(conn, "AUTH secret"), "+OK\r\n");
@@ -70,8 +66,7 @@ fn protected_mode_refuses_remote_clients() {
 
 #[test]
 fn input_pauses_while_a_client_does_not_read_its_replies() {
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     let value = "x".repeat(1 << 20);
     process.send(conn, &format!("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${}\r\n{value}", value.len()));
     process.tell(conn, &["GET k"; 100].join("\r\n"));

@@ -9,8 +9,7 @@ use crate::harness::Process;
 
 #[test]
 fn a_transaction_runs_as_one_or_not_at_all() {
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     assert_eq!(process.send(conn, "EXEC"), "-ERR EXEC without MULTI\r\n");
     process.send(conn, "MULTI");
     assert_eq!(process.send(conn, "SET k 1"), "+QUEUED\r\n");
@@ -57,8 +56,7 @@ fn blocked_clients_are_served_in_arrival_order() {
 
 #[test]
 fn a_blocking_command_times_out_and_the_pipeline_continues() {
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     assert_eq!(process.send(conn, "BLPOP list 0.5\r\nPING"), "");
     process.pass(400);
     assert_eq!(process.take(conn), "");
@@ -140,8 +138,7 @@ fn a_write_that_changes_nothing_does_not_trigger_watch() {
 
 #[test]
 fn a_transaction_runs_whole_even_if_a_command_of_it_changes_the_role() {
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     for line in ["MULTI", "REPLICAOF 127.0.0.1 1", "SET k v"] {
         process.send(conn, line);
     }
@@ -179,8 +176,7 @@ fn keyspace_events_reach_subscribers_with_client_reply_off() {
 
 #[test]
 fn a_writable_replica_expires_its_own_keys() {
-    let mut process = Process::with("replicaof 127.0.0.1 1\nreplica-read-only no");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("replicaof 127.0.0.1 1\nreplica-read-only no");
     process.send(conn, "SET k v PX 50");
     assert_eq!(process.send(conn, "DBSIZE"), ":1\r\n");
     process.pass(1_000);
@@ -196,8 +192,7 @@ fn queued_commands_watches_and_subscriptions_count_as_client_memory() {
         ("PING", "PSUBSCRIBE NUMBER"),
         ("PING", "SSUBSCRIBE NUMBER"),
     ] {
-        let mut process = Process::with("maxmemory-clients 200000");
-        let conn = process.client();
+        let (mut process, conn) = Process::with_client("maxmemory-clients 200000");
         process.send(conn, first);
         let say = |number: u32| process.send(conn, &command.replace("NUMBER", &number.to_string()));
         let replies = (0..10_000).map(say).take_while(|reply| !reply.is_empty()).count();
@@ -205,8 +200,7 @@ fn queued_commands_watches_and_subscriptions_count_as_client_memory() {
     }
     // Finished transactions, watches and subscriptions no longer count. Only the reply buffer's capacity
     // remains.
-    let mut process = Process::with("");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("");
     let name = "x".repeat(5_000);
     for line in [
         "WATCH NAME",
@@ -254,8 +248,7 @@ fn the_oom_score_follows_the_role() {
 
 #[test]
 fn a_corrupt_restore_payload_is_logged() {
-    let mut process = Process::with("enable-debug-command yes");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("enable-debug-command yes");
     let payload = r#""\r\x01x\n\x00\x00\x00\x00\x00\x00\x00\x00\x00""#;
     let restore = format!("RESTORE key 0 {payload}");
     assert_eq!(process.send(conn, &restore), "-ERR DUMP payload version or checksum are wrong\r\n");
@@ -266,8 +259,7 @@ fn a_corrupt_restore_payload_is_logged() {
 
 #[test]
 fn the_latency_monitor_records_slow_commands() {
-    let mut process = Process::with("latency-monitor-threshold 100\nenable-debug-command yes");
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client("latency-monitor-threshold 100\nenable-debug-command yes");
     assert_eq!(process.send(conn, "LATENCY LATEST"), "*0\r\n");
     for seconds in ["0.05", "0.3", "0.2"] {
         process.send(conn, &format!("DEBUG SLEEP {seconds}"));

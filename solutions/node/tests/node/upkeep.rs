@@ -48,8 +48,7 @@ fn a_writable_replica_expires_its_own_keys_in_small_steps() {
 
 #[test]
 fn keys_expire_while_a_snapshot_is_made() {
-    let mut process = Process::with("");
-    let client = process.client();
+    let (mut process, client) = Process::with_client("");
     process.send(client, "SET stays v");
     // More data than the disk queue takes. The disk never answers, so the snapshot stays in progress.
     let value = "x".repeat(1_000);
@@ -64,8 +63,7 @@ fn keys_expire_while_a_snapshot_is_made() {
 
 #[test]
 fn flushed_keys_are_freed_in_small_steps() {
-    let mut process = Process::with("");
-    let client = process.client();
+    let (mut process, client) = Process::with_client("");
     for number in 0..10_000 {
         process.send(client, &format!("SET key:{number} v"));
     }
@@ -84,8 +82,7 @@ fn flushed_keys_are_freed_in_small_steps() {
 
 #[test]
 fn many_clients_are_closed_a_few_at_a_time() {
-    let mut process = Process::with("");
-    let client = process.client();
+    let (mut process, client) = Process::with_client("");
     for _ in 0..1_000 {
         process.client();
     }

@@ -18,8 +18,7 @@ fn no_password_is_generated_without_the_random_source_of_the_system() {
 
 #[test]
 fn each_kind_of_permission_is_enforced() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     let rules = "ACL SETUSER bob on >secret ~b:* %R~r:* &news:* +@string -incr +client|id +publish +subscribe +select|0";
     assert_eq!(process.send(admin, rules), "+OK\r\n");
     let bob = process.client();
@@ -47,8 +46,7 @@ fn each_kind_of_permission_is_enforced() {
 
 #[test]
 fn acl_list_prints_rules_that_recreate_the_user() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob on >x ~a* %R~b &c +get +@hash -hget +script|kill (+set ~z)");
     let line = "user bob on #2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881 ~a* %R~b resetchannels &c \
                 -@all +@hash +get -hget +script|kill (~z resetchannels -@all +set)";
@@ -61,8 +59,7 @@ fn acl_list_prints_rules_that_recreate_the_user() {
 
 #[test]
 fn a_wrong_rule_changes_nothing() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     assert_eq!(
         process.send(admin, "ACL SETUSER bob on +nosuch"),
         "-ERR Error in ACL SETUSER modifier '+nosuch': Unknown command or category name in ACL\r\n"
@@ -72,8 +69,7 @@ fn a_wrong_rule_changes_nothing() {
 
 #[test]
 fn a_client_that_loses_its_user_or_its_channel_is_disconnected() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob on nopass &news +@all");
     let (listens, other) = (process.client(), process.client());
     for conn in [listens, other] {
@@ -90,8 +86,7 @@ fn a_client_that_loses_its_user_or_its_channel_is_disconnected() {
 
 #[test]
 fn a_transaction_is_checked_again_when_it_runs() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob on nopass ~* +@all");
     let bob = process.client();
     process.send(bob, "AUTH bob any\r\nMULTI\r\nINCR n");
@@ -104,8 +99,7 @@ fn a_transaction_is_checked_again_when_it_runs() {
 
 #[test]
 fn a_disabled_default_user_requires_authentication() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER root on >secret ~* &* +@all");
     process.send(admin, "ACL SETUSER default off");
     let new = process.client();
@@ -118,8 +112,7 @@ fn a_disabled_default_user_requires_authentication() {
 #[test]
 fn users_in_the_configuration_file_exist_at_startup() {
     let text = "requirepass old\nuser default on >new ~* &* +@all -flushdb\nuser sentinel on >secret allchannels +ping\n";
-    let mut process = Process::with(text);
-    let conn = process.client();
+    let (mut process, conn) = Process::with_client(text);
     assert!(process.send(conn, "AUTH old").starts_with("-WRONGPASS"));
     assert_eq!(process.send(conn, "AUTH new"), "+OK\r\n");
     assert_eq!(process.send(conn, "FLUSHDB"), denied("flushdb"));
@@ -132,8 +125,7 @@ fn users_in_the_configuration_file_exist_at_startup() {
 
 #[test]
 fn reading_and_writing_are_different_permissions() {
-    let mut process = Process::with("");
-    let admin = process.client();
+    let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob +@all %R~read* %W~write* %RW~rw*");
     let mut may =
         |command: &str| process.send(admin, &format!("ACL DRYRUN bob {command}")).starts_with("+OK");

@@ -76,13 +76,11 @@ pub(crate) fn auth(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 const WRONG_PASSWORD: &str = "WRONGPASS invalid username-password pair or user is disabled.";
 
 fn log_in(node: &mut Node, conn: &mut Conn, command: &[u8], user: &[u8], password: &[u8]) -> bool {
-    match node.acl.log_in(user, password) {
-        Some(id) => (conn.user, conn.authenticated) = (id, true),
-        None => {
-            node.note_failed_login(conn, command, user);
-            return false;
-        }
-    }
+    let Some(id) = node.acl.log_in(user, password) else {
+        node.note_failed_login(conn, command, user);
+        return false;
+    };
+    (conn.user, conn.authenticated) = (id, true);
     true
 }
 

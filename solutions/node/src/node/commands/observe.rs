@@ -1,7 +1,6 @@
 //! Diagnostic commands: `SLOWLOG`, `LATENCY`, `MEMORY` and `LOLWUT`.
 
 use core_types::{Args, Reply};
-use keyspace::Handler;
 
 use crate::layers::wire::parse_integer;
 use crate::node::Node;
@@ -66,10 +65,8 @@ pub(crate) fn latency(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 pub(crate) fn memory(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match args[1].to_ascii_lowercase().as_slice() {
         b"usage" => {
-            let of_key: Option<Handler> =
-                keyspace::COMMANDS.iter().find(|(spec, _)| spec.name == "memory").map(|(_, handler)| *handler);
-            if let Some(handler) = of_key {
-                node.run_data(conn, handler, args, false);
+            if let Some((_, handler)) = keyspace::COMMANDS.iter().find(|(spec, _)| spec.name == "memory") {
+node.run_data(conn, *handler, args, false);
             }
         }
         b"stats" => memory_stats(node, conn),

@@ -120,10 +120,7 @@ impl Node {
             {
                 self.lengthen_file();
             }
-            FileEvent::Failed(why) => {
-                let why = why.clone();
-                self.rewrite_ended(Some(&why));
-            }
+            FileEvent::Failed(why) => self.rewrite_ended(Some(why)),
         }
         true
     }

@@ -32,6 +32,13 @@ impl Process {
         Process::start(Config::from_text(lines).expect("a sound configuration"), Disk::default())
     }
 
+    /// Like `with`, and connects a client.
+    pub(crate) fn with_client(lines: &str) -> (Process, ConnId) {
+        let mut process = Process::with(lines);
+        let client = process.client();
+        (process, client)
+    }
+
     pub(crate) fn start(config: Config, disk: Disk) -> Process {
         Process::start_at(config, disk, START)
     }

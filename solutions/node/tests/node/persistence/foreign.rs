@@ -79,15 +79,9 @@ fn the_torn_tail_of_a_single_file_aof_is_truncated() {
 fn unsupported_data_is_reported_with_its_location() {
     let before = command(&["SET", "a", "1"]);
     let cut = command(&["MULTI"]) + &command(&["XADD", "s", "*", "f", "v"]);
-    let stream = [&b"\x0f\x00\x0a\x00"[..], &[0; 8]].concat();
-    let restore = {
-        let mut payload = stream[..4].to_vec();
-        payload.extend_from_slice(&crc64(&payload).to_le_bytes());
-        let mut text = b"*4\r\n$7\r\nRESTORE\r\n$1\r\ns\r\n$1\r\n0\r\n$12\r\n".to_vec();
-        text.extend_from_slice(&payload);
-        text.extend_from_slice(b"\r\n");
-        text
-    };
+    let payload = b"\x0f\x00\x0a\x00";
+    let head = b"*4\r\n$7\r\nRESTORE\r\n$1\r\ns\r\n$1\r\n0\r\n$12\r\n";
+    let restore = [&head[..], payload, &crc64(payload).to_le_bytes(), b"\r\n"].concat();
     for (tail, named) in [
         (command(&["PFADD", "h", "x"]).into_bytes(), "Unknown command 'PFADD' reading the append only file"),
         (cut.into_bytes(), "Unknown command 'XADD' reading the append only file"),

@@ -39,8 +39,7 @@ fn saved_data_survive_a_restart() {
 
 #[test]
 fn bgsave_saves_the_data_as_of_its_start() {
-    let mut process = Process::with("");
-    let client = process.client();
+    let (mut process, client) = Process::with_client("");
     for number in 0..5_000 {
         process.send(client, &format!("SET key:{number} {}", "x".repeat(50)));
     }
@@ -191,7 +190,6 @@ fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
         let config = Config { appendfsync: policy, ..append_only() };
         let mut process = Process::start(config, Disk::default());
         let client = process.client();
-        let mut acknowledged = 0;
         let mut replies = String::new();
         let mut left = moment;
         for number in 1..=12 {
@@ -203,8 +201,8 @@ fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
                 left -= 1;
             }
             replies += &process.take(client);
-            acknowledged = replies.matches("+OK").count();
         }
+        let acknowledged = replies.matches("+OK").count();
         crashes += 1;
         let mut again = Process::start(append_only(), end(&process.disk));
         assert_eq!(again.exit, None, "after {moment} steps: {:#?}", again.log);

@@ -119,8 +119,7 @@ fn save_waits_for_a_rewrite_and_does_not_make_other_commands_fail() {
 
 #[test]
 fn enabling_the_aof_during_a_rewrite_loses_no_write() {
-    let mut process = Process::with("");
-    let client = process.client();
+    let (mut process, client) = Process::with_client("");
     process.send(client, "SET a 1\r\nBGREWRITEAOF\r\nSET b 1\r\nCONFIG SET appendonly yes");
     assert_eq!(process.send(client, "SHUTDOWN"), "-ERR Errors trying to SHUTDOWN. Check logs.\r\n");
     process.work();
