@@ -76,82 +76,52 @@ impl Value {
 
     /// The string, or an error for another type.
     pub fn as_string(&self) -> Result<&Str, WrongType> {
-        match self {
-            Value::String(string) => Ok(string),
-            _ => Err(WrongType),
-        }
+        if let Value::String(string) = self { Ok(string) } else { Err(WrongType) }
     }
 
     /// The string for writing, or an error for another type.
     pub fn as_string_mut(&mut self) -> Result<&mut Str, WrongType> {
-        match self {
-            Value::String(string) => Ok(string),
-            _ => Err(WrongType),
-        }
+        if let Value::String(string) = self { Ok(string) } else { Err(WrongType) }
     }
 
     /// The list, or an error for another type.
     pub fn as_list(&self) -> Result<&List, WrongType> {
-        match self {
-            Value::List(list) => Ok(list),
-            _ => Err(WrongType),
-        }
+        if let Value::List(list) = self { Ok(list) } else { Err(WrongType) }
     }
 
     /// The list for writing, or an error for another type.
     pub fn as_list_mut(&mut self) -> Result<&mut List, WrongType> {
-        match self {
-            Value::List(list) => Ok(list),
-            _ => Err(WrongType),
-        }
+        if let Value::List(list) = self { Ok(list) } else { Err(WrongType) }
     }
 
     /// The hash, or an error for another type.
     pub fn as_hash(&self) -> Result<&Hash, WrongType> {
-        match self {
-            Value::Hash(hash) => Ok(hash),
-            _ => Err(WrongType),
-        }
+        if let Value::Hash(hash) = self { Ok(hash) } else { Err(WrongType) }
     }
 
     /// The hash for writing, or an error for another type.
     pub fn as_hash_mut(&mut self) -> Result<&mut Hash, WrongType> {
-        match self {
-            Value::Hash(hash) => Ok(hash),
-            _ => Err(WrongType),
-        }
+        if let Value::Hash(hash) = self { Ok(hash) } else { Err(WrongType) }
     }
 
     /// The set, or an error for another type.
     pub fn as_set(&self) -> Result<&Set, WrongType> {
-        match self {
-            Value::Set(set) => Ok(set),
-            _ => Err(WrongType),
-        }
+        if let Value::Set(set) = self { Ok(set) } else { Err(WrongType) }
     }
 
     /// The set for writing, or an error for another type.
     pub fn as_set_mut(&mut self) -> Result<&mut Set, WrongType> {
-        match self {
-            Value::Set(set) => Ok(set),
-            _ => Err(WrongType),
-        }
+        if let Value::Set(set) = self { Ok(set) } else { Err(WrongType) }
     }
 
     /// The sorted set, or an error for another type.
     pub fn as_zset(&self) -> Result<&Zset, WrongType> {
-        match self {
-            Value::Zset(zset) => Ok(zset),
-            _ => Err(WrongType),
-        }
+        if let Value::Zset(zset) = self { Ok(zset) } else { Err(WrongType) }
     }
 
     /// The sorted set for writing, or an error for another type.
     pub fn as_zset_mut(&mut self) -> Result<&mut Zset, WrongType> {
-        match self {
-            Value::Zset(zset) => Ok(zset),
-            _ => Err(WrongType),
-        }
+        if let Value::Zset(zset) = self { Ok(zset) } else { Err(WrongType) }
     }
 }
 
