@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
@@ -29,7 +29,8 @@ const STACK: usize = 2 << 20;
 
 /// The number of events in the current run. A child has one run at a time.
 static EVENTS: AtomicUsize = AtomicUsize::new(0);
-static CAREFUL: OnceLock<Mutex<File>> = OnceLock::new();
+/// The report file, if the job logs each event.
+static EVENT_LOG: OnceLock<Arc<File>> = OnceLock::new();
 /// The range of events whose output is wanted. Set when the answer's first run starts.
 static CASE: OnceLock<Option<Range<usize>>> = OnceLock::new();
 
@@ -77,14 +78,12 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
         eprintln!("{} is set without a job whose report can be written", settings::CHILD);
         return ExitCode::from(2);
     };
-    if job.log_events
-        && let Ok(file) = report.try_clone()
-    {
-        let _ = CAREFUL.set(Mutex::new(file));
+    let report = Arc::new(report);
+    if job.log_events {
+        EVENT_LOG.get_or_init(|| Arc::clone(&report));
     }
     sim::trace::watch(count_event);
     panic::set_hook(Box::new(judge::remember_panic));
-    let report = Arc::new(Mutex::new(report));
     let end = supervise(lab, id, job, &report);
     line(&report, &format!("end {}", serde_json::to_string(&end).unwrap_or_default()));
     // Exit instead of returning: the answer's thread may be in an endless loop.
@@ -103,15 +102,13 @@ fn count_event() {
         Some(Some(case)) if events == case.end => std::process::exit(0),
         _ => {}
     }
-    if let Some(file) = CAREFUL.get()
-        && let Ok(mut file) = file.lock()
-    {
+    if let Some(mut file) = EVENT_LOG.get().map(|file| &**file) {
         let _ = file.write_all(b"event\n");
     }
 }
 
 /// Scores the exercise on a separate thread, and enforces the timeouts.
-fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<Mutex<File>>) -> End {
+fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<File>) -> End {
     let (sender, inbox) = mpsc::channel();
     let (id, report) = (id.to_string(), Arc::clone(report));
     let spawned = thread::Builder::new().name("answer".into()).stack_size(STACK).spawn(move || {
@@ -172,9 +169,7 @@ fn score(lab: &Lab, id: &str, job: &Job, begin: impl Fn(Option<u64>)) -> Result<
     ))
 }
 
-fn line(report: &Arc<Mutex<File>>, text: &str) {
-    if let Ok(mut file) = report.lock() {
-        // Use one write per line, so that a crash leaves only complete lines.
-        let _ = file.write_all(format!("{text}\n").as_bytes());
-    }
+fn line(mut report: &File, text: &str) {
+    // Use one write per line, so that lines are never interleaved or left incomplete by a crash.
+    let _ = report.write_all(format!("{text}\n").as_bytes());
 }

@@ -72,10 +72,7 @@ pub(crate) fn diverged_timeline(
     let (ours, theirs) = (yours.text_lines(), reference.text_lines());
     let mut timeline = before(&ours, index, window);
     timeline.push((Gutter::Yours, ours.get(index).cloned().unwrap_or_else(|| ended.to_string())));
-    timeline.push((
-        Gutter::Reference,
-        theirs.get(index).cloned().unwrap_or_else(|| "(nothing more)".to_string()),
-    ));
+    timeline.push((Gutter::Reference, theirs.get(index).map_or("(nothing more)", String::as_str).into()));
     // Without this remark, the following lines would look common to both runs.
     if ours.len() > index + 1 {
         timeline.push((Gutter::Remark, "your run continues:".to_string()));
@@ -157,23 +154,18 @@ mod tests {
     }
 
     #[test]
-    fn equal_runs_do_not_diverge() {
-        assert_eq!(first_divergence(&lines("a b"), &lines("a b")), None);
-        assert_eq!(first_divergence(&[], &[]), None);
-    }
-
-    #[test]
-    fn the_first_difference_is_the_divergence() {
-        let divergence = first_divergence(&lines("a x c"), &lines("a b d")).unwrap();
-        assert_eq!(divergence, Divergence { index: 1, yours: Some("x".into()), reference: Some("b".into()) });
-    }
-
-    #[test]
-    fn a_run_that_is_too_short_or_too_long_diverges_at_the_end() {
-        let short = first_divergence(&lines("a"), &lines("a b")).unwrap();
-        assert_eq!((short.index, short.yours, short.reference), (1, None, Some("b".into())));
-        let long = first_divergence(&lines("a b"), &lines("a")).unwrap();
-        assert_eq!((long.index, long.yours, long.reference), (1, Some("b".into()), None));
+    fn runs_diverge_at_their_first_difference_or_where_one_ends() {
+        for (yours, reference, expected) in [
+            ("a b", "a b", None),
+            ("", "", None),
+            ("a x c", "a b d", Some((Some("x"), Some("b")))),
+            ("a", "a b", Some((None, Some("b")))),
+            ("a b", "a", Some((Some("b"), None))),
+        ] {
+            let line = |line: Option<&str>| line.map(String::from);
+            let expected = expected.map(|(a, b)| Divergence { index: 1, yours: line(a), reference: line(b) });
+            assert_eq!(first_divergence(&lines(yours), &lines(reference)), expected, "{yours} | {reference}");
+        }
     }
 
     #[test]

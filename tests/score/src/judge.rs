@@ -45,31 +45,22 @@ enum End {
 
 /// Judges one exercise. `starting` is called before each run of the answer.
 pub(crate) fn judge(plan: &Plan<'_>, mut starting: impl FnMut(Seed)) -> Outcome {
-    let Some(family) = &plan.reference.family else {
-        if plan.only.is_some() {
-            return Outcome::Failed(Box::new(Verdict {
-                rule: "There is nothing to replay.".into(),
-                happened: "This exercise has one fixed scenario and no seeds. Leave out --seed.".into(),
-                ..Verdict::default()
-            }));
-        }
-        return judge_fixed(plan, &mut starting).unwrap_or(Outcome::Passed { timeline: Timeline::new() });
+    let family = plan.reference.family.as_ref();
+    let Some(seed) = plan.only else {
+        let mut seeds = 0..family.map_or(0, |family| family.seeds);
+        return judge_fixed(plan, &mut starting)
+            .or_else(|| seeds.find_map(|seed| judge_seed(plan, seed, &mut starting).1))
+            .unwrap_or(Outcome::Passed { timeline: Timeline::new() });
     };
-    if let Some(seed) = plan.only {
-        return match judge_seed(plan, seed, &mut starting) {
-            (_, Some(outcome)) => outcome,
-            (trace, None) => Outcome::Passed { timeline: compare::whole_timeline(&trace, plan.window) },
-        };
+    if family.is_none() {
+        return Outcome::Failed(Box::new(Verdict {
+            rule: "There is nothing to replay.".into(),
+            happened: "This exercise has one fixed scenario and no seeds. Leave out --seed.".into(),
+            ..Verdict::default()
+        }));
     }
-    if let Some(outcome) = judge_fixed(plan, &mut starting) {
-        return outcome;
-    }
-    for seed in 0..family.seeds {
-        if let (_, Some(outcome)) = judge_seed(plan, seed, &mut starting) {
-            return outcome;
-        }
-    }
-    Outcome::Passed { timeline: Timeline::new() }
+    let (trace, outcome) = judge_seed(plan, seed, &mut starting);
+    outcome.unwrap_or_else(|| Outcome::Passed { timeline: compare::whole_timeline(&trace, plan.window) })
 }
 
 fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outcome> {

@@ -15,185 +15,95 @@ use design::{Id, Io, Member, launch};
 use libtest_mimic::{Arguments, Failed, Trial};
 use sim::trace::Trace;
 
-const CATALOG: &str = r#"{
-    "lab": 9,
-    "title": "A tiny lab",
-    "layer": true,
-    "exercises": [
-        {
-            "id": "9.1", "title": "Twice", "points": 10, "file": "labs/lab-9-tiny/src/twice.rs",
-            "rule": "Twice a number is the number added to itself.", "chapter": "ch09.html#twice",
-            "needs": [], "core": true,
-            "mistakes": [
-                {"name": "squares", "why": "multiplies the number by itself", "fingerprint": "parts | twice 1 ⇒ 1 | twice 1 ⇒ 2",
-                 "breaks": {"name": "even", "address": "ch09.html#without-even"}}
-            ]
-        },
-        {
-            "id": "9.2", "title": "Whoever asks gets an answer", "display_title": "Answering questions",
-      "points": 20, "file": "labs/lab-9-tiny/src/answer.rs",
-            "rule": "Every question is answered once.", "chapter": "ch09.html#answers",
-            "mistakes": [
-                {"name": "forgets", "why": "answers the first question only", "fingerprint": "broken | Every question is answered | question 1 got no answer"}
-            ]
+const CATALOG: &str = include_str!("fake/catalog.json");
+
+/// The kind of answer under test, or the right answer for the reference.
+fn kind(is_subject: bool) -> String {
+    if is_subject { env::var("SCORE_FAKE").unwrap_or_default() } else { "right".into() }
+}
+
+/// Exercise 9.1, as each kind of answer writes it.
+#[expect(clippy::todo, reason = "what a starter holds")]
+fn twice(kind: &str, number: u64) -> u64 {
+    match kind {
+        "untouched" => todo!("lab 9.1: Twice"),
+        // A bug that calls the unwritten 9.2.
+        "strays" if number == 3 => todo!("lab 9.2: Whoever asks gets an answer"),
+        "squares" => number * number,
+        "unlucky" if number > 900 => 0,
+        // Prints in every case, and is wrong in one.
+        "chatty" => {
+            print!("twice of {number}");
+            println!("?");
+            eprintln!("that is {}", number + number);
+            if number == 2 { 5 } else { number + number }
         }
-    ],
-    "task": {
-        "id": "9.3", "title": "One leader", "file": "labs/lab-9-tiny/src/task.rs", "chapter": "ch09.html#your-design"
-    }
-}"#;
-
-/// The answers: one pair of functions for each kind.
-trait Answer {
-    fn twice(number: u64) -> u64 {
-        number + number
-    }
-    fn answers(questions: u64) -> Vec<u64> {
-        (0..questions).collect()
-    }
-}
-
-struct Right;
-impl Answer for Right {}
-
-struct Untouched;
-impl Answer for Untouched {
-    #[expect(clippy::todo, reason = "what a starter holds")]
-    fn twice(_: u64) -> u64 {
-        todo!("lab 9.1: Twice")
-    }
-    fn answers(questions: u64) -> Vec<u64> {
-        vec![Self::twice(questions)]
-    }
-}
-
-/// Only the core is written.
-struct Core;
-impl Answer for Core {
-    #[expect(clippy::todo, reason = "what a starter holds")]
-    fn answers(_: u64) -> Vec<u64> {
-        todo!("lab 9.2: Whoever asks gets an answer")
-    }
-}
-
-/// A bug in 9.1 that calls the unwritten 9.2.
-struct Strays;
-impl Answer for Strays {
-    #[expect(clippy::todo, reason = "what a starter holds")]
-    fn twice(number: u64) -> u64 {
-        if number == 3 { todo!("lab 9.2: Whoever asks gets an answer") } else { number + number }
-    }
-}
-
-struct Squares;
-impl Answer for Squares {
-    fn twice(number: u64) -> u64 {
-        number * number
-    }
-}
-
-struct Unlucky;
-impl Answer for Unlucky {
-    fn twice(number: u64) -> u64 {
-        if number > 900 { 0 } else { number + number }
-    }
-}
-
-/// Prints in every case, and is wrong in one.
-struct Chatty;
-impl Answer for Chatty {
-    fn twice(number: u64) -> u64 {
-        print!("twice of {number}");
-        println!("?");
-        eprintln!("that is {}", number + number);
-        if number == 2 { 5 } else { number + number }
-    }
-}
-
-struct Forgets;
-impl Answer for Forgets {
-    fn answers(_: u64) -> Vec<u64> {
-        vec![0]
-    }
-}
-
-struct Panics;
-impl Answer for Panics {
-    fn twice(number: u64) -> u64 {
-        println!("twice of {number}?");
-        [0, 2, 4][number as usize]
-    }
-}
-
-struct Loops;
-impl Answer for Loops {
-    fn twice(number: u64) -> u64 {
-        while hint::black_box(number) == 3 {}
-        number + number
-    }
-}
-
-struct Deep;
-impl Answer for Deep {
-    fn twice(number: u64) -> u64 {
-        fn down(depth: u64) -> u64 {
-            let below = if hint::black_box(depth) == u64::MAX { 0 } else { down(depth + 1) };
-            hint::black_box(below) + 1
+        "panics" => {
+            println!("twice of {number}?");
+            [0, 2, 4][number as usize]
         }
-        if number == 3 { down(0) } else { number + number }
-    }
-}
-
-struct Hungry;
-impl Answer for Hungry {
-    fn twice(number: u64) -> u64 {
-        let mut hoard = Vec::new();
-        while hint::black_box(number) == 3 {
-            hoard.push(vec![1u8; 1 << 20]);
+        "loops" => {
+            while hint::black_box(number) == 3 {}
+            number + number
         }
-        number + number
+        "deep" if number == 3 => recurse(0),
+        "hungry" => {
+            let mut hoard = Vec::new();
+            while hint::black_box(number) == 3 {
+                hoard.push(vec![1u8; 1 << 20]);
+            }
+            number + number
+        }
+        // Panics with hardly any memory left.
+        "stuffed" => {
+            let hoard = hint::black_box(vec![1u8; (MEMORY_MB << 20) - (64 << 10)]);
+            [0, 2, 4][number as usize] + u64::from(hoard[0]) - 1
+        }
+        _ => number + number,
     }
 }
 
-/// Panics with hardly any memory left.
-struct Stuffed;
-impl Answer for Stuffed {
-    fn twice(number: u64) -> u64 {
-        let hoard = hint::black_box(vec![1u8; (MEMORY_MB << 20) - (64 << 10)]);
-        [0, 2, 4][number as usize] + u64::from(hoard[0]) - 1
+/// Exercise 9.2, as each kind of answer writes it.
+#[expect(clippy::todo, reason = "what a starter holds")]
+fn answers(kind: &str, questions: u64) -> Vec<u64> {
+    match kind {
+        "untouched" => vec![twice(kind, questions)],
+        "core" => todo!("lab 9.2: Whoever asks gets an answer"),
+        "forgets" => vec![0],
+        "exits" => std::process::exit(3),
+        _ => (0..questions).collect(),
     }
 }
 
-struct Exits;
-impl Answer for Exits {
-    fn answers(_: u64) -> Vec<u64> {
-        std::process::exit(3)
-    }
+/// Overflows the stack.
+fn recurse(depth: u64) -> u64 {
+    let below = if hint::black_box(depth) == u64::MAX { 0 } else { recurse(depth + 1) };
+    hint::black_box(below) + 1
 }
 
-fn table<A: Answer>(trace: &mut Trace) -> Result<(), Broken> {
+fn table<const IS_SUBJECT: bool>(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("twice");
     for number in [0, 1, 2, 3, 40] {
-        trace.call(format!("twice {number}"), A::twice(number).to_string());
+        trace.call(format!("twice {number}"), twice(&kind(IS_SUBJECT), number).to_string());
     }
     Ok(())
 }
 
-fn any_number<A: Answer>(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn any_number<const IS_SUBJECT: bool>(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("twice of any number");
     let mut rng = Rng::new(seed);
     for _ in 0..4 {
         let number = rng.below(1000);
-        trace.call(format!("twice {number}"), A::twice(number).to_string());
+        trace.call(format!("twice {number}"), twice(&kind(IS_SUBJECT), number).to_string());
     }
     Ok(())
 }
 
-fn conversation<A: Answer>(trace: &mut Trace) -> Result<(), Broken> {
+fn conversation<const IS_SUBJECT: bool>(trace: &mut Trace) -> Result<(), Broken> {
     for question in 0..3 {
         trace.message(Millis(question), "asker", "oracle", format!("question {question}"));
     }
-    let answers = A::answers(3);
+    let answers = answers(&kind(IS_SUBJECT), 3);
     for (at, answer) in (10..).zip(&answers) {
         trace.message(Millis(at), "oracle", "asker", format!("answer {answer}"));
     }
@@ -245,7 +155,7 @@ impl<const BUG: u8> Member for Design<BUG> {
             },
             HOARDS => io.save(&vec![1; 2 << 20]),
             REMEMBERS => io.send(1, EVER.fetch_add(1, Ordering::Relaxed)),
-            _ => drop(Deep::twice(3)),
+            _ => drop(recurse(0)),
         }
     }
 }
@@ -257,31 +167,15 @@ fn task<const BUG: u8>() -> Option<score::Task> {
     Some(score::Task { judge, yours: "mine", starter: "given" })
 }
 
-fn suite<A: Answer>() -> Vec<score::Check> {
-    let family = score::Family { seeds: 50, run: any_number::<A>, agree: true };
+fn suite<const IS_SUBJECT: bool>() -> Vec<score::Check> {
+    let family = score::Family { seeds: 50, run: any_number::<IS_SUBJECT>, agree: true };
     vec![
-        score::Check { id: "9.1", scenario: table::<A>, family: Some(family) },
-        score::Check { id: "9.2", scenario: conversation::<A>, family: None },
+        score::Check { id: "9.1", scenario: table::<IS_SUBJECT>, family: Some(family) },
+        score::Check { id: "9.2", scenario: conversation::<IS_SUBJECT>, family: None },
     ]
 }
 
 fn fake(kind: &str) -> ExitCode {
-    let subject = match kind {
-        "untouched" => suite::<Untouched>(),
-        "core" => suite::<Core>(),
-        "strays" => suite::<Strays>(),
-        "squares" => suite::<Squares>(),
-        "unlucky" => suite::<Unlucky>(),
-        "chatty" => suite::<Chatty>(),
-        "forgets" => suite::<Forgets>(),
-        "panics" => suite::<Panics>(),
-        "loops" => suite::<Loops>(),
-        "deep" => suite::<Deep>(),
-        "hungry" => suite::<Hungry>(),
-        "stuffed" => suite::<Stuffed>(),
-        "exits" => suite::<Exits>(),
-        _ => suite::<Right>(),
-    };
     let task = match kind {
         "design_panics" => task::<PANICS>(),
         "design_loops" => task::<LOOPS>(),
@@ -294,7 +188,8 @@ fn fake(kind: &str) -> ExitCode {
     // `SCORE_FAKE=author INSTA_UPDATE=always cargo test -p score --test verdicts` writes fake/*.snap: only
     // the reference may.
     let package = if kind == "author" { "solution-9" } else { "lab-9" };
-    score::main(score::Lab { id: 9, package, catalog: CATALOG, subject, reference: suite::<Right>(), task })
+    let (subject, reference) = (suite::<true>(), suite::<false>());
+    score::main(score::Lab { id: 9, package, catalog: CATALOG, subject, reference, task })
 }
 
 fn main() -> ExitCode {
@@ -430,9 +325,7 @@ fn screen(name: &str, kind: &str, arguments: &[&str], code: i32) -> Result<(), F
     settings.set_prepend_module_to_snapshot(false);
     settings.set_omit_expression(true);
     settings.bind(|| insta::assert_snapshot!(name, masked(&text)));
-    if status.code() != Some(code) {
-        return Err(format!("ended with {status} instead of {code}").into());
-    }
+    assert_eq!(status.code(), Some(code), "{status}");
     Ok(())
 }
 
@@ -461,11 +354,15 @@ fn quiz_offer() -> Result<(), Failed> {
     Ok(())
 }
 
+/// Scores this kind of answer, and returns the JSON file that the harness writes to `variable`.
+fn written(kind: &str, variable: &str) -> Result<serde_json::Value, Failed> {
+    let path = tempfile::NamedTempFile::new()?.into_temp_path();
+    command(kind)?.env(variable, &path).output()?;
+    Ok(serde_json::from_str(&fs::read_to_string(&path)?)?)
+}
+
 fn json_report() -> Result<(), Failed> {
-    let path = env::temp_dir().join(format!("score-verdicts-{}.json", std::process::id()));
-    command("squares")?.env("SCORE_JSON", &path).output()?;
-    let report: serde_json::Value = serde_json::from_str(&fs::read_to_string(&path)?)?;
-    fs::remove_file(&path)?;
+    let report = written("squares", "SCORE_JSON")?;
     let expected = serde_json::json!({
         "lab": 9, "points": 20, "of": 30,
         "exercises": [
@@ -481,27 +378,17 @@ fn json_report() -> Result<(), Failed> {
             },
         ],
     });
-    if report != expected {
-        return Err(format!("{report:#}").into());
-    }
+    assert_eq!(report, expected);
     Ok(())
 }
 
 /// Checks the file that `cargo workbook show` reads: the broken rule and the recorded run.
 fn kept_runs() -> Result<(), Failed> {
-    let path = env::temp_dir().join(format!("score-runs-{}.json", std::process::id()));
-    command("forgets")?.env("SCORE_RUNS", &path).output()?;
-    let runs: serde_json::Value = serde_json::from_str(&fs::read_to_string(&path)?)?;
-    fs::remove_file(&path)?;
+    let runs = written("forgets", "SCORE_RUNS")?;
     let trace = Trace::from_json(&runs["trace"].to_string())?;
     let lines: Vec<String> = serde_json::from_value(runs["yours"].clone())?;
-    if runs["exercise"] != "9.2"
-        || runs["rule"] == ""
-        || trace.hosts.is_empty()
-        || trace.text_lines() != lines
-    {
-        return Err(format!("{runs:#}").into());
-    }
+    assert!(runs["exercise"] == "9.2" && runs["rule"] != "" && !trace.hosts.is_empty(), "{runs:#}");
+    assert_eq!(trace.text_lines(), lines);
     Ok(())
 }
 
@@ -510,9 +397,7 @@ fn missing_snapshot() -> Result<(), Failed> {
     let output = command("right")?.env("SCORE_SNAPSHOTS", nowhere).output()?;
     let text = String::from_utf8(output.stdout)?;
     for part in ["This is a fault of the workbook", "there is no snapshot", "2 failed"] {
-        if !text.contains(part) {
-            return Err(format!("no \"{part}\" in:\n{text}").into());
-        }
+        assert!(text.contains(part), "no {part:?} in:\n{text}");
     }
     Ok(())
 }
