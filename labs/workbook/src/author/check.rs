@@ -54,16 +54,15 @@ fn generated(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     for (path, expected) in generate::files(repo, lab)? {
         let shown = repo::slashes(&path);
         // `source::read` normalises line endings.
-        match source::read(&repo.path(&path)) {
-            Err(_) => problems.push(format!("{shown} is missing; run `cargo workbook author generate`")),
-            Ok(found) => {
-                if let Some((line, found, expected)) = first_difference(&found, &expected) {
-                    problems.push(format!(
-                        "{shown}:{line} differs from what is generated from the solution (run `author generate`, or reset the lab):\n      \
-                         found     {found}\n      generated {expected}"
-                    ));
-                }
-            }
+        let Ok(found) = source::read(&repo.path(&path)) else {
+            problems.push(format!("{shown} is missing; run `cargo workbook author generate`"));
+            continue;
+        };
+        if let Some((line, found, expected)) = first_difference(&found, &expected) {
+            problems.push(format!(
+                "{shown}:{line} differs from what is generated from the solution (run `author generate`, or reset the lab):\n      \
+                 found     {found}\n      generated {expected}"
+            ));
         }
     }
     for path in generate::orphans(repo, lab)? {
@@ -109,11 +108,8 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut P
         if with_code && exercise.mistakes.iter().any(|mistake| mistake.body.is_none()) {
             report("has a mistake without a body");
         }
-        if !exercise
-            .chapter
-            .split_once('#')
-            .is_some_and(|(page, anchor)| page.ends_with(".html") && !anchor.is_empty())
-        {
+        let section = exercise.chapter.split_once('#');
+        if !section.is_some_and(|(page, anchor)| page.ends_with(".html") && !anchor.is_empty()) {
             report("`chapter` should look like ch00-the-wire.html#lengths-are-claims");
         }
         if exercise.rule.trim().is_empty() || exercise.title.trim().is_empty() {

@@ -51,13 +51,8 @@ pub(crate) fn class(repo: &Repo, named: &[PathBuf], csv: bool) -> Result<()> {
             }
         }
     }
-    let lines = match learners.is_empty() {
-        true => Vec::new(),
-        false if csv => rows(&learners),
-        false => tables(&learners),
-    };
-    for line in lines {
-        println!("{line}");
+    if !learners.is_empty() {
+        println!("{}", if csv { rows(&learners) } else { tables(&learners) }.join("\n"));
     }
     for why in &left_out {
         eprintln!("skipped {why:#}");
@@ -121,19 +116,13 @@ fn tables(learners: &[Learner]) -> Vec<String> {
     let head: String = labs.keys().map(|lab| format!("{lab:>6}")).collect();
     let mut lines = vec![String::new(), format!("  {:<width$}{head}   points", "written")];
     for learner in learners {
-        let cells: String = labs
-            .keys()
-            .map(|lab| match learner.labs.get(lab) {
-                None => format!("{:>6}", ""),
-                Some(Report { error: Some(_), .. }) => format!("{:>6}", "✗"),
-                Some(report)
-                    if report.exercises.iter().all(|exercise| exercise.state == State::NotStarted) =>
-                {
-                    format!("{:>6}", "·")
-                }
-                Some(report) => format!("{:>6}", report.points),
-            })
-            .collect();
+        let cell = |lab| match learner.labs.get(lab) {
+            None => String::new(),
+            Some(Report { error: Some(_), .. }) => "✗".into(),
+            Some(report) if report.exercises.iter().all(|one| one.state == State::NotStarted) => "·".into(),
+            Some(report) => report.points.to_string(),
+        };
+        let cells: String = labs.keys().map(|lab| format!("{:>6}", cell(lab))).collect();
         lines.push(format!("  {:<width$}{cells}{:>9}", learner.name, learner.points()));
     }
     let of: String = labs.values().map(|of| format!("{of:>6}")).collect();
@@ -181,8 +170,7 @@ fn only_written(learners: &[Learner]) -> Vec<String> {
                 .push_str(&learner.name);
         }
     }
-    let heading = (!open.is_empty()).then(|| "\n  Written but not yet understood".to_string());
-    heading.into_iter().chain(open.into_values()).collect()
+    section("Written but not yet understood", open.into_values().collect())
 }
 
 /// The design tasks in which a learner has earned stars, with each learner's stars.
@@ -195,14 +183,10 @@ fn designs(learners: &[Learner]) -> Vec<String> {
             earned.push(format!("{} {}", learner.name, "★".repeat(design.stars.count())));
         }
     }
-    let mut lines: Vec<String> = tasks
+    let lines = tasks
         .values()
-        .map(|(design, earned)| format!("  {:<5} {}: {}", design.id, design.title, earned.join(", ")))
-        .collect();
-    if !lines.is_empty() {
-        lines.insert(0, "\n  Designs".to_string());
-    }
-    lines
+        .map(|(task, earned)| format!("  {:<5} {}: {}", task.id, task.title, earned.join(", ")));
+    section("Designs", lines.collect())
 }
 
 /// The exercises that learners have tried and failed, with their known mistakes.
@@ -230,10 +214,12 @@ fn stuck(learners: &[Learner]) -> Vec<String> {
             false => format!("{line}; {}", mistakes.join(", ")),
         });
     }
-    if !lines.is_empty() {
-        lines.insert(0, "\n  Where learners are stuck".to_string());
-    }
-    lines
+    section("Where learners are stuck", lines)
+}
+
+/// Puts a heading above the lines, unless there are none.
+fn section(heading: &str, lines: Vec<String>) -> Vec<String> {
+    if lines.is_empty() { lines } else { [vec![format!("\n  {heading}")], lines].concat() }
 }
 
 /// CSV with one line for each learner and exercise.

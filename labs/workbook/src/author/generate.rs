@@ -133,13 +133,9 @@ pub(crate) fn without_tests(text: &str) -> String {
             let _ = writeln!(out, "{line}");
             continue;
         }
-        let inline = lines.next().is_some_and(|line| line.ends_with('{'));
-        if inline {
-            for line in lines.by_ref() {
-                if line == "}" {
-                    break;
-                }
-            }
+        // Skip the module's line and, if it is inline, everything up to its closing brace.
+        if lines.next().is_some_and(|line| line.ends_with('{')) {
+            lines.find(|line| *line == "}");
         }
     }
     format!("{}\n", out.trim_end())
@@ -159,14 +155,9 @@ const INTRODUCTION: &str = concat!(
 
 /// Inserts [`INTRODUCTION`] below the crate's documentation.
 fn with_introduction(text: &str) -> String {
-    let head = text.lines().take_while(|line| line.starts_with("//!")).count();
-    let mut out = String::new();
-    for line in text.lines().take(head) {
-        let _ = writeln!(out, "{line}");
-    }
-    let rest: Vec<_> = text.lines().skip(head).collect();
-    let _ = write!(out, "\n{INTRODUCTION}\n{}\n", rest.join("\n").trim_matches('\n'));
-    out
+    let docs = text.split_inclusive('\n').take_while(|line| line.starts_with("//!"));
+    let (docs, rest) = text.split_at(docs.map(str::len).sum());
+    format!("{docs}\n{INTRODUCTION}\n{}\n", rest.trim_matches('\n'))
 }
 
 /// `tests/score.rs` of a lab or of a solution.
@@ -283,12 +274,8 @@ pub fn twice(n: u8) -> u8 {
 
     #[test]
     fn a_broken_marker_is_reported_with_file_and_line() {
-        let error = starter(
-            &Lab::default(),
-            Path::new("solutions/wire/src/a.rs"),
-            "fn f() {\n// <exercise 0.1>\n}\n",
-            &[],
-        );
+        let path = Path::new("solutions/wire/src/a.rs");
+        let error = starter(&Lab::default(), path, "fn f() {\n// <exercise 0.1>\n}\n", &[]);
         assert_eq!(
             error.unwrap_err().to_string(),
             "solutions/wire/src/a.rs:2: the region 0.1 is not closed: `// </exercise>` is missing"

@@ -15,7 +15,7 @@ use formats::report::{Report, State};
 use regions::copy::{Choice, Source};
 
 use crate::author::choices::{self, Runner};
-use crate::author::questions::Proof;
+use crate::author::questions::wrong_choices;
 use crate::author::{catalog, core_only};
 use crate::copies::Purpose;
 use crate::exercises;
@@ -54,7 +54,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
             good = false;
         }
     }
-    let questions = Proof::load(repo, lab)?;
+    let questions = lessons::questions::load(&repo.root, lab.id)?;
     let mut found: BTreeMap<(String, String), String> = BTreeMap::new();
     for exercise in &exercises {
         for mistake in &exercise.mistakes {
@@ -71,7 +71,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
                 }),
             };
             let mut problems = Vec::from_iter(problem);
-            problems.extend(questions.check(&exercise.id, &mistake.name, &runner.failed_run()));
+            problems.extend(wrong_choices(&questions, &exercise.id, &mistake.name, &runner.failed_run()));
             if problems.is_empty() {
                 println!("  ✓ {name}");
             }

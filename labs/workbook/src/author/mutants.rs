@@ -57,35 +57,20 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<()> 
     );
     let mut left = 0;
     for (choice, mutant) in &built {
-        let own = exercise_of(choice);
+        let own = choice.split('/').next().unwrap_or_default();
+        let fails = |is_selected: &dyn Fn(&str) -> bool| {
+            let report = runner.run_with(choice, ids.iter().copied().filter(|id| !is_selected(id)));
+            report.map(|report| report.open().next().is_some())
+        };
         let uses_region = |id: &str| reached.contains(&(id.to_string(), own.to_string()));
         // Try the mutant's own exercise first: it is quick, and nearly always detects the change.
-        let detected = is_detected(&runner, choice, &ids, |id| id == own)?
-            || is_detected(&runner, choice, &ids, |id| id != own && uses_region(id))?;
-        if !detected {
+        if !fails(&|id| id == own)? && !fails(&|id| id != own && uses_region(id))? {
             println!("  ✗ {own}  {}", mutant.name);
             left += 1;
         }
     }
     println!("  {} of {} mutants are detected.", built.len() - left, built.len());
     Ok(())
-}
-
-/// The exercise of a choice: `9.5` for `9.5/17`.
-fn exercise_of(choice: &str) -> &str {
-    choice.split('/').next().unwrap_or_default()
-}
-
-/// Whether any selected exercise fails with this choice.
-fn is_detected(
-    runner: &Runner,
-    choice: &str,
-    ids: &[&str],
-    is_selected: impl Fn(&str) -> bool,
-) -> Result<bool> {
-    runner
-        .run_with(choice, ids.iter().copied().filter(|id| !is_selected(id)))
-        .map(|report| report.open().next().is_some())
 }
 
 fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>> {
@@ -112,11 +97,8 @@ fn build<'a>(repo: &Repo, lab: &Lab, all: &'a [Mutant], only: Option<&str>) -> R
             for mutant in all.iter().filter(|mutant| is_in(mutant, source, region)) {
                 let name = format!("{}/{}", region.id, built.len());
                 built.push((name.clone(), mutant));
-                bodies.push(Choice {
-                    name,
-                    region: region.name(),
-                    body: mutated(&source.text, region, mutant),
-                });
+                let body = mutated(&source.text, region, mutant);
+                bodies.push(Choice { name, region: region.name(), body });
             }
         }
     }

@@ -114,11 +114,8 @@ fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
     let root = folder.path();
     let git = |args: &[&str]| {
         let mut command = Command::new("git");
-        command
-            .current_dir(root)
-            .args(["-c", "user.name=a learner", "-c", "user.email=learner@localhost"])
-            .args(args);
-        git::run(&mut command).map(drop)
+        command.args(["-c", "user.name=a learner", "-c", "user.email=learner@localhost"]);
+        git::run(command.args(args).current_dir(root)).map(drop)
     };
     let commit = |files: &Tree, message: &str| {
         let _ = fs::remove_dir_all(root.join("labs"));
@@ -165,12 +162,9 @@ fn score(
     scored: &mut BTreeSet<Vec<u8>>,
 ) -> Result<bool> {
     labs.write_changes(&copy.root)?;
-    let changed = |id: &str| {
-        since
-            .iter()
-            .flat_map(|release| &release.changes)
-            .any(|change| change.now.as_deref() == Some(id) && change.why.is_some())
-    };
+    let changes = || since.iter().flat_map(|release| &release.changes);
+    let changed =
+        |id: &str| changes().any(|change| change.now.as_deref() == Some(id) && change.why.is_some());
     let mut good = true;
     for lab in &copy.labs {
         let sources = only(labs, |path| is_learners(path) && path.starts_with(&lab.lab));
@@ -180,11 +174,8 @@ fn score(
         let report = scoring::run_suite(copy, &lab.package(), &[], false)?;
         let is_new = |score: &Score| score.state == State::NotStarted && !old_exercises.contains(&score.id);
         let failed: Option<Vec<String>> = report.map(|report| {
-            report
-                .open()
-                .filter(|score| !is_new(score) && !changed(&score.id))
-                .map(Score::to_string)
-                .collect()
+            let lost = report.open().filter(|score| !is_new(score) && !changed(&score.id));
+            lost.map(Score::to_string).collect()
         });
         let result = match &failed {
             None => "does not compile".to_string(),

@@ -64,7 +64,8 @@ pub(super) fn follow(mut command: Command, verbs: Verbs, what: &str, binaries: &
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().context("cannot run cargo")?;
     let errors = child.stderr.take().context("cargo has no standard error")?;
-    let mut progress = ProgressLine::of(verbs, what);
+    let is_terminal = io::stdout().is_terminal();
+    let mut progress = ProgressLine { verbs, what, is_terminal, began: now(), has_work: false, drawn: false };
     let (output, stderr) = thread::scope(|scope| {
         let reader = scope.spawn(|| progress.follow(errors));
         (child.wait_with_output(), reader.join().unwrap_or_default())
@@ -112,9 +113,9 @@ enum CargoLine {
 }
 
 /// A progress line that is redrawn in place.
-struct ProgressLine {
+struct ProgressLine<'a> {
     verbs: Verbs,
-    what: String,
+    what: &'a str,
     /// If false, only the start and the end are printed.
     is_terminal: bool,
     began: Instant,
@@ -122,19 +123,7 @@ struct ProgressLine {
     drawn: bool,
 }
 
-impl ProgressLine {
-    fn of(verbs: Verbs, what: &str) -> ProgressLine {
-        let is_terminal = io::stdout().is_terminal();
-        ProgressLine {
-            verbs,
-            what: what.to_string(),
-            is_terminal,
-            began: now(),
-            has_work: false,
-            drawn: false,
-        }
-    }
-
+impl ProgressLine<'_> {
     /// Reads until cargo exits, and returns the lines that are not about progress.
     fn follow(&mut self, errors: ChildStderr) -> String {
         let mut messages = String::new();

@@ -122,7 +122,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
         }
         Task::Partition { groups, then } => {
             let mut plan = plan(repo);
-            plan.partition = partition::sides(&plan.nodes(), groups, |word| plan.find(word))?;
+            plan.partition = partition::sides(&plan, groups)?;
             apply_partition(repo, &plan)?;
             watch_or_suggest(repo, *then)
         }
@@ -134,13 +134,11 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
 }
 
 fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<()> {
-    match then.watch {
-        true => watch(repo),
-        false => {
-            say!("  To see the effect: cargo workbook cluster status, or status --watch\n");
-            Ok(())
-        }
+    if then.watch {
+        return watch(repo);
     }
+    say!("  To see the effect: cargo workbook cluster status, or status --watch\n");
+    Ok(())
 }
 
 fn watch(repo: &Repo) -> Result<()> {

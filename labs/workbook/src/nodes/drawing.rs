@@ -211,13 +211,9 @@ impl<'s> Drawing<'s> {
                 groups.entry(trouble).or_default().push(self.name(row));
             }
         }
-        let shown: Vec<String> = groups
-            .iter_mut()
-            .map(|(trouble, names)| {
-                names.sort();
-                format!("{} ({trouble})", names.join(", "))
-            })
-            .collect();
+        groups.values_mut().for_each(|names| names.sort());
+        let shown =
+            Vec::from_iter(groups.iter().map(|(trouble, names)| format!("{} ({trouble})", names.join(", "))));
         (!shown.is_empty()).then(|| shown.join(", "))
     }
 

@@ -15,7 +15,10 @@ pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node
 /// Creates the cluster if the nodes are new. Then waits, up to a timeout, until each node serves and is
 /// connected to all others. Restarted nodes reconnect without help.
 pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
-    let is_alone = |node: &Node| info(node.port, "cluster_known_nodes").is_some_and(|known| known == "1");
+    let is_alone = |node: &Node| {
+        talk::ask(node.port, "CLUSTER INFO")
+            .is_ok_and(|info| talk::field(&info, "cluster_known_nodes") == Some("1"))
+    };
     if nodes.iter().all(is_alone) {
         let addresses = nodes.iter().map(|node| format!("127.0.0.1:{}", node.port));
         let output = Command::new(programs.client()?)
@@ -40,11 +43,6 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
     };
     wait_until(READY_TRIES, || nodes.iter().all(is_ready));
     Ok(())
-}
-
-fn info(port: u16, field: &str) -> Option<String> {
-    let text = talk::ask(port, "CLUSTER INFO").ok()?;
-    talk::field(&text, field).map(str::to_owned)
 }
 
 /// The state of a member to which there is no bus connection.

@@ -67,11 +67,7 @@ pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>>
             (true, false) => Author::Reference,
         }
     };
-    let with_author = |exercise: Exercise| {
-        let author = author(&exercise.id);
-        (exercise, author)
-    };
-    Ok(exercises::load(repo, lab)?.into_iter().map(with_author).collect())
+    Ok(exercises::load(repo, lab)?.iter().map(|exercise| (exercise.clone(), author(&exercise.id))).collect())
 }
 
 /// Whose bodies a node runs for an exercise.

@@ -5,21 +5,17 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 
-use super::shape::Node;
+use super::shape::{Node, Plan};
 use super::talk;
 
 /// Resolves groups of node names and numbers into sides. All unnamed nodes form one more side.
-pub(super) fn sides(
-    nodes: &[Node],
-    groups: &[String],
-    find: impl Fn(&str) -> Result<Node>,
-) -> Result<Vec<Vec<u16>>> {
+pub(super) fn sides(plan: &Plan, groups: &[String]) -> Result<Vec<Vec<u16>>> {
     let mut sides: Vec<Vec<u16>> = Vec::new();
     let mut seen = BTreeSet::new();
     for group in groups {
         let mut side = Vec::new();
         for name in group.split(',').map(str::trim).filter(|name| !name.is_empty()) {
-            let node = find(name)?;
+            let node = plan.find(name)?;
             ensure!(seen.insert(node.number), "{} is named twice", node.name);
             side.push(node.number);
         }
@@ -28,7 +24,7 @@ pub(super) fn sides(
         }
     }
     let rest: Vec<u16> =
-        nodes.iter().map(|node| node.number).filter(|number| !seen.contains(number)).collect();
+        plan.nodes().iter().map(|node| node.number).filter(|number| !seen.contains(number)).collect();
     if !rest.is_empty() {
         sides.push(rest);
     }
@@ -102,8 +98,7 @@ pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-
-    use super::super::shape::{Plan, Shape};
+    use super::super::shape::Shape;
     use super::*;
 
     fn nodes(with_redis: bool) -> Vec<Node> {
@@ -111,12 +106,8 @@ mod tests {
     }
 
     fn read(groups: &[&str]) -> Result<Vec<Vec<u16>>> {
-        let nodes = nodes(false);
         let groups: Vec<String> = groups.iter().map(|group| group.to_string()).collect();
-        sides(&nodes, &groups, |name| {
-            let is_it = |node: &&Node| node.name == name || name.parse() == Ok(node.number);
-            nodes.iter().find(is_it).cloned().with_context(|| format!("no {name}"))
-        })
+        sides(&Plan { shape: Shape::Sentinel, ..Plan::default() }, &groups)
     }
 
     #[test]

@@ -65,9 +65,9 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
             (Ok(fields), process) => {
                 let process =
                     process.map_or("not started by `cluster up`".to_string(), |pid| format!("process {pid}"));
-                let view = SentinelView::of(&fields, epoch(node), data);
-                view.facts().into_iter().for_each(|(aspect, text)| fact(aspect, &text));
-                format!("{}  ({process})", view.line())
+                let (line, facts) = describe(&fields, epoch(node), data);
+                facts.into_iter().for_each(|(aspect, text)| fact(aspect, &text));
+                format!("{line}  ({process})")
             }
             (Err(_), Some(pid)) => format!("does not answer (process {pid})").red().to_string(),
             (Err(_), None) => "down".red().to_string(),
@@ -85,71 +85,38 @@ fn epoch(node: &Node) -> Option<String> {
     Some(line.trim().to_string())
 }
 
-/// What a sentinel reports about its master, in parts that change independently.
-struct SentinelView {
-    master: String,
-    health: String,
-    failover: Option<String>,
-    epoch: Option<String>,
-    configuration: String,
-    /// Replicas, other sentinels, and the quorum.
-    knows: [String; 3],
-}
-
-impl SentinelView {
-    fn of(fields: &[String], epoch: Option<String>, data: &[Node]) -> SentinelView {
-        let value = |name: &str| talk::value(fields, name).unwrap_or("?");
-        let port = value("port");
-        let known = data.iter().find(|node| node.port.to_string() == port);
-        let flags = value("flags");
-        let has = |flag: &str| flags.split(',').any(|other| other == flag);
-        let health = match (has("o_down"), has("s_down")) {
-            (true, _) => "objectively down".red(),
-            (false, true) => "subjectively down".yellow(),
-            (false, false) => "up".green(),
-        };
-        let state = talk::value(fields, "failover-state").filter(|_| has("failover_in_progress"));
-        SentinelView {
-            master: known.map_or_else(|| format!("{}:{port}", value("ip")), |node| node.name.clone()),
-            health: health.to_string(),
-            failover: state.map(|state| format!("failover: {state}")),
-            epoch,
-            configuration: format!("configuration of epoch {}", value("config-epoch")),
-            knows: [
-                format!("{} replicas", value("num-slaves")),
-                format!("{} other sentinels", value("num-other-sentinels")),
-                format!("quorum {}", value("quorum")),
-            ],
-        }
-    }
-
-    fn line(&self) -> String {
-        let failover = self.failover.as_ref().map_or(String::new(), |failover| format!(", {failover}"));
-        let epoch = self.epoch.as_ref().map_or(String::new(), |epoch| format!("epoch {epoch}, "));
-        let (master, health) = (&self.master, &self.health);
-        format!(
-            "watches {master} ({health}{failover}), {epoch}{}, {}",
-            self.configuration,
-            self.knows.join(", ")
-        )
-    }
-
-    /// One fact for each part, so that only the changed parts are reported.
-    fn facts(&self) -> Vec<(Aspect, String)> {
-        let [replicas, sentinels, quorum] = self.knows.clone();
-        let failover = self.failover.clone().unwrap_or_else(|| "no failover".to_string());
-        let mut facts = vec![
-            (Aspect::Master, format!("watches {}", self.master)),
-            (Aspect::Health, format!("sees its master as {}", self.health)),
-            (Aspect::Failover, failover),
-            (Aspect::Configuration, self.configuration.clone()),
-            (Aspect::Replicas, replicas),
-            (Aspect::Sentinels, sentinels),
-            (Aspect::Quorum, quorum),
-        ];
-        facts.extend(self.epoch.clone().map(|epoch| (Aspect::Epoch, epoch)));
-        facts
-    }
+/// Describes a reply to `SENTINEL MASTER`: as one line, and as facts that change independently.
+fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (String, Vec<(Aspect, String)>) {
+    let value = |name: &str| talk::value(fields, name).unwrap_or("?");
+    let port = value("port");
+    let known = data.iter().find(|node| node.port.to_string() == port);
+    let master = known.map_or_else(|| format!("{}:{port}", value("ip")), |node| node.name.clone());
+    let has = |flag: &str| value("flags").split(',').any(|other| other == flag);
+    let health = match (has("o_down"), has("s_down")) {
+        (true, _) => "objectively down".red(),
+        (false, true) => "subjectively down".yellow(),
+        (false, false) => "up".green(),
+    };
+    let state = talk::value(fields, "failover-state").filter(|_| has("failover_in_progress"));
+    let mut facts = vec![
+        (Aspect::Configuration, format!("configuration of epoch {}", value("config-epoch"))),
+        (Aspect::Replicas, format!("{} replicas", value("num-slaves"))),
+        (Aspect::Sentinels, format!("{} other sentinels", value("num-other-sentinels"))),
+        (Aspect::Quorum, format!("quorum {}", value("quorum"))),
+    ];
+    let line = format!(
+        "watches {master} ({health}{}), {}{}",
+        state.map_or(String::new(), |state| format!(", failover: {state}")),
+        epoch.as_ref().map_or(String::new(), |epoch| format!("epoch {epoch}, ")),
+        Vec::from_iter(facts.iter().map(|(_, text)| text.as_str())).join(", ")
+    );
+    facts.extend([
+        (Aspect::Master, format!("watches {master}")),
+        (Aspect::Health, format!("sees its master as {health}")),
+        (Aspect::Failover, state.map_or("no failover".into(), |state| format!("failover: {state}"))),
+    ]);
+    facts.extend(epoch.map(|epoch| (Aspect::Epoch, epoch)));
+    (line, facts)
 }
 
 #[cfg(test)]
@@ -163,7 +130,7 @@ mod tests {
                      config-epoch 3 num-slaves 2 num-other-sentinels 2 quorum 2";
         let fields: Vec<String> = reply.split(' ').map(String::from).collect();
         assert_eq!(
-            SentinelView::of(&fields, Some("4".into()), &[]).line(),
+            describe(&fields, Some("4".into()), &[]).0,
             "watches 127.0.0.1:7001 (objectively down, failover: wait_start), epoch 4, configuration of epoch 3, 2 replicas, \
              2 other sentinels, quorum 2"
         );

@@ -87,6 +87,16 @@ impl<'t> Lines<'t> {
     fn get(&self, line: usize) -> &'t str {
         &self.text[self.range(line)]
     }
+
+    /// The text in `range`, without the marker lines that start in it.
+    fn without_markers(&self, range: Range<usize>, markers: &BTreeMap<usize, Marker>) -> String {
+        let (mut text, mut from) = (String::new(), range.start);
+        for line in markers.keys().map(|at| self.range(*at)).filter(|line| range.contains(&line.start)) {
+            text += &self.text[from..line.start];
+            from = line.end.min(range.end);
+        }
+        text + &self.text[from..range.end]
+    }
 }
 
 /// The marker lines, excluding lookalikes inside strings.
@@ -127,15 +137,7 @@ fn by_function(
     let earlier = given[..signature].iter().filter(|line| is_it(line)).count();
     let line = (0..lines.count()).filter(|at| code.begins(*at) && is_it(lines.get(*at))).nth(earlier)?;
     let range = code.block(lines.starts[line])?;
-    let inside = |at: &usize| range.start <= lines.starts[*at] && lines.starts[*at] < range.end;
-    let marked = (0..lines.count()).filter(|at| markers.contains_key(at)).filter(inside);
-    let mut body = String::new();
-    let mut from = range.start;
-    for at in marked {
-        body += &lines.text[from..lines.starts[at]];
-        from = lines.range(at).end.min(range.end);
-    }
-    body += &lines.text[from..range.end];
+    let body = lines.without_markers(range.clone(), markers);
     // Trim the line ending after the opening brace, and the indentation before the closing one.
     let body = body.trim_start_matches([' ', '\t']).trim_start_matches('\n').trim_end();
     let body = if body.is_empty() { String::new() } else { format!("{body}\n") };
@@ -157,21 +159,10 @@ fn function(line: &str) -> Option<&str> {
 
 fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found]) -> String {
     let mut out = String::new();
-    // Copy the text without stray markers.
-    let copy = |out: &mut String, range: Range<usize>| {
-        let mut from = range.start;
-        for at in
-            markers.keys().filter(|at| range.start <= lines.starts[**at] && lines.starts[**at] < range.end)
-        {
-            out.push_str(&lines.text[from..lines.starts[*at]]);
-            from = lines.range(*at).end;
-        }
-        out.push_str(&lines.text[from.min(range.end)..range.end]);
-    };
     let mut from = 0;
     for one in found {
-        copy(&mut out, from..one.range.start);
-        let line = fold(&one.indent, &one.name);
+        out += &lines.without_markers(from..one.range.start, markers);
+        let line = format!("{}// <exercise {}>\n", one.indent, one.name);
         if one.by_function {
             let outer = one.indent.len().saturating_sub(4);
             out += &format!("\n{line}{}", &one.indent[..outer]);
@@ -180,13 +171,7 @@ fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found])
         }
         from = one.range.end;
     }
-    copy(&mut out, from..lines.text.len());
-    out
-}
-
-/// The placeholder line of a folded region.
-fn fold(indent: &str, name: &str) -> String {
-    format!("{indent}// <exercise {name}>\n")
+    out + &lines.without_markers(from..lines.text.len(), markers)
 }
 
 /// Renames the regions of a folded source file.
@@ -266,14 +251,7 @@ impl Y {
         assert_eq!(good.folded, parts(STARTER).folded);
         let closing = "        // </exercise>\n";
         for (name, text) in [
-            (
-                "all gone",
-                solved()
-                    .lines()
-                    .filter(|line| !line.contains("exercise"))
-                    .map(|l| format!("{l}\n"))
-                    .collect(),
-            ),
+            ("all gone", solved().split_inclusive('\n').filter(|line| !line.contains("exercise")).collect()),
             ("the first end gone", solved().replacen(closing, "", 1)),
             (
                 "an opening twice",

@@ -67,21 +67,13 @@ fn merge_lines(base: &str, learners: &str, release: &str) -> Merged {
         let mut up_to =
             |sign: &str| lines.by_ref().take_while(|line| !line.starts_with(sign)).collect::<Vec<_>>();
         let (ours, base, theirs) = (up_to(&original), up_to(&theirs), up_to(&end));
-        for line in &theirs {
-            let _ = writeln!(merged.text, "{line}");
-        }
-        match added(&base, &ours) {
-            Some(added) => {
-                for line in added.iter().filter(|line| !theirs.contains(line) || line.trim().is_empty()) {
-                    let _ = writeln!(merged.text, "{line}");
-                }
-            }
-            None => {
-                let own = ours.iter().filter(|line| !base.contains(line) && !theirs.contains(line));
-                merged
-                    .dropped
-                    .extend(own.map(|line| line.trim().to_string()).filter(|line| !line.is_empty()));
-            }
+        merged.text.extend(theirs.iter().flat_map(|line| [*line, "\n"]));
+        if let Some(added) = added(&base, &ours) {
+            let new = added.iter().filter(|line| !theirs.contains(line) || line.trim().is_empty());
+            merged.text.extend(new.flat_map(|line| [*line, "\n"]));
+        } else {
+            let own = ours.iter().filter(|line| !base.contains(line) && !theirs.contains(line));
+            merged.dropped.extend(own.map(|line| line.trim().to_string()).filter(|line| !line.is_empty()));
         }
     }
     merged

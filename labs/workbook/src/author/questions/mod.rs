@@ -1,5 +1,5 @@
 //! The checks of `author check --files` on the questions: there are enough of them, everything that they
-//! refer to exists, and guessing does not pay. `author mistakes` adds the [`Proof`] of their wrong choices.
+//! refer to exists, and guessing does not pay. `author mistakes` also proves their [`wrong_choices`].
 
 mod guessing;
 mod proof;
@@ -10,7 +10,7 @@ use anyhow::Result;
 use lessons::questions::Question;
 use lessons::section::Section;
 
-pub(super) use self::proof::Proof;
+pub(super) use self::proof::wrong_choices;
 use crate::author::check::Problems;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};

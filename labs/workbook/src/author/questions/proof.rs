@@ -14,25 +14,14 @@ use lessons::questions::{Choice, Question};
 use crate::author::check::Problems;
 use crate::repo::{self, Lab, Repo};
 
-/// Proves the wrong choices of a lab's questions.
-pub(crate) struct Proof {
-    questions: Vec<Question>,
-}
-
-impl Proof {
-    pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Proof> {
-        Ok(Proof { questions: lessons::questions::load(&repo.root, lab.id)? })
-    }
-
-    /// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
-    pub(crate) fn check(&self, exercise: &str, mistake: &str, run: &Path) -> Problems {
-        let problem = |question: &Question| {
-            let choice = question.choices.iter().find(|choice| choice.mistake.as_deref() == Some(mistake))?;
-            let proved = Transcript::of_mistake(run).and_then(|run| run.gives(question, choice));
-            proved.err().map(|why| format!("question {}: {why}", question.id))
-        };
-        self.questions.iter().filter(|question| question.exercise == exercise).filter_map(problem).collect()
-    }
+/// Compares each choice that names this mistake with the mistake's run, stored in the file `run`.
+pub(crate) fn wrong_choices(questions: &[Question], exercise: &str, mistake: &str, run: &Path) -> Problems {
+    let problem = |question: &Question| {
+        let choice = question.choices.iter().find(|choice| choice.mistake.as_deref() == Some(mistake))?;
+        let proved = Transcript::of_mistake(run).and_then(|run| run.gives(question, choice));
+        proved.err().map(|why| format!("question {}: {why}", question.id))
+    };
+    questions.iter().filter(|question| question.exercise == exercise).filter_map(problem).collect()
 }
 
 /// Compares the right choice with the reference's run.
@@ -103,7 +92,7 @@ mod tests {
         let yours = lines.iter().map(|line| line.to_string()).collect();
         let run = FailedRun { seed, yours, details: vec!["two lead".into()], ..FailedRun::default() };
         repo::write(file.path(), &run.to_json()).unwrap();
-        Proof { questions: vec![question] }.check("5.2", "half", file.path()).concat()
+        wrong_choices(&[question], "5.2", "half", file.path()).concat()
     }
 
     #[test]
@@ -149,8 +138,7 @@ mod tests {
 
     #[test]
     fn a_missing_run_fails_the_proof() {
-        let proof = Proof { questions: vec![question()] };
-        assert_eq!(proof.check("5.2", "half", Path::new("missing.json")).len(), 1);
-        assert!(proof.check("5.2", "not-asked-about", Path::new("missing.json")).is_empty());
+        assert_eq!(wrong_choices(&[question()], "5.2", "half", Path::new("missing.json")).len(), 1);
+        assert!(wrong_choices(&[question()], "5.2", "not-asked-about", Path::new("missing.json")).is_empty());
     }
 }
