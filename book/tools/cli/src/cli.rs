@@ -86,13 +86,10 @@ struct Forwarded {
 
 /// Runs the command line.
 pub fn main(translation: Option<Translation>) -> ExitCode {
-    match run(Cli::parse().command, translation) {
-        Ok(code) => code,
-        Err(error) => {
-            eprintln!("error: {error:#}");
-            ExitCode::FAILURE
-        }
-    }
+    run(Cli::parse().command, translation).unwrap_or_else(|error| {
+        eprintln!("error: {error:#}");
+        ExitCode::FAILURE
+    })
 }
 
 fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {

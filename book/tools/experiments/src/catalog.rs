@@ -44,12 +44,8 @@ impl Catalog {
                     _ => Experiment::new(&promise, &scene),
                 };
                 let name = forks::name(chapter, &promise.id);
-                items.push(Item {
-                    selected: selected(&name),
-                    name,
-                    source: lab.join("promises.toml"),
-                    experiment,
-                });
+                let source = lab.join("promises.toml");
+                items.push(Item { selected: selected(&name), name, source, experiment });
             }
         }
         let folder = forks::folder(root);
@@ -117,11 +113,8 @@ impl Catalog {
     fn changed(&self, item: &Item) -> Result<Option<String>> {
         let chapter = self.items.iter().filter(|other| other.source == item.source);
         let chapter: Vec<_> = chapter.filter_map(|other| other.experiment.as_ref().ok()).collect();
-        let recording = item
-            .experiment
-            .as_ref()
-            .map_err(|error| anyhow!("{error:#}"))?
-            .record(RECORDED_SEED, &chapter)?;
+        let experiment = item.experiment.as_ref().map_err(|error| anyhow!("{error:#}"))?;
+        let recording = experiment.record(RECORDED_SEED, &chapter)?;
         // Another crate in the same build can make serde_json keep the order of insertion.
         let mut recording = serde_json::to_value(recording)?;
         recording.sort_all_objects();
@@ -134,16 +127,12 @@ impl Catalog {
 fn other_seeds(experiment: &Experiment) -> Option<String> {
     let failures: Vec<(u64, String)> = thread::scope(|scope| {
         let seeds = SEEDS.filter(|seed| *seed != RECORDED_SEED);
-        let threads: Vec<_> = seeds
-            .map(|seed| {
-                (seed, scope.spawn(move || experiment.prove(seed).err().map(|error| format!("{error:#}"))))
-            })
-            .collect();
+        let prove = |seed| experiment.prove(seed).err().map(|error| format!("{error:#}"));
+        let threads: Vec<_> = seeds.map(|seed| (seed, scope.spawn(move || prove(seed)))).collect();
         let panicked = |_| Some("the scene panics while it is set".into());
-        threads
-            .into_iter()
-            .filter_map(|(seed, thread)| Some((seed, thread.join().unwrap_or_else(panicked)?)))
-            .collect()
+        let results =
+            threads.into_iter().map(|(seed, thread)| (seed, thread.join().unwrap_or_else(panicked)));
+        results.filter_map(|(seed, error)| Some((seed, error?))).collect()
     });
     let seeds: Vec<u64> = failures.iter().map(|(seed, _)| *seed).collect();
     failures.first().map(|(seed, why)| format!("the seeds {seeds:?} fail. Seed {seed}, {why}"))

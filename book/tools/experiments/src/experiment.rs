@@ -69,12 +69,8 @@ impl Experiment {
         if let Some(program) = &self.script.program {
             let mistakes =
                 Mistakes::named(missing.iter().flat_map(|missing| &missing.mistakes)).map_err(Error::msg)?;
-            return Run::of_program(
-                &self.script,
-                branch,
-                program,
-                &Setup { seed, mistakes, input: &self.script.input },
-            );
+            let setup = Setup { seed, mistakes, input: &self.script.input };
+            return Run::of_program(&self.script, branch, program, &setup);
         }
         let mut scene = self.scene.clone();
         scene.extend(self.script.ending(branch).scene.clone());

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Parser;
 use forks::{Catalog, Experiment, RECORDED_SEED, SEEDS};
-use lessons::forks::{Fork, Line};
+use lessons::forks::{Fork, Line, Side};
 use lessons::steps::Branch;
 
 /// Plays a promise's experiment with the promise and without it, and prints both runs
@@ -97,14 +97,8 @@ fn print(recording: &Fork, out: &mut impl Write) -> io::Result<()> {
     };
     writeln!(out, "{}\n{}◆ {}", recording.change, list(&recording.shared), recording.question)?;
     for (branch, side) in [(Branch::With, &recording.with), (Branch::Without, &recording.without)] {
-        writeln!(
-            out,
-            "{branch}: {}\n{}      ⇨ {}  {}",
-            side.answer,
-            list(&side.lines),
-            side.outcome,
-            side.writes
-        )?;
+        let Side { answer, lines, outcome, writes, .. } = side;
+        writeln!(out, "{branch}: {answer}\n{}      ⇨ {outcome}  {writes}", list(lines))?;
     }
     Ok(())
 }

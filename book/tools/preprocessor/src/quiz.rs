@@ -107,14 +107,8 @@ impl Quiz {
         if !questions.is_empty() {
             let (name, path, detour) =
                 (language.text(&page.name, PAGE_NAME), page.path.clone(), catalog.detours.contains(&number));
-            self.chapters.push(Chapter {
-                number,
-                name,
-                detour,
-                questions,
-                path,
-                promises: promises::load(root, number)?,
-            });
+            let promises = promises::load(root, number)?;
+            self.chapters.push(Chapter { number, name, detour, questions, path, promises });
         }
         Ok(())
     }

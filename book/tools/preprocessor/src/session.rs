@@ -36,7 +36,7 @@
 
 use std::sync::LazyLock;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use regex::Regex;
 
 use crate::figure::escape;
@@ -223,13 +223,10 @@ impl Block {
                     }
                     _ => None,
                 });
-                match shown {
-                    Some((expected, at)) => {
-                        expected.push(text.to_string());
-                        at.push(line);
-                    }
-                    None => return Err(LineError::new(line, "output before the first `$ command`")),
-                }
+                let (expected, at) =
+                    shown.ok_or_else(|| LineError::new(line, "output before the first `$ command`"))?;
+                expected.push(text.to_string());
+                at.push(line);
             }
         }
         Ok(Block {
@@ -310,24 +307,18 @@ fn directive(text: &str) -> Result<Action> {
         }
         "id" => {
             let (id, command) = halves()?;
-            match is_id(id) {
-                true => Ok(Action::Id { id: id.into(), command: command.into() }),
-                false => Err(anyhow!("`#id` needs an id of 40 hexadecimal digits, not `{id}`")),
-            }
+            ensure!(is_id(id), "`#id` needs an id of 40 hexadecimal digits, not `{id}`");
+            Ok(Action::Id { id: id.into(), command: command.into() })
         }
         "interrupt" => {
             let (command, until) = halves()?;
             let until = Regex::new(until).context("`#interrupt`")?;
             Ok(Action::Interrupt { command: command.into(), until })
         }
-        "kill" => {
-            rest.parse().map(Action::Kill).ok().with_context(|| format!("`#kill` needs a port, not `{rest}`"))
+        "kill" => rest.parse().map(Action::Kill).map_err(|_| anyhow!("`#kill` needs a port, not `{rest}`")),
+        "limit" => {
+            rest.parse().map(Action::Limit).map_err(|_| anyhow!("`#limit` needs seconds, not `{rest}`"))
         }
-        "limit" => rest
-            .parse()
-            .map(Action::Limit)
-            .ok()
-            .with_context(|| format!("`#limit` needs seconds, not `{rest}`")),
         "mask" => Regex::new(rest).map(Action::Mask).context("`#mask`"),
         "file" => halves().map(|(name, content)| Action::File { name: name.into(), content: content.into() }),
         _ => Err(anyhow!("there is no directive `#{name}` in sessions")),

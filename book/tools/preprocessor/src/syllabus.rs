@@ -18,7 +18,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
 
 use crate::catalog::Catalog;
@@ -133,10 +133,7 @@ impl Syllabus {
 
 /// Returns a message if the test does not exist.
 pub fn missing_test(root: &Path, test: &str) -> Option<String> {
-    let (file, function) = match test.split_once("::") {
-        Some((file, function)) => (file, Some(function)),
-        None => (test, None),
-    };
+    let (file, function) = test.split_once("::").map_or((test, None), |(file, name)| (file, Some(name)));
     let Ok(text) = std::fs::read_to_string(root.join(file)) else {
         return Some(format!("there is no file `{file}`"));
     };
@@ -173,9 +170,7 @@ impl Known<'_> {
                 self.language.text(exercise.display_title(), "The title of an exercise, as in its box.");
             return Ok(format!("[{} {title}]({})", exercise.id, exercise.link()));
         }
-        if !reference.contains('#') {
-            bail!("there is no exercise `{reference}`");
-        }
+        ensure!(reference.contains('#'), "there is no exercise `{reference}`");
         let (page, section) = self.contents.section(reference)?;
         Ok(format!("[{}]({reference})", self.place(page, section)))
     }
@@ -211,12 +206,8 @@ impl Known<'_> {
         let (page, section) = self.contents.section(link)?;
         let at = page.sections.iter().position(|known| known == section);
         let here = page.shown.iter().any(|shown| shown.kind == "mistake" && Some(shown.section) == at);
-        match here {
-            true => {
-                Ok(self.link("common mistake in {place}", &[("place", &self.place(page, section))], link))
-            }
-            false => Err(anyhow!("`{link}` tells of no common mistake")),
-        }
+        ensure!(here, "`{link}` tells of no common mistake");
+        Ok(self.link("common mistake in {place}", &[("place", &self.place(page, section))], link))
     }
 
     fn drawing(&self, kind: &str, name: &str) -> Result<String> {

@@ -57,23 +57,17 @@ pub fn of_plot(plot: &Plot, language: &dyn Language) -> String {
 fn html(columns: &[Column], rows: &[Vec<Cell>], label: &str) -> String {
     let is_number = |index: usize| rows.iter().any(|row| matches!(row[index], Cell::Number(_)));
     let class = |index: usize| if is_number(index) { " class=\"number\"" } else { "" };
-    let head: String = columns
-        .iter()
-        .enumerate()
-        .map(|(index, column)| format!("<th scope=\"col\"{}>{}</th>", class(index), with_code(&column.name)))
-        .collect();
-    let body: Vec<String> = rows
-        .iter()
-        .map(|row| {
-            let cells = row.iter().zip(columns).enumerate();
-            let cells: String = cells
-                .map(|(index, (cell, column))| {
-                    format!("<td{}>{}</td>", class(index), show(cell, column.unit))
-                })
-                .collect();
-            format!("<tr>{cells}</tr>")
-        })
-        .collect();
+    let th = |(index, column): (usize, &Column)| {
+        format!("<th scope=\"col\"{}>{}</th>", class(index), with_code(&column.name))
+    };
+    let td = |(index, cell): (usize, &Cell)| {
+        format!("<td{}>{}</td>", class(index), show(cell, columns[index].unit))
+    };
+    let tr = |row: &Vec<Cell>| {
+        format!("<tr>{}</tr>", row.iter().take(columns.len()).enumerate().map(td).collect::<String>())
+    };
+    let head: String = columns.iter().enumerate().map(th).collect();
+    let body: Vec<String> = rows.iter().map(tr).collect();
     format!(
         "<div class=\"table-wrapper\" tabindex=\"0\" role=\"group\" aria-label=\"{label}\"><table>\n\
          <thead><tr>{head}</tr></thead>\n<tbody>\n{}\n</tbody></table></div>",

@@ -56,11 +56,8 @@ pub fn check(workspace: &Workspace, language: &str) -> Result<Checked> {
         let terms = terms.map(|(word, right)| format!("write {right}, not {word}"));
         for what in differences(message, translation).into_iter().chain(terms) {
             let begin: String = message.english.chars().take(40).collect();
-            checked.problems.push(Problem::new(
-                &file,
-                line_of(&text, &message.english),
-                format!("\"{begin}\": {what}"),
-            ));
+            let line = line_of(&text, &message.english);
+            checked.problems.push(Problem::new(&file, line, format!("\"{begin}\": {what}")));
         }
     }
     Ok(checked)

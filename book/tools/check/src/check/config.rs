@@ -29,11 +29,8 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     // mdBook parses this section into the same type, but only logs a failure.
     if let Err(error) = config.get::<HtmlConfig>("output.html") {
         let message = error.root_cause().to_string();
-        return vec![Problem::new(
-            &file,
-            line_of_error(&text, &message),
-            format!("[output.html]: {message}"),
-        )];
+        let line = line_of_error(&text, &message);
+        return vec![Problem::new(&file, line, format!("[output.html]: {message}"))];
     }
     let mut problems = Vec::new();
     let mut problem = |needle: &str, what| problems.push(Problem::new(&file, line_of(&text, needle), what));
@@ -76,24 +73,16 @@ pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
         let Some(command) = table.get("command").and_then(|command| command.as_str()) else { continue };
         let line = line_of(&read(&file), command);
         let external = CmdPreprocessor::new(name.clone(), command.into(), loaded.root.clone(), false);
-        let mut problem = |what: String| problems.push(Problem::new(&file, line, what));
-        match external.supports_renderer("html") {
-            Ok(true) => {}
+        let problem = match external.supports_renderer("html") {
+            Ok(true) if name == chapters::NAME => compare(&loaded, &external).err(),
+            Ok(true) => None,
             // mdBook treats any failure as "does not support this renderer", and skips the preprocessor.
             Ok(false) => {
-                problem(format!("mdBook would skip the preprocessor `{name}`: its command fails: {command}"));
-                continue;
+                Some(anyhow!("mdBook would skip the preprocessor `{name}`: its command fails: {command}"))
             }
-            Err(error) => {
-                problem(format!("the preprocessor `{name}` cannot be run: {error:#}"));
-                continue;
-            }
-        }
-        if name == chapters::NAME
-            && let Err(what) = compare(&loaded, &external)
-        {
-            problem(format!("{what:#}"));
-        }
+            Err(error) => Some(error.context(format!("the preprocessor `{name}` cannot be run"))),
+        };
+        problems.extend(problem.map(|error| Problem::new(&file, line, error)));
     }
     problems
 }

@@ -34,11 +34,8 @@ pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     let programs = match options.programs.clone().map_or_else(|| Programs::find(&workspace.root), Ok) {
         Ok(programs) => programs,
         Err(error) => {
-            return vec![Problem::new(
-                &workspace.root,
-                0,
-                format!("the sessions have no programs: {error:#}"),
-            )];
+            let error = error.context("the sessions have no programs");
+            return vec![Problem::new(&workspace.root, 0, error)];
         }
     };
     let mut problems = Vec::new();
@@ -77,8 +74,7 @@ fn run_all<'a>(runner: &Runner, sessions: &'a Sessions) -> Vec<(&'a (PathBuf, St
 /// Applies the edits to the text of a chapter.
 fn edited(text: &str, edits: &[Edit]) -> String {
     let mut out = String::new();
-    for (index, line) in text.lines().enumerate() {
-        let number = index + 1;
+    for (number, line) in (1..).zip(text.lines()) {
         if !edits.iter().any(|edit| edit.remove.contains(&number)) {
             out.push_str(line);
             out.push('\n');

@@ -15,9 +15,8 @@ type Recordings = fn(&Only) -> Vec<(&'static str, Recording)>;
 /// Records again and compares with the files.
 pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) -> Vec<Problem> {
     let folder = workspace.traces();
-    let recorded = match std::panic::catch_unwind(|| recordings(only)) {
-        Ok(recorded) => recorded,
-        Err(_) => return vec![Problem::new(folder, 0, "recording panics; the message is above")],
+    let Ok(recorded) = std::panic::catch_unwind(|| recordings(only)) else {
+        return vec![Problem::new(folder, 0, "recording panics; the message is above")];
     };
     let mut problems = Vec::new();
     let mut fresh = BTreeSet::new();

@@ -58,18 +58,9 @@ impl Chromium {
         let profile = tempfile::Builder::new().prefix("book-look-").tempdir()?;
         let mut command = Command::new("sh");
         command.args(["-c", "exec \"$@\" 3<&0 4>&1 >/dev/null 2>&1 </dev/null", "sh"]).arg(program);
-        command.args([
-            "--headless",
-            "--remote-debugging-pipe",
-            "--disable-gpu",
-            "--no-first-run",
-            DISABLED_FEATURES,
-        ]);
-        command.args([
-            "--disable-site-isolation-trials",
-            "--renderer-process-limit=1",
-            "--disable-component-update",
-        ]);
+        command.args(["--headless", "--remote-debugging-pipe", "--disable-gpu", "--no-first-run"]);
+        command.args([DISABLED_FEATURES, "--disable-site-isolation-trials"]);
+        command.args(["--renderer-process-limit=1", "--disable-component-update"]);
         // By default its child processes exit if they are not connected within 15 seconds, which a loaded
         // machine may exceed.
         command.arg(format!("--ipc-connection-timeout={}", TIMEOUT.as_secs()));
@@ -80,19 +71,12 @@ impl Chromium {
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("cannot start sh")?;
         let input = child.stdin.take().expect("it is piped");
-        let mut output = BufReader::new(child.stdout.take().expect("it is piped"));
-        let (sender, messages) = channel();
+        let output = BufReader::new(child.stdout.take().expect("it is piped"));
+        let (sender, messages) = channel::<Value>();
         std::thread::spawn(move || {
-            let mut message = Vec::new();
             // Ends when the browser exits or the receiver is dropped.
-            while output.read_until(0, &mut message).is_ok_and(|read| read > 0) {
-                message.pop();
-                let Ok(value) = serde_json::from_slice(&message) else { return };
-                if sender.send(value).is_err() {
-                    return;
-                }
-                message.clear();
-            }
+            let mut parsed = output.split(0).map_while(|message| serde_json::from_slice(&message.ok()?).ok());
+            parsed.try_for_each(|message| sender.send(message))
         });
         let (session, events) = (String::new(), Vec::new());
         let mut browser = Chromium { child, input, messages, session, last_id: 0, events, _profile: profile };

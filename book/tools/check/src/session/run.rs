@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use regex::Regex;
 use tempfile::TempDir;
 
@@ -170,17 +170,13 @@ impl Session<'_> {
                 self.masks.ids.learn(id, real);
             }
             Action::Interrupt { command, until } => self.interrupt = Some((command.clone(), until.clone())),
-            Action::Start(command) => match self.start(command, &[])? {
-                (_, false) => {}
-                (output, true) => {
-                    bail!("`{command}` ended at once: {}", output.join(" / "));
-                }
-            },
+            Action::Start(command) => {
+                let (output, has_ended) = self.start(command, &[])?;
+                ensure!(!has_ended, "`{command}` ended at once: {}", output.join(" / "));
+            }
             Action::Run(command) => {
                 let (output, success) = self.once(command)?;
-                if !success {
-                    bail!("`{command}` failed: {}", output.join(" / "));
-                }
+                ensure!(success, "`{command}` failed: {}", output.join(" / "));
             }
             Action::Wait { command, until } => {
                 let deadline = Deadline::after(self.limit);
@@ -189,10 +185,8 @@ impl Session<'_> {
                     if output.iter().any(|line| line.contains(until)) {
                         break;
                     }
-                    if !deadline.pause() {
-                        let output = output.join(" / ");
-                        bail!("`{command}` never said `{until}`; at last it said `{output}`");
-                    }
+                    let output = output.join(" / ");
+                    ensure!(deadline.pause(), "`{command}` never said `{until}`; at last it said `{output}`");
                 }
             }
             Action::Kill(port) => {
@@ -202,9 +196,8 @@ impl Session<'_> {
             Action::Mask(_) => {}
             Action::Limit(seconds) => self.limit = self.runner.limit.max(Duration::from_secs(*seconds)),
             Action::File { name, content } => {
-                if name.contains(['/', '\\']) || name.starts_with('.') {
-                    bail!("`{name}` is not a plain file name");
-                }
+                let is_plain = !name.contains(['/', '\\']) && !name.starts_with('.');
+                ensure!(is_plain, "`{name}` is not a plain file name");
                 let path = self.folder.path().join(name);
                 let text = std::fs::read_to_string(&path).unwrap_or_default();
                 let content = self.on_this_machine(content);
@@ -329,9 +322,7 @@ impl Session<'_> {
             if let Some(status) = process.ended() {
                 bail!("`{command}` had ended ({status}) before `{question}` said `{until}`");
             }
-            if !deadline.pause() {
-                bail!("`{question}` never said `{until}` while `{command}` ran");
-            }
+            ensure!(deadline.pause(), "`{question}` never said `{until}` while `{command}` ran");
         }
         process.interrupt();
         let output = process.output(deadline, |_| false);
@@ -392,9 +383,7 @@ impl Session<'_> {
             if accepts_commands(&address, self.limit) {
                 break;
             }
-            if !deadline.pause() {
-                bail!("`{command}` takes no commands");
-            }
+            ensure!(deadline.pause(), "`{command}` takes no commands");
         }
         let output =
             process.output(deadline, |lines| compare::follows(expected, &self.on_page(lines), &self.masks));

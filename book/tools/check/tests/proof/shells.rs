@@ -71,7 +71,8 @@ impl Shell {
         fs::create_dir_all(folder.path().join("target/cluster")).expect("a folder for logs");
         fs::write(folder.path().join("target/cluster/master.log"), "").expect("a log");
         for program in PROGRAMS.split_whitespace() {
-            make_program(&stubs.join(program));
+            fs::write(stubs.join(program), STUB).expect("a stub");
+            fs::set_permissions(stubs.join(program), fs::Permissions::from_mode(0o755)).expect("a stub");
         }
         let mut script: String = BUILT_IN.iter().map(|name| self.override_builtin(name, &stubs)).collect();
         for command in commands {
@@ -87,11 +88,6 @@ impl Shell {
         let words = fs::read_to_string(&words).unwrap_or_default();
         words.split("mark\n").map(|words| words.lines().map(str::to_owned).collect()).collect()
     }
-}
-
-fn make_program(path: &Path) {
-    fs::write(path, STUB).expect("a stand-in");
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("a stand-in that can be run");
 }
 
 /// The commands in a page's blocks as the reader sees them, including the collapsed steps.
@@ -179,11 +175,6 @@ fn commands() -> BTreeMap<String, PathBuf> {
     commands
 }
 
-/// Detects a command whose arguments are the same in each shell, but whose output differs.
-fn not_portable(command: &str) -> Option<String> {
-    command.contains("jobs -").then(|| "each shell lists its jobs in another form".to_owned())
-}
-
 #[test]
 fn commands_get_the_same_arguments_in_every_shell() {
     let commands = commands();
@@ -199,8 +190,8 @@ fn commands_get_the_same_arguments_in_every_shell() {
         if expected.get(at).is_none_or(BTreeSet::is_empty) && !own {
             report(command, "nothing arrives in bash. Is its program in PROGRAMS?");
         }
-        if let Some(why) = not_portable(command) {
-            report(command, &why);
+        if command.contains("jobs -") {
+            report(command, "each shell lists its jobs in another form");
         }
     }
     for shell in OTHERS {

@@ -48,10 +48,7 @@ impl Engine {
                         Response::from_string(answer).with_header(header("Content-Type", "application/json"))
                     }
                     // The engine has exited, and the page shows this error.
-                    Err(why) => {
-                        refuse(request, 500, &format!("the engine has ended: {why}\n"));
-                        return;
-                    }
+                    Err(why) => return refuse(request, 500, &format!("the engine has ended: {why}\n")),
                 };
                 // Ignore errors from a page that has been closed.
                 let _ = respond(request, answer);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -60,13 +60,9 @@ impl Watch {
     pub(super) fn wait(&self) -> Result<PathBuf> {
         loop {
             let Ok(event) = self.events.recv() else { bail!("the file watcher ended") };
-            let Some(changed) = self.relevant(event) else { continue };
-            loop {
-                match self.events.recv_timeout(DEBOUNCE) {
-                    Ok(_) => {}
-                    Err(RecvTimeoutError::Timeout) => return Ok(changed),
-                    Err(RecvTimeoutError::Disconnected) => bail!("the file watcher ended"),
-                }
+            if let Some(changed) = self.relevant(event) {
+                while self.events.recv_timeout(DEBOUNCE).is_ok() {}
+                return Ok(changed);
             }
         }
     }

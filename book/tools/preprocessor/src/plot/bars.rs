@@ -3,7 +3,7 @@
 
 use super::scale::Scale;
 use super::{Canvas, ROW, WIDTH, width};
-use crate::data::{Plot, Shape};
+use crate::data::{Plot, Series, Shape};
 
 /// Thickness of a bar.
 const BAR: f64 = 15.0;
@@ -12,11 +12,8 @@ const GAP: f64 = 8.0;
 
 pub(super) fn draw(canvas: &mut Canvas, plot: &Plot) {
     let values = |category: usize| {
-        let points = plot
-            .series
-            .iter()
-            .map(move |series| series.points.iter().find(|point| point.0 == category as f64));
-        points.map(|point| point.map(|point| point.1))
+        let value = move |series: &Series| Some(series.points.iter().find(|(x, _)| *x == category as f64)?.1);
+        plot.series.iter().map(value)
     };
     let sum = |category: usize| values(category).flatten().sum::<f64>();
     let longest = |category: usize| values(category).flatten().fold(0.0, f64::max);
@@ -31,6 +28,11 @@ pub(super) fn draw(canvas: &mut Canvas, plot: &Plot) {
     let margin = written.map(|value| width(&plot.y.unit.show(value))).fold(0.0, f64::max) + 12.0;
     let scale = Scale::new(&plot.y, ends.iter().copied().chain([0.0]), 4, true).between(1.0, WIDTH - margin);
 
+    // Writes the value after the end of a bar, and moves to the next row.
+    let label = |canvas: &mut Canvas, end: f64, value: f64| {
+        canvas.text("plot-value", "start", end + 6.0, canvas.y + 12.0, &plot.y.unit.show(value), 0.8);
+        canvas.y += BAR;
+    };
     let (top, first_bar) = (canvas.y, canvas.shapes.len());
     for category in categories {
         canvas.y += ROW;
@@ -45,27 +47,11 @@ pub(super) fn draw(canvas: &mut Canvas, plot: &Plot) {
             if plot.shape == Shape::Stacked {
                 from += value;
             } else {
-                canvas.text(
-                    "plot-value",
-                    "start",
-                    right + 6.0,
-                    canvas.y + 12.0,
-                    &plot.y.unit.show(value),
-                    0.8,
-                );
-                canvas.y += BAR;
+                label(canvas, right, value);
             }
         }
         if plot.shape == Shape::Stacked {
-            canvas.text(
-                "plot-value",
-                "start",
-                scale.at(from) + 6.0,
-                canvas.y + 12.0,
-                &plot.y.unit.show(from),
-                0.8,
-            );
-            canvas.y += BAR;
+            label(canvas, scale.at(from), from);
         }
         canvas.y += GAP;
     }
