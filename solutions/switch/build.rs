@@ -16,7 +16,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?);
     let mut generator = Generator::new(&out);
     let mut modules = String::new();
-    // The server's features say which labs are layers.
+    // The server's Cargo features list the labs that are layers.
     watch(&root.join("solutions/server/Cargo.toml"));
     for lab in labs::load(root)?.iter().filter(|lab| lab.layer) {
         let solution = root.join(&lab.solution);

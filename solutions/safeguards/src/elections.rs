@@ -8,20 +8,19 @@ pub const FIRST_ATTEMPT: Millis = Millis(500);
 /// A vote needs about this long to reach its candidate and take effect.
 pub const TAKEOVER_TIME: Millis = Millis(250);
 
-/// Does a voter send an `UPDATE` to a replica that asked with the configuration epoch `asked`, for a slot
-/// that is held in epoch `held`? The replica's master has failed, so it cannot tell the replica its last
-/// epoch.
+/// Whether a voter sends an `UPDATE` to a replica that claims a slot in configuration epoch `asked`, while
+/// the slot is owned in epoch `held`. The replica cannot learn the newer epoch from its failed master.
 pub fn sends_update(asked: Epoch, held: Epoch) -> bool {
     // <exercise 11.5 sends_update>
     asked < held
     // </exercise>
 }
 
-/// How long after asking for votes a replica checks whether it was refused, after `lost` lost attempts in a
-/// row. `None`: it never checks, and waits for the retry time.
+/// The delay between a replica's vote request and its check for a refusal, after `lost` consecutive lost
+/// elections. `None` means that the replica never checks, and waits for the retry time.
 ///
-/// A refusal is not answered. So the replica pings the voters, and if a majority answers the ping although it
-/// has no majority of votes, it schedules a new election. The time doubles with each attempt, up to `limit`.
+/// Voters do not reply when they refuse, so the replica pings them. If a majority answers the ping but no
+/// majority has voted, the replica schedules a new election. The delay doubles each time, up to `limit`.
 pub fn check_after(lost: u32, limit: Millis) -> Option<Millis> {
     // <exercise 11.5 check_after>
     Some(Millis(FIRST_ATTEMPT.0 << lost.min(16)).min(limit))
@@ -31,13 +30,13 @@ pub fn check_after(lost: u32, limit: Millis) -> Option<Millis> {
 /// A voter's last vote for a replica of some master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LastVote {
-    /// When it voted.
+    /// The time of the vote.
     pub at: Millis,
-    /// When the replica's last packet arrived. `None` if it is flagged as failing, or was removed.
+    /// When the replica's last packet arrived. `None` if the replica is flagged as failing, or was removed.
     pub candidate_heard: Option<Millis>,
 }
 
-/// Does this vote still keep the voter from voting for a replica of the same master?
+/// Whether this vote still prevents another vote for a replica of the same master.
 ///
 /// The delay lets the winner announce itself before a sibling is elected too. It is pointless once the
 /// candidate has failed, or has sent a packet after it had time to take over. A manual failover (`forced`) is

@@ -5,12 +5,12 @@
 
 use core_types::{Millis, NodeId, Offset};
 
-/// A master, its replicas, and the replicas that replace it. Each node numbers the shards for itself.
+/// Identifies a shard: a master and its replicas, across failovers. Each node assigns its own numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShardId(pub u64);
 
-/// Does a replica's offset count in the shard of its `master`? `data` is the shard that its data came from,
-/// if any. A replica whose offset does not count announces offset 0.
+/// Whether a replica's offset is valid in the shard of its `master`. `data` is the shard that the replica's
+/// data came from, if any. A replica without a valid offset announces offset 0.
 pub fn has_shard_data(data: Option<ShardId>, master: ShardId) -> bool {
     // <exercise 11.1 has_shard_data>
     data == Some(master)
@@ -28,27 +28,27 @@ pub struct Copies {
     pub accepts_any: bool,
 }
 
-/// May this replica stand for election without an operator's command? If it wins without the data, every
-/// other node of the shard replaces its own copy with the winner's.
+/// Whether this replica may start an election without an operator's command. If a replica wins without the
+/// data, all other nodes of the shard copy it, and so lose the data too.
 pub fn may_stand(copies: Copies) -> bool {
     // <exercise 11.1 may_stand>
     copies.mine || (copies.accepts_any && !copies.reachable)
     // </exercise>
 }
 
-/// From when the age of a replica's data counts, if it has never been linked to its master. `None`: the data
-/// count as too old.
+/// The time until which a replica's data were current, if the replica has never connected to its master.
+/// `None` means that the data count as too old.
 ///
-/// A master that was just replaced has current data, and must be able to stand if its successor fails before
-/// the two have connected. `master_until` is the last time at which it was known to be the shard's master.
+/// A master that was just replaced has current data. It must be electable if its successor fails before the
+/// two have connected. `master_until` is the last time at which it was known to be the shard's master.
 pub fn current_until(master_until: Option<Millis>, has_shard_data: bool) -> Option<Millis> {
     // <exercise 11.1 current_until>
     master_until.filter(|_| has_shard_data)
     // </exercise>
 }
 
-/// The offset that a replica compares with its paused master's in a manual failover, if any. Two offsets can
-/// be equal by chance: both are 0 before a master's first replica has synchronised.
+/// The offset that a replica compares with its paused master's offset in a manual failover. `None` while the
+/// link is down, when equal offsets prove nothing: both are 0 before the master's first synchronisation.
 pub fn switchover_offset(applied: Offset, link_is_up: bool) -> Option<Offset> {
     // <exercise 11.1 switchover_offset>
     link_is_up.then_some(applied)
@@ -60,15 +60,15 @@ pub fn switchover_offset(applied: Offset, link_is_up: bool) -> Option<Offset> {
 pub struct Turn {
     /// How many siblings ask earlier.
     pub rank: usize,
-    /// The random part of its delay.
+    /// The random part of the election delay.
     pub random: Millis,
 }
 
-/// Orders replicas with equal offsets by ID, so that they do not split the votes. `turn` goes by offsets
-/// alone, and `siblings` are the other replicas that can stand.
+/// Orders replicas with equal offsets by ID, so that they do not split the votes. `turn` was computed from
+/// offsets only, and `siblings` are the other replicas that can be elected.
 ///
-/// The random delay shrinks with the number of replicas. So the first one asks no later, on average, than the
-/// fastest of them would without an order.
+/// The random delay shrinks as the number of replicas grows. So, on average, the first vote request is sent
+/// no later than without this ordering.
 pub fn break_tie(turn: Turn, me: (NodeId, Offset), siblings: &[(NodeId, Offset)]) -> Turn {
     // <exercise 11.2>
     let before_me = siblings.iter().filter(|(id, offset)| *offset == me.1 && *id < me.0).count();

@@ -5,8 +5,8 @@
 
 use core_types::Endpoint;
 
-/// Does the failure detector watch this member? One whose address now belongs to another node cannot be
-/// pinged, but it must still be flagged `PFAIL` when it stays silent. Otherwise no replica ever replaces it.
+/// Whether the failure detector watches a member. A member whose address now belongs to another node cannot
+/// be pinged. It must still be flagged `PFAIL` when it stays silent, or no replica would ever replace it.
 pub fn is_watched(in_handshake: bool, has_address: bool) -> bool {
     // <exercise 11.3 is_watched>
     let _ = has_address;
@@ -14,9 +14,9 @@ pub fn is_watched(in_handshake: bool, has_address: bool) -> bool {
     // </exercise>
 }
 
-/// May a replica begin the replication handshake on a new connection? Only when its master has sent a packet
-/// on the bus since the connection was made. Another node at that address would replace the replica's data
-/// with its own.
+/// Whether a replica may begin the replication handshake on a new connection. Its master must have sent a bus
+/// packet since the connection was made. If another node had that address, it would overwrite the replica's
+/// data.
 pub fn may_sync(master_heard_since_connect: bool) -> bool {
     // <exercise 11.3 may_sync>
     master_heard_since_connect
@@ -30,8 +30,8 @@ pub fn must_reconnect(upstream: Option<&Endpoint>, master: &Endpoint) -> bool {
     // </exercise>
 }
 
-/// Is the next ping to a node that was named in `CLUSTER MEET` another `MEET`? Only a connection from that
-/// node shows that it has added this one.
+/// Whether to send `MEET` again, instead of `PING`, to a node that was named in `CLUSTER MEET`. Only a
+/// connection from that node proves that it has added us.
 pub fn repeats_meet(has_connected_to_us: bool) -> bool {
     // <exercise 11.3 repeats_meet>
     !has_connected_to_us

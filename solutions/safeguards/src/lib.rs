@@ -1,8 +1,8 @@
 //! Safeguards: the decisions in which the node is safer than Redis 7.0.
 //!
 //! The chapters teach Redis's rules. In some situations those rules lose data, or leave a shard without a
-//! master. Each function here decides one such situation, and none needs a change of the protocol. The node
-//! asks them before or after it applies a chapter's rule.
+//! master. Each function here handles one such situation, without changing the protocol. The node calls these
+//! functions before or after it applies a chapter's rule.
 //!
 //! | file | what is decided there | regions |
 //! |---|---|---|
@@ -13,8 +13,8 @@
 //! | [`migration`] | how an open slot migration survives a failover | 11.6 |
 //! | [`sentinel`] | which replica a sentinel promotes, and how | 11.7 to 11.9 |
 //!
-//! For each region, `redis-7.0/` declares what Redis 7.0 does there as a known mistake. With the switch, a
-//! mistake is chosen by its name, and the name `redis-7.0` chooses all of them.
+//! For each region, `redis-7.0/` declares the behaviour of Redis 7.0 as a known mistake. The `switch` crate
+//! enables a mistake by its name, and the name `redis-7.0` enables all of them.
 
 pub mod elections;
 pub mod history;

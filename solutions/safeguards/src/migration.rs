@@ -16,16 +16,16 @@ pub enum Open {
     Importing(NodeId),
 }
 
-/// What a master tells its replicas about a slot, in the replication stream. They continue the migration if
-/// they are promoted. `None`: the slot is stable.
+/// The migration state of a slot that a master writes to its replication stream, so that a promoted replica
+/// can continue the migration. `None` means that the slot is stable.
 pub fn replicated(open: Option<Open>) -> Option<Open> {
     // <exercise 11.6 replicated>
     open
     // </exercise>
 }
 
-/// Has the master `claimant` replaced `peer`, the other end of an open migration? Then the migration
-/// continues with the claimant. Each comes with its shard and its configuration epoch.
+/// Whether the master `claimant` has replaced `peer`, the other end of an open migration. If so, the
+/// migration continues with the claimant. Both arguments are a shard and a configuration epoch.
 pub fn replaces_peer(claimant: (ShardId, Epoch), peer: (ShardId, Epoch)) -> bool {
     // <exercise 11.6 replaces_peer>
     claimant.0 == peer.0 && claimant.1 >= peer.1

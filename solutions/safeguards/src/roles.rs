@@ -25,13 +25,13 @@ pub struct Known {
     pub on_this_link: Epoch,
 }
 
-/// Was this packet overtaken by newer information about its sender? Then its role, slots and offset are
-/// ignored.
+/// Whether the receiver already has newer information about the packet's sender. The role, slots and offset
+/// in a stale packet are ignored.
 ///
-/// A connection keeps its packets in order, so one that has delivered the known epoch is up to date. On any
-/// other, a smaller current epoch proves that the packet is older. A smaller configuration epoch only
-/// suggests it, because the sender may follow another master by now: such a packet is believed once the known
-/// epoch is a node timeout old.
+/// A connection keeps its packets in order, so a connection that has delivered the known epoch is up to date.
+/// On any other connection, a smaller current epoch proves that the packet is stale. A smaller configuration
+/// epoch is no proof, because the sender may now follow another master. Such a packet is accepted once the
+/// known epoch is a node timeout old.
 pub fn is_stale(packet: Epochs, known: Known, node_timeout: Millis) -> bool {
     // <exercise 11.4 is_stale>
     let looks_older =
@@ -40,25 +40,25 @@ pub fn is_stale(packet: Epochs, known: Known, node_timeout: Millis) -> bool {
     // </exercise>
 }
 
-/// A master with slots, last known in epoch `old`, says that it follows a master of epoch `new`. Do its slots
-/// pass to that master now? If they wait for the new master's own claim and that master fails first, they
-/// have no owner.
+/// Whether a demoted master's slots pass to its new master at once. `old` is the demoted master's last known
+/// epoch, and `new` is the new master's. If the slots waited for the new master's own claim, and the new
+/// master failed before sending it, they would have no owner.
 pub fn slots_follow_demotion(old: Epoch, new: Epoch) -> bool {
     // <exercise 11.4 slots_follow_demotion>
     new > old
     // </exercise>
 }
 
-/// The master that a replica of a replica should follow. `chain` is its master, that node's master, and so
-/// on; it is `None` if the chain is a loop, or does not end at a known master.
+/// The master that a replica of a replica should follow. `chain` lists the replica's master, that node's
+/// master, and so on. `chain` is `None` if there is a loop, or if it does not end at a known master.
 pub fn top_of_chain(chain: Option<&[NodeId]>) -> Option<NodeId> {
     // <exercise 11.4 top_of_chain>
     chain?.iter().skip(1).last().copied()
     // </exercise>
 }
 
-/// Does a node that begins to follow `after` tell all members at once? Until they know, they refuse it their
-/// votes.
+/// Whether a node that switches to the master `after` broadcasts the change at once. Voters that do not know
+/// its new master refuse to vote for it.
 pub fn announces_master(before: Option<NodeId>, after: NodeId) -> bool {
     // <exercise 11.4 announces_master>
     before != Some(after)

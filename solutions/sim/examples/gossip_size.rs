@@ -5,8 +5,8 @@
 //! cargo run --release -p sim --features nodes --example gossip_size
 //! ```
 //!
-//! It takes about 15 minutes. The failures among 200 whole nodes take six of them, and over 1 GB of memory.
-//! An argument such as `-- "200 on 20"` runs and prints only the lines that contain it.
+//! A full run takes about 15 minutes. Failure detection with 200 whole nodes takes six minutes and over 1 GB
+//! of memory. An argument such as `-- "200 on 20"` selects only the runs whose names contain it.
 
 use std::io::Write;
 

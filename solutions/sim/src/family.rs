@@ -62,7 +62,7 @@ impl std::error::Error for Failure {}
 pub struct Report {
     /// The sum over all runs.
     pub tally: Tally,
-    /// Whether the default seeds were included. The minimum counts apply only then.
+    /// Whether the default seeds were run. Without them, `require` checks nothing.
     has_usual_seeds: bool,
 }
 
@@ -93,7 +93,8 @@ pub fn search(title: &str, seeds: Range<u64>, play: impl Play) -> Result<Tally, 
                 while let Some(seed) = next_seed() {
                     let outcome = guarded(|| play(seed, None));
                     if outcome.is_err() && !is_survey {
-                        // Seeds are handed out in order, so all lower ones have already started.
+                        // Stop the search. Seeds are handed out in order, so all lower seeds have already
+                        // started.
                         *seeds_left() = 0..0;
                     }
                     outcomes.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, outcome);
@@ -156,7 +157,6 @@ pub fn check_caught(mistakes: &[&str], seeds: Range<u64>, rules: &[&str], play: 
     assert!(failure.trace.lines().len() > 10, "{failure}");
 }
 
-/// Reads a number from an environment variable.
 fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.parse().ok()
 }

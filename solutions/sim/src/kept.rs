@@ -5,18 +5,18 @@
 
 /// Family, seed, and the scripted test that reproduces the situation.
 pub(crate) const KEPT: [(&str, u64, &str); 7] = [
-    // Two halves of a cluster, each with a majority of the masters that it knows.
+    // A split brain: each half of a cluster has a majority of the masters that it knows.
     ("clusters", 5787, "both_sides_elect_in_one_epoch_if_one_side_missed_a_takeover"),
     // A promoted replica crashed before it saved the promotion; its old master restarted without data.
     ("clusters", 2816, "a_crash_undoes_a_takeover_that_is_not_durable"),
     // A manual failover request arrived after the repair, and the master's pause exceeded `repl-timeout`.
-    ("clusters", 3_000_032, "a_master_that_waits_for_a_manual_failover_has_not_settled"),
+    ("clusters", 3_000_032, "a_cluster_has_not_converged_during_a_manual_failover"),
     // A replica timed out, and the rest of its snapshot was sent while the connection closed.
-    ("topologies", 18_000_098, "a_dropped_replica_does_not_count_after_its_snapshot_is_sent"),
+    ("topologies", 18_000_098, "a_dropped_replica_does_not_count_for_min_replicas_to_write"),
     // Two replicas follow each other, and one loads an older snapshot from the other.
-    ("replicas ordered about", 16196, "a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas"),
-    ("replicas ordered about", 44146, "a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas"),
-    ("replicas ordered about", 50503, "a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas"),
+    ("replicas ordered about", 16196, "a_rollback_in_a_replication_cycle_disconnects_the_replicas"),
+    ("replicas ordered about", 44146, "a_rollback_in_a_replication_cycle_disconnects_the_replicas"),
+    ("replicas ordered about", 50503, "a_rollback_in_a_replication_cycle_disconnects_the_replicas"),
 ];
 
 #[cfg(test)]
@@ -35,7 +35,7 @@ mod tests {
     }
 
     #[test]
-    fn each_kept_seed_names_a_family_and_a_scenario_that_exist() {
+    fn each_regression_seed_names_an_existing_family_and_test() {
         let tests = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"));
         for (family, seed, scenario) in KEPT {
             assert!(tests.contains(&format!("\"{family}\"")), "{seed}: no family \"{family}\"");

@@ -72,7 +72,7 @@ pub struct NodeHost {
     links: BTreeSet<ConnId>,
     /// The `PSYNC` requests and replies that the node has sent, in order.
     syncs: Vec<Sync>,
-    /// The node's state when it handled each `PSYNC`. `+FULLRESYNC` is only sent when the snapshot starts.
+    /// The node's state when it handled each `PSYNC`. Saved because `+FULLRESYNC` may be sent much later.
     decided: BTreeMap<Conn, SyncState>,
 }
 
@@ -82,8 +82,7 @@ impl NodeHost {
         NodeHost::around(Node::new(config, boot.seed, boot.now))
     }
 
-    /// As [`new`](NodeHost::new), but first it loads the files that an earlier run has left on the host's
-    /// disk.
+    /// Like [`new`](NodeHost::new), but first loads the files that an earlier run left on the host's disk.
     pub fn with_files(config: Config, boot: &Boot) -> NodeHost {
         NodeHost::around(Node::with_files(config, boot.seed, boot.now))
     }
@@ -181,7 +180,7 @@ impl NodeHost {
         self
     }
 
-    /// Runs this command at each start. Useful for settings that no file can hold.
+    /// Runs this command at each start. Useful for settings that have no configuration directive.
     #[must_use]
     pub fn with_order(mut self, command: &str) -> NodeHost {
         self.orders.push(command.into());
@@ -222,7 +221,7 @@ impl NodeHost {
         &self.syncs
     }
 
-    /// Performs the node's effects and writes until none are left.
+    /// Performs the node's effects and sends its output, until neither is left.
     fn serve(&mut self, io: &mut Io<'_, '_>) {
         let now = io.now();
         loop {
@@ -261,12 +260,12 @@ impl NodeHost {
                     io.note(text);
                 }
             }
-            // The simulator pauses processes with its own faults.
+            // Ignored: the simulator pauses processes with `Fault::Pause` instead.
             Effect::Stall { .. } => {}
             Effect::File(effect) => self.drive.ask(&mut self.node, effect, io),
             // The simulator runs no scripts, and reports each as successful.
             Effect::Run { id, .. } => self.node.run_ended(now, id, ProgramEnd::Code(0)),
-            // The simulator has partitions of its own.
+            // Ignored: no script runs, and the simulator creates partitions with `Fault::Cut` instead.
             Effect::EndRun { .. } | Effect::Partition => {}
             Effect::Exit { .. } => io.exit(),
         }

@@ -12,7 +12,7 @@ const DEPTH: usize = 16;
 /// An incomplete message longer than this is treated as unknown bytes.
 const MAX_BUFFERED: usize = 1 << 20;
 
-/// Reads one direction of a connection piece by piece and names each message once its last byte is there.
+/// Reads one direction of a connection in pieces, and labels each message when its last byte arrives.
 #[derive(Debug, Default)]
 pub struct RespLabeler {
     buffer: Vec<u8>,
@@ -38,9 +38,9 @@ enum Mode {
 enum Read {
     /// A message of this length. Without a label, it is not shown.
     Message(usize, Option<String>),
-    /// It is not complete yet.
+    /// The message is incomplete.
     More,
-    /// It is not RESP.
+    /// The bytes are not RESP.
     Garbage,
 }
 
@@ -206,7 +206,7 @@ fn read_message(bytes: &[u8]) -> Read {
             frame(bytes, DEPTH)
         }
         _ => {
-            // A command typed by hand.
+            // An inline command.
             let Some((line, next)) = line(bytes) else { return Read::More };
             let args = line.split(|byte| *byte == b' ').filter(|word| !word.is_empty());
             let args: Vec<Vec<u8>> = args.map(shorten).collect();
@@ -215,8 +215,7 @@ fn read_message(bytes: &[u8]) -> Read {
     }
 }
 
-/// An array of bulk strings, which is what a command looks like; `None` for anything else, also if
-/// unfinished.
+/// Parses a command, which is an array of bulk strings. `None` for anything else, or if it is incomplete.
 fn command(bytes: &[u8]) -> Option<(Vec<Vec<u8>>, usize)> {
     let (head, mut at) = line(bytes)?;
     let count = length(head.get(1..)?).filter(|&count| count > 0)?;
@@ -300,12 +299,12 @@ fn info(text: &[u8]) -> Option<String> {
     Some(format!("<INFO: slave of {master}, link {}>", field("master_link_status")?))
 }
 
-/// As [`show_bytes`], but without a backslash before quotes: nothing encloses this text.
+/// Like [`show_bytes`], but does not escape quotes, because this text is not shown in quotes.
 fn show_text(bytes: &[u8]) -> String {
     show_bytes(bytes).replace("\\\"", "\"")
 }
 
-/// The line at the front, without its end, and where the next begins. A lone line feed ends a line too.
+/// The first line without its terminator, and the start of the next line. Accepts both CRLF and LF.
 fn line(bytes: &[u8]) -> Option<(&[u8], usize)> {
     let end = bytes.iter().position(|byte| *byte == b'\n')?;
     let text = &bytes[..end];
@@ -333,7 +332,7 @@ fn shorten_id(word: &[u8]) -> Vec<u8> {
 }
 
 fn shorten(word: &[u8]) -> Vec<u8> {
-    // A sentinel's hello has its id between commas.
+    // In a sentinel's hello, the run ID is one of the comma-separated fields.
     let fields: Vec<Vec<u8>> = word.split(|byte| *byte == b',').map(shorten_id).collect();
     shorten_to(&fields.join(&b','), SHOWN)
 }

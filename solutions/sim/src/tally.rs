@@ -13,7 +13,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// One run, with the steps that its world has taken.
+    /// Creates the tally of one run, with the number of steps that its world has taken.
     pub fn of(world: &World<'_>) -> Tally {
         Tally { counts: [("runs", 1), ("steps", world.steps())].into(), ..Tally::default() }
     }
@@ -33,7 +33,7 @@ impl Tally {
         self.counts.get(what).copied().unwrap_or(0)
     }
 
-    /// Both tallies together.
+    /// Merges two tallies.
     #[must_use]
     pub fn and(mut self, other: &Tally) -> Tally {
         for (what, times) in &other.counts {

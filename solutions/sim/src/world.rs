@@ -7,8 +7,9 @@
 //! The model:
 //! - *Connections* are TCP as a program sees it ([`net`](self)): ordered bytes in arbitrary pieces, with a
 //!   bounded buffer. A partition delays bytes, but does not lose them.
-//! - *A crash* kills a process, not its machine: peers get a reset (or what was sent, then the end), and
-//!   files keep what was synced ([`Disk`]). The host may also lose its disk, or come back at another address.
+//! - *A crash* kills a process, but not its machine. Peers get a reset, possibly after the bytes already
+//!   sent. Files keep what was synced ([`Disk`]). The host may also lose its disk, or come back at another
+//!   address.
 //! - *A pause* stops a process but not its kernel: connections are still accepted, and bytes queue up.
 //! - *Clocks* jump, but do not drift. Setting a clock back does not prolong a sleep that has already begun.
 
@@ -42,7 +43,7 @@ impl HostId {
         self.ip_after(0)
     }
 
-    /// The host's address after `moves` times [`Fault::ChangeAddress`].
+    /// The host's address after [`Fault::ChangeAddress`] has happened `moves` times.
     fn ip_after(self, moves: u8) -> String {
         let number = self.0 + 1;
         format!("10.{moves}.{}.{}", number >> 8, number & 255)
@@ -58,7 +59,7 @@ pub struct Profile {
     pub split_percent: u64,
     /// The buffer size of each direction of a connection, in bytes.
     pub buffer: usize,
-    /// How many bytes a second one host can send, over all its connections; `None` is without limit.
+    /// The bytes per second that one host can send over all its connections. `None` means unlimited.
     pub bandwidth: Option<u64>,
     /// The timeout of an unanswered connection attempt.
     pub connect_timeout: Millis,
@@ -80,8 +81,7 @@ impl Default for Profile {
 }
 
 impl Profile {
-    /// An [`epoch`](Profile::epoch) in 2023. Wall clocks don't start at zero, and expiry times must not look
-    /// like small numbers.
+    /// An [`epoch`](Profile::epoch) in 2023, so that clocks and expiry times are as large as in reality.
     pub const WALL_CLOCK: Millis = Millis(1_700_000_000_000);
 
     /// A local network of hosts with wall clocks. A segment takes between one millisecond and `slowest`.
@@ -94,7 +94,7 @@ impl Profile {
         }
     }
 
-    /// Every message takes one millisecond and arrives whole: for transcripts that people read.
+    /// A network for readable transcripts: every message takes one millisecond and arrives in one piece.
     pub fn calm() -> Profile {
         Profile { latency: (Millis(1), Millis(1)), split_percent: 0, ..Profile::default() }
     }
@@ -114,11 +114,11 @@ struct Slot {
     paused: bool,
     restarts: u32,
     disks_lost: u32,
-    /// The time of its last crash.
+    /// The time of the last crash.
     died_at: Option<Millis>,
     /// Events queued while the process is paused.
     held: Vec<Event>,
-    /// Connections on which it doesn't want to read now.
+    /// The connections from which the process is not reading at the moment.
     choked: Vec<Conn>,
     last_tick: Millis,
     ticks: u32,
@@ -147,8 +147,8 @@ impl<'t> World<'t> {
         World { net, slots: Vec::new(), invariants: Vec::new(), steps: 0, stepped: HostId(0) }
     }
 
-    /// Adds a host that listens on `ports`; [`World::start_all`] starts it. `factory` makes the process, now
-    /// and after each crash.
+    /// Adds a host that listens on `ports`; [`World::start_all`] starts it. `factory` creates the process at
+    /// the first start and at each restart.
     pub fn add<H: Host>(
         &mut self,
         name: &str,
@@ -230,7 +230,7 @@ impl<'t> World<'t> {
     }
 
     /// Like [`always`](World::always), for rules that need a history. The caller can read the history, too. A
-    /// rule that breaks is reported with the name of the host that has handled the last event.
+    /// broken rule is reported with the name of the host that handled the last event.
     pub fn always_with<T: 't>(
         &mut self,
         history: T,
@@ -246,7 +246,7 @@ impl<'t> World<'t> {
         history
     }
 
-    /// Queues the faults of a plan. Times that have passed mean now.
+    /// Queues the faults of a plan. A fault whose time has passed happens at once.
     pub fn plan(&mut self, plan: &FaultPlan) {
         for &(time, fault) in &plan.faults {
             let index = self.net.faults.len() as u32;
@@ -275,7 +275,7 @@ impl<'t> World<'t> {
         self.steps
     }
 
-    /// The host that handled the last event: an invariant need not look at the others again.
+    /// The host that handled the last event. Only this host has changed, so invariants can skip the others.
     pub fn last_stepped(&self) -> HostId {
         self.stepped
     }
@@ -293,7 +293,7 @@ impl<'t> World<'t> {
     /// The host of this name.
     ///
     /// # Panics
-    /// If there is none: check a name that comes from a learner or a reader first.
+    /// If no host has this name. Validate names from a learner or a reader first.
     pub fn id(&self, name: &str) -> HostId {
         self.hosts().find(|id| self.name(*id) == name).unwrap_or_else(|| panic!("there is no host {name}"))
     }
@@ -324,7 +324,7 @@ impl<'t> World<'t> {
         self.slots[id.0].died_at
     }
 
-    /// A host's address, by which others can connect to it as well as by its name.
+    /// A host's IP address. Other hosts can connect to it by this address or by its name.
     pub fn ip(&self, id: HostId) -> &str {
         &self.net.addresses[id.0].ip
     }
@@ -350,7 +350,7 @@ impl<'t> World<'t> {
         self.net.links[conn.link as usize].open == [true, true]
     }
 
-    /// True if nothing gets from one host to the other.
+    /// Whether all traffic from one host to the other is blocked.
     pub fn is_blocked(&self, from: HostId, to: HostId) -> bool {
         self.net.blocked.contains(&(from.0, to.0))
     }
@@ -422,7 +422,7 @@ impl<'t> World<'t> {
     /// Runs until `condition` holds, for at most `limit`. Returns the time taken.
     ///
     /// # Errors
-    /// The first invariant that doesn't hold; or `what` as a rule, if the time is up.
+    /// The first invariant that doesn't hold. On a timeout, `what` is reported as the broken rule.
     pub fn run_to(
         &mut self,
         limit: Millis,
@@ -441,8 +441,7 @@ impl<'t> World<'t> {
         }
     }
 
-    /// As [`run_to`](World::run_to), for a condition that is expensive: it is checked at most once in
-    /// `every`.
+    /// Like [`run_to`](World::run_to), but checks an expensive condition at most once per `every`.
     ///
     /// # Errors
     /// As [`run_to`](World::run_to).

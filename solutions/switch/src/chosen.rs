@@ -1,6 +1,6 @@
 //! The switch: which body of each region runs on this thread.
 //!
-//! Each copy of a lab that `regions::copy` writes has this file, too, with its own `NAMES`.
+//! `regions::copy` also puts this file into each copy of a lab, with that lab's own `NAMES`.
 
 use std::cell::Cell;
 
@@ -9,7 +9,7 @@ use crate::{AS_REDIS, NAMES};
 /// The name for all mistakes that Redis 7.0 makes. It disables every safeguard.
 pub const REDIS_7_0: &str = "redis-7.0";
 
-/// A set of wrong answers. For each region it holds the number of a body; 0 is the usual one.
+/// A set of wrong answers. For each region, it holds the number of a body; 0 is the default body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mistakes([u8; NAMES.len()]);
 
@@ -30,13 +30,13 @@ pub fn names() -> impl Iterator<Item = &'static str> {
     NAMES.iter().copied().flatten().copied()
 }
 
-/// The mistakes that a name stands for: itself, unless it is [`REDIS_7_0`].
+/// Expands [`REDIS_7_0`] to the names of its mistakes. Any other name is returned unchanged.
 pub fn expand(name: &str) -> Vec<&str> {
     if name == REDIS_7_0 { AS_REDIS.to_vec() } else { vec![name] }
 }
 
 impl Mistakes {
-    /// The usual answer runs everywhere.
+    /// The empty set: every region runs its default body.
     pub const NONE: Mistakes = Mistakes([0; NAMES.len()]);
 
     /// The set with these names, such as `5.2/half-is-enough` or [`REDIS_7_0`].
@@ -57,24 +57,24 @@ impl Mistakes {
         Ok(set)
     }
 
-    /// The set that is in force on this thread.
+    /// The set that is active on this thread.
     pub fn current() -> Mistakes {
         Mistakes(CHOSEN.get())
     }
 
-    /// Calls `run` with this set in force, in place of the current one.
+    /// Calls `run` with this set active instead of the current one.
     pub fn during<R>(self, run: impl FnOnce() -> R) -> R {
         let _in_force = self.enter();
         run()
     }
 
-    /// Puts this set in force until the guard is dropped.
+    /// Activates this set until the guard is dropped.
     pub fn enter(self) -> Guard {
         Guard(Mistakes(CHOSEN.replace(self.0)))
     }
 
-    /// The set with which each thread begins. Unknown names belong to the copy of another lab in the same
-    /// program.
+    /// The initial set of each thread. Unknown names are ignored, because they may belong to another lab's
+    /// copy.
     fn of_process() -> Mistakes {
         let mut set = Mistakes::NONE;
         if cfg!(not(target_family = "wasm")) {
@@ -92,7 +92,7 @@ impl Default for Mistakes {
     }
 }
 
-/// The region of a wrong answer, and its number there.
+/// The region of a wrong answer, and the number of its body in that region.
 fn find(name: &str) -> Option<(usize, u8)> {
     NAMES.iter().enumerate().find_map(|(region, names)| {
         let at = names.iter().position(|known| *known == name)?;

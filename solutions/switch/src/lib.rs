@@ -1,7 +1,7 @@
 //! The node's layers with all known wrong answers compiled in, and the switch that selects them.
 //!
-//! Each module is the solution of a lab, as the build script has copied it. It gives the reference's answers
-//! unless a set of [`Mistakes`] is in force. With the feature `switch` of `node` or `sim`, these modules are
+//! Each module is the solution of a lab, copied by the build script. It behaves like the reference solution
+//! unless a set of [`Mistakes`] is active. With the feature `switch` of `node` or `sim`, these modules are
 //! `node::layers`.
 
 mod chosen;

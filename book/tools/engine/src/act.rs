@@ -17,8 +17,7 @@ const MIN_LOAD_INTERVAL: u64 = 100;
 /// An action of the reader. The [crate documentation](crate) lists the syntax of each.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Act {
-    /// A process, a link or a clock breaks or is repaired. The simulator turns it into one [`sim::Fault`], or
-    /// one for each link.
+    /// Breaks or repairs a process, a link or a clock. Becomes one [`sim::Fault`], or one for each link.
     Fault(Event),
     /// The host's disk becomes full (`true`), or has free space again (`false`).
     FillDisk(String, bool),
@@ -33,8 +32,7 @@ pub enum Act {
 }
 
 impl Act {
-    /// Rejects a field that no act has. [`Act::read`] ignores such a field, but in an author's file it is a
-    /// typo.
+    /// Rejects unknown fields. [`Act::read`] ignores them, but in an author's file they are typos.
     pub fn check_fields(act: &Map<String, Value>) -> Result<(), Error> {
         const FIELDS: [&str; 10] =
             ["at", "do", "host", "client", "from", "to", "oneWay", "ms", "every", "command"];
@@ -42,7 +40,7 @@ impl Act {
         unknown.map_or(Ok(()), |field| Err(invalid!("unknown field `{field}`")))
     }
 
-    /// Parses an act on these hosts.
+    /// Parses an act, which may name only these hosts.
     pub fn read(value: &Value, hosts: &Hosts) -> Result<Act, Error> {
         let fields = Fields::of(value, "it")?;
         let host = || Ok::<String, Error>(hosts.find(fields.text("host")?)?.to_string());

@@ -10,8 +10,7 @@ use crate::error::{Error, invalid};
 use crate::request::{Request, RunRequest};
 use crate::simulation::Simulation;
 
-/// Plays requests. The last run is cached, so a request that extends it or asks for a part of it needs no
-/// replay.
+/// Plays requests. The last run is cached, so extending it or reading a part of it needs no replay.
 #[derive(Default)]
 pub struct Engine {
     last: Option<Simulation>,

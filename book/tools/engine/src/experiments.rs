@@ -14,7 +14,7 @@ use crate::request::VERSION;
 const PAGES: usize = 200;
 /// Ring points for each server, as in most client libraries.
 const POINTS: u32 = 160;
-/// The keys on the drawn ring, and its points for each server: few enough to label each one.
+/// The number of keys on the drawn ring, and of points per server: few enough to label each one.
 const RING_KEYS: usize = 20;
 const RING_POINTS: u32 = 4;
 
@@ -35,12 +35,12 @@ pub(crate) const SCHEMES: [(&str, Scheme); 3] =
 #[derive(Serialize)]
 #[serde(untagged)]
 pub(crate) enum Outcome {
-    /// Which server has each page before and after.
+    /// The server of each page, before and after the new server joins.
     Servers { version: u64, before: Vec<usize>, after: Vec<usize> },
     /// The same keys under each scheme.
     Ring { version: u64, modulo: Placement, ring: Placement, slots: Placement },
-    /// The command that is split, and the names that the customers see: from a server that treats each read
-    /// as one command (`hasty`), and from one that waits for a complete command (`patient`).
+    /// The split command, and the names that the customers see. A `hasty` server treats each read as one
+    /// command. A `patient` server waits for a complete command.
     Reads { version: u64, command: String, hasty: Vec<String>, patient: Vec<String> },
 }
 
@@ -70,7 +70,7 @@ impl Experiment {
 #[derive(Serialize)]
 pub(crate) struct Placement {
     keys: Vec<PlacedKey>,
-    /// The points of the ring after the server has joined, or the ends of the slot ranges before it joins.
+    /// The ring's points after the server joins, or the ends of the slot ranges before it joins.
     points: Vec<PlacedPoint>,
 }
 

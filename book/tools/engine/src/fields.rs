@@ -15,7 +15,6 @@ pub(crate) fn short(value: &Value) -> String {
     quoted(&value.to_string()).trim_matches('"').to_string()
 }
 
-/// An object's fields.
 pub(crate) struct Fields<'a>(pub(crate) &'a Map<String, Value>);
 
 impl<'a> Fields<'a> {
@@ -48,7 +47,6 @@ impl<'a> Fields<'a> {
         if number > max { Err(invalid!("\"{name}\" can be {max} at most.")) } else { Ok(number) }
     }
 
-    /// An optional object.
     pub(crate) fn object(&self, name: &str) -> Result<Option<Fields<'a>>, Error> {
         let value = self.0.get(name).filter(|value| !value.is_null());
         value.map(|value| Fields::of(value, &quoted(name))).transpose()

@@ -20,8 +20,7 @@ pub enum Role {
     ClusterReplicaOf(&'static str),
     /// A client that follows the redirections of a cluster.
     ClusterClient,
-    /// An operator that moves the slot of the clients' keys from the first master to the second, step by
-    /// step.
+    /// An operator that migrates the clients' slot from the first master to the second, step by step.
     Operator,
 }
 
@@ -92,7 +91,7 @@ impl Hosts {
         })
     }
 
-    /// How many hosts have this role.
+    /// The number of hosts with this role.
     pub fn count(&self, role: Role) -> usize {
         self.0.iter().filter(|(_, other)| *other == role).count()
     }

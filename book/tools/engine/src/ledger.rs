@@ -19,9 +19,9 @@ pub(crate) struct Write {
     pub(crate) value: String,
     /// The client had a connection when it wrote.
     pub(crate) sent: bool,
-    /// When the answer came, from which node, and the reason if the node refused the write.
+    /// The time of the reply, the node that sent it, and the error if the write was refused.
     pub(crate) answer: Option<(Millis, Name, Option<String>)>,
-    /// The time from which no host has this acknowledged write.
+    /// When the last copy of this acknowledged write was lost.
     pub(crate) lost: Option<Millis>,
     /// The reader has deleted the key, so the write cannot be lost.
     withdrawn: bool,
@@ -86,7 +86,7 @@ impl Ledger {
         why.as_deref()
     }
 
-    /// The keys of the writes that this host has, acknowledged or not.
+    /// The keys of all writes that this host stores, whether or not they were acknowledged.
     pub(crate) fn held_by(&self, world: &World<'_>, id: HostId) -> BTreeSet<String> {
         let Some(node) = rules::node(world, id) else { return BTreeSet::new() };
         let data = node.keyspace().db(0);
@@ -106,7 +106,7 @@ impl Ledger {
         }
     }
 
-    /// Marks the acknowledged writes in `range` that no host has any more as lost, and returns their keys.
+    /// Finds acknowledged writes in `range` that no host stores, marks them as lost, and returns their keys.
     pub(crate) fn find_lost(
         &mut self,
         now: Millis,

@@ -20,9 +20,8 @@
 //! the events later than `after`, or all of them if `after` is 0. `{"version": 1, "scenes": true}` returns
 //! the list of all scenes, with their hosts and settings.
 //!
-//! In place of a name, `scene` can be an object that describes a scene, as `[scene]` in a `promises.toml`
-//! does (see `book/PAGES.md`). `"mistakes": {"s1": ["5.2/half-is-enough"]}` gives hosts known wrong answers,
-//! from time 0 on.
+//! `scene` can be a name, or an object like the `[scene]` table of a `promises.toml` (see `book/PAGES.md`).
+//! `"mistakes": {"s1": ["5.2/half-is-enough"]}` makes the host `s1` run that known wrong answer from time 0.
 //!
 //! The acts, by their `do`:
 //!
@@ -35,8 +34,8 @@
 //! - `heal-all` restores all links. Processes that are down stay down.
 //! - `jump` moves the clock of `host` by `ms`.
 //! - `write` makes `client` write once.
-//! - `load` makes `client` write `every` so many milliseconds; 0 stops it. A cluster client waits for each
-//!   reply before it writes again.
+//! - `load` makes `client` write at intervals of `every` milliseconds; 0 stops the load. A cluster client
+//!   waits for each reply before it writes again.
 //! - `ask` types `command` at `host`. At a client, the command uses that client's connection, so the reply
 //!   may come late or never.
 //!
@@ -52,7 +51,7 @@
 //!   `sees` lists the hosts that it considers down.
 //! - `links`: changes to one direction of a link. `cut` is true or false, and `ms` is null when the delay is
 //!   removed.
-//! - `writes`: identified by `key`. A write is sent again when its reply or its loss is later than `after`.
+//! - `writes`: identified by `key`. A write is listed again if it is answered or lost later than `after`.
 //! - `answers`: terminal output, with the index of the act that caused it.
 //! - `moments`: notable events, each with one sentence for the reader.
 //!

@@ -30,7 +30,7 @@ enum Change {
 #[derive(Default)]
 pub(crate) struct Links {
     pub(crate) changes: Vec<Link>,
-    /// The present state of each link: whether it is cut, and its latency if that was changed.
+    /// The current state of each link: whether it is cut, and its latency unless that is the default.
     now: BTreeMap<(&'static str, &'static str), (bool, Option<u64>)>,
 }
 

@@ -8,7 +8,7 @@
 use std::io::{BufRead, Write, stdin, stdout};
 
 fn main() {
-    // The answer reports a panic, so nothing is printed here.
+    // A panic is reported in the answer, so the panic hook prints nothing.
     std::panic::set_hook(Box::new(|_| ()));
     let mut out = stdout().lock();
     for request in stdin().lock().lines().map_while(Result::ok) {

@@ -24,7 +24,7 @@ pub(crate) struct Messages {
     /// When a keepalive was last shown between two hosts.
     keepalives: BTreeMap<(String, String), Millis>,
     last_keepalive: Option<Millis>,
-    /// The current second, and the number of other messages in it, for each sender and receiver.
+    /// For each sender and receiver: the current second, and its number of non-keepalive messages.
     counts: BTreeMap<(String, String), (u64, u32)>,
 }
 

@@ -15,12 +15,12 @@ pub(crate) struct Moment {
     pub(crate) text: String,
 }
 
-/// All moments so far, and the conditions that still hold, so that none is reported twice.
+/// All moments so far, and the conditions that still hold, so that no condition is reported twice.
 #[derive(Default)]
 pub(crate) struct Moments {
     pub(crate) all: Vec<Moment>,
     holds: Vec<(&'static str, String)>,
-    /// Whether a slot moves in this scene. Redirections are reported only then.
+    /// Whether a slot migrates in this scene. Other scenes do not report redirections.
     pub(crate) slots_move: bool,
 }
 
@@ -29,7 +29,7 @@ impl Moments {
         self.all.push(Moment { at: now.0, name, host: host.map(str::to_string), text });
     }
 
-    /// Reports a condition that begins to hold for the host `about`, unless it holds already.
+    /// Reports a condition of the host `about`, unless it was already reported and still holds.
     fn begins(&mut self, now: Millis, name: &'static str, about: &str, text: String) {
         if self.is_new(name, about) {
             self.report(now, name, Some(about), text);

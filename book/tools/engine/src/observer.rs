@@ -1,6 +1,6 @@
 //! Inspects a host after each of its events, and records what has changed.
 //!
-//! Records are never changed later, so a run that is played in parts equals one that is played at once.
+//! Records never change afterwards, so a run gives the same result whether it is played in parts or at once.
 
 use core_types::Millis;
 use serde::Serialize;
@@ -38,11 +38,10 @@ pub(crate) struct Observer {
     pub(crate) moments: Moments,
     /// The last state of each host, by its index in the roster.
     pub(crate) last: Vec<Option<State>>,
-    /// The pending commands: the client, the index among its commands, and the kind of command.
+    /// Each pending command: its client, its index among that client's commands, and its kind.
     open: Vec<(HostId, usize, Pending)>,
 }
 
-/// The kind of a pending command.
 #[derive(Clone, Copy)]
 enum Pending {
     /// A write, by its index in the ledger.
@@ -138,7 +137,7 @@ impl Observer {
         }
     }
 
-    /// Records the keys on a host's disk before it is killed, because they come back when it restarts.
+    /// Records the keys on a host's disk before the host is killed, because a restart reloads them.
     pub(crate) fn before_kill(&mut self, world: &World<'_>, name: &str) {
         let Some(index) = self.roster.index(name) else { return };
         let data_set = Roster::data_set(world, self.roster.0[index].id);
@@ -208,7 +207,7 @@ impl Observer {
                     let by = self.roster.host_at(&said.to.host);
                     let refusal = self.ledger.answered(write, now, by.clone(), answer);
                     self.moments.answered(now, &by, refusal);
-                    // The node may have died after this answer, and the write with it.
+                    // The node may have crashed after this reply, and lost the write.
                     let lost = self.ledger.find_lost(now, write..write + 1, world, &self.roster);
                     self.moments.lost(now, &lost);
                 }

@@ -16,12 +16,12 @@ pub(crate) const VERSION: u64 = 1;
 const MAX_RUN_MILLIS: u64 = 10 * 60 * 1000;
 pub(crate) const MAX_ACTS: usize = 500;
 const MAX_MISTAKES: usize = 8;
-/// The limit in bytes, which allows many long commands.
+/// The size limit of a request in bytes. It is large enough for many long commands.
 const MAX_REQUEST_LEN: usize = 4 * 1024 * 1024;
 /// The drawing fits this many servers side by side.
 const MAX_SERVERS: u64 = 12;
 
-/// For each lab, whether its layer is the learner's code, which has no wrong answers to switch on.
+/// Whether each lab's layer is the learner's code. Such a layer has no wrong answers to enable.
 const LEARNERS_LABS: [bool; 10] = [
     cfg!(feature = "lab-0"),
     cfg!(feature = "lab-1"),
@@ -35,7 +35,6 @@ const LEARNERS_LABS: [bool; 10] = [
     cfg!(feature = "lab-9"),
 ];
 
-/// A request of the page.
 pub(crate) enum Request {
     /// The list of all scenes.
     Scenes,
@@ -51,11 +50,10 @@ pub(crate) struct RunRequest {
     /// Sorted by time.
     pub(crate) acts: Vec<TimedAct>,
     pub(crate) until: Millis,
-    /// Only later events are returned; at zero, all events.
+    /// Only events after this time are returned. Zero returns all events.
     pub(crate) after: Millis,
 }
 
-/// An act and its time.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TimedAct {
     pub(crate) at: Millis,

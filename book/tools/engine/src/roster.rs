@@ -12,17 +12,16 @@ use crate::ledger::OnDisk;
 use crate::scenes::Setup;
 use crate::state::Name;
 
-/// A host of the scene.
 pub(crate) struct Host {
     pub(crate) name: &'static str,
     pub(crate) id: HostId,
     pub(crate) kind: Kind,
     ip: String,
-    /// The node ID by which other nodes know it.
+    /// The host's node ID.
     member: Option<String>,
-    /// The data on its disk, while it is down.
+    /// The data on the host's disk, while its process is down.
     pub(crate) on_disk: OnDisk,
-    /// A summary of its data set. When this changes, writes may have been lost.
+    /// A summary of the host's data set. When the summary changes, writes may have been lost.
     pub(crate) data_set: DataSet,
 }
 

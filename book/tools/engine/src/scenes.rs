@@ -18,7 +18,7 @@ use crate::hosts::{Hosts, Kind, Role};
 
 /// A scene with a name: a small system that the reader can break.
 pub(crate) struct Preset {
-    /// Its name in requests.
+    /// The scene's name in requests.
     pub(crate) name: &'static str,
     pub(crate) title: &'static str,
     /// What the reader can try, and a question.
@@ -33,7 +33,7 @@ pub(crate) struct Preset {
     keys: (&'static str, usize),
     /// A host with limited bandwidth, in bytes per second.
     rate: Option<(&'static str, u64)>,
-    /// How many bytes the master holds when the scene begins.
+    /// The size of the master's data set when the scene begins.
     data_bytes: u64,
     /// How long the page plays the scene. An action near the end extends it.
     pub(crate) length: Millis,
@@ -44,9 +44,8 @@ pub(crate) struct Preset {
 pub(crate) struct Setting {
     /// The name of the directive in Redis.
     name: &'static str,
-    /// What it means, in a few words.
+    /// A short explanation of the directive.
     label: &'static str,
-    /// The default value.
     value: &'static str,
     /// The values to choose from, in the order in which they are shown.
     values: &'static [&'static str],
@@ -79,12 +78,12 @@ pub(crate) struct Setup {
     quorum: Option<usize>,
     /// The prefix of the clients' keys.
     pub(crate) keys: String,
-    /// The size of a client's values; at 0, a value is the number of its write.
+    /// The size of a client's values. If it is 0, each value is the write's sequence number.
     pub(crate) value_bytes: usize,
     data_bytes: u64,
     /// The hosts with limited bandwidth, in bytes per second.
     rates: Vec<(&'static str, u64)>,
-    /// The known wrong answers of each host that has any.
+    /// The known wrong answers that are enabled, by host.
     pub(crate) mistakes: Vec<(&'static str, Mistakes)>,
 }
 
@@ -93,13 +92,12 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Preset> {
     list::ALL.iter()
 }
 
-/// The scene of this name.
 pub(crate) fn find(name: &str) -> Option<&'static Preset> {
     all().find(|scene| scene.name == name)
 }
 
 impl Preset {
-    /// Its hosts, in the order in which they are shown.
+    /// The scene's hosts, in display order.
     pub(crate) fn hosts(&self) -> impl Iterator<Item = (&'static str, Kind)> {
         self.hosts.iter().map(|(name, role)| (*name, role.kind()))
     }

@@ -39,7 +39,7 @@ pub(crate) struct Simulation {
     pub(crate) setup: Setup,
     /// The reader's actions so far.
     pub(crate) acts: Vec<TimedAct>,
-    /// How far the run has been played.
+    /// The current time of the run.
     now: Millis,
     pub(crate) drill: Drill<'static>,
     observer: Rc<RefCell<Observer>>,
@@ -125,7 +125,7 @@ impl Simulation {
         (self.drill.world.recorded(), self.drill.begin())
     }
 
-    /// Advances to `until`, and lets the clients under steady load write on the way.
+    /// Advances time to `until`. Meanwhile, the clients with a steady load keep writing.
     pub(crate) fn pass(&mut self, until: Millis) -> Result<(), Broken> {
         loop {
             let next = self.loads.iter().map(|(client, (_, next))| (*next, client.clone())).min();

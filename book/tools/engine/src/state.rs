@@ -35,10 +35,9 @@ pub(crate) struct State {
     moving: Option<Moving>,
     /// Whether a node of a cluster serves clients.
     pub(crate) serves: Option<bool>,
-    /// The hosts that it considers down, each with `pfail`, `fail`, `sdown` or `odown`.
+    /// The hosts that this host considers down, each with `pfail`, `fail`, `sdown` or `odown`.
     pub(crate) sees: BTreeMap<Name, &'static str>,
-    /// For a node of a cluster that does not serve: how many masters with slots it reaches, and how many
-    /// there are.
+    /// If the cluster state is `fail`: the number of reachable masters with slots, and their total number.
     #[serde(skip)]
     pub(crate) masters_reached: (usize, usize),
 }
@@ -94,7 +93,7 @@ impl State {
         state
     }
 
-    /// True if the two states differ in nothing but time and offset.
+    /// Whether the two states are equal, apart from time and offset.
     pub(crate) fn is_like(&self, other: &State) -> bool {
         let State {
             at: _,

@@ -36,8 +36,7 @@ pub struct Stepper {
 }
 
 impl Stepper {
-    /// Sets up the scene of a request. The journal includes network `messages` only on demand, because
-    /// formatting them is slow.
+    /// Sets up the scene of a request. `messages` adds network messages to the journal, which is slow.
     pub fn new(request: &Value, messages: bool) -> Result<Stepper, Error> {
         let setup = request::read_setup(&Fields::of(request, "The request")?)?;
         let simulation = Simulation::start(&setup, Box::leak(Box::default()))?;
@@ -100,8 +99,8 @@ impl Stepper {
         entries
     }
 
-    /// One letter for each write: acknowledged and `k`ept, acknowledged and `l`ost, `r`efused, or
-    /// `u`nanswered.
+    /// One letter per write: `k` (acknowledged, kept), `l` (acknowledged, lost), `r` (refused), `u` (no
+    /// reply).
     fn writes(&self) -> String {
         let seen = self.simulation.seen();
         let outcomes = seen.ledger.writes.iter().map(|write| match write.answer {

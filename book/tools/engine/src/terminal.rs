@@ -6,8 +6,8 @@ use switch::wire::FrameDecoder;
 
 use crate::cli;
 
-/// The reason why a command is not sent, if there is one. `client` is true if the command would use the
-/// connection on which a client writes.
+/// Why the terminal refuses a command, if it does. `client` is true if the command would share a client's
+/// connection with that client's writes.
 pub(crate) fn refusal(command: &str, args: &ArgsBuf, client: bool) -> Option<&'static str> {
     let args = args.as_args();
     if args.is_empty() {
@@ -44,7 +44,6 @@ pub(crate) fn show(args: &ArgsBuf, answer: &[u8]) -> String {
     }
 }
 
-/// Formats a reply.
 pub(crate) fn show_frame(args: &ArgsBuf, frame: &Frame) -> String {
     let text = match frame {
         Frame::Bulk(text) if has_verbatim_reply(args) => text.to_vec(),

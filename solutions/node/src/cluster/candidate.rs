@@ -1,5 +1,5 @@
-//! This node as a candidate: a replica that runs for election, because its master has failed or an operator
-//! has asked. [`Candidate`] decides what to do and when; this module does it.
+//! This node as a candidate: a replica that runs for election, after its master's failure or an operator's
+//! command. [`Candidate`] makes the decisions, and this module executes them.
 //!
 //! ```text
 //! FAIL of my master ─▶ Schedule ─▶ (siblings ahead: Postpone) ─▶ Ask ─▶ votes ─▶ Win ─▶ takeover
@@ -38,10 +38,10 @@ use crate::layers::election::rank::{RANDOM_DELAY, delay, rank};
 use crate::layers::election::takeover::{Step, takeover};
 use crate::layers::safeguards::history::{Turn, break_tie};
 
-/// How often the same reason is logged (`CLUSTER_CANT_FAILOVER_RELOG_PERIOD` in Redis's `cluster.h`).
+/// The interval between logs of the same reason (`CLUSTER_CANT_FAILOVER_RELOG_PERIOD` in Redis).
 const RELOG_PERIOD: Millis = Millis::from_secs(5 * 60);
 
-/// A replica logs why it cannot fail over once its master has been down for the node timeout plus this.
+/// A replica logs why it cannot fail over only this long after its master's node timeout has passed.
 const LOG_DELAY: Millis = Millis(5_000);
 
 /// The state of elections and manual failovers. It is not saved; the epochs that must survive a restart are
@@ -59,7 +59,7 @@ pub(crate) struct Election {
     delayed_until: Option<Millis>,
     /// On a replica: the manual failover in progress.
     pub(super) manual: Option<Manual>,
-    /// On a replica: that manual failover has yet to request the master's pause.
+    /// On a replica: the manual failover has not sent its pause request yet.
     pub(super) needs_pause: bool,
     /// On a master: the write pause of a manual failover.
     pub(super) pause: Option<Pause>,
@@ -70,7 +70,6 @@ pub(crate) struct Election {
 }
 
 impl Election {
-    /// The stage of the manual failover.
     pub(super) fn by_hand(&self) -> ByHand {
         self.manual.as_ref().map_or(ByHand::No, Manual::by_hand)
     }
@@ -158,7 +157,8 @@ impl Context<'_> {
             match act {
                 None => {
                     cluster.election.reason = None;
-                    // An election whose cause is gone must not delay the next one.
+                    // No election is needed any more. Reset its state, so that it cannot delay the next
+                    // election.
                     if cluster.election.check.is_some() {
                         cluster.election.reset();
                     }
@@ -271,7 +271,8 @@ impl Context<'_> {
         }
     }
 
-    /// Replaces our master, with this configuration epoch. (`clusterFailoverReplaceYourMaster`)
+    /// Replaces our master, and takes `epoch` as our configuration epoch.
+    /// (`clusterFailoverReplaceYourMaster`)
     pub(super) fn take_over(&mut self, epoch: Epoch) {
         if !self.has_shard_data() {
             self.cluster.replicated.clear();

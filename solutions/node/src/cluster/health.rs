@@ -28,7 +28,7 @@ impl Cluster {
 }
 
 impl Context<'_> {
-    /// Does the deferred work at the end of an event. The node writes `nodes.conf`.
+    /// Does the deferred work at the end of an event, except writing `nodes.conf`, which the caller does.
     pub(crate) fn settle(&mut self) {
         self.note_sync();
         self.settle_election();
@@ -70,7 +70,7 @@ impl Context<'_> {
         let before = (me.ip.clone(), me.port, me.bus_port, me.hostname.clone(), me.flags);
         match &config.cluster_announce_ip {
             Some(ip) => me.ip.clone_from(ip),
-            // The address is no longer announced, so learn it from the next ping.
+            // `cluster-announce-ip` was unset, so learn our address from the next ping.
             None if announced.is_some() => me.ip.clear(),
             None => {}
         }

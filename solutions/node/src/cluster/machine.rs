@@ -1,5 +1,4 @@
-//! The cluster as a state machine: packets, cron ticks and an operator's commands go in, [`Output`]s come
-//! out.
+//! The cluster as a state machine. Its inputs are packets, cron ticks and commands; it returns [`Output`]s.
 //!
 //! It has no access to [`Node`](crate::node::Node), sockets or files. A [`Context`] holds the state and the
 //! other inputs of one event. The host executes the outputs in order.
@@ -22,15 +21,15 @@ pub(crate) struct Context<'a> {
     pub(crate) config: &'a Config,
     pub(crate) rng: &'a mut Rng,
     pub(crate) data: Data,
-    /// The address that this node replicates from, if it does.
+    /// The address of the master that this node replicates from, if any.
     pub(crate) upstream: Option<&'a Endpoint>,
-    /// How many keys there are in a slot.
+    /// Returns the number of keys in a slot.
     pub(crate) keys_in: &'a dyn Fn(Slot) -> usize,
     /// Whether a packet on this link is still waiting for `nodes.conf` to be durable.
     pub(crate) is_waiting: &'a dyn Fn(LinkId) -> bool,
 }
 
-/// What the cluster must know of this node's copy of the data.
+/// The state of this node's data set, as far as the cluster needs it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Data {
     pub(crate) keys: usize,
@@ -67,9 +66,9 @@ pub(crate) enum Output {
     },
     /// Replicate the data of the master at this address.
     Follow(Endpoint),
-    /// The replication link leads to our master, and may begin its handshake.
+    /// The replication link is connected to the right master, and may begin its handshake.
     MasterVerified,
-    /// Become a master. The text is the reason for the log.
+    /// Become a master. The text is the reason, which is logged.
     Lead(&'static str),
     /// Unsubscribe clients from the shard channels of these slots.
     DropChannels(SlotSet),

@@ -1,16 +1,16 @@
 //! Manual failover (`CLUSTER FAILOVER`), on the replica and on its master.
 //!
-//! The replica asks its master to pause writes (`MFSTART`). While paused, the master sets a flag and its
-//! offset in every packet. The replica applies the stream up to that offset, then requests votes at once,
-//! with a flag that lets voters accept although the master is up. When the master learns that it was
-//! replaced, it becomes a replica and redirects the paused writes to the new master.
+//! The replica asks its master to pause writes (`MFSTART`). While paused, the master puts the `PAUSED` flag
+//! and its offset into every packet. The replica applies the stream up to that offset, and then requests
+//! votes with `FORCE_ACK`, so that voters accept although the master is up. When the master learns that it
+//! was replaced, it becomes a replica and redirects the paused writes to the new master.
 //!
 //! # Differences from Redis
 //!
 //! - A replica has caught up only while its link is up. In Redis a replica that has never synchronised takes
 //!   over without the data if both offsets are 0.
-//! - A replica requests the pause only once its link is up. A paused master writes nothing to its stream, so a
-//!   replica that synchronised meanwhile would not learn of open slot migrations.
+//! - A replica requests the pause only once its link is up. A paused master writes nothing to its stream, so
+//!   a replica that synchronised meanwhile would not learn of open slot migrations.
 
 use core_types::{Args, LogLevel, NodeId, Offset};
 use keyspace::ErrorReply;
@@ -62,7 +62,7 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
 }
 
 impl Context<'_> {
-    /// On a replica whose link is up: requests the pause, and checks whether it has reached the paused offset.
+    /// On a connected replica: requests the pause, and checks whether it has reached the master's offset.
     pub(super) fn check_manual_catch_up(&mut self) {
         let Some(applied) = switchover_offset(self.data.offset, self.synced_master().is_some()) else {
             return;

@@ -25,15 +25,15 @@ pub(crate) struct Member {
     pub(crate) hostname: String,
     /// A replica's master; `None` if unknown.
     pub(crate) master: Option<NodeId>,
-    /// The configuration epoch. A replica shows its master's.
+    /// The configuration epoch. For a replica, its master's epoch is shown.
     pub(crate) config_epoch: Epoch,
-    /// The configuration epoch that came with its present role, and when we learned that epoch.
+    /// The configuration epoch in which the member took its current role, and when we learned that epoch.
     pub(super) role_epoch: (Epoch, Millis),
-    /// A replica is in its master's shard, and stays in it when it is promoted. Set by `Cluster::add`.
+    /// The shard, first set by `Cluster::add`. A replica is in its master's shard, also after a promotion.
     pub(super) shard: ShardId,
-    /// When it last announced that it replicates this node, at an offset that this node has reached.
+    /// When the member last announced that it is our replica, with an offset that is not ahead of ours.
     pub(super) followed_us_at: Option<Millis>,
-    /// It was named in `CLUSTER MEET`, and may not have completed its handshake with us yet.
+    /// The member was named in `CLUSTER MEET`, and may not have completed its handshake with us yet.
     pub(super) is_invited: bool,
     slots: SlotSet,
     /// The slots in wire format, cached by [`bitmap`](Member::bitmap).
@@ -46,19 +46,18 @@ pub(crate) struct Member {
     pub(super) last_answer: (Millis, Millis),
     /// When the last packet of any type arrived.
     pub(crate) data_received: Millis,
-    /// When it was marked as failed.
+    /// When the member was flagged `FAIL`.
     pub(crate) failed_at: Millis,
     /// The replication offset in the member's last packet.
     pub(crate) offset: Offset,
     /// When `offset` was received.
     pub(crate) offset_at: Millis,
-    /// The outbound link.
     pub(crate) link: Option<Link>,
     /// The inbound link.
     pub(crate) inbound: Option<Link>,
     /// The failure reports that masters have sent about this member. (`fail_reports`)
     pub(crate) fail_reports: Reports,
-    /// For a master: when we last voted for one of its replicas, and for which. (`voted_time`)
+    /// For a master: when we last voted for one of its replicas, and that replica's ID. (`voted_time`)
     pub(crate) last_vote: Option<(Millis, NodeId)>,
     /// For a master: since when it has had no working replica. (`orphaned_time`)
     pub(crate) orphan_since: Option<Millis>,
@@ -74,7 +73,7 @@ pub(crate) struct Link {
 }
 
 impl Member {
-    /// Creates a member of which only the ID is known.
+    /// Creates a member with an ID and no other information.
     pub(crate) fn new(id: NodeId, now: Millis) -> Member {
         Member {
             id,
@@ -111,13 +110,13 @@ impl Member {
         &self.slots
     }
 
-    /// Only for `Cluster`, which keeps its table of owners in step.
+    /// Only `Cluster` may call this, because it must update its table of slot owners too.
     pub(super) fn slots_mut(&mut self) -> &mut SlotSet {
         self.cached_bitmap = None;
         &mut self.slots
     }
 
-    /// The slots in wire format. It is cached, because every heartbeat is compared with it.
+    /// The slots in wire format. The bitmap is cached, because every heartbeat is compared with it.
     pub(crate) fn bitmap(&mut self) -> &Bitmap {
         self.cached_bitmap.get_or_insert_with(|| Box::new(to_wire(&self.slots)))
     }
@@ -126,7 +125,7 @@ impl Member {
         self.flags.has(Flag::Master)
     }
 
-    /// Whether this is a master with slots. Only those vote and report failures.
+    /// Whether this is a master with slots. Only such masters vote and report failures.
     pub(crate) fn is_voter(&self) -> bool {
         self.is_master() && !self.slots.is_empty()
     }
@@ -210,7 +209,7 @@ impl Flags {
         Flags(bits)
     }
 
-    /// As `CLUSTER NODES` and `nodes.conf` list them (`redisNodeFlagsTable` in Redis's `cluster.c`).
+    /// The flags as `CLUSTER NODES` and `nodes.conf` list them (`redisNodeFlagsTable` in Redis).
     pub(crate) fn names(self) -> String {
         let names: Vec<&str> =
             FLAG_NAMES.iter().filter(|(flag, _)| self.has(*flag)).map(|(_, name)| *name).collect();

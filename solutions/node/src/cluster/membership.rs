@@ -1,5 +1,4 @@
-//! Commands that change membership, roles and epochs: `CLUSTER MEET`, `FORGET`, `REPLICATE`, `RESET` and
-//! others.
+//! Commands that change membership, roles and epochs, such as `CLUSTER MEET`, `FORGET` and `REPLICATE`.
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, NodeId, Slot};
 use keyspace::ErrorReply;
@@ -42,7 +41,7 @@ pub(crate) fn forget(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Er
     let cluster = &*context.cluster;
     let is_relayed = |id| cluster.forgotten.get(&id).is_some_and(|gone| gone.relayed);
     if NodeId::parse(&args[2]).is_ok_and(|id| cluster.member(&id).is_none() && is_relayed(id)) {
-        // The operator sends the command to every node, and a newer node has already relayed it to us.
+        // Not an error: a node of Redis 7.2 or later has already relayed the same command to us.
         return Ok(());
     }
     let id = known_at(cluster, args, 2)?;
@@ -153,7 +152,7 @@ pub(crate) fn count_failure_reports(context: &mut Context<'_>, args: Args<'_>) -
 }
 
 impl Context<'_> {
-    /// Handles the extension by which a node relays `CLUSTER FORGET`. `left` is the rest of the ban.
+    /// Handles the extension by which a node relays `CLUSTER FORGET`. `left` is the ban's remaining time.
     /// (`clusterProcessPingExtensions` in Redis 7.2)
     pub(super) fn receive_forgotten(&mut self, sender: NodeId, id: NodeId, left: Millis) {
         let cluster = &*self.cluster;
@@ -176,12 +175,12 @@ impl Context<'_> {
         self.cluster.must_save();
     }
 
-    /// Takes a configuration epoch greater than all that are known, unless our own is the greatest already,
-    /// without an election. (`clusterBumpConfigEpochWithoutConsensus`)
+    /// Takes a new configuration epoch without an election, unless ours is already the greatest known epoch.
+    /// (`clusterBumpConfigEpochWithoutConsensus`)
     pub(crate) fn bump_config_epoch(&mut self) -> bool {
         let cluster = &mut *self.cluster;
         let epochs = cluster.members().map(|member| member.config_epoch);
-        // A replica's own epoch may be its master's, from our file.
+        // Ignore a replica's own epoch: after a restart, it may be its master's epoch from `nodes.conf`.
         let mine = Some(cluster.myself()).filter(|myself| myself.is_master());
         let mine = mine.map_or(Epoch(0), |myself| myself.config_epoch);
         let fresh = without_vote(mine, cluster.current_epoch, epochs);

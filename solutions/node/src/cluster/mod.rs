@@ -1,4 +1,4 @@
-//! A node of a cluster: what it knows of the others, and which slots it serves.
+//! A cluster node: its view of the other nodes, and the slots that it serves.
 //!
 //! The cluster is a state machine: [`Cluster`] is its state, and [`machine`] defines its inputs and outputs.
 //! `node::cluster` executes the outputs.

@@ -149,7 +149,7 @@ impl Cluster {
         let followed: BTreeSet<NodeId> = cluster.members().filter_map(|member| member.master).collect();
         followed.into_iter().for_each(|master| cluster.note_replicas_of(Some(master)));
         let ids: Vec<NodeId> = cluster.members().map(|member| member.id).collect();
-        // Twice, for replicas of replicas.
+        // Two passes, so that a replica of a replica also joins the right shard.
         ids.iter().chain(&ids).for_each(|id| cluster.join_shard(*id));
         let newest = cluster.members().map(|member| member.config_epoch).max().unwrap_or_default();
         cluster.current_epoch = cluster.current_epoch.max(newest);
@@ -195,7 +195,6 @@ impl Cluster {
     }
 }
 
-/// One parsed member line.
 struct Line {
     id: NodeId,
     ip: String,
@@ -243,7 +242,7 @@ fn read_member(fields: &[String], now: Millis) -> Result<Line, Corrupt> {
         hostname: hostname.split(',').next().unwrap_or_default().to_string(),
         flags: read_flags(&fields[2])?,
         master: if fields[3].starts_with('-') { None } else { Some(read_id(&fields[3])?) },
-        // After a restart it matters only whether these times were zero.
+        // After a restart, the saved times only show whether a ping was pending and a pong had arrived.
         ping_sent: if leading(&fields[4]) == 0 { Millis::ZERO } else { now },
         pong_received: if leading(&fields[5]) == 0 { Millis::ZERO } else { now },
         epoch: Epoch(leading(&fields[6])),
@@ -319,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_file_round_trips() {
+    fn nodes_conf_round_trips() {
         let cluster = read(&sample()).unwrap().unwrap();
         cluster.check().unwrap();
         assert_eq!(cluster.me(), id('a'));
@@ -334,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn the_file_is_padded_to_blocks_and_the_slot_cache_is_never_stale() {
+    fn nodes_conf_stays_padded_and_current_when_slots_change() {
         let mut cluster = read(&sample()).unwrap().unwrap();
         let mut known = SlotTexts::default();
         assert_eq!(cluster.to_file(&mut known).len(), BLOCK);
@@ -358,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_file_has_no_cluster_and_blank_lines_are_skipped() {
+    fn blank_lines_in_nodes_conf_are_skipped() {
         assert!(read("").unwrap().is_none());
         assert_eq!(read("\n\n").unwrap_err(), Corrupt("no line is about ourselves"));
         assert!(read(&format!("\n{}\n\n", sample())).unwrap().is_some());

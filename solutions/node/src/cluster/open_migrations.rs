@@ -1,19 +1,19 @@
 //! Slot migrations that are open when a master is replaced.
 //!
-//! A master writes each change of a slot's migration state into its replication stream, so a replica knows of
-//! a migration before it deletes a key that has moved. A promoted replica continues the migration, and the
-//! node at the other end continues it with the promoted replica.
+//! A master writes each change of a slot's migration state into its replication stream. So a replica learns
+//! of a migration before it deletes any migrated key. After a promotion, the replica and the node at the
+//! other end continue the migration.
 //!
-//! The note in the stream is `PING "setslot 3300 migrating <node ID>"`. Replicas of Redis and Valkey ignore a
-//! `PING`. Valkey replicates `CLUSTER SETSLOT` itself, which is an error on a replica of Redis.
+//! Each change is a *note* of the form `PING "setslot 3300 migrating <node ID>"`, which replicas of Redis and
+//! Valkey ignore. Valkey replicates `CLUSTER SETSLOT` instead, but that is an error on a Redis replica.
 //!
 //! # Differences from Redis
 //!
 //! - An open slot migration survives a failover of either shard, if the promoted replica and its old master
 //!   are both ours. In Redis the promoted replica knows nothing of it, and creates keys that have already
 //!   moved a second time.
-//! - If the target has taken the slot in the meantime, the promoted replica deletes the slot's remaining keys,
-//!   as its old master would have. In Redis they stay on both masters.
+//! - If the target has taken the slot in the meantime, the promoted replica deletes the slot's remaining
+//!   keys, as its old master would have. In Redis they stay on both masters.
 
 use std::collections::BTreeMap;
 
@@ -75,7 +75,7 @@ fn parse(note: &[u8]) -> Option<(Slot, Option<Open>)> {
 }
 
 impl Cluster {
-    /// The commands that bring a master's stream up to date. The caller appends them.
+    /// On a master: the notes that the caller must append to the replication stream.
     pub(crate) fn take_migration_notes(&mut self) -> Vec<ArgsBuf> {
         let change = self.change();
         let is_current = std::mem::replace(&mut self.replicated.change, change) == change;
@@ -106,7 +106,7 @@ impl Context<'_> {
                 Open::Migrating(to) if cluster.is_mine(slot) && is_peer(to) => {
                     cluster.migrating.insert(slot, to)
                 }
-                // The target took the slot while the old master was down, so nobody has deleted its keys.
+                // The target took the slot while our old master was down, so our copies of its keys remain.
                 Open::Migrating(to) if cluster.owner(slot) == Some(to) && is_peer(to) => {
                     self.ask(Output::DeleteKeys([slot].into_iter().collect()));
                     continue;
@@ -120,7 +120,7 @@ impl Context<'_> {
         }
     }
 
-    /// Whether our shard is importing its first slot. It then has keys to protect, although it owns no slot.
+    /// Whether our shard is importing its first slot. Such a shard owns no slot, but has keys to protect.
     pub(super) fn imports_first_slot(&self) -> bool {
         let cluster = &*self.cluster;
         cluster.replicated.open.values().any(|open| matches!(open, Open::Importing(_)))
@@ -139,7 +139,7 @@ impl Context<'_> {
         }
     }
 
-    /// Redirects open migrations to `claimant`, if it has replaced their peer.
+    /// Continues open migrations with `claimant`, if it has replaced the node at their other end.
     pub(super) fn redirect_migrations(&mut self, claimant: NodeId, epoch: Epoch, slots: &Bitmap) {
         let cluster = &mut *self.cluster;
         let Some(shard) = cluster.member(&claimant).map(|member| member.shard) else { return };
@@ -165,7 +165,7 @@ impl Context<'_> {
         cluster.migrating.extend(migrating.iter().map(|slot| (*slot, claimant)));
         for slot in &importing {
             let before = cluster.importing.insert(*slot, claimant);
-            // Claims never win a slot that we are importing, so update its owner here.
+            // Ordinary claims skip the slots that we are importing, so update the owner here.
             if listed.contains(*slot) && cluster.owner(*slot).is_none_or(|owner| Some(owner) == before) {
                 cluster.assign(*slot, claimant);
             }
@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_note_is_read_back_and_a_truncated_one_is_ignored() {
+    fn only_a_complete_setslot_note_is_parsed() {
         let mut rng = Rng::new(1);
         for _ in 0..100 {
             let slot = Slot::new(rng.below(Slot::COUNT.into()) as u16).unwrap();

@@ -2,7 +2,7 @@
 
 use core_types::{NodeId, Slot, SlotSet};
 
-/// The owner of each slot, as an index into a short list of IDs. This takes 32 KiB instead of 640.
+/// The owner of each slot, as an index into a short list of IDs. This takes 32 KiB instead of 640 KiB.
 #[derive(Debug)]
 pub(crate) struct Owners {
     /// For each slot, the owner's index in `ids` plus one; 0 for no owner.
@@ -41,7 +41,7 @@ impl Owners {
                 self.ids[new].1 += 1;
                 self.assigned += 1;
             }
-            // This fits, because there is at most one more entry than there are slots.
+            // The index fits in a `u16`, because `ids` has at most one more entry than there are slots.
             self.indices[slot.index()] = new.map_or(0, |new| new as u16 + 1);
         }
     }
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn matches_a_plain_table_after_random_changes() {
+    fn owners_match_a_plain_table_after_random_changes() {
         let mut rng = Rng::new(7);
         let names: Vec<NodeId> = (0..9).map(|_| NodeId::random(&mut rng)).collect();
         let mut owners = Owners::default();

@@ -1,7 +1,7 @@
 //! Detects a lost election, so that the replica can start another one.
 //!
-//! Voters do not answer a request that they refuse. But they answer a ping, and they read it after the
-//! request. So a voter that has answered a later ping and has not voted will not vote in this epoch.
+//! Voters do not reply to a vote request that they refuse. So the replica pings them after the request. A
+//! voter that has answered this ping without voting will not vote in this epoch.
 
 use core_types::LogLevel;
 
@@ -25,7 +25,7 @@ impl Context<'_> {
         let Some(since) = self.cluster.election.check.filter(|at| now >= *at) else { return false };
         let unchecked = self.cluster.voters().filter(|voter| voter.last_answer.0 < since);
         unchecked.map(|voter| voter.id).collect::<Vec<_>>().into_iter().for_each(|voter| self.probe(voter));
-        // A vote uses the other link, so it may arrive slightly after the pong.
+        // Votes and pongs use different links, so a vote may arrive slightly after the pong.
         let has_answered = |voter: &&Member| {
             let (pinged, answered) = voter.last_answer;
             pinged >= since && now.since(answered) >= LOOK_AROUND

@@ -131,7 +131,6 @@ impl Context<'_> {
         for member in cluster.members().filter(|member| !member.flags.has(Flag::Handshake)) {
             let head = cluster.head_of(member).id;
             let shard = shards.entry(head).or_default();
-            // The master comes first.
             if member.id == head { shard.insert(0, member) } else { shard.push(member) }
         }
         reply.array(shards.len());

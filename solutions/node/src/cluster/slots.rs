@@ -172,9 +172,9 @@ fn mark(marks: &mut std::collections::BTreeMap<Slot, NodeId>, slot: Slot, other:
 }
 
 impl Context<'_> {
-    /// After loading, a master claims the unassigned slots of its keys, and marks those of other owners as
-    /// importing (`verifyClusterConfigWithData`). Its startup delay begins here, because only now can it
-    /// learn whether it was replaced.
+    /// After loading, a master claims each unassigned slot in which it has keys. If such a slot has another
+    /// owner, it is marked as importing (`verifyClusterConfigWithData`). The startup delay begins here,
+    /// because a loading master cannot learn whether it was replaced.
     pub(crate) fn claim_loaded_slots(&mut self) {
         let cluster = &mut *self.cluster;
         cluster.health.started = self.now;

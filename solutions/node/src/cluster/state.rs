@@ -1,4 +1,4 @@
-//! What a node knows of its cluster: the members, who owns which slot, the epochs.
+//! A node's view of its cluster: the members, the slot owners, and the epochs.
 //!
 //! This module makes no decisions. The bus and the `CLUSTER` commands change the state, and command routing
 //! reads it. The functions here maintain three invariants:
@@ -30,8 +30,7 @@ use crate::layers::safeguards::history::ShardId;
 #[derive(Debug)]
 pub(crate) struct Cluster {
     me: NodeId,
-    /// All members, including this node. A node in handshake has a random ID; see
-    /// [`rename`](Cluster::rename).
+    /// All members, including this node. One in handshake has a random ID until [`Cluster::rename`].
     members: BTreeMap<NodeId, Member>,
     owners: Owners,
     /// Slots that their owner no longer claims, and that no other member has claimed yet.
@@ -72,11 +71,11 @@ pub(crate) struct Cluster {
     pub(crate) outputs: VecDeque<Output>,
     /// The number of the last change that must be saved.
     last_change: u64,
-    /// The change at which `check` last compared the slot table with the members.
+    /// The value of `last_change` when `check` last compared the slot table with the members.
     checked: Cell<Option<u64>>,
-    /// The last change that must be durable before a packet is sent.
+    /// The number of the last change that must be durable before a packet is sent.
     promised: u64,
-    /// The change by which this node took over its master's slots, if it did.
+    /// The number of the change in which this node took over its master's slots, if it did.
     taken_over: u64,
 }
 
@@ -165,7 +164,7 @@ impl Cluster {
         self.members.values()
     }
 
-    /// How many members there are, this node and those in handshake included.
+    /// The number of members, including this node and nodes in handshake.
     pub(crate) fn known(&self) -> usize {
         self.members.len()
     }
@@ -251,15 +250,15 @@ impl Cluster {
         let is_first = member.slots().is_empty() && !slots.is_empty();
         member.slots_mut().extend(slots.iter().copied());
         self.owners.set(slots, Some(id));
-        // A new master is a target for replica migration if other masters have replicas.
+        // A master with its first slot becomes a replica migration target, if other masters have replicas.
         if is_first && self.members.values().any(|other| !other.is_master() && other.master.is_some()) {
             self.members.get_mut(&id).expect("an owner is a member").flags.set(Flag::MigrateTo);
         }
     }
 
-    /// Records the slots that a member claims. It stays the owner of slots that it no longer claims, so
-    /// clients are redirected instead of getting an error. But any claim wins such a slot, whatever its
-    /// epoch, and `UPDATE` messages omit it. (`owner_not_claiming_slot`)
+    /// Records the slots that a member claims. The member stays the owner of a slot that it no longer claims,
+    /// so clients get a redirection instead of an error. But a claim in any epoch wins such a slot, and
+    /// `UPDATE` messages omit the slot. (`owner_not_claiming_slot`)
     pub(crate) fn note_listed(&mut self, id: &NodeId, listed: &Bitmap) {
         let Some(member) = self.members.get_mut(id) else { return };
         // The common case: nothing has changed.
@@ -296,8 +295,7 @@ impl Cluster {
         self.owners.drop_owner(*id);
     }
 
-    /// A member's master, or the member itself if it is a master or its master is unknown
-    /// (`clusterNodeGetMaster`).
+    /// A replica's master if it is known, or else the member itself (`clusterNodeGetMaster`).
     pub(crate) fn head_of<'a>(&'a self, member: &'a Member) -> &'a Member {
         match member.master {
             Some(master) if !member.is_master() => self.members.get(&master).unwrap_or(member),
@@ -325,15 +323,14 @@ impl Cluster {
         self.last_change += 1;
     }
 
-    /// Like `must_save`, and the command's reply and later packets wait until the change is durable.
+    /// Like `must_save`, but the command's reply and later packets also wait until the change is durable.
     pub(crate) fn must_sync(&mut self) {
         self.must_save();
         self.todo.sync = true;
         self.promised = self.last_change;
     }
 
-    /// Like `must_sync`, for a takeover. If a crash undid it, this node would drop the writes it has
-    /// accepted.
+    /// Like `must_sync`, for a takeover. If a crash undid the takeover, accepted writes would be lost.
     pub(crate) fn must_sync_takeover(&mut self) {
         self.must_sync();
         self.taken_over = self.last_change;
@@ -362,7 +359,8 @@ impl Cluster {
         if !myself.flags.has(Flag::Myself) {
             return broken("our own entry is not marked".into());
         }
-        // Checking 16,384 slots is slow, so do it only after a change. Every change of owner is counted.
+        // Checking 16,384 slots is slow, so skip it unless `last_change` has moved, as it does for any new
+        // owner.
         let changed = self.checked.replace(Some(self.last_change)) != Some(self.last_change);
         for (id, member) in &self.members {
             if member.id != *id {

@@ -1,6 +1,6 @@
-//! Checks on a replica that it is connected to the right node, and that it has its shard's data.
+//! A replica's checks that it is connected to the right master, and that it has its shard's data.
 //!
-//! Replication knows the master only by its address. The cluster also knows its ID and its shard.
+//! Replication knows the master only by address. The cluster also knows the master's ID and shard.
 
 use core_types::{Endpoint, LogLevel, Millis, NodeId, Offset};
 
@@ -15,8 +15,8 @@ use crate::layers::safeguards::roles::top_of_chain;
 pub(crate) struct Upstream {
     /// The shard that the data came from.
     pub(super) data: Option<ShardId>,
-    /// The last time at which this node is known to have been its shard's master: its own promotion, or the
-    /// last packet that its successor sent as a replica.
+    /// The last time at which this node was certainly its shard's master: the time of its own promotion, or
+    /// of the last packet that its successor sent while still a replica.
     pub(super) master_until: Option<Millis>,
     /// The replication link is connected, and waits for the master's next packet on the bus.
     unverified: bool,
@@ -29,7 +29,7 @@ impl Cluster {
         self.member(&myself.master?).filter(|_| !myself.is_master())
     }
 
-    /// Our master, its master, and so on up to a master. `None`: there is a loop, or an unknown node.
+    /// Our master, its master, and so on to the top. `None` if the chain has a loop or an unknown node.
     fn chain_of_masters(&self) -> Option<Vec<NodeId>> {
         let mut member = self.my_master()?;
         let mut chain = vec![member.id];
@@ -54,7 +54,7 @@ impl Context<'_> {
         }
     }
 
-    /// Switches a replica of a replica to the top master, since it could not take part in an election.
+    /// Makes a replica of a replica follow the top master, because a sub-replica cannot be elected.
     pub(super) fn leave_sub_replica(&mut self) {
         if let Some(top) = top_of_chain(self.cluster.chain_of_masters().as_deref()) {
             self.follow_top(top);
@@ -73,8 +73,8 @@ impl Context<'_> {
         self.change_master(top);
     }
 
-    /// Returns whether a connected link may start its handshake. If not, [`Output::MasterVerified`] follows
-    /// later.
+    /// Whether a new replication link may start its handshake now, or must wait for
+    /// [`Output::MasterVerified`].
     pub(crate) fn verify_master(&mut self) -> bool {
         let may_begin = may_sync(false);
         self.cluster.upstream.unverified = !may_begin;
@@ -104,7 +104,8 @@ impl Context<'_> {
         matches!(self.data.master_link, MasterLink::Up { .. }).then(|| self.replicated_master())?
     }
 
-    /// Records the shard of our data after an event. A just-demoted master may have another shard's data.
+    /// Records which shard our data came from. Skips a just-demoted master, which may have another shard's
+    /// data.
     pub(super) fn note_sync(&mut self) {
         if let Some(master) = self.synced_master().filter(|master| master.is_master()) {
             self.cluster.upstream.data = Some(master.shard);
@@ -112,19 +113,20 @@ impl Context<'_> {
         }
     }
 
-    /// Derives the shard of a replica's loaded data from its keys. The files may predate its current shard.
+    /// Derives the shard of a replica's loaded data from its keys, since the files may be from an earlier
+    /// shard.
     pub(super) fn note_loaded_data(&mut self) {
         let has_keys = |master: &&Member| master.slots().iter().any(|slot| (self.keys_in)(slot) > 0);
         self.cluster.upstream.data = self.cluster.my_master().filter(has_keys).map(|master| master.shard);
     }
 
-    /// False on a replica whose data are from another shard, or from none.
+    /// False on a replica that has no data from its current shard.
     pub(super) fn has_shard_data(&self) -> bool {
         let data = self.cluster.upstream.data;
         self.cluster.my_master().is_none_or(|master| has_shard_data(data, master.shard))
     }
 
-    /// The link from which the age of our data is computed.
+    /// The replication link state from which the age of our data is computed.
     pub(super) fn last_link(&self) -> MasterLink {
         match (
             self.data.master_link,

@@ -55,7 +55,7 @@ impl<'a> ClusterView<'a> {
         self.cluster.current_epoch
     }
 
-    /// The epoch of the last election in which it has voted.
+    /// The epoch of the node's last vote.
     pub fn last_vote_epoch(&self) -> Epoch {
         self.cluster.last_vote_epoch
     }
@@ -89,7 +89,7 @@ impl<'a> MemberView<'a> {
         self.member.id
     }
 
-    /// Is it a master, with or without slots?
+    /// Whether the member is a master, with or without slots.
     pub fn is_master(&self) -> bool {
         self.member.is_master()
     }
@@ -104,7 +104,7 @@ impl<'a> MemberView<'a> {
         self.member.config_epoch
     }
 
-    /// The slots it owns.
+    /// The slots that the member owns.
     pub fn slots(&self) -> &'a SlotSet {
         self.member.slots()
     }
@@ -114,7 +114,7 @@ impl<'a> MemberView<'a> {
         self.is_master() && !self.member.slots().is_empty()
     }
 
-    /// `FAIL`: the cluster has agreed that it is down.
+    /// `FAIL`: the cluster has agreed that the member is down.
     pub fn has_failed(&self) -> bool {
         self.member.has_failed()
     }

@@ -80,9 +80,9 @@ impl Sentinel {
         }
     }
 
-    /// Whether a lone sentinel should still wait for `INFO`. It asks one tick before it chooses, and the
-    /// request is sent only once its vote is durable. Redis blocks during that write. Our ticks continue, so
-    /// a slow disk must not end the attempt.
+    /// Whether a lone sentinel should keep waiting for the replicas' `INFO`. The request is sent only once
+    /// the sentinel's vote is durable. Redis blocks during that write, but our ticks continue. Without this
+    /// wait, a slow disk would abort the failover.
     fn awaits_info(&self, name: &str, failover: &Failover) -> bool {
         const MAX_WAIT: Millis = Millis::from_secs(2);
         let master = &self.masters[name];
@@ -185,7 +185,7 @@ impl Sentinel {
         }
     }
 
-    /// Handles the chosen replica reporting that it is a master.
+    /// Handles an `INFO` in which the chosen replica reports the master role.
     pub(super) fn promoted(&mut self, key: Key) {
         let name = self.instance(key).master.clone();
         let now = self.now;
@@ -209,7 +209,7 @@ impl Sentinel {
         let (from, to) = (self.instance(old).at.clone(), self.instance(key).at.clone());
         self.call_reconfig_script(&name, "leader", &from, &to);
         self.greet_all(&name);
-        // A master that is replaced after losing its data still accepts writes, which would be lost too.
+        // An old master that lost its data still accepts writes. Demote it now, or those are lost too.
         if had_lost_data {
             self.send_replicaof(old, Some(&to));
         }
@@ -239,10 +239,9 @@ impl Sentinel {
         }
     }
 
-    /// Stops waiting for replicas whose reconfiguration has timed out. They get the command once more, and
-    /// are later corrected like any misconfigured replica. As in Redis (`sentinelFailoverReconfNextSlave`),
-    /// this applies only below the `parallel-syncs` limit, so with `parallel-syncs 1` the failover keeps
-    /// waiting.
+    /// Stops waiting for replicas whose reconfiguration has timed out. They get `SLAVEOF` once more, and are
+    /// later corrected like any misconfigured replica. As in Redis (`sentinelFailoverReconfNextSlave`), this
+    /// happens only below the `parallel-syncs` limit, so with `parallel-syncs 1` the failover keeps waiting.
     fn give_up_on_late_replicas(&mut self, others: &[Key], parallel: usize) {
         let in_progress = |key: &&Key| {
             matches!(self.instance(**key).reconf, Reconfiguration::Sent(_) | Reconfiguration::InProgress)
@@ -287,7 +286,7 @@ impl Sentinel {
             let other = self.instance(*other);
             !other.is_down() && !other.is_reconfigured()
         });
-        // After a timeout, `Act::RewireAll` has already logged this event.
+        // After a timeout, `Act::RewireAll` has already logged `+failover-end`.
         if early || !timed_out {
             self.event(LogLevel::Warning, "+failover-end", key, "");
         }
@@ -312,7 +311,7 @@ impl Sentinel {
     pub(super) fn switch_master(&mut self, name: &str, to: Endpoint, role: &str) {
         let master = &self.masters[name];
         let old = self.instance(master.key).at.clone();
-        // When switching back in the middle of a failover, clients currently use the promoted replica.
+        // If this switch reverts our own promotion, the address that clients use is the promoted replica's.
         let promoted = master.promoted_master().map(|key| self.instance(key).at.clone());
         let from = promoted.filter(|_| self.same(&old, &to)).unwrap_or_else(|| old.clone());
         let (old_shown, new_shown) = (self.shown(&from), self.shown(&to));
@@ -361,8 +360,8 @@ impl Sentinel {
             None => ("NO".into(), "ONE".into()),
         };
         let replicaof: &[&str] = &["SLAVEOF", &host, &port];
-        // A node that is stuck in its own `FAILOVER` refuses `SLAVEOF`. Other nodes are not sent the command,
-        // which the sentinels' user may not be allowed to run.
+        // A node that is stuck in its own `FAILOVER` refuses `SLAVEOF`. Send `FAILOVER ABORT` only to such a
+        // node, because the sentinels' ACL user may not be allowed to run it.
         match self.instance(key).failing_over {
             Some(true) => self.reconfigure(key, &[&["FAILOVER", "ABORT"], replicaof], &[]),
             _ => self.reconfigure(key, &[replicaof], &[]),

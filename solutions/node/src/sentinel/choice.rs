@@ -37,13 +37,13 @@ impl Sentinel {
         let master = &self.masters[&name];
         let watched = self.instance(master.key);
         let is_known = master.lineage.locate(&data).is_some();
-        // A new master may fail before its first `INFO`. Then only its replicas can tell its replication ID.
+        // If a new master fails before its first `INFO`, only its replicas can report its replication ID.
         let is_witness = is_known && watched.contact.info_at.is_none();
         let synced = self.linked_at(instance).is_some() && (instance.link_up || is_witness);
         let master_answers = watched.commands.informed && !watched.is_down();
         let has_position = data.history.is_some() && data.offset > Offset(0);
-        // Our replicas report this in their priority, which helps a sentinel that started while the master
-        // was down.
+        // An `ha-server` replica reports by its priority that its master has not accepted its offset. This
+        // helps a sentinel that started while the master was down.
         let is_not_accepted = instance.role == Role::Replica && instance.priority == NOT_ACCEPTED_PRIORITY;
         let contradicts = instance.link_up || is_not_accepted || (has_position && master_answers);
         let foreign = !synced && !is_known && (instance.foreign || contradicts);
@@ -69,7 +69,7 @@ impl Sentinel {
         needs_fresh_info(instance.commands.informed, instance.contact.info_at, event)
     }
 
-    /// Whether a candidate replica has yet to answer its `INFO`.
+    /// Whether the `INFO` of any candidate replica is still pending.
     pub(super) fn awaits_fresh_info(&self, name: &str, since: Millis) -> bool {
         let is_awaited =
             |replica: &Instance| replica.connected() && !replica.is_down() && self.is_outdated(replica);
@@ -85,8 +85,8 @@ impl Sentinel {
             let is_current = replica.commands.informed && replica.contact.info_at >= master.restarted_at;
             is_current && !replica.is_down() && replica.priority > 0
         });
-        // A master changes its ID when its first replica attaches. So a replica that has copied the restarted
-        // master can have a newer ID, and more keys, than the master had in its last `INFO`.
+        // A master changes its replication ID when its first replica attaches. So a replica that has copied
+        // the restarted master can show a newer ID and more keys than the master's last `INFO`. Skip it.
         let (newest, _) = master.lineage.locate(&watched.data)?;
         usable
             .filter(|replica| !watched.loading && master_lost_data(&watched.data, &replica.data))
@@ -121,8 +121,8 @@ impl Sentinel {
         outage_began(master.down_since, (master.role == Role::Replica).then_some(master.role_since))
     }
 
-    /// The replica that would be promoted now. If the master is down, an operator who has `forced` the
-    /// failover gets an ineligible replica rather than none.
+    /// The replica that would be promoted now. A `forced` failover of a master that is down falls back to an
+    /// ineligible replica.
     pub(crate) fn choose_replica(&self, name: &str, forced: bool) -> Option<Key> {
         let master = &self.masters[name];
         let situation =

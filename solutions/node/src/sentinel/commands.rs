@@ -211,14 +211,14 @@ impl Sentinel {
 
     /// Whether a host is acceptable: an IP address, or a name if `resolve-hostnames` is on.
     pub(crate) fn accepts_host(&self, host: &str) -> bool {
-        // A name is written to the file unquoted, so it must not need quotes.
+        // Host names are written to the file without quotes, so reject a name that would need them.
         let is_word = !host.is_empty() && crate::quoted::quoted(host) == host;
         host.parse::<std::net::IpAddr>().is_ok() || (self.resolve_hostnames && is_word)
     }
 
     fn show_infos(&self, names: &[String], reply: &mut dyn Reply) {
         let wanted = || self.masters.iter().filter(|(name, _)| names.contains(name));
-        // A flat list also in RESP3.
+        // The reply is a flat array, even in RESP3.
         reply.array(2 * wanted().count());
         for (name, master) in wanted() {
             let keys: Vec<Key> = std::iter::once(master.key).chain(master.replicas.iter().copied()).collect();

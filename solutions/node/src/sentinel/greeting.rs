@@ -15,7 +15,7 @@ impl Sentinel {
         let name = instance.master.clone();
         let own_ip = instance.commands.local_ip.clone();
         let master = &self.masters[&name];
-        // A paused node would hold the `PUBLISH` back, and with it the commands that end the pause.
+        // A paused node would block the `PUBLISH`, and the commands behind it that end the pause.
         if instance.failing_over == Some(true) || (key == master.key && master.is_handing_over()) {
             return;
         }
@@ -54,8 +54,7 @@ impl Sentinel {
         }
     }
 
-    /// Handles a hello from a channel or from a direct `PUBLISH`. Ignores it if it is malformed, or about a
-    /// master that we do not monitor.
+    /// Handles a hello from a channel or a direct `PUBLISH`. Ignores malformed hellos and unknown masters.
     pub(crate) fn greeted(&mut self, text: &str) {
         let Ok(hello) = Hello::parse(text) else { return };
         let name = hello.master_name.clone();
@@ -137,12 +136,12 @@ impl Sentinel {
             return;
         }
         self.masters.get_mut(name).expect("it was there a moment ago").config_epoch = hello.config_epoch;
-        // If our own failover has already promoted a replica, accepting the old address means switching back.
-        // Otherwise one epoch would name two masters.
+        // If our own failover has promoted a replica and the hello names the old master, switch back to the
+        // old master. If we did not, one epoch would name two masters.
         let leads_elsewhere = self.masters[name]
             .promoted_master()
             .is_some_and(|promoted| at == advertised && !self.same(&self.instance(promoted).at, &advertised));
-        // A failover with an older epoch must not promote a replica: its configuration is already outdated.
+        // Our failover must not promote a replica if its epoch is older than the hello's configuration.
         let master = &self.masters[name];
         let is_overtaken =
             master.failover.as_ref().is_some_and(|failover| failover.epoch < hello.config_epoch);

@@ -1,6 +1,6 @@
 //! `SENTINEL FAILOVER name COORDINATED`: the master hands over to the chosen replica by its own `FAILOVER`.
 //!
-//! The commands are those that a sentinel of Valkey 9 sends, and servers since Redis 6.2 know them.
+//! The commands are the same as in Valkey 9's Sentinel. Redis servers support them since 6.2.
 
 use core_types::{Frame, LogLevel};
 
@@ -11,7 +11,7 @@ use crate::layers::failover::Stage;
 use crate::layers::safeguards::sentinel::{Handover, HandoverStep, handover_step};
 
 impl Sentinel {
-    /// The next step of a coordinated failover that has chosen its target. `None` in any other failover.
+    /// The next step of a coordinated failover. `None` for other failovers, and until a target is chosen.
     pub(super) fn next_handover_step(&self, name: &str) -> Option<HandoverStep> {
         let master = &self.masters[name];
         let stage = master.handover?;
@@ -28,7 +28,7 @@ impl Sentinel {
         }))
     }
 
-    /// Tracks a handover that has been sent.
+    /// Advances a handover after `FAILOVER` has been sent.
     pub(super) fn watch_handover(&mut self, name: &str) {
         let Some(target) = self.masters[name].promoted.filter(|_| self.masters[name].is_handing_over())
         else {
@@ -54,8 +54,8 @@ impl Sentinel {
     /// them, so they get no `READONLY` errors.
     pub(super) fn send_handover(&mut self, name: &str, target: Key) {
         let master = &self.masters[name];
-        // A pause also blocks the hellos of other sentinels, and the `PING`s behind them. After a longer
-        // pause they would consider the master down.
+        // A pause also blocks the hellos of other sentinels, and the `PING`s behind them. So limit it to
+        // `down-after-milliseconds`, or those sentinels would consider the master down.
         let timeout = master.settings.down_after.min(master.settings.failover_timeout).0.to_string();
         let (key, to) = (master.key, self.instance(target).at.clone());
         self.send(key, Asked::Nothing, &["MULTI"]);
@@ -69,7 +69,7 @@ impl Sentinel {
         self.master_mut(name).handover = Some(HandoverStage::Sent);
     }
 
-    /// The master's reply to the transaction. Each `INFO` that follows it shows how the handover is going.
+    /// Handles the master's reply to `FAILOVER`. Only a later `INFO` shows the progress of the handover.
     pub(super) fn handover_answered(&mut self, key: Key, reply: &Frame) {
         let name = self.instance(key).master.clone();
         let last = if let Frame::Array(replies) = reply { replies.last() } else { Some(reply) };
@@ -79,7 +79,7 @@ impl Sentinel {
         self.master_mut(&name).advance_handover(HandoverStage::Sent, HandoverStage::Answered);
     }
 
-    /// Ends the coordination, and lets the master take writes again if it has not handed over yet.
+    /// Cancels the handover, and lets the master accept writes again if it has not handed over yet.
     pub(super) fn cancel_handover(&mut self, name: &str) {
         let master = self.master_mut(name);
         let key = master.key;
@@ -89,8 +89,7 @@ impl Sentinel {
         }
     }
 
-    /// Makes an instance's new role durable, and disconnects its clients so that they ask for the master
-    /// again.
+    /// Makes an instance's new role durable, and disconnects its clients so that they rediscover the master.
     fn release_clients(&mut self, key: Key) {
         self.reconfigure(key, &[], &[&["CLIENT", "UNPAUSE"]]);
     }

@@ -22,7 +22,7 @@ pub(crate) enum Role {
 #[derive(Debug)]
 pub(crate) struct Instance {
     pub(crate) kind: Kind,
-    /// The name of the monitored master that this instance belongs to, or is.
+    /// The name of the monitored master whose group this instance is in.
     pub(crate) master: String,
     /// The address or host name, as an operator or another sentinel gave it.
     pub(crate) at: Endpoint,
@@ -32,38 +32,38 @@ pub(crate) struct Instance {
     pub(crate) commands: Link,
     /// The pub/sub link for hellos. It is never opened to a sentinel.
     pub(crate) hellos: Link,
-    /// When connections were last opened.
+    /// The time of the last attempt to connect.
     pub(crate) tried_at: Option<Millis>,
     /// Subjectively down, since this time.
     pub(crate) down_since: Option<Millis>,
-    /// When it last went down, whether or not it still is.
+    /// When the instance last went down, even if it is up again.
     pub(crate) went_down_at: Option<Millis>,
-    /// The full text of its last `INFO`.
+    /// The full text of the last `INFO` reply.
     pub(crate) info: String,
     pub(crate) role: Role,
     pub(crate) role_since: Millis,
     /// When a master restarted. `master-reboot-down-after-period` counts from here.
     pub(crate) rebooted_at: Option<Millis>,
-    /// Its data set, according to its last `INFO`.
+    /// The instance's data set, according to its last `INFO`.
     pub(crate) data: Dataset,
-    /// It was still loading, so `data` is incomplete.
+    /// The instance was still loading at its last `INFO`, so `data` is incomplete.
     pub(crate) loading: bool,
-    /// Whether it is running its own `FAILOVER`. `None` if unknown or unsupported.
+    /// Whether the instance is running a `FAILOVER` command. `None` if unknown or unsupported.
     pub(crate) failing_over: Option<bool>,
-    /// A replica that has never held the group's data, or has been seen with other data since.
+    /// Set for a replica that has never held the group's data, or has since been seen with other data.
     pub(crate) foreign: bool,
     // Reported by a replica.
     pub(crate) its_master: Option<Endpoint>,
     pub(crate) its_master_since: Millis,
     pub(crate) link_up: bool,
-    /// Milliseconds since its link to its master went down; 0 if it is up, negative if it never was.
+    /// How many milliseconds the replication link has been down: 0 if it is up, negative if it was never up.
     pub(crate) link_down: i64,
     pub(crate) priority: u32,
     pub(crate) offset: Offset,
     pub(crate) announced: bool,
     // A replica's state in a failover.
     pub(crate) reconf: Reconfiguration,
-    /// Its reconfiguration has timed out, and the failover no longer waits for it.
+    /// The replica's reconfiguration has timed out, and the failover no longer waits for it.
     pub(crate) given_up: bool,
     // Reported by another sentinel.
     pub(crate) greeted_at: Millis,
@@ -155,7 +155,7 @@ pub(crate) struct Settings {
     pub(crate) auth_pass: Option<String>,
     pub(crate) notification_script: Option<String>,
     pub(crate) reconfig_script: Option<String>,
-    /// Commands that the watched instances know by another name.
+    /// The commands that `rename-command` has renamed on the monitored instances.
     pub(crate) renamed: Vec<(String, String)>,
 }
 
@@ -182,15 +182,15 @@ impl Settings {
 pub(crate) enum HandoverStage {
     /// The sentinel has not contacted the master yet.
     Requested,
-    /// It has sent `FAILOVER`.
+    /// The sentinel has sent `FAILOVER`.
     Sent,
     /// The master has replied.
     Answered,
-    /// An `INFO` of the master has come since.
+    /// The master has sent an `INFO` since its reply.
     Observed,
 }
 
-/// A master with everything that belongs to it.
+/// A monitored master with its replicas, sentinels and failover state.
 #[derive(Debug)]
 pub(crate) struct Master {
     pub(crate) key: Key,
@@ -203,22 +203,22 @@ pub(crate) struct Master {
     /// Objectively down, since this time.
     pub(crate) odown_since: Option<Millis>,
     pub(crate) opinions: Opinions,
-    /// This sentinel's vote. Its current epoch is copied from and to the sentinel around each request.
+    /// This sentinel's vote. The ballot's current epoch is synchronised with the sentinel's for each request.
     pub(crate) ballot: Ballot,
     pub(crate) failover: Option<Failover>,
-    /// When that failover began.
+    /// When the failover began.
     pub(crate) failover_began: Millis,
     /// Set in a coordinated failover, until the new master is announced.
     pub(crate) handover: Option<HandoverStage>,
     /// The replica chosen by the failover.
     pub(crate) promoted: Option<Key>,
     pub(crate) attempt: Attempt,
-    /// The attempt for which the delay of the next one was logged.
+    /// The failover attempt after which the retry delay was last logged.
     pub(crate) delay_logged: Option<Millis>,
     pub(crate) lineage: Lineage,
-    /// The run ID of the master's process. After a failover it is the one that the promoted replica had.
+    /// The run ID of the master's process. A failover sets it to the promoted replica's run ID.
     pub(crate) run_id: Option<RunId>,
-    /// When the master last reported another run ID.
+    /// When the master's run ID last changed.
     pub(crate) restarted_at: Option<Millis>,
 }
 

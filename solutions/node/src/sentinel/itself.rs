@@ -39,8 +39,8 @@ impl Sentinel {
 
     /// Starts monitoring: emits `+monitor` for each master, and saves the sentinel's ID if it is new.
     ///
-    /// Without masters the file is left unchanged, since no peer knows the ID yet. It may be a data node's
-    /// file, given by mistake, and that node would not start with a `sentinel …` line in it.
+    /// Without masters, the file is left unchanged, since no peer knows the ID yet. The file may have been
+    /// given by mistake and belong to a data node, which would not start with a `sentinel …` line in it.
     pub(crate) fn begin(&mut self) {
         let names: Vec<String> = self.masters.keys().cloned().collect();
         if !self.named && !names.is_empty() {
@@ -51,7 +51,7 @@ impl Sentinel {
         }
     }
 
-    /// A hello was published to this sentinel.
+    /// Handles a hello that was published directly to this sentinel.
     pub(crate) fn hear(&mut self, now: Millis, text: &str) {
         self.now = now;
         self.greeted(text);
@@ -170,7 +170,6 @@ impl Sentinel {
     }
 }
 
-/// Whether a value is valid for this option.
 fn is_valid_value(name: &str, value: &[u8]) -> bool {
     match name {
         "resolve-hostnames" | "announce-hostnames" => {

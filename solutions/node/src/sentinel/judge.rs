@@ -157,7 +157,7 @@ impl Sentinel {
             let text = format!("{} {}", vote.candidate, answer.leader_epoch);
             self.event_about(LogLevel::Warning, "+vote-for-leader", name, text);
             if vote.candidate != self.id {
-                // Delay our own attempt, which would only disturb the candidate's.
+                // Delay our own failover attempt, because it would compete with the candidate's.
                 let attempt = Attempt::begins(self.now, &mut self.rng);
                 self.master_mut(name).attempt = attempt;
             }

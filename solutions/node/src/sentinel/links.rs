@@ -64,8 +64,7 @@ impl Sentinel {
         if hellos.up && hello_link_is_dead(now, hellos.since, hellos.heard_at, &periods) {
             self.close_link(key, Which::Hellos);
         }
-        // Restart a connection attempt that hangs. TCP's own backoff could notice a healed network a minute
-        // late.
+        // Restart a connection attempt that hangs. TCP's own backoff could delay the reconnect by a minute.
         for which in [Which::Commands, Which::Hellos] {
             let link = self.link_mut(key, which);
             if link.id.is_some() && !link.up && now.since(link.since) > periods.link_min_age {
@@ -97,8 +96,8 @@ impl Sentinel {
         let state = self.link_mut(key, which);
         *state = Link { id: Some(link), since: now, ..Link::default() };
         if which == Which::Commands {
-            // Count the new link's first `PING` from now. An unreachable instance then gets the full timeout,
-            // and is still detected as down.
+            // Count the new link's first `PING` as sent now. So an instance that never accepts the connection
+            // is flagged down, but only after the full timeout.
             self.instance_mut(key).contact.pinged(now);
         }
         self.out.push(Output::Connect { link, to });
@@ -126,7 +125,7 @@ impl Sentinel {
         }
     }
 
-    /// A connection is established; `local_ip` is the address of our own end, `peer_ip` that of the other.
+    /// Handles an established connection. `local_ip` is our own address, and `peer_ip` is the instance's.
     pub(crate) fn link_connected(&mut self, now: Millis, link: LinkId, local_ip: &str, peer_ip: &str) {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
@@ -152,7 +151,7 @@ impl Sentinel {
         }
     }
 
-    /// A connection could not be made, or is gone.
+    /// Handles a connection that has failed or was closed.
     pub(crate) fn link_lost(&mut self, now: Millis, link: LinkId, why: &str) {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
@@ -211,7 +210,7 @@ impl Sentinel {
         instance.contact.answered(now, frame);
         match frame {
             Frame::Simple(_) => instance.rebooted_at = None,
-            // Kill a script that blocks the instance, once each time the instance is down.
+            // Send `SCRIPT KILL` to an instance that a script blocks, once per outage.
             Frame::Error(text)
                 if text.starts_with("BUSY") && instance.is_down() && !instance.asked_to_end_script =>
             {
@@ -252,7 +251,7 @@ impl Sentinel {
             return false;
         }
         let master = &self.masters[&instance.master];
-        // Clients wait for the end of a handover, so its two nodes are asked in every tick.
+        // Clients are blocked during a handover, so poll its two nodes in every tick.
         let in_handover = master.is_handing_over() && (key == master.key || Some(key) == master.promoted);
         let is_old = instance.contact.info_at.is_some_and(|at| self.now.since(at) > INFO_PERIOD_IN_TROUBLE);
         let is_outdated = self.is_outdated(instance) && (is_old || !instance.loading);

@@ -156,12 +156,12 @@ pub(crate) struct Sentinel {
     /// The address to announce instead of the socket's own.
     pub(crate) announce_ip: Option<String>,
     announce_port: Option<u16>,
-    /// The port it listens on.
+    /// The port that this sentinel listens on.
     pub(crate) port: u16,
     /// The credentials for other sentinels.
     peer_user: Option<String>,
     peer_password: Option<String>,
-    /// The password for our own clients. It is also used for other sentinels if `peer_password` is unset.
+    /// The password for our own clients. Also sent to other sentinels if `peer_password` is unset.
     pub(crate) own_password: Option<String>,
     /// Whether host names are accepted. They are resolved on every connect.
     resolve_hostnames: bool,
@@ -186,7 +186,7 @@ pub(crate) struct Sentinel {
 }
 
 impl Sentinel {
-    /// A sentinel that watches nothing yet.
+    /// Creates a sentinel that monitors no master yet.
     pub(crate) fn new(id: RunId, port: u16, seed: u64, now: Millis) -> Sentinel {
         Sentinel {
             id,
@@ -356,7 +356,7 @@ impl Sentinel {
         key
     }
 
-    /// The master address that is announced. After a failover's promotion, it is the promoted replica's.
+    /// The master address to announce. Once a failover has promoted a replica, this is the replica's address.
     pub(crate) fn master_address(&self, name: &str) -> Option<Endpoint> {
         let master = self.masters.get(name)?;
         let key = master.promoted_master().unwrap_or(master.key);

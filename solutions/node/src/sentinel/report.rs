@@ -69,7 +69,7 @@ impl Report {
 
     fn dataset(&self) -> Dataset {
         let earlier = self.second_id.zip(self.second_offset).map(|(id, offset)| Position { id, offset });
-        // A replica without a position reports offset 1, and an ID that says nothing about its data.
+        // A replica without a replication position reports offset 1 and a meaningless replication ID.
         let id = self.id.filter(|_| self.offset != Some(Offset(1)));
         let history = id.map(|id| History { id, earlier });
         Dataset { history, offset: self.offset.unwrap_or(self.master_offset), keys: self.keys }
@@ -144,13 +144,13 @@ impl Sentinel {
         self.track_reconfiguration(key, role);
     }
 
-    /// If the chosen replica restarts before it is announced, it may no longer have the data for which it was
-    /// chosen.
+    /// Handles a restart. A chosen replica that has not been announced yet is dropped: it may have lost its
+    /// data.
     fn rebooted(&mut self, key: Key) {
         let name = self.instance(key).master.clone();
         let master = &self.masters[&name];
         let is_chosen = master.promoted == Some(key) && master.promoted_master().is_none();
-        // The choice rests on an `INFO` from another connection.
+        // The replica was chosen by an `INFO` from before the restart, on another connection.
         if !is_chosen || !needs_fresh_info(false, self.instance(key).contact.info_at, None) {
             return;
         }
@@ -176,7 +176,7 @@ impl Sentinel {
         instance.announced = report.announced.unwrap_or(instance.announced);
     }
 
-    /// Maps an address to our name for it, if it is the master or the replica being promoted.
+    /// If `at` resolves to the master or the chosen replica, returns the address that we store for that node.
     fn as_known(&self, key: Key, at: Endpoint) -> Endpoint {
         let master = &self.masters[&self.instance(key).master];
         let known = std::iter::once(master.key).chain(master.promoted).map(|key| self.instance(key));

@@ -1,7 +1,7 @@
 //! Notification and client reconfiguration scripts.
 //!
-//! Scripts run in the background. One that fails is retried if its exit code asks for that, and one that
-//! times out is killed.
+//! Scripts run in the background. A failed script is retried depending on its exit code. A script that times
+//! out is killed.
 
 use std::collections::VecDeque;
 
@@ -11,12 +11,11 @@ use super::{Output, Sentinel};
 use crate::effect::ProgramEnd;
 use crate::reply::ReplyExt;
 
-/// The queue limit (`SENTINEL_SCRIPT_MAX_QUEUE` in Redis's `sentinel.c`). Beyond it, the oldest waiting
-/// script is dropped.
+/// The queue limit (`SENTINEL_SCRIPT_MAX_QUEUE`). Beyond it, the oldest waiting script is dropped.
 const MAX_QUEUED: usize = 256;
 /// How many scripts may run at a time (`SENTINEL_SCRIPT_MAX_RUNNING`).
 const MAX_RUNNING: usize = 16;
-/// How often a script is tried (`SENTINEL_SCRIPT_MAX_RETRY`).
+/// The maximum number of tries for a script (`SENTINEL_SCRIPT_MAX_RETRY`).
 const MAX_TRIES: u32 = 10;
 
 /// A running or scheduled script.
@@ -50,7 +49,6 @@ impl Scripts {
 }
 
 impl Sentinel {
-    /// Queues a script with these arguments.
     pub(super) fn schedule_script(&mut self, path: String, args: Vec<String>) {
         let scripts = &mut self.scripts;
         scripts.next_id += 1;
@@ -85,7 +83,7 @@ impl Sentinel {
         }
     }
 
-    /// Handles a script's exit. After exit code 1 or a signal it is retried, with a delay that doubles.
+    /// Handles a script's exit. After exit code 1 or a signal, retries the script with exponential backoff.
     pub(crate) fn script_ended(&mut self, now: Millis, id: u64, how: ProgramEnd) {
         self.now = now;
         let Some(index) = self.scripts.list.iter().position(|script| script.id == id) else { return };

@@ -77,7 +77,7 @@ impl Sentinel {
         Ok(())
     }
 
-    /// Applies one `sentinel …` line, given without that first word.
+    /// Applies one `sentinel …` line. `words` does not include the word `sentinel`.
     ///
     /// # Errors
     /// The message for an invalid line.
@@ -273,7 +273,7 @@ fn values_of(option: &str) -> usize {
     if option == "rename-command" { 2 } else { 1 }
 }
 
-/// Sets one option of a master by a line of the file. Lines are read less strictly than `SENTINEL SET`.
+/// Sets a master option from a line of the file. The checks are less strict than in `SENTINEL SET`.
 fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result<(), &'static str> {
     let value = values[0];
     match option {
@@ -312,7 +312,7 @@ fn is_option(name: &str) -> bool {
         "quorum",
         "rename-command",
         "master-reboot-down-after-period",
-        // Valkey's name for it.
+        // Valkey's name for `master-reboot-down-after-period`.
         "primary-reboot-down-after-period",
     ]
     .contains(&name)

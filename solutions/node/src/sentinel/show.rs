@@ -9,7 +9,7 @@ use crate::layers::watching::Kind;
 use crate::reply::ReplyExt;
 
 impl Sentinel {
-    /// A map of everything that is known of one instance.
+    /// Writes all fields of one instance as a map.
     pub(super) fn show(&self, key: Key, reply: &mut dyn Reply) {
         reply.fields(&self.fields(key));
     }

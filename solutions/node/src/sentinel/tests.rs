@@ -26,9 +26,9 @@ struct Bench {
     stubborn: Option<u16>,
     /// The link status lines in the replicas' `INFO`.
     link_status: &'static str,
-    /// How often replicas were asked for their `INFO`.
+    /// The number of `INFO` requests that the replicas have received.
     infos: usize,
-    /// Each connection, and the port to which it leads.
+    /// The remote port of each connection.
     links: BTreeMap<LinkId, u16>,
     events: Vec<(Millis, &'static str)>,
     scripts: Vec<Vec<String>>,
@@ -160,7 +160,7 @@ impl Bench {
 }
 
 #[test]
-fn a_killed_master_is_down_only_after_the_full_timeout() {
+fn a_killed_master_is_sdown_only_after_the_full_timeout() {
     let mut rng = Rng::new(1);
     for seed in 0..20 {
         let mut bench = Bench::new(seed);
@@ -188,7 +188,7 @@ fn a_lone_sentinel_fails_over_at_once_even_with_stale_info() {
 }
 
 #[test]
-fn a_lone_sentinel_does_not_abort_while_its_vote_is_saved() {
+fn a_slow_disk_does_not_abort_the_failover_of_a_lone_sentinel() {
     let mut bench = Bench::new(1);
     bench.sentinel.add_replica(NAME, Endpoint::new("localhost", REPLICA)).expect("it is new");
     bench.run(Millis::from_secs(26));
@@ -239,7 +239,7 @@ fn an_unresponsive_replica_stalls_a_failover_only_with_parallel_syncs_1() {
 }
 
 #[test]
-fn a_replica_whose_link_is_down_or_was_never_up_gets_info_every_second() {
+fn a_replica_without_a_master_link_is_polled_every_second() {
     let asked = |link_status| {
         let mut bench = Bench::new(1);
         bench.link_status = link_status;

@@ -18,7 +18,7 @@ fn sentinel(file: &str) -> Process {
     Process::start(config.expect("a sound file"), Disk::default())
 }
 
-/// Returns what the sentinel answers before its disk has done anything.
+/// Requests a vote, and returns the reply that the sentinel sends before any disk operation has finished.
 fn ask_for_vote(process: &mut Process, client: ConnId, epoch: u64, candidate: &str) -> String {
     process.send(client, &format!("SENTINEL is-master-down-by-addr 127.0.0.1 7000 {epoch} {candidate}"))
 }
@@ -40,8 +40,7 @@ fn name_in(effect: &FileEffect) -> Option<&str> {
     }
 }
 
-/// A file with every directive. It would make a data node save constantly, evict, join a cluster and
-/// replicate.
+/// A file with every directive. A data node would save constantly, evict, join a cluster and replicate.
 fn file_of_a_busy_node() -> String {
     const BUSY: [(&str, &str); 11] = [
         ("appendonly", "yes"),
@@ -70,7 +69,7 @@ fn commands_of_a_node() -> Vec<String> {
 }
 
 #[test]
-fn a_sentinel_writes_only_its_own_file_and_never_replicates() {
+fn a_sentinel_ignores_persistence_and_replication_directives() {
     let file = file_of_a_busy_node() + MONITOR;
     let commands = commands_of_a_node();
     assert!(commands.len() > 200 && commands.contains(&"debug".into()), "{commands:?}");
@@ -108,7 +107,7 @@ fn a_sentinel_leaves_the_file_of_a_data_node_unchanged() {
 }
 
 #[test]
-fn of_two_failovers_in_one_epoch_the_greater_address_wins() {
+fn the_greater_address_wins_a_config_epoch_tie() {
     for (announced, expected) in [(6999, 7000), (7001, 7001)] {
         let mut process = sentinel(&format!("{MONITOR}sentinel config-epoch watched 1\n"));
         process.run(&format!(
@@ -133,7 +132,7 @@ fn a_vote_is_sent_only_once_it_is_durable() {
 }
 
 #[test]
-fn a_vote_that_comes_while_the_file_is_written_waits_for_the_next_write() {
+fn a_vote_cast_during_a_save_waits_for_the_next_save() {
     let mut process = sentinel(MONITOR);
     let (one, other) = (process.client(), process.client());
     ask_for_vote(&mut process, one, 1, FIRST);

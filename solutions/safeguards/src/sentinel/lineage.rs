@@ -1,8 +1,8 @@
 //! Which replicas hold the group's data.
 //!
-//! An offset counts bytes of one replication stream. A replica that was just moved from another master, or
-//! that followed an old master through a partition, can have the greatest offset and still lack the data. So
-//! a sentinel remembers the replication IDs of its masters, and compares offsets only within one of them.
+//! An offset counts bytes of one replication stream. A replica can have the greatest offset and still lack
+//! the data, if it was just moved from another master, or followed an old master during a partition. So a
+//! sentinel remembers its masters' replication IDs, and compares only offsets with the same ID.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -13,9 +13,9 @@ use core_types::{History, Millis, Offset, ReplId};
 /// What a node's `INFO` says about its data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Dataset {
-    /// Its replication IDs. `None` if it has no position in any stream, as after a restart from an AOF.
+    /// The node's replication IDs. `None` if it has no replication position, as after a restart from an AOF.
     pub history: Option<History>,
-    /// Its offset in that stream.
+    /// The node's replication offset.
     pub offset: Offset,
     /// The number of keys in all databases.
     pub keys: u64,
@@ -49,8 +49,7 @@ impl Lineage {
         self.ids.drain(..self.ids.len().saturating_sub(Lineage::MAX_IDS));
     }
 
-    /// The newest history of the group that these data share: its index, and up to which offset they share
-    /// it.
+    /// The index of the newest history in the lineage that `data` share, and the last shared offset.
     pub fn locate(&self, data: &Dataset) -> Option<(usize, Offset)> {
         let index = |id| self.ids.iter().position(|known| *known == id);
         let history = data.history?;
@@ -58,7 +57,7 @@ impl Lineage {
         own.or_else(|| history.earlier.and_then(|parent| Some((index(parent.id)?, parent.offset))))
     }
 
-    /// The lineage without the histories that came after these data.
+    /// The lineage without the histories that are newer than `data`.
     #[must_use]
     pub fn up_to(&self, data: &Dataset) -> Lineage {
         let len = self.locate(data).map_or(self.ids.len(), |(index, _)| index + 1);
@@ -69,22 +68,22 @@ impl Lineage {
 /// What a sentinel knows about the data of one replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Replica {
-    /// What it last reported.
+    /// The data set that the replica last reported.
     pub data: Dataset,
-    /// The last offset that it reported as a replica, in whatever history. It is all that Redis looks at.
+    /// The last offset that the node reported as a replica, in any history. Redis compares only this value.
     pub slave_repl_offset: Offset,
-    /// It has never held the group's data, or has been seen with other data since.
+    /// The replica has never held the group's data, or has since been seen with other data.
     pub foreign: bool,
-    /// When its link was last up. `None` if it never was, or if it does not follow the group's master.
+    /// When the replica's link was last up. `None` if it never was, or if the replica follows another master.
     pub linked_at: Option<Millis>,
 }
 
 /// Why a replica is not promoted unless an operator forces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ineligible {
-    /// It has not synchronised with this group.
+    /// The replica has not synchronised with this group.
     Foreign,
-    /// It was a member, but has come back without the data.
+    /// The replica was in the group, but has restarted without the data.
     Emptied,
 }
 
@@ -100,15 +99,13 @@ impl fmt::Display for Ineligible {
 /// The replicas, by index, sorted by the data that they hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Shortlist {
-    /// One group for each history, the best first. The offset orders the replicas within their group, and has
-    /// no other meaning.
+    /// One group per history, best first. Each offset only ranks its replica within the group.
     pub groups: Vec<Vec<(usize, Offset)>>,
     /// The replicas that are in no group.
     pub ineligible: Vec<(usize, Ineligible)>,
 }
 
-/// Groups the replicas by history. The sentinel promotes a replica of the first group that has a suitable
-/// one.
+/// Groups the replicas by history. The sentinel promotes from the first group with a suitable replica.
 ///
 /// 1. Histories of the lineage come first, the newest first. A replica that has branched off one of them,
 ///    such as a restarted master, counts up to the branch point.
@@ -116,8 +113,8 @@ pub struct Shortlist {
 ///    last comes first, and then the one with the most keys.
 ///
 /// A `foreign` replica outside the lineage is ineligible, unless the master has reported that it has no keys.
-/// Any other one is ineligible if it has fewer than half of the master's keys, or is empty and has never been
-/// linked.
+/// A replica outside the lineage that is not `foreign` is ineligible if it has fewer than half of the
+/// master's keys, or if it is empty and has never been connected.
 pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
     // <exercise 11.7 shortlist>
     let mut known: BTreeMap<Reverse<usize>, Vec<_>> = BTreeMap::new();
@@ -155,19 +152,19 @@ pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
 /// How a replica's data relate to its current master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncState {
-    /// It has synchronised with this master, or has a position that this master has not been asked about yet.
+    /// The replica has synchronised with this master, or has not yet offered its position to this master.
     Plausible,
-    /// It has no position in any stream.
+    /// The replica has no position in any stream.
     NoPosition,
-    /// It has a position from elsewhere, and this master has not accepted it.
+    /// The replica has a position from another master, and this master has not accepted that position.
     NotAccepted,
 }
 
 /// The worst priority that Redis can read.
 pub const NOT_ACCEPTED_PRIORITY: u32 = i32::MAX.unsigned_abs();
 
-/// The `slave_priority` that a replica reports in `INFO`. Sentinels of Redis look at no replication ID, so
-/// this is the only way to make them prefer the other replicas.
+/// The `slave_priority` that a replica reports in `INFO`. Redis Sentinel ignores replication IDs, so the
+/// priority is the only way to make it prefer other replicas.
 ///
 /// A replica without a position reports offset 1, which ranks it last unless its priority is better than the
 /// default of 100. So it reports at least 100. A replica whose position was not accepted may have any offset,

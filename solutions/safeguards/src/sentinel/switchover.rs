@@ -6,7 +6,7 @@
 
 use core_types::{Endpoint, Epoch, Offset};
 
-/// What the leader of a coordinated failover knows, once it has chosen a replica: the target.
+/// What the leader of a coordinated failover knows after it has chosen a replica (the *target*).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Handover {
     /// `FAILOVER` has been sent to the master.
@@ -34,19 +34,18 @@ pub enum HandoverStep {
     Announce,
     /// Give up, and let the master take writes again.
     Abort,
-    /// Go on as an ordinary failover, without the master's help.
+    /// Continue as an ordinary failover, without the master's help.
     Uncoordinated,
 }
 
 /// Decides the next step of a coordinated failover.
 ///
 /// It is not enough that the target reports the master role. Until the old master has seen the target's
-/// reply, it may abort and accept writes that the target would lack. Once it follows the target, the handover
-/// cannot be undone, so even a target that is down is announced: the next failover can then promote the old
-/// master.
+/// reply, it may abort and accept writes that the target would lack. Once the old master follows the target,
+/// the handover cannot be undone. So the target is announced even if it is down, and the next failover can
+/// promote the old master.
 ///
-/// If the master is down, the leader does not wait for it: it has been elected, and can finish the failover
-/// alone.
+/// If the master is down, the leader has already been elected, and finishes the failover without it.
 pub fn handover_step(handover: &Handover) -> HandoverStep {
     // <exercise 11.9 handover_step>
     match *handover {
@@ -64,33 +63,32 @@ pub fn handover_step(handover: &Handover) -> HandoverStep {
     // </exercise>
 }
 
-/// Tells whether a replica at offset `own` takes over when its master, at offset `offered`, sends
-/// `PSYNC … FAILOVER`.
+/// Whether a replica at offset `own` takes over when its master, at `offered`, sends `PSYNC … FAILOVER`.
 ///
 /// The master has waited for this replica's acknowledgement, but the replica may have restarted from an older
-/// snapshot since. So it refuses if it is behind and has not `synced` with this master since its start. A
-/// replica that has synced is behind only after `FAILOVER … FORCE`, and accepts.
+/// snapshot since. So a replica refuses if it is behind and has not `synced` with this master since it
+/// started. A synced replica can be behind only after `FAILOVER … FORCE`, so it accepts.
 pub fn accepts_handover(synced: bool, own: Offset, offered: Offset) -> bool {
     // <exercise 11.9 accepts_handover>
     synced || own >= offered
     // </exercise>
 }
 
-/// Tells whether a leader ends its failover without reconfiguring the remaining replicas.
+/// Whether a leader ends its failover without reconfiguring the remaining replicas.
 ///
-/// It does if the promoted replica is down. Until the failover ends, the leader watches the old master, so it
-/// can neither start the next failover nor agree that the new master is down.
+/// The leader ends early if the promoted replica is down. During a failover it still monitors the old master,
+/// so it could neither start the next failover nor agree that the new master is down.
 pub fn ends_early(reconfiguring: bool, promoted_down: bool) -> bool {
     // <exercise 11.9 ends_early>
     reconfiguring && promoted_down
     // </exercise>
 }
 
-/// Tells whether another sentinel's configuration replaces ours although it is not newer.
+/// Whether another sentinel's configuration replaces ours, although it is not newer.
 ///
-/// `SENTINEL FAILOVER` takes an epoch without an election, so two failovers can have the same one. Then the
-/// greater address wins, or the sentinels would disagree until the next failover. Epoch 0 is what operators
-/// have configured, and is left alone.
+/// `SENTINEL FAILOVER` takes an epoch without an election, so two failovers can have the same epoch. The
+/// greater address wins such a tie, or the sentinels would disagree until the next failover. A tie in epoch 0
+/// is left alone, because operators have configured those addresses.
 pub fn wins_tie(ours: (&Endpoint, Epoch), theirs: (&Endpoint, Epoch)) -> bool {
     // <exercise 11.9 wins_tie>
     let ((our, our_epoch), (their, their_epoch)) = (ours, theirs);

@@ -16,7 +16,7 @@ pub struct Load {
 }
 
 /// A client of one node. It connects at startup, and reconnects shortly after losing the connection. Like a
-/// real client, it never learns the outcome of commands that were pending then.
+/// real client, it never learns the outcome of commands that were pending on a lost connection.
 pub struct Client {
     target: Endpoint,
     rng: Rng,
@@ -85,12 +85,12 @@ impl Client {
         self.next_load = None;
     }
 
-    /// True while it has a connection.
+    /// Whether the client has a connection.
     pub fn is_connected(&self) -> bool {
         self.link.as_ref().is_some_and(|link| link.is_open)
     }
 
-    /// The commands and replies added since [`answered`](Client::answered) was `before`.
+    /// The commands and replies added since [`answered`](Client::answered) had the value `before`.
     pub(super) fn replies_since(&self, before: u64) -> impl Iterator<Item = &(ArgsBuf, Frame)> {
         self.replies.iter().skip(self.replies.len().saturating_sub((self.answered - before) as usize))
     }

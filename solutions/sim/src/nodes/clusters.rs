@@ -1,7 +1,8 @@
 //! The invariants of a cluster, implemented independently of the node's code.
 //!
 //! An [`Audit`] checks all nodes after every step. It relies on the packets sent on the bus (`wiretap.rs`)
-//! and on the nodes' real state. It uses a node's own view only where the node cannot know better.
+//! and on the nodes' real state. It uses a node's own view only for facts that the node has no other way to
+//! know.
 //!
 //! # What is guaranteed
 //!
@@ -11,28 +12,28 @@
 //!   different masters may both win; see `Audit::check_winner`.
 //! - [`RIGHT_TO_ASK`] and [`RIGHT_TO_VOTE`]: unless forced, only a failed master's replica is a candidate.
 //! - [`ONE_FOR_EACH_MASTER`]: a voter supports one replica of a master, and gives it time to win.
-//! - [`RANK`] and [`BEST`]: a replica waits for those that have more of the data. Those with the same data
+//! - [`RANK`] and [`BEST`]: a replica waits for replicas with a greater offset. Replicas with equal offsets
 //!   [`TAKE_TURNS`].
 //! - [`FAIL_BY_MAJORITY`]: a node is flagged `FAIL` only if a majority of the masters with slots consider it
 //!   down.
-//! - [`ONE_OWNER`]: two masters claim slots in the same epoch only if one took it without votes: by
-//!   `TAKEOVER`, by `BUMPEPOCH`, at the end of a slot migration, or to resolve a collision. Otherwise they
-//!   never share an epoch, even briefly. [`COLLISIONS_END`] without an operator, leaving each slot one owner.
+//! - [`ONE_OWNER`]: two masters claim slots in the same epoch only if one took the epoch without votes: by
+//!   `TAKEOVER`, by `BUMPEPOCH`, at the end of a slot migration, or to resolve a collision.
+//!   [`COLLISIONS_END`]: such a collision is resolved without an operator, and leaves each slot with one
+//!   owner.
 //! - [`NEW_EPOCH`]: a node that takes over slots uses an epoch greater than any it has announced before.
-//! - [`EPOCHS_GROW`] within a process, on each connection, and on disk. As in Redis, a crash may lose an
-//!   epoch that the node only received, but not one that it used.
+//! - [`EPOCHS_GROW`]: epochs never decrease within a process, on a connection, or on disk. As in Redis, a
+//!   crash may lose an epoch that the node only received, but not one that it used.
 //!
-//! [`Lineage`] knows which shard's history each node holds. It needs no audit, and also copes with nodes that
-//! lose their disk.
+//! [`Lineage`] tracks which shard's history each node holds. It works without an audit, even if disks are
+//! lost.
 //!
-//! - [`HAS_HISTORY`], unless an operator forces the failover. A paused or partitioned node counts as running:
-//!   it would copy the empty master when it comes back. With `cluster-replica-validity-factor 0` only
-//!   reachable replicas count.
-//! - [`OWN_MASTER`], and not from a new node that has taken the master's address.
-//! - [`OWN_OFFSET`]: siblings compare the offsets that they announce, so each must count bytes of the same
-//!   history.
-//! - [`SWITCHOVER`]: at its promotion the replica has every key of its old master, unless that has failed or
-//!   restarted.
+//! - [`HAS_HISTORY`]: unless forced, a replica without the shard's history does not take over while a running
+//!   node has it. Paused and partitioned nodes count as running, because they would later copy the empty
+//!   master. With `cluster-replica-validity-factor 0`, only reachable replicas count.
+//! - [`OWN_MASTER`]: a replica copies data only from its master, not from a new node at that address.
+//! - [`OWN_OFFSET`]: a replica announces only an offset of its own shard, because siblings compare offsets.
+//! - [`SWITCHOVER`]: after an unforced manual failover, the new master has every key of the old master,
+//!   unless the old master has failed or restarted.
 //!
 //! # What is not guaranteed
 //!

@@ -15,7 +15,7 @@ impl World<'_> {
         Ok(self.act(host, |node: &mut NodeHost, io| node.order(io, command))?.unwrap_or_default())
     }
 
-    /// As [`order`](World::order), for a command whose reply is a bulk string: returns its text.
+    /// Like [`order`](World::order), but returns the text of a bulk string reply.
     ///
     /// # Errors
     /// If an invariant doesn't hold afterwards.
@@ -72,7 +72,7 @@ impl NodeHost {
 
 /// Splits a typed command at spaces. A `"quoted part"` is one argument.
 pub(super) fn words(command: &str) -> ArgsBuf {
-    // Every other part is between quotes.
+    // The parts at odd indexes were inside quotes.
     let parts = command.split('"').enumerate().flat_map(|(index, part)| {
         let words: Vec<&str> = if index % 2 == 1 { vec![part] } else { part.split_whitespace().collect() };
         words
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quoted_parts_are_one_word() {
+    fn a_quoted_part_is_one_argument() {
         let command = words("CONFIG SET a \"b c\" d");
         assert_eq!(command, ArgsBuf::from_parts(["CONFIG", "SET", "a", "b c", "d"]));
     }

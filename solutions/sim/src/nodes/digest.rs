@@ -39,7 +39,7 @@ fn of_entry(db: usize, key: &[u8], entry: &Entry) -> u64 {
     hash.0
 }
 
-/// Multiply and fold, eight bytes at a time.
+/// A multiply-and-fold hash that reads eight bytes at a time.
 struct Hash(u64);
 
 impl Hash {

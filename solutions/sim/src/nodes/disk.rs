@@ -10,8 +10,7 @@ use crate::world::{Disk, Io};
 /// Open files and their names.
 type Files = BTreeMap<FileId, String>;
 
-/// The disk of a node's host. By default it does everything at once; it can become slow or full while the
-/// process runs.
+/// The disk of a node's host. By default, requests complete at once. It can become slow or full at any time.
 ///
 /// Writes go to the page cache at once. Only syncs take time, and they run in order. As in the server's
 /// driver, `Record` and `Overwrite` do not queue behind them. Requests still queued at a crash are lost.
@@ -19,22 +18,21 @@ type Files = BTreeMap<FileId, String>;
 pub(super) struct Drive {
     /// How long each sync takes.
     pub(super) sync: Millis,
-    /// If set, every request takes a random time instead, and none overtakes another.
+    /// If set, every request takes a random time instead of `sync`, and all requests complete in order.
     pub(super) pace: Option<Delay>,
     /// The limit on the total size of all files, in bytes. Existing data stays.
     pub(super) capacity: Option<usize>,
-    /// Nothing can be written.
     pub(super) read_only: bool,
     pub(super) liar: Option<Liar>,
     files: Files,
-    /// The names of files that have failed, until they are discarded.
+    /// The files on which a request has failed. Each stays here until it is discarded.
     failed: Files,
     queue: VecDeque<FileEffect>,
     /// When the first queued request will complete, by the host's clock.
     pub(super) next: Option<Millis>,
 }
 
-/// A random time between a shortest and a longest one.
+/// A random delay within a range.
 #[derive(Debug)]
 pub(super) struct Delay {
     pub(super) span: (Millis, Millis),
@@ -76,13 +74,13 @@ impl Drive {
         }
     }
 
-    /// Carries out what is due.
+    /// Performs the queued requests that are due.
     pub(super) fn tick(&mut self, node: &mut Node, io: &mut Io<'_, '_>) {
         let now = io.now();
         if let Some(liar) = &mut self.liar {
             liar.sync_what_is_due(now, io);
         }
-        // A clock that was set back does not make a request take longer than the pace allows.
+        // Cap the deadline, so that setting the clock back does not prolong a request.
         let latest = self.pace.as_ref().map(|pace| now + pace.span.1);
         while self.next.is_some_and(|next| next <= now || latest.is_some_and(|latest| next > latest))
             && let Some(effect) = self.queue.pop_front()
@@ -105,7 +103,8 @@ impl Drive {
         Some(now + self.pace.as_mut().map_or(usual, Delay::draw))
     }
 
-    /// A write that does not fit leaves no bytes, because the server's driver undoes a partial write.
+    /// Performs a request. A write that does not fit writes nothing, as the real driver undoes partial
+    /// writes.
     fn carry_out(&mut self, node: &mut Node, effect: FileEffect, io: &mut Io<'_, '_>) {
         if let Some((file, why)) = self.refusal(&effect, io.disk()) {
             // The file is closed, and later requests for it are ignored.
@@ -209,7 +208,7 @@ impl Liar {
 /// The chunk size for reading files, in bytes.
 const PIECE: usize = 4096;
 
-/// A file's content once these bytes were written over it.
+/// A file's content after `bytes` have overwritten its beginning.
 fn over(before: Option<&[u8]>, bytes: &[u8]) -> Vec<u8> {
     let kept = before.and_then(|before| before.get(bytes.len()..)).unwrap_or_default();
     [bytes, kept].concat()

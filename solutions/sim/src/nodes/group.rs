@@ -10,7 +10,7 @@ use crate::Trace;
 use crate::trace::Kind;
 use crate::world::{Fault, HostId, Profile, World};
 
-/// Longer than any script should wait, in virtual time.
+/// The limit for any wait in a script, in virtual time.
 const LIMIT: Millis = Millis::from_secs(600);
 
 /// A world for a script. Scripts expect no rule to break, so methods panic instead of returning errors.
@@ -71,8 +71,8 @@ impl<'t> Group<'t> {
         unbroken(hosts.iter().try_for_each(|host| self.world.start(*host)));
     }
 
-    /// Starts the nodes, then the sentinels `apart` milliseconds apart. Then waits five seconds, so that the
-    /// sentinels exchange two hellos and get an `INFO` from every node.
+    /// Starts the nodes, and then one sentinel every `apart` milliseconds. Waits five more seconds, so that
+    /// the sentinels exchange two hellos and get an `INFO` from every node.
     pub fn start_all(&mut self, nodes: &[HostId], sentinels: &[HostId], apart: u64) {
         self.start(nodes);
         self.wait(1500);
@@ -99,7 +99,7 @@ impl<'t> Group<'t> {
         assert_eq!(unbroken(sent), Some(true), "the client has a connection");
     }
 
-    /// Sends a command, and waits one round trip of a calm network. `None` without a connection or a reply.
+    /// Sends a command, and waits for one round trip on a calm network. `None` if there is no reply by then.
     pub fn ask(&mut self, client: HostId, command: &str) -> Option<Frame> {
         let before = self.world.get::<Client>(client)?.answered;
         if unbroken(self.world.act(client, |client: &mut Client, io| client.send(io, command))) != Some(true)
@@ -118,7 +118,7 @@ impl<'t> Group<'t> {
         self.wait(510);
     }
 
-    /// An operator gives a node an [order](World::order).
+    /// Runs an operator's [command](World::order) on a node.
     pub fn order(&mut self, node: HostId, command: &str) -> String {
         unbroken(self.world.order(node, command))
     }
@@ -187,7 +187,7 @@ impl<'t> Group<'t> {
         unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Cut)));
     }
 
-    /// Repairs what [`cut`](Group::cut) has broken.
+    /// Heals a partition that [`cut`](Group::cut) has created.
     pub fn repair(&mut self, one: &[HostId], other: &[HostId], words: &str) {
         unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Heal)));
     }

@@ -7,8 +7,8 @@
 //! - no node is ahead of the master that writes its history, and no replica is ahead of its master;
 //! - without a full synchronisation no offset goes back;
 //! - a replica asks for the bytes it lacks, and gets a snapshot only if they are unavailable ([`resync`]);
-//! - the log of a node holds what it should, and not much more;
-//! - as many replicas as `WAIT` reported have applied the write.
+//! - a node's replication log covers the required range, and is not much larger;
+//! - if `WAIT` reports N replicas, at least N replicas have applied the write.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -32,11 +32,11 @@ pub struct Ledger {
     seen: Vec<Seen>,
     /// The data digest at each position, and the first node that reached it.
     data: BTreeMap<(ReplId, Offset), (u64, HostId)>,
-    /// Histories that began as the continuation of another, and where they parted from it.
+    /// For each history that continues another one: the position at which it branched off.
     origins: BTreeMap<ReplId, Position>,
     /// Histories that a master began with existing data, after it had dropped its log.
     renamed: BTreeMap<ReplId, Position>,
-    /// How far each history has been written by a master.
+    /// The greatest offset that a master has written in each history.
     written: BTreeMap<ReplId, Offset>,
     /// The greatest offset that each host has reached in each history.
     reached: BTreeMap<(HostId, ReplId), Offset>,
@@ -57,22 +57,23 @@ struct Seen {
     online: bool,
     master: bool,
     counts_writes: bool,
-    /// It was a master without a stream, so its position is meaningless until it writes or follows one.
+    /// The node was a master without a stream. Its position is meaningless until it writes or follows one.
     has_no_stream: bool,
-    /// It has never been part of a history that other nodes know.
+    /// The node has never been part of a history that other nodes know.
     new: bool,
-    /// It was granted a full synchronisation that has not finished.
+    /// The node was granted a full synchronisation, which has not finished.
     full: bool,
-    /// Its log must reach back at least to here.
+    /// The node's log must reach back at least to this offset.
     floor: Option<Offset>,
-    /// The number of its `PSYNC` requests and replies that have been checked.
+    /// The number of `PSYNC` requests and replies that have been checked.
     syncs: usize,
     skipped: u32,
 }
 
 /// A node that seems unchanged is still checked after this many steps.
 const MAX_SKIPPED: u32 = 32;
-/// The bytes by which a log may exceed its size: a partial block, the newest command, one event's writes.
+/// How far a log may exceed its size, to allow for a partial block, the newest command and one event's
+/// writes.
 const SLACK: u64 = 96 * 1024;
 
 impl Ledger {
@@ -300,8 +301,8 @@ impl Ledger {
         }
     }
 
-    /// Records the position of a [`WaitClient`] write by a master whose offset was `before`. Other writes of
-    /// the same event may follow it, so this is the least that a replica must have.
+    /// Records the minimum position that includes a [`WaitClient`] write: the master's offset `before` the
+    /// event, plus the write's length. The same event may have added other writes too.
     fn note_mark(&mut self, id: HostId, node: &Node, before: Offset, now: Position) {
         if self.wait_client.is_none() {
             return;
@@ -316,7 +317,7 @@ impl Ledger {
         });
     }
 
-    /// Checks that as many replicas as `WAIT` reported had applied the write.
+    /// Checks that `WAIT` did not report more replicas than had applied the write.
     fn check_wait_client(&mut self, world: &World<'_>, id: HostId) -> Result<(), Broken> {
         let Some(wait_client) = world.get::<WaitClient>(id) else { return Ok(()) };
         for &(mark, replicas) in &wait_client.confirmed()[self.confirmed..] {
@@ -344,7 +345,7 @@ impl Ledger {
     }
 }
 
-/// Without a full synchronisation, no offset goes back.
+/// Checks that the offset has not decreased without a full synchronisation.
 fn check_order(seen: &Seen, now: Position) -> Result<(), Broken> {
     match seen.at {
         Some(before) if !seen.full && now.offset < before.offset => Err(Broken::new(

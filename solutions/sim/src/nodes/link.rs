@@ -6,7 +6,7 @@ use node::layers::wire::FrameDecoder;
 
 use crate::world::{Conn, Io};
 
-/// The rule that a node breaks with a reply that is malformed, or of the wrong type.
+/// The rule that a malformed reply, or a reply of the wrong type, breaks.
 pub(super) const READABLE: &str = "a client can read a node's replies";
 
 pub(super) struct Link {
@@ -54,7 +54,6 @@ impl Link {
     }
 }
 
-/// Closes a connection, if there is one.
 pub(super) fn disconnect(link: Option<Link>, io: &mut Io<'_, '_>) {
     if let Some(link) = link {
         io.close(link.conn);

@@ -13,11 +13,10 @@ pub(super) fn data_set(bytes: u64) -> impl Iterator<Item = ArgsBuf> {
     })
 }
 
-/// A write that takes exactly `length` bytes of the stream. Its key is one of sixteen, so that the data set
-/// does not grow with time.
+/// A write that takes exactly `length` bytes of the stream. It uses one of 16 keys, to bound the data size.
 ///
 /// # Panics
-/// If that is too short for a command.
+/// If `length` is too short for a command.
 pub(super) fn write_of(length: usize, number: u64) -> ArgsBuf {
     let key = format!("hot:{:02}", number % 16);
     let written = |value: &str| {
@@ -49,7 +48,7 @@ pub struct Mixture {
 impl Mixture {
     /// Turns the mixture into a client's load.
     pub fn load(self, pace: (Millis, Millis)) -> Load {
-        // Commands still to come before the EXEC.
+        // The number of commands left before the `EXEC`.
         let mut open = None;
         Load { pace, next: Box::new(move |rng| self.next(rng, &mut open)) }
     }
@@ -70,7 +69,6 @@ impl Mixture {
         self.command(rng)
     }
 
-    /// Draws a single command.
     fn command(&self, rng: &mut Rng) -> ArgsBuf {
         if rng.below(1000) < 3 {
             return args(&[if rng.chance(50) { "FLUSHALL" } else { "FLUSHDB" }]);

@@ -15,12 +15,12 @@ pub enum Sync {
     Asked {
         /// The connection to the master.
         conn: Conn,
-        /// The history it names, and the first byte it wants; `None` for `? -1`.
+        /// The replication ID and the first wanted byte; `None` for `? -1`.
         wanted: Option<(ReplId, i64)>,
         /// The replica's position when it asked.
         stood: Position,
     },
-    /// A master has answered it.
+    /// A master has replied to `PSYNC`.
     Answered {
         /// The connection from the replica.
         conn: Conn,
@@ -34,9 +34,9 @@ pub enum Sync {
 /// The state from which a master decides how to answer `PSYNC`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SyncState {
-    /// The histories it has.
+    /// The master's replication IDs.
     pub history: History,
-    /// The range of its log: the bytes after the first offset, up to the second.
+    /// The range of the master's log: the bytes after the first offset, up to the second.
     pub window: Option<(Offset, Offset)>,
 }
 
@@ -91,7 +91,7 @@ pub fn is_possible(state: &SyncState, wanted: Option<(ReplId, i64)>) -> bool {
 /// Checks a master's reply to `PSYNC`.
 ///
 /// # Errors
-/// If it sent a snapshot although its log had all missing bytes, or continued although it did not.
+/// If the master sent a snapshot although its log had all missing bytes, or `+CONTINUE` without them.
 pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, state: &SyncState) -> Result<(), Broken> {
     let possible = is_possible(state, wanted);
     if possible == partial {
@@ -105,7 +105,7 @@ pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, state: &SyncSt
     Err(Broken::new(rule, format!("asked for {wanted:?}, it had {state:?}")))
 }
 
-/// Does a replica ask for the byte after the last one that it has applied?
+/// Checks that a replica asks for the byte after the last one that it has applied.
 ///
 /// # Errors
 /// If it asks for another byte, or for a full synchronisation although it has a position.

@@ -25,15 +25,15 @@ pub fn follows(world: &World<'_>, replica: HostId, master: HostId) -> bool {
     }
 }
 
-/// Between any two nodes with the same replication id, one being the other's replica:
+/// Checks each master and replica that have the same replication ID:
 ///
 /// - the replica is never ahead of its master;
-/// - while it is online, and has applied as many bytes as its master has written, both hold the same data.
+/// - an online replica at the same offset as its master holds the same data.
 ///
 /// This holds only while both ends of the link are open. A master that loads a snapshot may go back to a
 /// lower offset, and its replicas notice only later that it has closed their links.
 ///
-/// To be called after every step; looks only at pairs of which the last stepped host is one.
+/// Call this after every step. It checks only the pairs that include the host of the last event.
 ///
 /// # Errors
 /// The rule that is broken, with both offsets.
@@ -69,7 +69,7 @@ pub fn replica_equals_master_at_equal_offset(
     Ok(())
 }
 
-/// True if `replica`, at whatever depth below `master`, follows without lag.
+/// Whether `replica`, a direct or indirect replica of `master`, follows it without lag.
 pub fn is_level(world: &World<'_>, master: HostId, replica: HostId) -> bool {
     let (Some(upper), Some(lower)) = (node(world, master), node(world, replica)) else { return false };
     lower.link_state() == Some(LinkState::Online)

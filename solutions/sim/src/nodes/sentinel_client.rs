@@ -1,5 +1,4 @@
-//! A client that asks sentinels where the master is, and writes there: what a Sentinel-aware client library
-//! does.
+//! A Sentinel-aware client: it asks the sentinels for the master's address, and writes to that master.
 //!
 //! It tries the sentinels in turn until one answers, connects to that address, and checks `ROLE` in case the
 //! address is stale. Then it sends numbered writes, one at a time. After any failure it starts again.
@@ -48,7 +47,7 @@ const TIMEOUT: Millis = Millis(500);
 const RETRY_DELAY: Millis = Millis(40);
 
 impl SentinelClient {
-    /// Looks for the master [`NAME`] and writes there at this pace.
+    /// Creates a client that finds the master [`NAME`], and writes to it at this pace.
     pub fn new(sentinels: Vec<Endpoint>, pace: (Millis, Millis), boot: &Boot) -> SentinelClient {
         let mut rng = Rng::new(boot.seed);
         let asked = rng.below(sentinels.len().max(1) as u64) as usize;
@@ -66,7 +65,7 @@ impl SentinelClient {
         }
     }
 
-    /// The key of a write; its value is the number.
+    /// The key of the write with this number. The key's value is the same number.
     pub fn key(write: u64) -> String {
         format!("write:{write}")
     }

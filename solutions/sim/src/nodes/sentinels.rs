@@ -1,17 +1,17 @@
 //! The invariants of Sentinel, implemented independently of the node's code.
 //!
 //! [`Audit`] checks all sentinels and their nodes after every step. It relies on logged events and sent votes
-//! ([`SentinelTap`]), and on the nodes' real state. It uses a sentinel's own view only where the sentinel
-//! cannot know better:
+//! ([`SentinelTap`]), and on the nodes' real state. It uses a sentinel's own view only for facts that the
+//! sentinel has no other way to know. The rules are:
 //!
 //! - [`ONE_VOTE`]: a sentinel never contradicts a vote that it has sent, even after a crash;
 //! - [`ONE_LEADER`] per epoch, elected by a [`MAJORITY`] of all sentinels;
 //! - [`ONE_CLAIM`]: two sentinels with the same configuration epoch name the same master;
-//! - [`EPOCHS_GROW`];
-//! - [`QUORUM`]: enough sentinels have really considered *that master* down; [`ONLY_MASTERS`];
+//! - [`EPOCHS_GROW`]: a sentinel's epochs never decrease;
+//! - [`QUORUM`] and [`ONLY_MASTERS`]: ODOWN applies only to a master that a quorum really considered down;
 //! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one;
-//! - [`HAS_DATA`] and [`ONE_HISTORY`]: it has the group's data, and has not won by an offset of another
-//!   history;
+//! - [`HAS_DATA`] and [`ONE_HISTORY`]: the chosen replica has the group's data, and did not win with an
+//!   offset from another history;
 //! - [`CAUGHT_UP`]: in a coordinated failover, the new master has the old master's whole stream.
 //!
 //! A failover that an operator forces has no election, so the rules about leaders do not apply to its epoch.
@@ -97,7 +97,7 @@ pub fn settled(world: &World<'_>, roster: &Roster) -> Option<HostId> {
     roster.nodes.iter().all(follows).then_some(master)
 }
 
-/// All nodes that call themselves masters.
+/// All nodes that have the master role.
 pub fn masters(world: &World<'_>, roster: &Roster) -> Vec<HostId> {
     let is_master = |id: &&HostId| rules::node(world, **id).is_some_and(|node| *node.role() == Role::Master);
     roster.nodes.iter().filter(is_master).copied().collect()

@@ -12,13 +12,12 @@ pub const PORT: u16 = 7000;
 pub const BUS_PORT: u16 = 17000;
 /// The port of every sentinel.
 pub const SENTINEL_PORT: u16 = 26379;
-/// The file in which a node keeps what it knows of its cluster.
+/// The file in which a node saves its cluster state.
 pub const NODES_FILE: &str = "nodes.conf";
 /// The name under which the sentinels of the book watch their master.
 pub const SHOP: &str = "shop";
 
-/// The configuration of a node that follows the host `master`, or none. It makes a snapshot at once, not
-/// after five seconds.
+/// The configuration of a replica of the host `master`, or of a master. Snapshots start without a delay.
 pub fn config(master: Option<&str>) -> Config {
     Config {
         port: PORT,
@@ -33,8 +32,8 @@ pub fn run_id(index: usize) -> String {
     char::from_digit(index as u32 + 1, 16).expect("fewer than fifteen sentinels").to_string().repeat(40)
 }
 
-/// The `sentinel` directives, without that word, of a sentinel that watches [`SHOP`] at the host `master`. It
-/// announces its name instead of an address, so that its events are easy to read.
+/// The directives of a sentinel that monitors [`SHOP`] at the host `master`, without the `sentinel` prefix.
+/// The sentinel announces its name instead of an address, so that its events are easy to read.
 pub(super) fn sentinel_directives(name: &str, index: usize, master: &str, quorum: usize) -> [String; 5] {
     [
         format!("myid {}", run_id(index)),
@@ -46,8 +45,8 @@ pub(super) fn sentinel_directives(name: &str, index: usize, master: &str, quorum
 }
 
 impl World<'_> {
-    /// Adds a node or a sentinel that listens on the ports of its configuration. `process` makes it at each
-    /// start, for example [`NodeHost::new`] or [`NodeHost::with_files`].
+    /// Adds a node or a sentinel that listens on the ports of its configuration. `process` creates the
+    /// process at each start, for example [`NodeHost::new`] or [`NodeHost::with_files`].
     pub fn add_node(
         &mut self,
         name: &str,

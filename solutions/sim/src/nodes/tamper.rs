@@ -9,12 +9,12 @@ use node::Node;
 
 use crate::world::Conn;
 
-/// Which way bytes go.
+/// The direction of the bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
-    /// The node is about to receive them.
+    /// The node is about to receive the bytes.
     In,
-    /// The node has sent them.
+    /// The node has sent the bytes.
     Out,
 }
 

@@ -5,13 +5,12 @@ use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 use super::Client;
 use crate::world::{Boot, Host, Input, Io};
 
-/// A client that sets the key [`MARK`](WaitClient::MARK) to 1, 2, 3, … and after each asks `WAIT`.
+/// A client that sets the key [`MARK`](WaitClient::MARK) to 1, 2, 3, … and sends `WAIT` after each write.
 pub struct WaitClient {
     client: Client,
     rng: Rng,
-    /// How many replicas it asks for.
+    /// The number of replicas that `WAIT` asks for.
     replicas: u64,
-    /// The timeout of `WAIT`.
     timeout: Millis,
     next: Option<Millis>,
     mark: u64,

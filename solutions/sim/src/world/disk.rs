@@ -1,4 +1,4 @@
-//! A host's files, and what a crash leaves of them.
+//! A host's files, and the parts of them that survive a crash.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,11 @@ pub struct Disk {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct File {
-    /// What a crash leaves. `None`: not even the file's name has reached the disk.
+    /// The content that survives a crash. `None` if not even the file's name is durable.
     synced: Option<Vec<u8>>,
     current: Vec<u8>,
-    /// The length of the known common prefix of both versions. It keeps syncs of a long log cheap.
+    /// The length of the prefix that the current and synced contents share. It keeps syncs of a long log
+    /// cheap.
     same: usize,
 }
 
@@ -28,14 +29,14 @@ impl Disk {
         self.files.get(name).map(|file| file.current.as_slice())
     }
 
-    /// Replaces the content, or makes the file.
+    /// Replaces the file's content. Creates the file if needed.
     pub fn write(&mut self, name: &str, content: &[u8]) {
         let file = self.files.entry(name.into()).or_default();
         file.current = content.to_vec();
         file.same = 0;
     }
 
-    /// Adds to the end, or makes the file.
+    /// Appends to the file. Creates the file if needed.
     pub fn append(&mut self, name: &str, more: &[u8]) {
         self.files.entry(name.into()).or_default().current.extend_from_slice(more);
     }
@@ -50,7 +51,7 @@ impl Disk {
         }
     }
 
-    /// Gives the file another name, in place of any file that has that name.
+    /// Renames a file, and replaces any file that has the new name.
     pub fn rename(&mut self, from: &str, to: &str) {
         if let Some(file) = self.files.remove(from) {
             self.files.insert(to.into(), file);
@@ -67,7 +68,7 @@ impl Disk {
         self.files.keys().map(String::as_str)
     }
 
-    /// The bytes of all files together.
+    /// The total size of all files, in bytes.
     pub fn size(&self) -> usize {
         self.files.values().map(|file| file.current.len()).sum()
     }
@@ -95,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crash_keeps_what_was_synced_and_perhaps_a_part_of_the_tail() {
+    fn a_crash_loses_only_unsynced_bytes() {
         let mut lengths = [false; 7];
         for seed in 0..200 {
             let mut disk = Disk::default();

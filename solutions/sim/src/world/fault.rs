@@ -43,7 +43,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// What ends this fault. `None` for a fault that is over at once, and for a repair.
+    /// The repair that ends this fault. `None` for an instantaneous fault, and for a repair.
     pub fn repair(self) -> Option<Fault> {
         match self {
             Fault::Cut(one, other) | Fault::CutOneWay(one, other) => Some(Fault::Heal(one, other)),
@@ -77,7 +77,7 @@ pub struct FaultPlan {
     pub faults: Vec<(Millis, Fault)>,
 }
 
-/// What a random plan is made of: which faults, by weight, and how long they last.
+/// The parameters of a random plan: the weight of each kind of fault, and the durations.
 #[derive(Clone, Debug)]
 pub struct FaultMix {
     /// Every fault begins before this time and is repaired before twice this time.
@@ -98,7 +98,7 @@ pub struct FaultMix {
     pub reset: u64,
     /// Weight of slow links.
     pub slow: u64,
-    /// The longest a fault lasts.
+    /// The maximum duration of a fault.
     pub longest: Millis,
 }
 
@@ -166,13 +166,13 @@ impl FaultPlan {
         }
     }
 
-    /// Faults of the same millisecond stay in the order in which they were added.
+    /// Inserts a fault. Faults in the same millisecond stay in the order in which they were added.
     fn insert(&mut self, time: Millis, fault: Fault) {
         let index = self.faults.partition_point(|(other, _)| *other <= time);
         self.faults.insert(index, (time, fault));
     }
 
-    /// A random plan that follows from `rng` alone: each fault hits some of `hosts`, and is repaired later.
+    /// A random plan that depends only on `rng`. Each fault hits some of `hosts`, and is repaired later.
     pub fn random(rng: &mut Rng, hosts: &[HostId], mix: &FaultMix) -> FaultPlan {
         let mut plan = FaultPlan::none();
         let weights = [mix.partition, mix.one_way, mix.pause, mix.crash, mix.clock_jump, mix.reset, mix.slow];
@@ -182,7 +182,7 @@ impl FaultPlan {
         }
         for _ in 0..rng.between(0, mix.at_most) {
             let begin = Millis(rng.below(mix.until.0.max(1)));
-            // Short faults are as interesting as long ones: draw the magnitude first.
+            // Draw an upper bound for the duration first, so that short faults are common too.
             let longest = rng.between(1, mix.longest.0.max(1));
             let end = begin + Millis(rng.between(1, longest));
             let one = hosts[rng.below(hosts.len() as u64) as usize];

@@ -1,4 +1,4 @@
-//! What a host in the simulated world is, and what it can do there.
+//! The interface between a host and the simulated world.
 
 use std::any::Any;
 use std::fmt;
@@ -19,7 +19,7 @@ pub trait Host: Any {
     /// When the host wants an [`Input::Tick`], by its own clock. A time in the past means at once.
     fn next_deadline(&self) -> Option<Millis>;
 
-    /// Its own invariants; checked after every event it takes.
+    /// Checks the host's own invariants. Called after each of its events.
     ///
     /// # Errors
     /// The first one that does not hold.
@@ -27,20 +27,20 @@ pub trait Host: Any {
         Ok(())
     }
 
-    /// False while it doesn't want to read from `conn`. Asked before each delivery and after each of its
+    /// Whether the host will read from `conn`. Called before each delivery and after each of the host's
     /// events.
     fn accepts_input(&self, conn: Conn) -> bool {
         let _ = conn;
         true
     }
 
-    /// Its state in a few words, for the trace: a change is shown as `A ⇨ B`. `None` hides it.
+    /// A short description of the host's state. The trace shows a change as `A ⇨ B`. `None` hides the state.
     fn state(&self) -> Option<String> {
         None
     }
 }
 
-/// One end of a connection, as its host names it.
+/// One end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Conn {
     pub(crate) link: u32,
@@ -80,7 +80,7 @@ pub enum Input<'a> {
         /// The connection.
         conn: Conn,
     },
-    /// A connection that was asked for could not be opened, and is gone.
+    /// A connection attempt has failed. The `conn` is no longer valid.
     Refused {
         /// The connection.
         conn: Conn,
@@ -99,7 +99,7 @@ pub enum Input<'a> {
         /// The connection.
         conn: Conn,
     },
-    /// The other side has closed or reset the connection, and it is gone.
+    /// The other side has closed or reset the connection. The `conn` is no longer valid.
     Closed {
         /// The connection.
         conn: Conn,
@@ -117,9 +117,9 @@ pub struct Boot {
     pub now: Millis,
     /// The host's name in the world, which others can connect to.
     pub name: String,
-    /// How often it has been started before.
+    /// The number of earlier starts on this host.
     pub restarts: u32,
-    /// What is on its disk, for processes that read their configuration before they do anything else.
+    /// The host's disk, so that a process can read its configuration before it starts.
     pub disk: Disk,
 }
 
@@ -139,7 +139,7 @@ impl Io<'_, '_> {
         self.now
     }
 
-    /// The files.
+    /// The host's disk.
     pub fn disk(&mut self) -> &mut Disk {
         self.disk
     }
@@ -179,7 +179,7 @@ impl Io<'_, '_> {
         }
     }
 
-    /// Reports that the host has seen a rule break. The run ends with this error when the event is handled.
+    /// Reports a broken rule. The run ends with this error after the current event.
     pub fn report(&mut self, rule: &str, detail: impl Into<String>) {
         self.broken.get_or_insert(Broken::new(rule, detail));
     }

@@ -16,10 +16,10 @@ use super::{Fault, HostId, Profile};
 use crate::Trace;
 use crate::resp::RespLabeler;
 
-/// What waits in the event queue.
+/// An entry of the event queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Event {
-    /// The head of a stream should arrive. At most one of these per stream is queued.
+    /// The first item of a stream is due. At most one such event is queued per stream.
     Deliver { link: u32, from: u8 },
     /// A connection attempt reaches its target.
     Syn { link: u32, attempt: u32 },
@@ -52,7 +52,7 @@ pub(super) enum Item {
 pub(super) struct Stream {
     pub(super) items: VecDeque<(Millis, Item)>,
     last_arrival: Millis,
-    /// Added to the latency of everything that is written: see [`Fault::Lag`].
+    /// Extra latency for everything that is written: see [`Fault::Lag`].
     lag: Millis,
     /// An [`Event::Deliver`] for the head is in the queue.
     pub(super) scheduled: bool,
@@ -65,13 +65,12 @@ pub(super) struct Stream {
     written: u64,
     delivered: u64,
     labeler: RespLabeler,
-    /// Messages on their way: the position of the last byte, and the id in the trace.
+    /// The messages in flight: the position of each one's last byte, and its ID in the trace.
     messages: VecDeque<(u64, u64)>,
 }
 
-/// A connection.
 pub(super) struct Link {
-    /// The hosts at both ends: the one that connected, the one that accepted.
+    /// The connecting host and the accepting host.
     pub(super) hosts: [usize; 2],
     /// Which of its addresses each host uses, as a value of [`Address::moves`].
     moves: [u8; 2],
@@ -86,7 +85,7 @@ pub(super) struct Link {
     pub(super) port: u16,
     local_port: u16,
     started: Millis,
-    /// The connection attempt, in the trace.
+    /// The ID of the connection attempt in the trace.
     message: Option<u64>,
 }
 
@@ -98,7 +97,7 @@ impl Link {
     }
 }
 
-/// Where a host can be found.
+/// A host's network address.
 pub(super) struct Address {
     pub(super) name: String,
     pub(super) ip: String,
@@ -107,7 +106,6 @@ pub(super) struct Address {
     pub(super) ports: Vec<u16>,
 }
 
-/// The network.
 pub(super) struct Net<'t> {
     pub(super) now: Millis,
     pub(super) rng: Rng,
@@ -159,7 +157,7 @@ impl<'t> Net<'t> {
         self.wires.latency(&mut self.rng, from, to)
     }
 
-    /// The host that has or had this IP address, and which of its addresses that is.
+    /// The host that has or had this IP address, and the index of the address among that host's addresses.
     pub(super) fn host_at(&self, ip: &str) -> Option<(usize, u8)> {
         self.addresses.iter().enumerate().find_map(|(host, address)| {
             let former = || (0..address.moves).find(|moves| HostId(host).ip_after(*moves) == ip);
@@ -306,7 +304,7 @@ impl<'t> Net<'t> {
         }
     }
 
-    /// Takes what arrives now off a stream: one item, or several runs of bytes as one.
+    /// Removes the data that arrives now from a stream: one item, or several segments joined into one.
     pub(super) fn take_arrived(&mut self, link: u32, end: usize) -> Option<Item> {
         let now = self.now;
         let merge = self.rng.chance(50);
@@ -353,7 +351,7 @@ impl<'t> Net<'t> {
         }
     }
 
-    /// Throws away what one end has written and the other has not got.
+    /// Discards the bytes that one end has written and the other end has not received.
     pub(super) fn discard(&mut self, link: u32, end: usize, why: &str) {
         let now = self.now;
         let stream = &mut self.links[link as usize].streams[end];
@@ -380,7 +378,7 @@ impl<'t> Net<'t> {
         }
     }
 
-    /// The process at this end has died. Some of what it has written may be lost as well.
+    /// Aborts the end of a crashed process. Some of the bytes that it has written may be lost.
     pub(super) fn abort(&mut self, conn: Conn) {
         let (link, end) = (conn.link as usize, usize::from(conn.end));
         if !std::mem::take(&mut self.links[link].open[end]) {
@@ -432,7 +430,7 @@ impl<'t> Net<'t> {
         streams.for_each(|stream| stream.lag = Millis::ZERO);
     }
 
-    /// Traffic from one host to another is cut, or flows again.
+    /// Blocks or unblocks the traffic from one host to another.
     pub(super) fn set_blocked(&mut self, from: usize, to: usize, blocked: bool) {
         if blocked {
             self.blocked.insert((from, to));
@@ -482,7 +480,7 @@ impl<'t> Net<'t> {
         streams[end].messages.push_back((u64::MAX, id));
     }
 
-    /// The end of a stream has arrived.
+    /// Traces the arrival of the end of a stream.
     pub(super) fn record_end_arrived(&mut self, link: u32, end: usize) {
         let now = self.now;
         let Some(trace) = self.trace.as_deref_mut() else { return };

@@ -7,8 +7,7 @@ use super::{Conn, Disk, Fault, HostId, World};
 use crate::trace::Kind;
 
 impl World<'_> {
-    /// Repairs everything, and cancels the faults of the plan that are still to come. Clocks stay as they
-    /// are.
+    /// Repairs all faults, and cancels the remaining faults of the plan. Clock jumps are not undone.
     ///
     /// # Errors
     /// If an invariant doesn't hold afterwards.
@@ -130,7 +129,7 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Inflicts several faults now. The trace has one line for all of them, in these `words`.
+    /// Injects several faults now. The trace shows one line for all of them, with the text `words`.
     ///
     /// # Errors
     /// If an invariant doesn't hold afterwards.

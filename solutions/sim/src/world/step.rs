@@ -120,7 +120,7 @@ impl World<'_> {
             self.net.schedule(link, from);
             return Ok(());
         }
-        // The code that ends each of these conditions schedules the stream again.
+        // Delivery can stop here, because the stream is scheduled again when any of these conditions ends.
         let unaccepted = to == 1 && found.open[to] && !found.accepted;
         if unaccepted || self.net.blocked.contains(&(hosts[from], hosts[to])) || self.slots[id.0].paused {
             return Ok(());
@@ -161,8 +161,7 @@ impl World<'_> {
         self.enter(id, |host, io| host.handle(input, io))
     }
 
-    /// Calls `body` on a process, then updates its deadline, the trace and its connections, and checks all
-    /// rules.
+    /// Calls `body` on a process, updates its deadline, its connections and the trace, and checks all rules.
     pub(super) fn enter(
         &mut self,
         id: HostId,

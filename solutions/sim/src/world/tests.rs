@@ -1,4 +1,4 @@
-//! The world with small hosts: a sender that counts and a receiver that checks the count.
+//! Tests of the world, with a source that sends a byte sequence and a sink that checks it.
 
 use core_types::{Endpoint, Millis, Rng};
 
@@ -6,8 +6,7 @@ use super::*;
 
 const PORT: u16 = 7000;
 
-/// Connects to `sink`, and sends the bytes 0, 1, 2, … 255, 0, … at a fixed pace, whatever fits. Connects
-/// again when it is cut off.
+/// Sends the bytes 0, 1, 2, … 255, 0, … to `sink` at a fixed pace, as far as they fit. Reconnects as needed.
 #[derive(Default)]
 struct Source {
     conn: Option<Conn>,
@@ -62,7 +61,7 @@ impl Host for Source {
     }
 }
 
-/// Accepts connections and checks that the bytes on each come without a gap.
+/// Accepts connections, and checks that each byte sequence has no gap.
 #[derive(Default)]
 struct Sink {
     conns: Vec<(Conn, u64)>,
@@ -117,7 +116,7 @@ fn received(world: &World<'_>, sink: HostId) -> u64 {
 }
 
 #[test]
-fn bytes_arrive_in_order_under_any_faults_and_flow_again_after_them() {
+fn bytes_arrive_in_order_despite_random_faults() {
     for seed in 0..300 {
         let (mut world, source, sink) = pair(seed, Profile::default(), None);
         let mix = FaultMix { clock_jump: 1, reset: 2, slow: 2, ..FaultMix::default() };
@@ -149,7 +148,7 @@ fn the_same_seed_gives_the_same_run_with_and_without_a_trace() {
 }
 
 #[test]
-fn a_partition_holds_bytes_back_and_healing_lets_them_through() {
+fn a_partition_delays_bytes_until_it_heals() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.run_until(Millis(500)).expect("no rule is broken");
     world.inflict(Fault::Cut(source, sink)).expect("no rule is broken");
@@ -239,7 +238,7 @@ fn no_bytes_are_delivered_before_a_connection_is_accepted() {
 }
 
 #[test]
-fn a_crash_resets_connections_and_a_restart_is_a_new_process() {
+fn a_crashed_process_loses_its_connections_and_state() {
     let mut trace = Trace::new("crash");
     let (mut world, source, sink) = pair(1, Profile::calm(), Some(&mut trace));
     world.run_until(Millis(105)).expect("no rule is broken");
@@ -256,7 +255,7 @@ fn a_crash_resets_connections_and_a_restart_is_a_new_process() {
 }
 
 #[test]
-fn a_clock_jump_moves_the_deadline_nearer() {
+fn a_forward_clock_jump_makes_the_next_tick_earlier() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.run_until(Millis(101)).expect("no rule is broken");
     let before = world.get::<Source>(source).map(|source| source.sent);
@@ -323,7 +322,7 @@ fn lag_delays_one_connection_and_not_the_other() {
 }
 
 #[test]
-fn a_host_at_a_new_address_is_found_by_name_and_not_at_the_old_address() {
+fn a_moved_host_is_reachable_by_name_but_not_at_its_old_address() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     let mut plan = FaultPlan::none();
     plan.during((Millis(1), Millis(2)), Fault::ChangeAddress(sink));
@@ -355,7 +354,7 @@ fn an_uplink_is_shared_by_all_connections_of_its_host() {
     let mut world = World::new(1, Profile::calm(), None);
     let one = world.add("source", &[], Source::new);
     let sink = world.add("sink", &[PORT], |_| Sink::default());
-    // 7 bytes every 10 ms are 700 a second; the uplink takes 350.
+    // The source writes 700 bytes per second (7 every 10 ms), but the uplink carries only 350.
     world.set_bandwidth(one, Some(350));
     world.start_all().expect("no rule is broken");
     world.run_until(Millis::from_secs(10)).expect("no rule is broken");

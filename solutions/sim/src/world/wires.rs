@@ -6,7 +6,7 @@ use core_types::{Millis, Rng};
 
 use super::{HostId, Profile, World};
 
-/// With a limited uplink a long write is cut into pieces of this size, so that connections share the uplink.
+/// On a limited uplink, a long write is split into pieces of this size, so that connections share the uplink.
 const PIECE: usize = 16 * 1024;
 
 /// The latency and bandwidth of the network.
@@ -22,9 +22,9 @@ pub(super) struct Wires {
 
 /// A host's network interface, shared by all its connections.
 struct Uplink {
-    /// Bytes a second; `None` is without limit.
+    /// Bytes per second. `None` means unlimited.
     bandwidth: Option<u64>,
-    /// Microseconds, because a small segment takes less than a millisecond.
+    /// When the uplink is free again, in microseconds, because a small segment takes less than a millisecond.
     busy_until: u64,
 }
 
@@ -43,7 +43,7 @@ impl Wires {
         self.uplinks.push(Uplink { bandwidth: self.bandwidth, busy_until: 0 });
     }
 
-    /// How long a segment takes from one host to another, once it is on its way.
+    /// The time that a segment takes between two hosts, after it has left the uplink.
     pub(super) fn latency(&self, rng: &mut Rng, from: usize, to: usize) -> Millis {
         let (low, high) = self.between.get(&(from, to)).copied().unwrap_or(self.usual);
         Millis(rng.between(low.0, high.0.max(low.0)))
@@ -58,7 +58,7 @@ impl Wires {
         Millis(uplink.busy_until.div_ceil(1000))
     }
 
-    /// The longest segment that leaves a host in one go.
+    /// The maximum segment size for this host.
     pub(super) fn longest(&self, from: usize) -> usize {
         match self.uplinks.get(from) {
             Some(Uplink { bandwidth: Some(_), .. }) => PIECE,
@@ -87,12 +87,12 @@ impl Wires {
 }
 
 impl World<'_> {
-    /// What this host can send, in bytes a second, over all its connections; `None` is without limit.
+    /// Limits the bytes per second that this host can send over all its connections. `None` means unlimited.
     pub fn set_bandwidth(&mut self, id: HostId, bandwidth: Option<u64>) {
         self.net.wires.uplinks[id.0].bandwidth = bandwidth;
     }
 
-    /// The shortest and the longest time that a segment takes between two hosts, in either direction.
+    /// Sets the minimum and maximum latency between two hosts, in both directions.
     pub fn set_latency(&mut self, a: HostId, b: HostId, latency: (Millis, Millis)) {
         self.net.wires.set_latency(a.0, b.0, Some(latency));
         self.net.wires.set_latency(b.0, a.0, Some(latency));

@@ -13,14 +13,14 @@ pub(crate) const LONGEST: Millis = Millis(4500);
 pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster, masters: &[HostId]) -> FaultPlan {
     let all: Vec<HostId> = roster.nodes.iter().chain(&roster.clients).copied().collect();
     let mut plan = FaultPlan::none();
-    // Most runs lose a master, because little happens otherwise.
+    // Most runs make a master fail, because runs without a failover test little.
     if let Some(master) = rng.pick(masters).copied().filter(|_| rng.chance(75)) {
         let at = begin + Millis(rng.below(BUSY.0 / 4));
         let span = (at, at + Millis(rng.between(500, LONGEST.0)));
         plan.take_away(rng, span, master, &all);
     }
     for _ in 0..rng.between(1, 7) {
-        // Short faults are as interesting as long ones: the magnitude is drawn first.
+        // Draw an upper bound for the duration first, so that short faults are common too.
         let at = begin + Millis(rng.below(BUSY.0 * 3 / 4));
         let longest = rng.between(300, LONGEST.0);
         let span = (at, at + Millis(rng.between(100, longest)));
@@ -36,7 +36,7 @@ pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster, maste
             7..=8 if one != other => plan.during(span, Fault::CutOneWay(one, other)),
             9 => plan.during(span, Fault::Pause(one)),
             10..=11 => {
-                // Longer than the timeout, so that the master has been replaced when it wakes up.
+                // Pause for longer than the node timeout, so that the master is replaced before it resumes.
                 let end = at + Millis(rng.between(roster.timeout.0 * 3 / 2, LONGEST.0));
                 plan.during((at, end), Fault::Pause(master));
             }

@@ -86,7 +86,7 @@ fn slots(rng: &mut Rng, bitmap: &mut [u8]) {
     }
 }
 
-/// Corrupts a random field. `WIRE.md` has the offsets.
+/// Corrupts a random field. See `solutions/bus/src/header.rs` for the byte offsets.
 fn alter(rng: &mut Rng, packet: &mut [u8], ids: &[NodeId]) {
     match rng.below(12) {
         0 => packet[40..80].copy_from_slice(&id(rng, ids)),
@@ -164,6 +164,6 @@ fn forge(rng: &mut Rng, packet: &[u8], ids: &[NodeId]) -> Vec<u8> {
 }
 
 #[test]
-fn a_lying_member_does_not_break_other_nodes() {
+fn a_byzantine_member_does_not_break_other_nodes() {
     family::check_share("clusters with a liar", SEEDS, (500, "SIM_CLUSTER_LIARS"), play::play_with_a_liar);
 }

@@ -96,7 +96,7 @@ impl Run {
     pub(crate) fn orders(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         for _ in 0..self.rng.between(1, 4) {
             world.run_for(Millis(self.setting.timeout.0 * 2))?;
-            // A spare replica may have migrated. A master that does not know this yet ignores its request.
+            // A spare replica may have migrated. Its new master ignores a pause request until it knows that.
             let shards = self.converge(world, Millis::from_secs(60), AGREED)?;
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
             let Some(replica) = self.rng.pick(&able).copied() else { return Ok(()) };
@@ -114,8 +114,8 @@ impl Run {
         Ok(())
     }
 
-    /// Waits until every node knows that the old master and its replicas follow `winner`. Two announcements
-    /// are needed, one after the other, and each waits for up to two writes of `nodes.conf`.
+    /// Waits until every node knows that the old master and its replicas follow `winner`. This takes two
+    /// announcements in sequence, and each waits for up to two writes of `nodes.conf`.
     fn check_announced(&self, world: &mut World<'_>, winner: HostId) -> Result<(), Broken> {
         let is_known = |world: &World<'_>| {
             let mut views = self.joined.iter().filter_map(|host| rules::cluster_view(world, *host));

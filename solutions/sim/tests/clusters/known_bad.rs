@@ -1,7 +1,6 @@
 //! Faulty nodes that the family must catch: `cargo test -p sim --features switch`.
 //!
-//! A defect outside of all exercises has no wrong answer. For such a node, a file or the bytes on the wire
-//! are changed.
+//! Some defects are not a wrong answer to any exercise. They are simulated by changing a file or a packet.
 
 use core_types::Rng;
 use sim::family::{Play, check_caught};
@@ -19,32 +18,31 @@ use crate::meeting::{self, MUTUAL};
 use crate::play::{Defect, play, play_changed};
 use crate::setting::{Kind, Setting};
 
-/// Runs in which a master dies and nothing else happens. Only then is it certain which replica must be
-/// promoted.
+/// Runs whose only fault is a master's crash. In other runs, the best replica need not be the one promoted.
 fn one_death(defect: Defect) -> impl Play {
     let calm = |setting: &mut Setting| (setting.kind, setting.cut_off) = (Kind::Death, None);
     move |seed, trace: Option<&mut Trace>| play_changed(seed, trace, calm, defect)
 }
 
 #[test]
-fn a_vote_that_is_not_in_the_file_is_caught() {
+fn a_vote_missing_from_nodes_conf_is_caught() {
     check_caught(&[], 0..400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], |seed, trace| {
         play_changed(seed, trace, |_| (), forgets_its_vote)
     });
 }
 
 #[test]
-fn a_vote_that_is_sent_before_it_is_in_the_file_is_caught() {
+fn a_vote_sent_before_it_is_durable_is_caught() {
     check_caught(&["9.4/sends-first"], 0..400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], play);
 }
 
 #[test]
-fn a_vote_for_a_replica_of_a_living_master_is_caught() {
+fn a_vote_to_replace_a_healthy_master_is_caught() {
     check_caught(&["9.3/living-master"], 0..2000, &[RIGHT_TO_VOTE], play);
 }
 
 #[test]
-fn replicas_that_do_not_wait_for_better_ones_are_caught() {
+fn a_replica_that_announces_offset_0_is_caught() {
     check_caught(&[], 0..400, &[BEST], one_death(hides_its_offset));
 }
 
@@ -69,12 +67,12 @@ fn replicas_that_share_a_rank_are_caught() {
 }
 
 #[test]
-fn a_meet_that_is_not_repeated_is_caught() {
+fn sending_meet_only_once_is_caught() {
     check_caught(&["11.3/meets-only-once"], 150..20000, &[MUTUAL], meeting::play);
 }
 
 #[test]
-fn a_new_master_that_is_not_announced_is_caught() {
+fn an_unannounced_change_of_master_is_caught() {
     check_caught(&["11.4/new-master-unannounced"], 0..2000, &[ANNOUNCED], |seed, trace| {
         let can_show = Setting::draw(&mut Rng::new(seed)).kind == Kind::ManualFailovers;
         if can_show { play(seed, trace) } else { Ok(Tally::default()) }
@@ -90,7 +88,8 @@ fn forgets_its_vote(host: NodeHost, boot: &Boot) -> NodeHost {
     }
 }
 
-/// Makes a replica announce offset 0, so that no sibling waits for it. `WIRE.md` has the byte offsets.
+/// Makes a replica announce offset 0, so no sibling waits for it. Header layout:
+/// `solutions/bus/src/header.rs`.
 fn hides_its_offset(host: NodeHost, _: &Boot) -> NodeHost {
     host.with_tampering(|passing: Passing<'_>| {
         if passing.way == Way::Out {

@@ -30,7 +30,7 @@ use sim::nodes::clusters::LOST;
 const SEEDS: u64 = 24;
 
 #[test]
-fn clusters_agree_once_faults_are_over() {
+fn clusters_converge_after_random_faults() {
     let report = family::check_share("clusters", SEEDS, (10, "SIM_CLUSTER_SEEDS"), play::play);
     for (what, in_a_hundred_runs) in [
         ("failovers measured", 15),
@@ -43,7 +43,7 @@ fn clusters_agree_once_faults_are_over() {
         ("masters that took writes while cut off", 6),
         (LOST, 300),
     ] {
-        // Three fewer are allowed: with few runs, chance matters more.
+        // Subtract 3 from the minimum, to allow for random variation when there are few runs.
         report.require(what, (report.tally.get("runs") * in_a_hundred_runs / 100).saturating_sub(3));
     }
 }

@@ -47,7 +47,7 @@ fn view(world: &mut World<'_>, host: HostId) -> Result<BTreeMap<String, String>,
     let is_replica = |id: &str| lines.iter().any(|fields| fields[0] == id && fields[2].contains("slave"));
     let entries = lines.iter().map(|fields| {
         let flags = fields[2].replace("myself,", "");
-        // Nodes may disagree about the epoch of a replica of a replica, which decides nothing.
+        // Nodes may disagree about the epoch of a replica of a replica, but that epoch has no effect.
         let epoch = if is_replica(fields[3]) { "any" } else { fields[6] };
         let line = [&[fields[1], &flags, fields[3], epoch], &fields[8..]].concat();
         (fields[0].to_string(), line.join(" "))
@@ -96,7 +96,7 @@ fn epochs_differ(view: &BTreeMap<String, String>) -> bool {
 }
 
 #[test]
-fn six_nodes_introduced_to_one_node_converge() -> Result<(), Broken> {
+fn six_nodes_converge_after_one_node_meets_the_others() -> Result<(), Broken> {
     let world = &mut World::new(11, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
     let hosts = add_nodes(world, NODES, Millis::from_secs(5));
     world.start_all()?;
@@ -143,10 +143,10 @@ fn six_nodes_introduced_to_one_node_converge() -> Result<(), Broken> {
     Ok(())
 }
 
-/// The first of four nodes has a slot. The third follows the second, which then follows the first. Redis 7.0
-/// keeps that chain until some master's slots change.
+/// Node 1 owns a slot. Node 3 follows node 2, and node 2 then follows node 1. Redis 7.0 keeps that chain
+/// until some master's slots change.
 #[test]
-fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
+fn a_replica_of_a_replica_switches_to_the_top_master() -> Result<(), Broken> {
     let world = &mut World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
     let hosts = add_nodes(world, 4, Millis::from_secs(3));
     world.start_all()?;
@@ -179,7 +179,7 @@ fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
     settle(world, &hosts, Millis(500), |view| view.len() == 4).map(drop)
 }
 
-/// The second node connects back, but the reply is held up until its handshake has timed out.
+/// The second node connects back, but the first node's reply is delayed until the handshake times out.
 #[test]
 fn meet_is_repeated_after_the_other_nodes_handshake_fails() -> Result<(), Broken> {
     let world = &mut World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
@@ -197,12 +197,11 @@ fn meet_is_repeated_after_the_other_nodes_handshake_fails() -> Result<(), Broken
     world.run_to(Millis::from_secs(30), MUTUAL, |world| knows(world, other, host)).map(drop)
 }
 
-/// Nodes meet in random order, take random slots and follow each other, during crashes, pauses and
-/// partitions.
+/// Nodes meet in random order, take slots and follow each other, during crashes, pauses and partitions.
 ///
-/// No slot is given to two nodes. If it were, each could learn from a third node that the other owns it, and
-/// neither would claim it. Packets list only the slots that a node has, so the others would keep naming
-/// either owner until a node claims the slot. Redis behaves the same way.
+/// No slot is given to two nodes. If it were, each owner could learn from a third node that the other owns
+/// the slot, and both would stop claiming it. The remaining nodes would keep their old owner until some node
+/// claims the slot again. Redis behaves the same way.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let profile = Profile {
@@ -254,7 +253,7 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken
         world.run_for(Millis(rng.between(50, 2000)))?;
     }
     world.heal_all()?;
-    // A crash can lose a member, or the memory of an unfinished meeting.
+    // Skip this check after a crash, which can lose a member or a pending `MEET`.
     if hosts.iter().all(|host| world.starts(*host) == 1) {
         world.poll_to(Millis(100), Millis::from_secs(60), MUTUAL, |world| {
             meetings.iter().all(|(host, other)| !knows(world, *host, *other) || knows(world, *other, *host))
@@ -295,6 +294,6 @@ fn give_again(world: &mut World<'_>, host: HostId, given: &BTreeSet<u16>) -> Res
 }
 
 #[test]
-fn any_six_nodes_agree_after_any_faults() {
+fn six_nodes_converge_after_random_meets_and_faults() {
     family::check_share("six nodes of a cluster agree after faults", SEEDS, (5, "SIM_MEETING_SEEDS"), play);
 }

@@ -20,7 +20,6 @@ use crate::setting::Kind;
 const OVER: &str = "a manual failover ends, at the latest when its time is over";
 const SLOTS_SETTLE: &str = "after all is repaired, slots on the move come to rest";
 
-/// The operator's state.
 #[derive(Debug)]
 pub(crate) struct Operator {
     /// The host that migrates slots.
@@ -80,7 +79,6 @@ impl Run {
             .filter(|member| member.is_master() && member.is_known())
             .map(|member| member.id())
             .collect();
-        // Choose a slot that has keys.
         let client =
             self.rng.pick(&self.roster.clients).and_then(|client| world.get::<ClusterClient>(*client));
         let slots: Vec<Slot> =
@@ -147,7 +145,7 @@ impl Run {
                 let is_unowned = unowned.contains(&mark.slot);
                 self.repair_slot(world, mark, is_unowned, &marks)?;
             }
-            // Finishing a migration may give such a slot an owner, so do that first.
+            // Finishing a migration may give an unowned slot an owner, so wait until no migration is open.
             for slot in unowned.into_iter().filter(|_| marks.is_empty()) {
                 self.cover(world, slot)?;
             }
@@ -159,13 +157,13 @@ impl Run {
     }
 
     /// Replicas that need an operator to find their master. With `cluster-allow-replica-migration no`, a
-    /// replica follows a successor only if it claims exactly the old master's slots. If a slot moved at the
-    /// same time, no node does, and later claims do not trigger another check. Redis behaves the same way.
+    /// replica follows a successor only if the successor claims exactly the old master's slots. If a slot
+    /// migrated during the failover, the replica never follows the successor. Redis behaves the same way.
     fn strays(&self, world: &World<'_>) -> Vec<(HostId, NodeId)> {
         if self.setting.allow_migration { Vec::new() } else { self.replicas_of_replicas(world) }
     }
 
-    /// Replicas whose master has become a replica, and the master of that one.
+    /// Each replica whose master has become a replica, with its master's master.
     fn replicas_of_replicas(&self, world: &World<'_>) -> Vec<(HostId, NodeId)> {
         let of = |host: &HostId| {
             let view = rules::cluster_view(world, *host)?;
@@ -223,7 +221,7 @@ impl Run {
         marks
     }
 
-    /// Finishes an import, from the node that most others consider the owner. Cancels a migration whose
+    /// Finishes an import, with the owner that most nodes name as the source. Cancels a migration whose
     /// target is not importing.
     fn repair_slot(
         &mut self,
@@ -248,8 +246,7 @@ impl Run {
             (Some(owner), Some(me)) if arrives && owner != me && !is_unowned && known == Some(owner) => {
                 return self.begin_move(world, slot, owner, me);
             }
-            // The migration finished, but the target crashed before saving it. The other nodes know the
-            // owner.
+            // The migration finished, and other nodes know that, but the target crashed before saving it.
             (Some(owner), Some(me)) if arrives && owner == me => format!("NODE {me}"),
             _ if !arrives && all.iter().any(|other| other.slot == slot && other.arrives) => return Ok(()),
             // While a slot is open, the node ignores claims to it, and the slot cannot be reassigned.

@@ -1,4 +1,4 @@
-//! One run: a cluster is formed, something happens, everything is repaired, and all agree.
+//! One run: forms a cluster, injects faults, repairs them, and checks convergence.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -22,13 +22,12 @@ const WRITABLE: &str = "after all is repaired, clients can write";
 const ANSWERS: &str = "whatever a member says, all others go on answering";
 const EQUAL: &str = "after all is repaired, all replicas hold their master's data";
 
-/// How often a condition that is expensive is checked.
+/// How often an expensive condition is checked.
 const POLL: Millis = Millis(50);
 
 /// Changes a process as it starts.
 pub(crate) type Defect = fn(NodeHost, &Boot) -> NodeHost;
 
-/// Plays the run of a seed.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play_changed(seed, trace, |_| (), |host, _| host)
 }
@@ -152,7 +151,7 @@ impl Run {
         let roster = stage(&mut world, &setting, defect, liar);
         // In a cluster formed by commands, all masters start in the same epoch. A liar can take any epoch.
         let audit = Audit::watch(&mut world, roster.clone(), !setting.from_files || liar.is_some());
-        // A liar's packets say nothing about who holds which history.
+        // A liar's packets are unreliable, so do not track histories in a run with a liar.
         let lineage = Lineage::watch(&mut world, if liar.is_some() { &[] } else { &roster.nodes });
         let joined = roster.nodes[..setting.members()].to_vec();
         let operator = Operator::new(&mut world, &roster.nodes);
@@ -184,7 +183,7 @@ impl Run {
     pub(crate) fn form(&mut self, world: &mut World<'_>) -> Result<Vec<Shard>, Broken> {
         let setting = Rc::clone(&self.setting);
         if !setting.from_files {
-            // A loading node ignores the bus, and `MEET` is sent only once.
+            // Wait until all nodes have loaded their files, because a loading node ignores `MEET`.
             let nodes = &self.joined;
             let awake = |world: &World<'_>| {
                 nodes.iter().all(|id| rules::node(world, *id).is_some_and(|node| !node.is_loading()))
@@ -289,7 +288,7 @@ impl Run {
         for client in self.roster.clients.iter().filter_map(|client| world.get::<ClusterClient>(*client)) {
             tally = tally.and(&client.reads);
         }
-        // Omit the election of a single-crash run, which would hide too few elections in the other runs.
+        // Count only the elections of other runs, so that `Death` runs cannot satisfy the minimum alone.
         Ok(if self.setting.kind == Kind::Death { tally } else { tally.and(&audit.elections()) })
     }
 }

@@ -30,9 +30,9 @@ fn takes_over(world: &mut World<'_>, successor: HostId) -> Result<Epoch, Broken>
     Ok(slot_epoch(world, successor).expect("it has just got some"))
 }
 
-/// A master is replaced, and a partition keeps the news from one half. The old master restarts in that half.
-/// Each half then has two of the three masters that it knows, and elects a node in the next epoch. Redis
-/// behaves the same way: see `Audit::check_winner`.
+/// A master is replaced, but one side of a partition does not learn that. The old master restarts on that
+/// side. Each side then has two of the three masters that it knows, and elects a node in the next epoch.
+/// Redis behaves the same way: see `Audit::check_winner`.
 #[test]
 fn both_sides_elect_in_one_epoch_if_one_side_missed_a_takeover() -> Result<(), Broken> {
     let (mut world, mut run) = formed(1, &[0, 2, 1])?;
@@ -49,7 +49,7 @@ fn both_sides_elect_in_one_epoch_if_one_side_missed_a_takeover() -> Result<(), B
     world.inflict(Fault::Restart(old))?;
     let epochs = [takes_over(&mut world, left_replica)?, takes_over(&mut world, right_replica)?];
     assert_eq!(epochs, [Epoch(first.0 + 1); 2], "both halves have elected in the same epoch");
-    // Afterwards all agree, and no two masters have one epoch.
+    // Afterwards all nodes agree, and the masters have distinct epochs.
     assert_eq!(run.settle(&mut world)?.get("epochs with two winners"), 1);
     Ok(())
 }
@@ -83,8 +83,8 @@ fn a_new_master_replies_only_after_its_takeover_is_durable() -> Result<(), Broke
     Ok(())
 }
 
-/// A replica wins but crashes before the promotion is durable, so it never announces it. Its master restarts
-/// empty and is still the master. The writes are lost in the restarts, not in a takeover.
+/// A replica wins the election, but crashes before the promotion is durable or announced. Its master restarts
+/// empty and is still the master. So the restarts lose the writes, and no takeover is counted.
 #[test]
 fn a_crash_undoes_a_takeover_that_is_not_durable() -> Result<(), Broken> {
     for successor_is_back_first in [true, false] {
@@ -109,9 +109,9 @@ fn a_crash_undoes_a_takeover_that_is_not_durable() -> Result<(), Broken> {
 }
 
 /// A replica starts a manual failover, and gets no votes. All nodes still agree, but the paused master sends
-/// no `PING`, as in Redis's `replicationCron`. With a short `repl-timeout`, the link may still break.
+/// no `PING`, as in Redis's `replicationCron`. So a short `repl-timeout` may still break the link.
 #[test]
-fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Broken> {
+fn a_cluster_has_not_converged_during_a_manual_failover() -> Result<(), Broken> {
     let (mut world, mut run) = formed(1, &[0, 1, 2])?;
     let replica = run.joined[3];
     for voter in &run.joined[1..3] {
@@ -127,7 +127,7 @@ fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Bro
 
 /// The winner of a manual failover crashes before its old master has connected to it.
 #[test]
-fn a_demoted_master_replaces_a_successor_that_it_never_synced_with() -> Result<(), Broken> {
+fn a_demoted_master_can_be_elected_before_its_first_sync() -> Result<(), Broken> {
     let (mut world, run) = formed(1, &[0, 1, 2])?;
     let (master, successor) = (run.joined[0], run.joined[3]);
     world.order(master, "CONFIG SET cluster-replica-validity-factor 10")?;
@@ -138,7 +138,7 @@ fn a_demoted_master_replaces_a_successor_that_it_never_synced_with() -> Result<(
 }
 
 /// The source of a migration crashes, and the operator gives the slot to the target. A running source would
-/// delete the slot's remaining keys. Its successor must do that in its place.
+/// delete the slot's remaining keys, so the source's promoted replica must delete them.
 #[test]
 fn a_promoted_replica_deletes_the_keys_of_a_slot_that_has_moved_away() -> Result<(), Broken> {
     let (mut world, run) = formed(1, &[0, 1, 2])?;

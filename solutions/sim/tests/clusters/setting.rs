@@ -9,11 +9,11 @@ use sim::nodes::config;
 /// What happens in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Nothing but the death of one master; it must be replaced before anything is repaired.
+    /// One master crashes. It must be replaced before anything is repaired.
     Death,
-    /// One master is cut off from all other nodes, with a client. It must stop.
+    /// One master and a client are partitioned from all other nodes. The master must stop serving.
     Minority,
-    /// Nothing but `CLUSTER FAILOVER`, again and again. No write may be lost.
+    /// Repeated `CLUSTER FAILOVER` commands, without faults. No write may be lost.
     ManualFailovers,
     /// Any fault can happen, but no node takes an epoch without votes.
     Faults,
@@ -21,7 +21,7 @@ pub(crate) enum Kind {
     FaultsAndOperator,
 }
 
-/// Everything that is drawn from the seed, the faults excepted.
+/// Everything that is drawn from the seed, except the faults.
 #[derive(Debug)]
 pub(crate) struct Setting {
     pub(crate) profile: Profile,
@@ -48,7 +48,6 @@ pub(crate) struct Setting {
     pub(crate) allow_migration: bool,
 }
 
-/// A node.
 #[derive(Debug)]
 pub(crate) struct NodeSetting {
     member: Member,
@@ -113,7 +112,8 @@ impl Setting {
             disk: Millis(*rng.pick(&[1, 4, 20, 60]).unwrap_or(&4)),
             pace: (Millis(20), Millis(rng.between(30, 200))),
             full_coverage: rng.chance(50),
-            // With the default, two split votes make the data too old, and no replica takes over.
+            // With the default factor, the replicas' data are too old after two split votes, and none takes
+            // over.
             validity: match kind {
                 Kind::Death => *rng.pick(&[0, 40]).unwrap_or(&0),
                 _ => *rng.pick(&[0, 10, 10, 10]).unwrap_or(&10),

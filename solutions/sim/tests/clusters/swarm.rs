@@ -1,8 +1,8 @@
 //! Small clusters in which faults and operators' commands overlap.
 //!
 //! Each seed enables only a few kinds of [`Action`](actions::Action), so that each kind happens often and in
-//! every order ("swarm testing"). An action follows the last one after a random time, or right after
-//! something changes in the cluster. It usually hits the shard that has changed last.
+//! every order ("swarm testing"). The next action comes after a random time, or right after a change in the
+//! cluster. It usually hits the shard that changed most recently.
 //!
 //! Safety is checked after every step by [`Lineage`] and [`owners`]. The rules in [`liveness`] have bounds in
 //! node timeouts, and also hold while crashed nodes stay down. At the end everything is repaired, and the
@@ -48,7 +48,6 @@ fn shards_survive_faults_and_operators() {
     }
 }
 
-/// Plays the run of a seed.
 fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let setup = Setup::draw(&mut rng);
@@ -72,7 +71,6 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     Ok(Tally::of(&world).and(&run.tally).and(&run.lineage.borrow().tally))
 }
 
-/// One run.
 struct Run {
     setup: Setup,
     rng: Rng,
@@ -81,7 +79,7 @@ struct Run {
     mover: HostId,
     lineage: Rc<RefCell<Lineage>>,
     deadlines: Deadlines,
-    /// The node that has changed last, or was hit last.
+    /// The node that most recently changed, or was the target of an action.
     focus: HostId,
     /// The time by which all temporary faults have ended, and all delayed packets have arrived.
     calm_from: Millis,
@@ -92,7 +90,7 @@ struct Run {
     tally: Tally,
 }
 
-/// What a run can wait for.
+/// A change in the cluster that can trigger the next action.
 #[derive(Clone, Copy, Debug)]
 enum Change {
     /// A node is promoted, or follows another master.
@@ -104,7 +102,7 @@ enum Change {
 }
 
 impl Change {
-    /// The part of a node's view that changes.
+    /// The part of a node's view that shows this kind of change.
     fn part(self, view: &ClusterView<'_>) -> (Option<NodeId>, bool, Epoch) {
         let master = view.myself().master();
         let has_failed = || master.and_then(|id| view.member(id)).is_some_and(|master| master.has_failed());
@@ -151,7 +149,7 @@ impl Run {
         self.until(world, |_, world| world.now() >= end)
     }
 
-    /// Lets time pass until `is_done`. Meanwhile slots move, and the liveness rules are checked.
+    /// Runs until `is_done`. Meanwhile, migrations continue and the liveness rules are checked.
     fn until(
         &mut self,
         world: &mut World<'_>,
@@ -177,7 +175,7 @@ impl Run {
         }
     }
 
-    /// Nothing is broken, except that some nodes may be down.
+    /// Whether all faults have ended. Crashed nodes may still be down.
     fn is_calm(&self, world: &World<'_>) -> bool {
         world.now() > self.calm_from + POLL
     }
@@ -198,7 +196,6 @@ impl Run {
     }
 }
 
-/// One of these, at random.
 fn choose<T: Copy>(rng: &mut Rng, items: &[T]) -> T {
     *rng.pick(items).expect("there is something to choose from")
 }

@@ -1,5 +1,4 @@
-//! Replication's state machine without a node and without a keyspace: a pair, a chain and a tree, under
-//! faults.
+//! Tests the replication state machine under faults, without a node or a keyspace, in three topologies.
 //!
 //! Safety after every step: the same replication ID and offset mean the same data. Liveness: when the faults
 //! are over, every replica becomes equal to the root.
@@ -45,7 +44,7 @@ fn same_position_same_data() -> impl FnMut(&World<'_>) -> Result<(), Broken> {
     }
 }
 
-/// `masters`: for each node but the root, the number of its master.
+/// `masters` has the index of each node's master, for all nodes except the root.
 fn play(masters: &[usize], seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let mut world = World::new(seed, Profile::default(), trace);
@@ -86,16 +85,16 @@ fn check(title: &str, masters: &[usize]) {
 }
 
 #[test]
-fn a_pair_is_equal_once_faults_are_over() {
+fn a_replication_pair_converges_after_faults() {
     check("bare pair", &[0]);
 }
 
 #[test]
-fn a_chain_is_equal_once_faults_are_over() {
+fn a_replication_chain_converges_after_faults() {
     check("bare chain", &[0, 1, 2, 3]);
 }
 
 #[test]
-fn a_tree_is_equal_once_faults_are_over() {
+fn a_replication_tree_converges_after_faults() {
     check("bare tree", &[0, 0, 0, 1, 1, 2, 2, 3, 3, 4, 4, 9]);
 }

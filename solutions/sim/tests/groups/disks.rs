@@ -65,7 +65,7 @@ impl Play<'_, '_> {
         let reply = self.order(&format!("SET {name} {}", "x".repeat(size)))?;
         if reply.starts_with("+OK") {
             self.next += 1;
-            // `APPEND` is not idempotent, so replaying it twice would show.
+            // `APPEND` is not idempotent, so a command that is replayed twice changes the value.
             self.order(&format!("APPEND {name} y"))?;
         } else if !reply.starts_with("-MISCONF") {
             return Err(Broken::new("a write is taken, or refused with MISCONF", reply));

@@ -75,7 +75,7 @@ fn a_master_restarted_from_rdb_allows_partial_resync_under_a_new_id() {
 }
 
 #[test]
-fn a_master_whose_file_is_too_old_gives_a_snapshot_and_the_newer_writes_are_lost() {
+fn a_master_restarted_from_an_old_rdb_rolls_its_replica_back() {
     let text = play("", |group| {
         write(group, "SET a 1");
         order(group, MASTER, "BGSAVE");
@@ -91,7 +91,7 @@ fn a_master_whose_file_is_too_old_gives_a_snapshot_and_the_newer_writes_are_lost
 }
 
 #[test]
-fn a_replica_recovers_from_its_own_append_only_file() {
+fn a_replica_recovers_from_its_own_aof() {
     let text = play("appendonly yes\nappendfsync always", |group| {
         write(group, "SET a 1");
         write(group, "RPUSH list x y z");
@@ -114,7 +114,7 @@ fn a_replica_recovers_from_its_own_append_only_file() {
 }
 
 #[test]
-fn the_replicas_file_saves_the_data_if_it_is_promoted_before_the_master_is_back() {
+fn promoting_the_replica_before_an_empty_master_restarts_keeps_the_data() {
     play("appendonly yes\nappendfsync always", |group| {
         write(group, "SET a 1");
         group.inflict(Fault::Kill(MASTER));

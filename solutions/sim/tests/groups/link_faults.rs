@@ -6,8 +6,8 @@ use sim::nodes::stories::master_and_replica;
 use sim::nodes::{Group, NodeHost, config, rules};
 use sim::{Fault, HostId, Profile, Trace};
 
-/// Plays a script with client, master and replica, and returns its transcript. The book must be able to draw
-/// and store any such run.
+/// Plays a script with a client, a master and a replica, and returns its transcript. Also checks that the
+/// book can draw and store the trace.
 fn play(script: impl FnOnce(&mut Group<'_>, [HostId; 3])) -> String {
     let mut trace = Trace::new("a single fault");
     let (mut group, hosts @ [_, master, replica]) = master_and_replica(&mut trace);
@@ -20,7 +20,7 @@ fn play(script: impl FnOnce(&mut Group<'_>, [HostId; 3])) -> String {
 }
 
 #[test]
-fn short_partition_costs_no_resynchronisation() {
+fn a_short_partition_causes_no_resync() {
     let text = play(|group, [client, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
@@ -36,7 +36,7 @@ fn short_partition_costs_no_resynchronisation() {
 }
 
 #[test]
-fn partition_longer_than_the_timeout_causes_a_partial_resync() {
+fn a_partition_longer_than_repl_timeout_causes_a_partial_resync() {
     let text = play(|group, [client, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
@@ -67,7 +67,7 @@ fn a_replica_detects_a_one_way_partition_from_its_master() {
 }
 
 #[test]
-fn a_replica_keeps_its_data_until_a_whole_snapshot_has_come() {
+fn a_replica_keeps_its_data_until_the_snapshot_is_complete() {
     play(|group, [client, master, replica]| {
         group.ask(client, "SET x 1");
         group.start(&[replica]);

@@ -22,7 +22,7 @@ struct Setting {
     password: bool,
     /// How long the client writes.
     busy: Millis,
-    /// The second replica follows the first, not the master.
+    /// Whether the second replica follows the first replica instead of the master.
     chained: bool,
     value_size: u64,
 }
@@ -130,7 +130,7 @@ fn stage<'t>(
     (world, Roster { client, master, replicas }, setting)
 }
 
-/// After every step, compares the second node of each pair with the first, if it follows that node.
+/// After every step, checks that each pair's replica (the second host) is consistent with its master.
 fn check_pairs(world: &mut World<'_>, pairs: impl IntoIterator<Item = (HostId, HostId)>) {
     for (upper, lower) in pairs {
         world.always(move |world| rules::replica_equals_master_at_equal_offset(world, upper, lower));
@@ -161,7 +161,7 @@ fn play(
 }
 
 #[test]
-fn replicas_equal_their_master_once_faults_are_over() {
+fn replicas_converge_after_random_faults() {
     family::check("replication under faults", SEEDS, |seed, trace| play(seed, trace, |node| node));
 }
 
@@ -217,10 +217,10 @@ fn replicas_converge_after_random_replicaof_commands() {
     family::check("replicas ordered about", SEEDS / 3, play_with_operators);
 }
 
-/// A node is told to follow its own lagging replica. As in Redis, it loads the older data and closes the
-/// replica's link. Until the replica notices that, it is ahead of its master.
+/// A node is told to follow its own lagging replica. As in Redis, the node loads the older data and closes
+/// the replica's link. Until the replica notices the closed link, it is ahead of its master.
 #[test]
-fn a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas() -> Result<(), Broken> {
+fn a_rollback_in_a_replication_cycle_disconnects_the_replicas() -> Result<(), Broken> {
     let mut world = World::new(1, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
     let [master, one, two] =
         [("master", None), ("replica-1", Some("master")), ("replica-2", Some("replica-1"))]
@@ -292,10 +292,10 @@ fn a_replica_that_misses_a_piece_of_the_stream_is_caught() {
     family::search("a missed piece", 0..20, tampered).expect_err("a node that is half deaf cannot keep up");
 }
 
-/// The master drops a replica whose snapshot has not left yet, and the closing connection then takes the last
-/// bytes.
+/// The master drops a replica before sending its snapshot, and the rest of the snapshot is sent while the
+/// connection closes.
 #[test]
-fn a_dropped_replica_does_not_count_after_its_snapshot_is_sent() -> Result<(), Broken> {
+fn a_dropped_replica_does_not_count_for_min_replicas_to_write() -> Result<(), Broken> {
     let mut now = Millis::from_secs(1000);
     let config = Config {
         repl_timeout: Millis::from_secs(2),

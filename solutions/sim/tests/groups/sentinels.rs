@@ -8,8 +8,7 @@
 //! In a third of the runs, the master's crash is the only fault, and it must be replaced before any repair.
 //! The rest combine all faults ([`chaos`]).
 //!
-//! A second family, [`operations`], adds an operator, lost disks and new addresses, and checks what becomes
-//! of the data.
+//! A second family, [`operations`], adds an operator, lost disks and new addresses, and checks for data loss.
 //!
 //! Two cases are excluded, because Redis does not survive them either. A sentinel that restarts without its
 //! file is a new sentinel, and can vote again in the same epoch. And before sentinels have discovered each
@@ -31,7 +30,7 @@ use sim::family;
 const SEEDS: u64 = 40;
 
 #[test]
-fn sentinels_agree_on_one_master_once_faults_are_over() {
+fn sentinels_agree_on_one_master_after_random_faults() {
     let report = family::check("sentinels", SEEDS, |seed, trace| play::play(seed, trace, |host, _| host));
     report.require("failovers with nothing else broken", 8);
     report.require("failovers amid faults", 1);
@@ -40,7 +39,7 @@ fn sentinels_agree_on_one_master_once_faults_are_over() {
 }
 
 #[test]
-fn sentinels_keep_the_data_through_operations_and_lost_disks() {
+fn data_survives_operator_commands_and_lost_disks() {
     let report = family::check_share("sentinel operations", SEEDS, (4, "SIM_LONG_SEEDS"), operations::play);
     report.require("coordinated failovers", 3);
     report.require("runs that must keep every write", 3);

@@ -3,7 +3,7 @@
 use sim::nodes::stories;
 
 #[test]
-fn a_first_synchronisation_goes_through_all_its_steps() {
+fn the_full_sync_trace_shows_every_step() {
     let text = stories::full_synchronisation().to_text();
     let mut rest = text.as_str();
     for step in [

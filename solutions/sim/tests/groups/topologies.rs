@@ -15,7 +15,7 @@ use sim::family;
 const SEEDS: u64 = 100;
 
 #[test]
-fn trees_converge_once_faults_are_over() {
+fn trees_converge_after_random_faults() {
     let report = family::check("topologies", SEEDS, |seed, trace| play::play(seed, trace, |node| node));
     report.require("data sets compared", 1000);
     report.require("full synchronisations", 100);

@@ -16,7 +16,7 @@ impl Trace {
         );
         for (index, event) in self.events.iter().enumerate() {
             text.push_str(if index == 0 { "\n" } else { ",\n" });
-            // A `Value` sorts the keys, as the recorded files have them.
+            // A `Value` sorts the keys, which matches the recorded files.
             text.push_str(&json!(event).to_string());
         }
         text.push_str("\n]\n}\n");
@@ -26,9 +26,8 @@ impl Trace {
     /// Reads what [`Trace::to_json`] wrote.
     ///
     /// # Errors
-    /// If it is not JSON, or an event lacks a field or is of an unknown kind.
-    // Inline, so that only callers compile the parser: every lab waits for this crate, and no lab reads a
-    // trace.
+    /// If the text is not JSON, or an event lacks a field or is of an unknown kind.
+    // Inline, so that only callers compile the parser. Every lab depends on this crate, but none reads JSON.
     #[inline]
     pub fn from_json(text: &str) -> Result<Trace, String> {
         serde_json::from_str(text).map_err(|error| format!("not a recorded trace: {error}"))
@@ -42,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_kind_of_event_survives_the_round_trip() {
+    fn every_kind_of_event_round_trips_through_json() {
         let mut trace = Trace::new("all \"kinds\" → one of each");
         let id = trace.send(Millis(1), "a", "b", "SET x \"1\\n\"");
         trace.receive(Millis(2), id);

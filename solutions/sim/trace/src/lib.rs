@@ -1,11 +1,11 @@
 //! What happened in a run, in order, and the ways to show it.
 //!
-//! A [`Trace`] is a list of events. A *timed* one comes out of the simulator or a script:
-//! messages, state changes, faults. A *table* ([`Trace::table`]) has no time; it lists calls of plain
-//! functions with what they returned.
+//! A [`Trace`] is a list of events. A *timed* trace comes from the simulator or a script, and has messages,
+//! state changes and faults. A *table* ([`Trace::table`]) has no times. It lists function calls and their
+//! results.
 //!
-//! Three shapes: text ([`Trace::to_text`], for snapshots, verdicts and transcripts in the book), a
-//! space-time diagram ([`Trace::to_svg`]) and JSON (`to_json`, behind the feature `json`).
+//! A trace has three output formats: text ([`Trace::to_text`], for snapshots, verdicts and transcripts in the
+//! book), a space-time diagram ([`Trace::to_svg`]) and JSON (`to_json`, behind the feature `json`).
 
 #[cfg(feature = "json")]
 mod json;
@@ -23,10 +23,10 @@ pub use watch::{happened, watch};
 pub struct Trace {
     /// What this run shows, in a few words.
     pub title: String,
-    /// The hosts in the order in which they are shown. Builders add a host when they first meet it;
-    /// call [`Trace::host`] first to choose the order.
+    /// The hosts, in display order. Methods that record events add new hosts; call [`Trace::host`] first to
+    /// choose the order.
     pub hosts: Vec<String>,
-    /// True for a table of calls, where time means nothing.
+    /// True for a table of calls, which has no times.
     pub timeless: bool,
     /// What happened, in order; `at` never decreases.
     pub events: Vec<Event>,
@@ -55,7 +55,7 @@ pub enum Kind {
         id: u64,
         /// The host that sends.
         from: String,
-        /// The host it is meant for.
+        /// The receiving host.
         to: String,
         /// The message as a person reads it.
         label: String,
@@ -81,16 +81,16 @@ pub enum Kind {
     },
     /// A remark: a log line of one host, or prose about the whole run.
     Note {
-        /// The host it belongs to, if it belongs to one.
+        /// The host that the remark is about, if any.
         host: Option<String>,
         /// The remark.
         label: String,
     },
     /// A plain function was called.
     Call {
-        /// The call as one would write it.
+        /// The call, as source code.
         input: String,
-        /// What it returned.
+        /// The return value.
         output: String,
     },
     /// Something is broken or repaired from outside: a partition, a heal, a clock that jumps.
@@ -128,7 +128,7 @@ impl Trace {
         }
     }
 
-    /// Adds an event as it is.
+    /// Appends an event unchanged.
     pub fn push(&mut self, at: Millis, kind: Kind) {
         self.events.push(Event { at, kind });
         watch::happened();
@@ -196,8 +196,8 @@ impl Trace {
         self.push(at, Kind::Up { host: host.into() });
     }
 
-    /// Removes events before `begin`, and messages in flight then, and counts time from there. Call this
-    /// last: messages sent afterwards could reuse existing IDs.
+    /// Removes the events before `begin` and the messages in flight at that time, and counts time from
+    /// `begin`. Call this last: messages sent afterwards could reuse existing IDs.
     pub fn begin_at(&mut self, begin: Millis) {
         self.events.retain(|event| event.at >= begin);
         self.events.iter_mut().for_each(|event| event.at = event.at.since(begin));

@@ -16,7 +16,7 @@ impl Trace {
     }
 }
 
-/// The widest a diagram may become, in user units, which are pixels at its natural size.
+/// The maximum width of a diagram in SVG user units, which are pixels at its natural size.
 const WIDEST: f64 = 720.0;
 /// Width of one character of the monospaced labels, at [`FONT`] pixels.
 const CHAR: f64 = 7.25;
@@ -40,12 +40,12 @@ struct Drawing<'a> {
     /// Where each host's lifeline is.
     lifelines: Vec<f64>,
     y: f64,
-    /// Lines and boxes, and the labels, which are drawn last so that nothing crosses them out.
+    /// The lines and boxes. The labels are drawn after them, so that no line crosses a label.
     shapes: String,
     labels: String,
-    /// Messages on their way: from, to, where they began, and the label.
+    /// The messages in flight: the x of sender and receiver, the starting y, and the label.
     open: BTreeMap<u64, (f64, f64, f64, &'a str)>,
-    /// Since where each host's lifeline is drawn, and whether the host is up.
+    /// For each host: the y at which the current part of its lifeline starts, and whether the host is up.
     alive: Vec<(f64, bool)>,
 }
 
@@ -180,7 +180,7 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    /// A host goes down or comes up here.
+    /// Draws a host's crash or restart on its lifeline.
     fn lifeline(&mut self, host: &str, up: bool) {
         if let Some(index) = self.trace.hosts.iter().position(|known| known == host) {
             self.lifeline_to(index, self.y, up);
@@ -225,7 +225,7 @@ impl<'a> Drawing<'a> {
         let label = shorten(label, space - 10.0);
         self.text(class, anchor, x, start - 3.0, &label, if lost { 0.7 } else { 1.0 });
         if lost {
-            // Not `text-decoration`: that would get the text's halo and wipe the letters out.
+            // Draw a line. With `text-decoration`, the line would get the text's halo and hide the letters.
             let end = CHAR * label.chars().count() as f64;
             let (left, right) = if rightwards { (x, x + end) } else { (x - end, x) };
             let y = start - 7.0;
@@ -236,7 +236,7 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    /// A remark to the right of a lifeline, or to the left if there is more room.
+    /// Draws a remark to the right of a lifeline, or to the left if there is more space there.
     fn beside(&mut self, class: &str, host: &str, label: &str) {
         let x = self.x(host);
         let (right, left) = (self.width - x - 12.0, x - LEFT - 12.0);
@@ -291,7 +291,7 @@ impl<'a> Drawing<'a> {
         } else {
             ""
         };
-        // A halo in the page's colour hides lines behind the letters. This box also hides them between words.
+        // The halo hides lines only behind the letters. This box also hides lines between words.
         if matches!(class, "trace-label" | "trace-note") && text.contains(' ') {
             let width = CHAR * text.chars().count() as f64;
             let left = if anchor == "end" { x - width } else { x };
@@ -365,7 +365,7 @@ fn escape(text: &str) -> String {
             '<' => escaped.push_str("&lt;"),
             '>' => escaped.push_str("&gt;"),
             '"' => escaped.push_str("&quot;"),
-            // Not allowed in XML, and a line break could make a blank line.
+            // Control characters are not allowed in XML, and a line break could create a blank line.
             c if c.is_control() => escaped.push(' '),
             c => escaped.push(c),
         }
@@ -380,7 +380,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_drawing_is_one_element_without_blank_lines() {
+    fn the_svg_is_one_element_without_blank_lines() {
         let mut trace = Trace::new("a < b & \"c\"\n\nd");
         let id = trace.send(Millis(0), "one", "two", "GET <x>\n\n&");
         trace.receive(Millis(5), id);

@@ -6,7 +6,7 @@ use core_types::Millis;
 
 use super::{Kind, Trace};
 
-/// A line before its columns are made equally wide.
+/// A line before its columns are aligned.
 enum Line {
     /// `time  subject  what`, where `subject` is one host or `a → b`.
     Timed { at: Millis, subject: Subject, what: String },
@@ -23,11 +23,10 @@ enum Subject {
 }
 
 impl Trace {
-    /// The transcript: what a person reads, and what a snapshot holds. Ends with a line break
-    /// unless it is empty.
+    /// The transcript, for readers and for snapshots. Ends with a line break unless it is empty.
     ///
-    /// A message has its line at the moment it arrives: `   1ms  master → replica   +PONG`. A lost one
-    /// is struck out, `~~PING~~`, at the moment it is lost. What is still on its way at the end comes last.
+    /// A message is listed when it arrives: `   1ms  master → replica   +PONG`. A lost message is struck out,
+    /// `~~PING~~`, when it is lost. Messages that are still in flight at the end come last.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         for line in self.text_lines() {
@@ -37,7 +36,7 @@ impl Trace {
         text
     }
 
-    /// The lines of [`Trace::to_text`], columns aligned. Index by index the same lines as [`Trace::lines`].
+    /// The lines of [`Trace::to_text`]. They are the same as [`Trace::lines`], but with aligned columns.
     pub fn text_lines(&self) -> Vec<String> {
         let lines = self.collect_lines();
         let mut widths = Widths { time: 6, host: 0, input: 0 };
@@ -55,8 +54,8 @@ impl Trace {
         lines.iter().map(|line| line.aligned(&widths)).collect()
     }
 
-    /// One line per event shown, for comparing two traces. A line depends only on its own event, not on how
-    /// wide other lines are: so two runs that begin alike have equal lines up to where they diverge.
+    /// One unaligned line per shown event, for comparing two traces. A line depends only on its own event, so
+    /// two runs have equal lines up to the point where they diverge.
     pub fn lines(&self) -> Vec<String> {
         let none = Widths { time: 0, host: 0, input: 0 };
         self.collect_lines().iter().map(|line| line.aligned(&none)).collect()
@@ -190,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_has_no_time() {
+    fn a_table_of_calls_shows_no_times() {
         let mut table = Trace::table("numbers");
         table.call("parse_integer \"12\"", "12");
         table.note(Millis::ZERO, None, "what is none");

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 static WATCHER: OnceLock<fn()> = OnceLock::new();
 
-/// Calls `watcher` at each event that any trace of this process gets from now on. Only the first call counts.
+/// Registers `watcher`, which is then called for each event of any trace. Later registrations are ignored.
 pub fn watch(watcher: fn()) {
     let _ = WATCHER.set(watcher);
 }

@@ -94,7 +94,7 @@ pub(super) const ALL: &[Preset] = &[
                 start it again: it needs a full synchronisation, and the master buffers new writes until \
                 that ends. Is the buffer large enough?",
         hosts: PAIR,
-        // A limit for replicas takes effect only above the size of the backlog.
+        // The replica output buffer limit is never less than the backlog size, so keep the backlog small.
         nodes: &["repl-backlog-size 16kb"],
         settings: &[Setting {
             name: "client-output-buffer-limit",
@@ -258,7 +258,6 @@ pub(super) const ALL: &[Preset] = &[
     },
 ];
 
-/// The defaults of a scene.
 const DEFAULT: Preset = Preset {
     name: "",
     title: "",

@@ -14,13 +14,11 @@ use super::Setup;
 use crate::hosts::{Kind, Role};
 
 impl Setup {
-    /// Whether a slot moves in this scene.
     pub(crate) fn moves_slots(&self) -> bool {
         self.hosts.count(Role::Operator) > 0
     }
 
-    /// Starts all hosts, and returns when they know each other. A scene shows what Redis does, so its hosts
-    /// have no safeguards.
+    /// Starts all hosts, and returns when they know each other. Safeguards are off, as a scene shows Redis.
     pub(crate) fn start(&self, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
         let _as_redis = switch::as_redis().enter();
         let quorum = self.quorum.unwrap_or(self.hosts.count(Role::Sentinel) / 2 + 1);

@@ -29,7 +29,6 @@ pub(crate) fn read(answer: &str) -> Value {
     run
 }
 
-/// The list of all scenes.
 pub(crate) fn scenes() -> Vec<Value> {
     let list = fresh(&json!({ "version": 1, "scenes": true }));
     serde_json::from_str::<Vec<Value>>(&list).expect("a list")

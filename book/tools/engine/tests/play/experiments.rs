@@ -23,7 +23,7 @@ pub(crate) fn all() -> Vec<Value> {
 }
 
 #[test]
-fn a_drawn_key_belongs_to_the_next_point_clockwise() {
+fn a_key_on_the_ring_belongs_to_the_next_point_clockwise() {
     for count in 2..=6 {
         let answer = read(&fresh(&ring(count)));
         for (scheme, owner) in [("ring", "after"), ("slots", "before")] {
@@ -38,7 +38,7 @@ fn a_drawn_key_belongs_to_the_next_point_clockwise() {
 }
 
 #[test]
-fn modulo_moves_most_pages_but_ring_and_slots_move_pages_only_to_the_new_server() {
+fn only_modulo_moves_pages_between_existing_servers() {
     for (way, count) in [("modulo", 4), ("ring", 4), ("slots", 4), ("ring", 9)] {
         let answer = read(&fresh(&servers(way, count)));
         let [before, after] = ["before", "after"].map(|name| answer[name].as_array().expect("a list"));

@@ -29,7 +29,7 @@ fn in_pieces(engine: &mut Engine, whole: &Value) -> Vec<Value> {
 }
 
 #[test]
-fn a_run_played_in_parts_equals_one_played_at_once() {
+fn playing_a_run_in_parts_does_not_change_it() {
     for (scene, seed) in scenes().iter().flat_map(|scene| (0..runs()).map(move |seed| (scene, seed))) {
         let whole = reader(scene, seed, 10, 9000);
         let mut engine = Engine::new();

@@ -27,7 +27,7 @@ fn without_platform_fields(answer: &str) -> String {
 
 #[test]
 #[ignore = "needs Node.js: cargo test --package play -- --ignored"]
-fn the_committed_wasm_plays_the_same_runs() {
+fn the_committed_wasm_matches_the_native_engine() {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut requests = vec![json!({ "version": 1, "scenes": true }), json!({ "version": 1 })];
     requests.extend(experiments::all());

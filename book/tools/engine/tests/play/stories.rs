@@ -7,8 +7,7 @@ use crate::ask::{act, fresh, read, request, scenes, text};
 /// A request, and the moments that its run must have.
 pub(crate) struct Story {
     pub(crate) request: Value,
-    /// The moments that must occur in this order, each with a host if that matters. Others may come in
-    /// between.
+    /// The moments that must occur, in order, each with an optional host. Others may occur in between.
     expected: &'static [&'static str],
     /// The moments that must not occur.
     never: &'static [&'static str],

@@ -16,8 +16,8 @@ impl Context<'_> {
         self.cluster.bus.next_tick = self.now + LOOK_AROUND;
     }
 
-    /// Runs the cron. While the data set is loading, the node neither opens nor accepts links: a reply could
-    /// make it a replica, and the master's data would be mixed with the rest of the file.
+    /// Runs the cron. While the data set is loading, the node neither opens nor accepts links. A packet could
+    /// turn it into a replica, which would mix the master's data with the data that is still being loaded.
     pub(crate) fn tick_bus(&mut self) {
         self.cluster.bus.next_tick = self.now + LOOK_AROUND;
         if self.data.is_loading {
@@ -100,7 +100,7 @@ impl Context<'_> {
             .cluster
             .members()
             .filter(|member| member.is_watched())
-            // Skip a member whose packets still wait for our own disk: it has not been pinged yet, and
+            // Skip a member whose packets still wait for `nodes.conf`. Its ping has not been sent yet, and
             // closing its link would lose those packets, including votes. Redis blocks on the disk instead.
             .filter(|member| member.link.is_none_or(|link| !(self.is_waiting)(link.id)))
             .map(|member| (member.id, due(now, &contact(member), timeout)))

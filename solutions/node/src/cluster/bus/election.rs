@@ -1,5 +1,4 @@
-//! The messages of elections and manual failovers: vote request, vote, and pause request. They consist of a
-//! header only.
+//! The header-only messages of elections and manual failovers: vote request, vote, and pause request.
 
 use bus::{Header, Kind, encode, message_flag};
 use core_types::NodeId;
@@ -50,7 +49,7 @@ impl Context<'_> {
         }
     }
 
-    /// Sends our vote. Like every packet it waits until `nodes.conf` is durable, so we never vote twice.
+    /// Sends our vote. The packet waits until `nodes.conf` is durable, so a crash cannot make us vote twice.
     pub(in crate::cluster) fn send_vote(&mut self, to: NodeId) {
         self.send_plain(to, Kind::AuthAck);
     }

@@ -1,8 +1,8 @@
 //! Failure detection: setting and clearing `PFAIL` and `FAIL`.
 //!
 //! - `PFAIL` is set when a ping is unanswered for the node timeout. A pong clears it.
-//! - `FAIL` replaces it when a majority of the masters agree, or when a `FAIL` message arrives. A pong clears
-//!   it: at once if the member has no slots, or else if no replica has taken them in two node timeouts.
+//! - `FAIL` replaces `PFAIL` when a majority of the masters agree, or when a `FAIL` message arrives. A pong
+//!   clears `FAIL` if the member has no slots, or if no replica has taken over within two node timeouts.
 //!
 //! `PFAIL` flags travel in the gossip of every heartbeat, and every node counts them. The first node to count
 //! a majority broadcasts `FAIL`. A replica may do so too, since it only relays the masters' reports.
@@ -82,7 +82,7 @@ impl Context<'_> {
         cluster.must_save();
     }
 
-    /// Handles a pong: clears `PFAIL`, and `FAIL` if that is allowed.
+    /// Handles a pong: clears `PFAIL`, or clears `FAIL` under the conditions at the top of this file.
     pub(super) fn note_answer(&mut self, link: LinkId) {
         let (now, timeout) = (self.now, self.config.cluster_node_timeout);
         let Some(id) = self.cluster.member_of_link(link).map(|member| member.id) else { return };

@@ -9,7 +9,7 @@ use crate::cluster::{Context, Flag, Flags, Member};
 use crate::layers::gossip::handshake::worth_meeting;
 use crate::layers::gossip::rumour::{Belief, GossipEntry, Known, merge};
 
-/// The flags that a new member gets from its gossip entry. The others describe the sender's link to it.
+/// The flags that a new member copies from its gossip entry. Other flags describe only the sender's link.
 const COPIED_FLAGS: u16 = node_flag::MASTER
     | node_flag::REPLICA
     | node_flag::MAYBE_FAIL
@@ -18,8 +18,8 @@ const COPIED_FLAGS: u16 = node_flag::MASTER
     | node_flag::NO_FAILOVER;
 
 impl Context<'_> {
-    /// Handles the gossip of a heartbeat. `sender` is `None` for an unknown node that has sent `MEET`; its
-    /// entries are trusted too.
+    /// Handles the gossip of a heartbeat. `sender` is `None` for a `MEET` from an unknown node, whose gossip
+    /// is trusted too.
     pub(super) fn receive_gossip(&mut self, gossip: &GossipList<'_>, sender: Option<NodeId>) {
         let votes = sender.and_then(|id| self.cluster.member(&id)).is_some_and(Member::is_voter);
         for entry in gossip.iter() {
@@ -43,7 +43,7 @@ impl Context<'_> {
             pong_received: Millis::from_secs(u64::from(entry.pong_received)),
         };
         let mut belief = merge(now, &reported, &known, votes);
-        // Record the report first, because it can change the rest of the merge.
+        // Record the failure report first, because it can change the result of the merge.
         if let Some((sender, failing)) = sender.zip(belief.report)
             && (failing || known.reported)
         {
@@ -69,8 +69,8 @@ impl Context<'_> {
         }
     }
 
-    /// Adds an unknown member. Its ID is known, so no handshake is needed. A handshake could also reach a
-    /// different node that has the address by now.
+    /// Adds an unknown member without a handshake, because the gossip entry has its ID. A handshake could
+    /// even reach a different node, if the address has been reused.
     fn add_from_gossip(&mut self, entry: &Gossip<'_>, sender: Option<NodeId>) {
         let now = self.now;
         let cluster = &mut *self.cluster;

@@ -7,13 +7,13 @@ use crate::layers::gossip::heartbeat::LOOK_AROUND;
 
 #[derive(Debug)]
 pub(crate) struct BusLink {
-    /// The member at the other end. An outbound link always has one, under a random ID during the handshake.
-    /// An inbound link gets one with the first packet from a member.
+    /// The member at the other end. Always set on an outbound link (to a random ID during the handshake). On
+    /// an inbound link, the first packet from a member sets it.
     pub(crate) member: Option<NodeId>,
     /// Whether the other node opened the link.
     pub(super) inbound: bool,
     created: Millis,
-    /// The greatest configuration epoch in the packets that have arrived on it.
+    /// The greatest configuration epoch received on this link.
     pub(super) config_epoch: Epoch,
     /// The IP addresses of the two ends of the socket.
     pub(super) our_ip: String,
@@ -21,7 +21,6 @@ pub(crate) struct BusLink {
 }
 
 impl Context<'_> {
-    /// Registers an inbound link.
     pub(crate) fn accept(&mut self, peer_ip: &str, our_ip: &str) -> LinkId {
         self.add_link(None, true, [our_ip, peer_ip])
     }
@@ -65,8 +64,8 @@ impl Context<'_> {
         // failure timeout.
         let pending_ping = known.ping_sent;
         known.flags.clear(Flag::Meet);
-        // Packets queued while connecting go first, so epochs never decrease on a link. Nothing precedes a
-        // MEET, because a node in handshake is sent nothing else.
+        // Packets queued while connecting are sent first, so epochs never decrease on a link. A MEET is still
+        // the first packet, because nothing is queued for a node in handshake.
         self.send_heartbeat(id, kind);
         if pending_ping != Millis::ZERO
             && let Some(known) = self.cluster.member_mut(&member)
@@ -152,7 +151,8 @@ impl Cluster {
         true
     }
 
-    /// Whether `tick_bus` is due. It also is after the clock has jumped back, or the node would go silent.
+    /// Whether `tick_bus` is due. Also true if the clock has jumped back, so that the node keeps sending
+    /// pings.
     pub(crate) fn is_tick_due(&self, now: Millis) -> bool {
         now >= self.bus.next_tick || now + LOOK_AROUND < self.bus.next_tick
     }

@@ -30,9 +30,9 @@
 //!
 //! # Durable before it is sent
 //!
-//! An epoch that is announced and then lost in a crash could be used for two configurations. So after a
-//! change that must survive a restart ([`must_sync`](super::Cluster::must_sync)), packets wait until
-//! `nodes.conf` is durable.
+//! If a node announced an epoch and then lost it in a crash, the epoch could be used for two configurations.
+//! So after a change that must survive a restart ([`must_sync`](super::Cluster::must_sync)), packets wait
+//! until `nodes.conf` is durable.
 //!
 //! # Differences from Redis
 //!

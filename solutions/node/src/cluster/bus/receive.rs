@@ -12,7 +12,7 @@ impl Context<'_> {
     pub(crate) fn sender_of(&mut self, link: LinkId, packet: &Packet<'_>) -> Option<NodeId> {
         let member = self.cluster.member_mut(&packet.header.sender)?;
         let sender = (!member.is_myself() && !member.flags.has(Flag::Handshake)).then_some(member.id)?;
-        // During its handshake a node sends only one packet on its link, so a second one shows the end of it.
+        // A node sends one packet during its handshake, so a second packet means that the handshake is over.
         member.is_invited &= member.inbound.is_none_or(|inbound| inbound.id != link);
         self.bind_inbound_link(link, sender);
         Some(sender)
@@ -74,8 +74,8 @@ impl Context<'_> {
         }
         member.offset = header.offset;
         member.offset_at = now;
-        // A replica sends its master's epoch. That epoch must not apply to slots that we still list as its
-        // own.
+        // A replica announces its master's epoch. If we still list the sender as a slot owner, ignore that
+        // epoch: it must not apply to the sender's old slots.
         let is_demoted = header.master.is_some_and(|master| master != sender) && member.is_voter();
         if header.config_epoch > member.config_epoch && !is_demoted {
             member.config_epoch = header.config_epoch;
@@ -148,8 +148,8 @@ impl Context<'_> {
         self.receive_extensions(sender, beat);
     }
 
-    /// Learns our own IP address from the local end of a link. If there are several, the one that an operator
-    /// gave to `CLUSTER MEET` wins.
+    /// Learns our own IP address from the local end of a link. If the host has several addresses, the one
+    /// that an operator gave to `CLUSTER MEET` is used.
     fn learn_own_address(&mut self, link: LinkId, kind: Kind) {
         if self.config.cluster_announce_ip.is_some() {
             return;
@@ -171,8 +171,7 @@ impl Context<'_> {
         }
     }
 
-    /// Checks who has answered on an outbound link. If it is not the expected member, closes the link and
-    /// returns false.
+    /// Checks that the expected member has replied on an outbound link. If not, closes it and returns false.
     fn check_identity(&mut self, link: LinkId, header: &Header<'_>) -> bool {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_of_link(link) else { return true };
@@ -264,7 +263,7 @@ impl Context<'_> {
                 Extension::ForgottenNode(id, left) => {
                     self.receive_forgotten(sender, id, Millis::from_secs(left));
                 }
-                // Redis 7.0 does not show these either.
+                // Ignored, as in Redis 7.0.
                 Extension::HumanName(_) | Extension::ShardId(_) | Extension::Other(_) => {}
             }
         }

@@ -13,7 +13,8 @@ impl Context<'_> {
     /// Applies the role that a member announces.
     pub(super) fn receive_role(&mut self, sender: NodeId, header: &Header<'_>) {
         let cluster = &mut *self.cluster;
-        // A replica that is ahead of its master shows that the master has lost data in a restart.
+        // If the replica is ahead of us, we have lost data in a restart, and it does not count as following
+        // us.
         let follows_us = header.master == Some(cluster.me()) && header.offset <= self.data.offset;
         let Some(member) = cluster.member_mut(&sender) else { return };
         if follows_us {
@@ -22,7 +23,8 @@ impl Context<'_> {
         let epoch_before = member.role_epoch.0;
         member.set_role_epoch(header.config_epoch.min(header.current_epoch), self.now);
         let Some(master) = header.master.filter(|master| *master != sender) else {
-            // A promotion brings a new epoch. A replica that becomes a master without one was reset.
+            // A promotion always increases the epoch. So a replica that becomes a master in its old epoch was
+            // reset.
             if !member.is_master() && header.config_epoch <= epoch_before && count(header.slots) == 0 {
                 cluster.leave_shard(sender);
             }
@@ -49,8 +51,8 @@ impl Context<'_> {
         self.cluster.join_shard(sender);
     }
 
-    /// Handles a slot owner that now replicates `master`, before `master`'s own claim has arrived. The header
-    /// repeats that claim. Only the sender's slots change owner, since its view of the rest may be stale.
+    /// Passes a demoted sender's slots to its new `master`, whose own claim has not arrived yet. Slots of
+    /// other owners stay unchanged, because the sender's view of them may be stale.
     fn pass_slots_on(&mut self, sender: NodeId, master: NodeId, header: &Header<'_>) {
         let epoch = header.config_epoch;
         let Some(old) = self.cluster.member(&sender).filter(|old| old.is_voter()) else { return };
@@ -106,15 +108,15 @@ impl Context<'_> {
         };
         if member.is_myself() {
             member.config_epoch = epoch;
-            // Our file has lost this epoch, or the sender is wrong. Either way, the epoch must not be reused.
+            // Either `nodes.conf` lost this epoch, or the sender is wrong. In both cases, never reuse it.
             cluster.must_sync();
             return self.log(LogLevel::Warning, "Discarding UPDATE message about myself.");
         }
         self.take_relayed_claim(owner, epoch, slots, &from_wire(slots));
     }
 
-    /// Applies a relayed claim: `owner` is a master with `epoch` and `slots`. It can win only those in
-    /// `claimed`.
+    /// Applies a claim that another node has relayed: `owner` is a master with `epoch` and `slots`. Only the
+    /// slots in `claimed` can change owner.
     fn take_relayed_claim(&mut self, owner: NodeId, epoch: Epoch, slots: &Bitmap, claimed: &SlotSet) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&owner) else { return };
@@ -127,8 +129,8 @@ impl Context<'_> {
         self.take_claim(owner, epoch, claimed, count(slots));
     }
 
-    /// Gives a master the slots that its claim wins, and reacts if they were ours. `claimed` may omit slots
-    /// that it already owns; `total` counts them too. (`clusterUpdateSlotsConfigWith`)
+    /// Assigns the slots that `claimant` wins, and handles the loss of our own slots. `claimed` may omit
+    /// slots that the claimant already owns; `total` includes them. (`clusterUpdateSlotsConfigWith`)
     fn take_claim(&mut self, claimant: NodeId, epoch: Epoch, claimed: &SlotSet, total: usize) {
         let cluster = &mut *self.cluster;
         let (me, head) = (cluster.me(), cluster.head_of(cluster.myself()).id);
@@ -174,13 +176,12 @@ impl Context<'_> {
     }
 }
 
-/// Counts the slots in a bitmap.
 fn count(slots: &Bitmap) -> usize {
     slots.iter().map(|byte| byte.count_ones() as usize).sum()
 }
 
 impl Cluster {
-    /// The owner of a slot, and its epoch. `None` if the owner does not list the slot any more.
+    /// The owner of a slot, and the owner's epoch. `None` if the owner no longer claims the slot.
     fn held(&self, slot: Slot) -> Option<(NodeId, Epoch)> {
         if self.is_orphaned(slot) {
             return None;
@@ -219,8 +220,7 @@ impl Cluster {
         self.must_save();
     }
 
-    /// Updates a master's `MigrateTo` flag. Only a master that has had replicas is a target for replica
-    /// migration.
+    /// Updates a master's `MigrateTo` flag. Replicas migrate only to a master that has had replicas before.
     pub(in crate::cluster) fn note_replicas_of(&mut self, master: Option<NodeId>) {
         let Some(id) = master else { return };
         let any = self.replicas_of(id).next().is_some();

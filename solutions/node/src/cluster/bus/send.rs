@@ -9,8 +9,8 @@ use crate::layers::gossip::rumour::{Candidate, choose};
 use crate::layers::sharding::to_wire;
 
 impl Context<'_> {
-    /// Sends a heartbeat on a member's outbound link, if there is one. If the link is still connecting, a
-    /// ping counts as sent: the link will start with one, and the timeout runs from now.
+    /// Sends a heartbeat on a member's outbound link, if there is one. On a link that is still connecting, a
+    /// ping only starts the timeout, because every new link begins with a ping anyway.
     pub(in crate::cluster) fn send_heartbeat_to(&mut self, member: NodeId, kind: Kind) {
         let Some(known) = self.cluster.member_mut(&member) else { return };
         match known.link {
@@ -73,7 +73,7 @@ impl Context<'_> {
         let kind = if sharded { Kind::PublishShard } else { Kind::Publish };
         for link in links {
             self.send_packet(link, kind, |_, header, out| {
-                // A client cannot send a message that is too long for a packet.
+                // Encoding cannot fail: no message that a client can send is too long for a packet.
                 let _ = encode::publish(out, kind, header, channel, message);
             });
         }
@@ -93,8 +93,7 @@ impl Context<'_> {
         }
     }
 
-    /// Builds a packet and sends it, unless it is empty. It waits until the state that it announces is
-    /// durable.
+    /// Builds a packet and sends it, unless it is empty. Sending waits until the announced state is durable.
     pub(super) fn send_packet(
         &mut self,
         link: LinkId,
@@ -148,7 +147,7 @@ fn candidate(member: &Member) -> Candidate {
     Candidate {
         myself: member.is_myself(),
         handshake: member.flags.has(Flag::Handshake),
-        // Gossip must include a failing member without an address, or its reports never reach a majority.
+        // Gossip about a failing member even without its address, or it would never be flagged `FAIL`.
         no_address: member.flags.has(Flag::NoAddress) && !(member.is_failing() && member.is_watched()),
         suspected: member.may_have_failed(),
         linked: member.link.is_some(),

@@ -5,7 +5,7 @@ use bus::{Body, Kind};
 use super::fake::{bits, id, pong};
 use crate::harness::Process;
 
-/// Node 1 has claimed ten slots in epoch 9, and then all but slot 0. Node 2 has claimed none yet.
+/// Node 1 has claimed ten slots in epoch 9, and later stopped claiming slot 0. Node 2 has no slots.
 fn with_unclaimed_slot() -> Process {
     let mut node = Process::member();
     for (number, ip) in [(1, "10.0.0.7"), (2, "10.0.0.8")] {
@@ -18,7 +18,7 @@ fn with_unclaimed_slot() -> Process {
 }
 
 #[test]
-fn an_unclaimed_slot_keeps_its_owner_until_a_claim_of_any_epoch() {
+fn an_unclaimed_slot_keeps_its_owner_until_any_node_claims_it() {
     let mut node = with_unclaimed_slot();
     assert!(node.nodes()[&id(1)].ends_with(" 0-9"), "clients are sent there: {:?}", node.nodes());
     let link = node.link(id(2));
@@ -39,7 +39,7 @@ fn an_owner_can_claim_its_slot_again() {
 }
 
 #[test]
-fn an_update_omits_unclaimed_slots() {
+fn an_update_packet_omits_unclaimed_slots() {
     let mut node = with_unclaimed_slot();
     let link = node.link(id(2));
     node.sent(link);

@@ -111,7 +111,7 @@ fn a_replica_of_a_live_master_gets_a_vote_only_if_forced() {
 }
 
 #[test]
-fn no_vote_for_old_epochs_masters_unknown_nodes_or_stale_slots() {
+fn invalid_vote_requests_get_no_vote() {
     let mut node = with_victim_down(voter());
     assert_eq!(ask(&mut node, &request(REPLICA, 5), REPLICA), None, "an epoch of the past");
     let master = fake::request(id(OTHER), 20).owning(SHARES[2].clone(), 12).forced();
@@ -125,9 +125,9 @@ fn no_vote_for_old_epochs_masters_unknown_nodes_or_stale_slots() {
     assert_eq!(ask(&mut node, &request(SIBLING, 25), SIBLING), Some(Epoch(25)), "after two node timeouts");
 }
 
-/// The voter has won that epoch itself, so a vote would give the epoch a second winner.
+/// The voter already owns slots in that epoch, so its vote could give the epoch a second winner.
 #[test]
-fn no_vote_in_the_voters_own_config_epoch() {
+fn a_voter_does_not_vote_in_its_own_config_epoch() {
     let mut node = with_victim_down(voter());
     node.run("CLUSTER BUMPEPOCH");
     let me = node.me();
@@ -150,7 +150,7 @@ fn new_replica() -> Process {
     node
 }
 
-/// A replica of the victim, at offset 14. Its siblings have nothing.
+/// A replica of the victim, at offset 14. Its siblings have no data.
 fn replica() -> Process {
     let mut node = new_replica();
     let upstream = node.connected_to("10.0.0.11:7000");
@@ -163,7 +163,7 @@ fn replica() -> Process {
     node
 }
 
-/// The vote request that the node has sent to this member: its epoch, and whether it is forced.
+/// The epoch and the forced flag of the vote request that the node has sent to this member.
 fn vote_request(node: &mut Process, member: u64) -> Option<(Epoch, bool)> {
     let sent = node.sent_to(id(member));
     let request = sent.packets().into_iter().find(|packet| packet.kind == Kind::AuthRequest)?;
@@ -182,7 +182,7 @@ fn claims(node: &mut Process, member: u64, share: std::ops::Range<usize>) -> boo
 }
 
 #[test]
-fn a_replica_requests_votes_after_a_delay_and_wins_with_a_majority() {
+fn a_replica_is_elected_by_a_majority_of_masters() {
     let mut node = with_victim_down(replica());
     let me = node.me();
     node.pass(400);
@@ -220,7 +220,7 @@ fn a_replica_requests_votes_after_a_delay_and_wins_with_a_majority() {
 }
 
 #[test]
-fn siblings_with_more_data_go_first() {
+fn each_sibling_with_a_greater_offset_delays_the_election() {
     let mut node = replica();
     let replica = node.link(id(REPLICA));
     let pong = fake::pong(id(REPLICA)).following(id(VICTIM)).owning(0..8000, 11);
@@ -238,7 +238,7 @@ fn siblings_with_more_data_go_first() {
 }
 
 #[test]
-fn a_no_failover_or_empty_replica_requests_votes_only_when_forced() {
+fn an_ineligible_replica_requests_votes_only_when_forced() {
     let mut abstaining = replica();
     abstaining.ok("CONFIG SET cluster-replica-no-failover yes");
     for node in [abstaining, new_replica()] {
@@ -251,7 +251,7 @@ fn a_no_failover_or_empty_replica_requests_votes_only_when_forced() {
 }
 
 #[test]
-fn with_validity_factor_0_an_empty_replica_requests_votes_unless_a_sibling_has_data() {
+fn validity_factor_0_allows_an_empty_candidate_unless_a_sibling_has_data() {
     for (offset, stands) in [(0, true), (99, false)] {
         let mut node = new_replica();
         node.ok("CONFIG SET cluster-replica-validity-factor 0 cluster-node-timeout 15000");
@@ -264,7 +264,7 @@ fn with_validity_factor_0_an_empty_replica_requests_votes_unless_a_sibling_has_d
 }
 
 #[test]
-fn a_replica_that_has_not_synchronised_has_not_caught_up_at_offset_0() {
+fn a_manual_failover_waits_for_the_first_sync_even_at_offset_0() {
     let mut node = new_replica();
     node.ok("CLUSTER FAILOVER");
     node.recv_from(id(VICTIM), &fake::ping(id(VICTIM)).owning(0..8000, 11).paused_at(0));
@@ -316,7 +316,7 @@ fn master() -> Process {
 const SET: &str = "SET {b}1 x";
 
 #[test]
-fn a_master_pauses_writes_for_a_manual_failover_and_then_redirects_them() {
+fn writes_paused_by_a_manual_failover_are_redirected() {
     let mut node = master();
     let me = node.me();
     let link = node.link(id(REPLICA));
@@ -334,7 +334,7 @@ fn a_master_pauses_writes_for_a_manual_failover_and_then_redirects_them() {
 }
 
 #[test]
-fn a_master_pauses_only_for_its_own_replica_and_until_the_timeout() {
+fn only_a_masters_own_replica_can_pause_it_temporarily() {
     let mut node = master();
     let me = node.me();
     // Requests from another master's replica and from an unknown node are ignored.
@@ -369,9 +369,9 @@ fn cluster_reset_ends_a_manual_failover() {
 }
 
 #[test]
-fn a_replica_that_has_restarted_takes_a_new_epoch_for_a_takeover() {
+fn takeover_on_a_restarted_replica_uses_a_new_epoch() {
     let node = replica();
-    // The replica's file has its master's epoch as its own.
+    // In the replica's `nodes.conf`, its own line has its master's epoch.
     let mut again = Process::member_on(node.disk.after_kill());
     let me = again.me();
     assert_eq!(again.epoch(me), Epoch(11), "{}", again.nodes_conf());

@@ -45,7 +45,7 @@ impl Fixture {
         }
     }
 
-    /// Lets time pass; these members answer, the others do not.
+    /// Advances time. Only the `alive` members answer pings.
     fn pass(&mut self, millis: u64, alive: &[NodeId]) {
         for _ in 0..millis / 100 {
             self.node.pass(100);
@@ -102,7 +102,7 @@ impl Fixture {
 }
 
 #[test]
-fn reports_from_a_majority_of_masters_set_and_broadcast_fail() {
+fn a_majority_of_failure_reports_turns_pfail_into_fail() {
     let mut table = Fixture::new();
     let (one, other, idle) = (table.one, table.other, table.idle);
     table.time_out_victim();
@@ -125,7 +125,7 @@ fn reports_from_a_majority_of_masters_set_and_broadcast_fail() {
 }
 
 #[test]
-fn reports_do_not_set_fail_without_our_own_pfail() {
+fn failure_reports_do_not_set_fail_without_our_own_pfail() {
     let mut table = Fixture::new();
     let all = [table.one, table.other, table.victim, table.idle];
     table.report(all[0], PFAIL);
@@ -136,7 +136,7 @@ fn reports_do_not_set_fail_without_our_own_pfail() {
 }
 
 #[test]
-fn a_report_expires_unless_it_is_repeated() {
+fn a_failure_report_expires_unless_it_is_repeated() {
     let mut table = Fixture::new();
     let alive = [table.one, table.other, table.idle];
     table.time_out_victim();
@@ -151,7 +151,7 @@ fn a_report_expires_unless_it_is_repeated() {
 }
 
 #[test]
-fn a_report_is_removed_when_withdrawn_or_when_its_sender_is_forgotten() {
+fn failure_reports_are_removed_by_gossip_and_by_cluster_forget() {
     let mut table = Fixture::new();
     let (one, other) = (table.one, table.other);
     table.time_out_victim();
@@ -167,7 +167,7 @@ fn a_report_is_removed_when_withdrawn_or_when_its_sender_is_forgotten() {
 }
 
 #[test]
-fn a_replica_does_not_count_itself_but_broadcasts_fail() {
+fn a_replica_broadcasts_fail_without_counting_its_own_pfail() {
     let mut table = Fixture::new();
     let (one, other, idle) = (table.one, table.other, table.idle);
     table.node.ok("CLUSTER FLUSHSLOTS");
@@ -187,7 +187,7 @@ fn a_sole_voter_never_turns_pfail_into_fail() {
     let (idle, gone) = (node.add_peer(1, "10.0.0.11"), node.add_peer(2, "10.0.0.21"));
     node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
     node.pass(4_000);
-    // No other voter can report, so `FAIL` is never set: as in Redis 7.0, only a report triggers the count.
+    // As in Redis 7.0, only a failure report triggers the count, and no other voter can send one.
     node.recv_from(idle, &fake::pong(idle).gossip_flags(gone, "10.0.0.21", PFAIL));
     assert!(node.nodes()[&gone].contains(" master,fail? "), "{:?}", node.nodes());
 }
@@ -220,7 +220,7 @@ fn fail_is_cleared_at_once_for_a_node_without_slots() {
 }
 
 #[test]
-fn fail_about_ourselves_or_from_an_unknown_node_is_ignored() {
+fn a_fail_message_about_us_or_from_an_unknown_node_is_ignored() {
     let mut table = Fixture::new();
     let (one, other, me) = (table.one, table.other, table.node.me());
     let link = table.node.link(one);
@@ -237,7 +237,7 @@ fn fail_about_ourselves_or_from_an_unknown_node_is_ignored() {
 }
 
 #[test]
-fn a_master_stops_serving_in_a_minority_and_waits_after_rejoining() {
+fn a_master_in_a_minority_is_down_until_after_the_rejoin_delay() {
     let mut table = Fixture::new();
     let all = [table.one, table.other, table.victim, table.idle];
     table.pass(4_000, &[table.one]);
@@ -258,7 +258,7 @@ fn a_master_stops_serving_in_a_minority_and_waits_after_rejoining() {
 }
 
 #[test]
-fn without_full_coverage_the_other_slots_are_served() {
+fn require_full_coverage_no_keeps_serving_the_remaining_slots() {
     let mut table = Fixture::new();
     table.time_out_victim();
     let (one, other) = (table.one, table.other);
@@ -278,7 +278,7 @@ fn a_changed_node_timeout_applies_at_once() {
     table.node.ok("CONFIG SET cluster-node-timeout 60000");
     table.pass(5_000, &alive);
     assert!(table.is("master"), "{:?}", table.node.nodes());
-    // Allow one timeout for the overdue ping to be sent, and one for its pong.
+    // Allow one timeout until the next ping is sent, and another until that ping times out.
     table.node.ok("CONFIG SET cluster-node-timeout 1000");
     table.pass(2_000, &alive);
     assert!(table.is("master,fail?"), "{:?}", table.node.nodes());

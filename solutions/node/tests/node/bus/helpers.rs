@@ -154,7 +154,7 @@ impl Process {
         id(number)
     }
 
-    /// The open outbound bus link that is `back` positions before the newest.
+    /// An open outbound bus link: the newest one if `back` is 0, the one before it if `back` is 1, and so on.
     pub(crate) fn any_link(&mut self, back: usize) -> Option<ConnId> {
         let to_the_bus = self.opened.clone().into_iter().rev().filter(|(_, to)| to.port / 1000 == 17);
         to_the_bus.map(|(conn, _)| conn).filter(|conn| !self.closed(*conn)).nth(back)

@@ -28,9 +28,9 @@ fn a_packet_with_our_own_id_changes_nothing() {
     assert_eq!((node.nodes(), node.epoch(me)), (before, epoch));
 }
 
-/// As in Redis. If the update is true, our file has lost that epoch.
+/// Redis does the same. If the `UPDATE` is correct, our `nodes.conf` has lost that epoch.
 #[test]
-fn an_update_about_ourselves_raises_our_epoch_but_changes_no_slots() {
+fn an_update_packet_about_ourselves_changes_only_our_epoch() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     node.ok("CLUSTER ADDSLOTSRANGE 0 99");

@@ -14,7 +14,7 @@ fn disk() -> Disk {
     Disk::with(&[("nodes.conf", file.as_bytes())])
 }
 
-/// A replaced master follows its successor, whose data must not be mixed with the rest of the file.
+/// A link could turn the node into a replica, and mix its master's data with the data being loaded.
 #[test]
 fn a_loading_node_opens_and_accepts_no_links() {
     let mut node = Process::loading_member(disk());
@@ -29,7 +29,7 @@ fn a_loading_node_opens_and_accepts_no_links() {
     assert!(node.nodes()[&id(0)].contains(" slave "), "{:?}", node.nodes());
 }
 
-/// The two-second delay lets a master learn that it was replaced, which it cannot do while loading.
+/// The two-second delay lets a master learn that it was replaced. A loading master cannot learn that.
 #[test]
 fn the_startup_delay_begins_after_loading() {
     let mut node = Process::loading_member(disk());

@@ -18,7 +18,7 @@ use fake::{bits, id};
 use crate::harness::Process;
 
 #[test]
-fn meet_learns_the_peers_id_and_gossip_adds_other_nodes() {
+fn cluster_meet_adds_the_peer_and_the_nodes_in_its_gossip() {
     let mut node = Process::member();
     let (peer, third) = (id(1), id(2));
     node.ok("CLUSTER MEET 10.0.0.7 7000 17007");
@@ -85,7 +85,7 @@ fn another_node_at_a_members_address_sets_noaddr() {
 }
 
 #[test]
-fn ping_is_answered_but_only_meet_adds_an_unknown_node() {
+fn an_unknown_node_is_added_by_meet_but_not_by_ping() {
     let mut node = Process::member();
     let inbound = node.accept_from("10.0.0.7");
     node.recv(inbound, &fake::ping(id(1)).gossip(id(2), "10.0.0.8"));
@@ -103,7 +103,7 @@ fn ping_is_answered_but_only_meet_adds_an_unknown_node() {
 }
 
 #[test]
-fn a_silent_member_is_pinged_reconnected_and_flagged_pfail_until_it_answers() {
+fn a_silent_member_is_flagged_pfail_until_it_answers() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     let first = node.link(peer);
@@ -137,7 +137,7 @@ fn a_node_reconnects_to_a_members_new_address() {
 }
 
 #[test]
-fn a_greater_epoch_wins_slots_and_a_stale_claim_gets_an_update() {
+fn slot_conflicts_are_resolved_by_config_epoch() {
     let mut node = Process::member();
     let (one, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
     let (first, second) = (node.link(one), node.link(other));
@@ -159,7 +159,7 @@ fn a_greater_epoch_wins_slots_and_a_stale_claim_gets_an_update() {
 }
 
 #[test]
-fn a_master_deletes_the_keys_of_lost_slots_and_becomes_a_replica_without_slots() {
+fn a_master_gives_up_its_keys_and_its_role_with_its_slots() {
     let mut node = Process::member();
     let winner = node.add_peer(1, "10.0.0.7");
     node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
@@ -269,14 +269,14 @@ fn a_relayed_forget_removes_and_bans_the_node() {
 }
 
 #[test]
-fn an_invalid_relayed_forget_is_ignored_and_its_ban_is_capped() {
+fn a_relayed_forget_is_validated() {
     let mut node = Process::member();
     let (peer, master) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
     let link = node.link(peer);
     node.recv(link, &fake::pong(peer));
     node.ok(&format!("CLUSTER REPLICATE {master}"));
     let me = node.me();
-    // Ignored for this node, its master, the sender, an unknown node, and an expired ban.
+    // A relayed forget is ignored if it names us, our master, its sender or an unknown node, or has expired.
     for (whom, seconds) in [(me, 60), (master, 60), (peer, 60), (id(77), 60)] {
         node.recv(link, &fake::pong(peer).forgetting(whom, seconds));
     }
@@ -310,7 +310,7 @@ fn every_heartbeat_announces_support_for_extensions() {
 }
 
 #[test]
-fn a_message_reaches_the_subscribers_of_this_node() {
+fn a_publish_packet_reaches_local_subscribers() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     let client = node.client();
@@ -348,7 +348,7 @@ fn packets_queued_while_connecting_precede_the_first_ping() {
 }
 
 #[test]
-fn a_client_that_deletes_slots_is_unsubscribed_from_their_shard_channels() {
+fn delslots_unsubscribes_its_own_client_from_shard_channels() {
     let mut node = Process::member();
     node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
     node.pass(3_000);
@@ -379,7 +379,7 @@ fn a_replica_unsubscribes_clients_when_its_master_loses_slots() {
     // foo is in slot 12182, bar in 5061.
     node.recv(elsewhere, &fake::pong(other).owning(12000..13000, 6));
     assert_eq!(node.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nfoo\r\n:1\r\n");
-    // Its master becomes a replica, and has no slots any more.
+    // The node's master becomes a replica, and loses its remaining slots.
     node.recv(link, &fake::pong(master).following(other));
     assert_eq!(node.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nbar\r\n:0\r\n");
 }
@@ -405,6 +405,6 @@ fn a_pong_describes_this_node_and_gossips_about_others() {
         entries == [(other, "10.0.0.8")] || entries == [(one, "10.0.0.7")],
         "one of three, and not ourselves"
     );
-    // The node has learned its own address from the connection that others opened.
+    // The node has learned its own address from an inbound connection.
     assert!(node.nodes()[&node.me()].starts_with("10.0.0.1:7000@17000"));
 }

@@ -1,4 +1,4 @@
-//! `nodes.conf` on a slow disk: packets wait until a change is durable, and no longer.
+//! `nodes.conf` on a slow disk: packets wait until a change is durable, and are then sent at once.
 
 use core_types::{Epoch, NodeId, Rng};
 use node::{ConnId, FileEffect};
@@ -34,7 +34,7 @@ fn is_sync(effect: &FileEffect) -> bool {
 }
 
 #[test]
-fn a_sync_does_not_cover_a_newer_write() {
+fn an_fsync_does_not_make_a_later_write_durable() {
     let (mut node, peer, inbound) = with_a_slow_disk();
     bump(&mut node, peer, inbound, 50);
     assert!(matches!(&node.queue[..], [write] if is_write(write)), "{:?}", node.queue);

@@ -28,7 +28,7 @@ fn is_master(net: &mut Network, port: u16) -> bool {
 // bar is in slot 5061, of the first master.
 
 #[test]
-fn a_replica_replaces_its_dead_master_which_rejoins_as_a_replica() {
+fn a_failed_master_and_its_replica_swap_roles() {
     let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
     assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
     net.pass(1_000);
@@ -57,7 +57,7 @@ fn a_replica_replaces_its_dead_master_which_rejoins_as_a_replica() {
 }
 
 #[test]
-fn of_two_replicas_the_one_with_more_data_wins() {
+fn the_replica_with_more_data_wins_the_election() {
     for behind in [7003, 7004] {
         let ahead = 7003 + 7004 - behind;
         let mut net = cluster(THIRDS, &[7000, 7000, 7001, 7002]);
@@ -77,7 +77,7 @@ fn of_two_replicas_the_one_with_more_data_wins() {
 #[test]
 fn a_manual_failover_loses_no_write() {
     let mut net = cluster(THIRDS, &[7000]);
-    // The replica is behind when the operator asks for it.
+    // The replica is lagging when the operator starts the failover.
     net.hold(7000, 7003);
     let mut clients = Vec::new();
     let mut acknowledged = 0;
@@ -195,7 +195,7 @@ fn a_manual_failover_waits_for_an_in_flight_migrate() {
 }
 
 #[test]
-fn a_shard_that_imports_its_first_slot_survives_its_master() {
+fn a_shard_can_fail_over_while_importing_its_first_slot() {
     let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
     let [source, target] = [7000, 7004].map(|port| id(&mut net, port));
     // 7004 and 7005 leave their shards, and form one without slots.
@@ -229,7 +229,7 @@ fn a_restarted_replica_accepts_cluster_failover_at_once() {
 }
 
 #[test]
-fn a_restarted_replica_resyncs_partially_and_keeps_expired_keys() {
+fn a_restarted_replica_keeps_expired_keys_in_a_partial_resync() {
     let mut net = cluster(THIRDS, &[7000]);
     net.run(7000, "SET bar 1 PX 2000");
     let before = net.node(7000).sync_counts();

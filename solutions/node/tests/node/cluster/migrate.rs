@@ -15,7 +15,7 @@ fn two() -> Network {
 const MOVE_A: &str = "MIGRATE 127.0.0.1 7001 a 0 1000";
 
 #[test]
-fn a_key_moves_with_its_value_and_its_time_to_live() {
+fn migrate_moves_the_value_and_the_ttl() {
     let mut net = two();
     net.run(7000, "RPUSH a 1 2 3");
     net.run(7000, "PEXPIRE a 5000");
@@ -62,7 +62,7 @@ fn an_unknown_host_is_a_connect_error() {
 }
 
 #[test]
-fn migrate_authenticates_and_reports_a_wrong_password() {
+fn migrate_auth_needs_the_right_password() {
     let mut net = Network::default();
     net.start(7000, |_| {});
     net.start(7001, |config| config.requirepass = Some("secret".into()));
@@ -76,7 +76,7 @@ fn migrate_authenticates_and_reports_a_wrong_password() {
 }
 
 #[test]
-fn an_in_flight_key_can_be_read_but_writes_to_it_wait() {
+fn an_in_flight_key_blocks_writes_but_not_reads() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 1");
     net.hold(7001, 7000);
@@ -103,7 +103,7 @@ fn an_in_flight_key_can_be_read_but_writes_to_it_wait() {
 }
 
 #[test]
-fn a_blocked_move_into_an_in_flight_key_waits() {
+fn a_blocking_list_move_into_an_in_flight_key_waits() {
     let mut net = two();
     net.run(7000, "RPUSH a 1");
     let waiting = net.send(7000, "BLMOVE q a LEFT RIGHT 0");
@@ -147,7 +147,7 @@ fn the_key_stays_if_the_target_times_out_or_is_unreachable() {
 fn unacknowledged_keys_stay_when_the_link_breaks() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 2 c 3 d 4");
-    // SELECT and two keys are answered by `+OK`.
+    // Cut the link after three `+OK` replies: one for `SELECT`, and two for keys.
     net.cut_after(7001, 7000, 15);
     let reply = net.run(7000, "MIGRATE 127.0.0.1 7001 \"\" 0 1000 KEYS a b c d");
     assert_eq!(reply, "-IOERR error or timeout reading to target instance\r\n");
@@ -158,7 +158,7 @@ fn unacknowledged_keys_stay_when_the_link_breaks() {
 }
 
 #[test]
-fn a_connection_is_cached_and_reopened_if_it_was_closed() {
+fn migrate_reuses_its_connection_until_it_is_closed() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 2 c 3");
     assert_eq!(net.run(7000, MOVE_A), "+OK\r\n");
@@ -203,8 +203,7 @@ fn a_transaction_with_migrate_blocks_other_clients_until_it_ends() {
     net.pass(2_000);
     net.run(7000, "MSET a 1 b 1 c 1 d 1");
     net.hold(7001, 7000);
-    // Another client's key is already in flight. Its reply arrives first, but is handled after the
-    // transaction.
+    // Another client's `MIGRATE` is in flight. Its reply arrives first, but waits for the transaction.
     let other = net.send(7000, "MIGRATE 127.0.0.1 7001 d 0 10000");
     let all = format!(
         "MULTI\r\nINCR b\r\n{MOVE_A}\r\nGET b\r\nEXISTS a d\r\nMIGRATE 127.0.0.1 7001 b 0 1000\r\nEXISTS b"

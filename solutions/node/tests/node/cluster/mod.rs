@@ -11,8 +11,8 @@ const ALL: &[&str] = &["0 16383"];
 const HALVES: &[&str] = &["0 8191", "8192 16383"];
 const THIRDS: &[&str] = &["0 5460", "5461 10922", "10923 16383"];
 
-/// Starts a healthy cluster: masters with these slot ranges from port 7000 on, then one replica for each
-/// master port in `replicas_of`.
+/// Starts a healthy cluster, from port 7000: one master per slot range, then one replica per `replicas_of`
+/// port.
 fn cluster(shares: &[&str], replicas_of: &[u16]) -> Network {
     let mut net = Network::default();
     let ports = 7000..7000 + (shares.len() + replicas_of.len()) as u16;
@@ -68,7 +68,7 @@ fn a_restart_keeps_the_id_the_epochs_and_the_slots() {
 }
 
 #[test]
-fn a_corrupt_nodes_file_ends_the_process() {
+fn a_corrupt_nodes_conf_ends_the_process() {
     let config = Config { cluster_enabled: true, ..Config::default() };
     let start = |file: &str| Process::start(config.clone(), Disk::with(&[("nodes.conf", file.as_bytes())]));
     for bad in ["hello\n", "vars currentEpoch 1 lastVoteEpoch 0\n", "\"\n"] {
@@ -154,7 +154,7 @@ fn a_shard_subscriber_is_unsubscribed_when_its_slot_is_deleted() {
 }
 
 #[test]
-fn a_master_takes_the_slots_of_the_keys_that_it_has_loaded() {
+fn a_master_claims_unassigned_slots_of_its_loaded_keys() {
     let mut net = cluster(ALL, &[]);
     net.run(7000, "SET foo 1");
     net.run(7000, "BGSAVE");

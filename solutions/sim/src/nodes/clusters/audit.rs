@@ -83,7 +83,7 @@ impl Audit {
         self.newest_voter.take()
     }
 
-    /// True if a node has voted since the last call of `take_newest_voter`.
+    /// Whether a node has voted since the last call of `take_newest_voter`.
     pub fn has_new_voter(&self) -> bool {
         self.newest_voter.is_some()
     }
@@ -239,8 +239,8 @@ impl Audit {
         if epoch == Epoch(0) {
             return Ok(());
         }
-        // A delayed packet describes the state at the time it was built. Any master that the node has
-        // followed since then had a greater epoch than the one it owned before.
+        // A delayed packet may claim slots in an epoch that is older than that of a master which the node has
+        // followed since. So allow any epoch that the node has owned before.
         let known = record.owned.max(record.followed);
         if epoch <= known && !record.has_owned(epoch) {
             let detail = format!("it claims {} slots in {epoch}, and knew of {known}", packet.slots);
@@ -282,7 +282,7 @@ impl Audit {
         let holds = |record: &&NodeRecord| record.held_down.get(&about).is_some_and(|at| *at >= oldest);
         let agree = self.records.iter().filter(holds).count();
         let voters = view.members().filter(|member| member.votes()).count();
-        // The node counted the reports before it sent this packet.
+        // The number of masters may have changed since the node counted, so use the smallest majority.
         let record = &self.records[index];
         let needed = voters.min(record.size) / 2 + 1;
         let needed = record.needed_then(about, oldest).map_or(needed, |then| then.min(needed));

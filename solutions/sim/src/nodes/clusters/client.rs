@@ -22,18 +22,18 @@ pub struct Ack {
     pub write: u64,
     /// The slot of its key.
     pub slot: Slot,
-    /// When the write was sent, by the client's clock, which never jumps.
+    /// When the write was sent, by the client's clock. That clock never jumps.
     pub sent: Millis,
-    /// When the answer came, by the same clock.
+    /// When the reply arrived, by the client's clock.
     pub at: Millis,
-    /// The node that acknowledged it.
+    /// The node that acknowledged the write.
     pub by: Endpoint,
 }
 
 /// The client. See the module's documentation.
 pub struct ClusterClient {
     name: String,
-    /// The hash tags that its keys take in turn. Without any, they are spread over all slots.
+    /// The hash tags for the client's keys, used in turn. Without tags, the keys are spread over all slots.
     tags: Vec<String>,
     seeds: Vec<Endpoint>,
     cache: Cache,
@@ -48,12 +48,11 @@ pub struct ClusterClient {
     acknowledged: Vec<Ack>,
     /// Counts the reads that found or missed an acknowledged write.
     pub reads: Tally,
-    /// The typed commands, for a client that generates none of its own.
+    /// The commands that a user typed, if the client does not generate its own.
     orders: Option<Orders>,
     stopped: bool,
 }
 
-/// Typed commands, in order.
 #[derive(Default)]
 struct Orders {
     said: Vec<Exchange>,
@@ -118,7 +117,8 @@ impl ClusterClient {
         ClusterClient { orders: Some(Orders::default()), next: None, ..client }
     }
 
-    /// Puts all keys into the slots of these hash tags, and writes old keys again instead of reading them.
+    /// Puts all keys into the slots of these hash tags. The client also rewrites old keys instead of reading
+    /// them.
     #[must_use]
     pub fn with_hot_slots(mut self, tags: Vec<String>) -> ClusterClient {
         self.tags = tags;
@@ -148,7 +148,7 @@ impl ClusterClient {
         self.orders.as_ref().map_or(&[], |orders| &orders.said)
     }
 
-    /// The key of a write; its value is the number.
+    /// The key of the write with this number. The key's value is the same number.
     pub fn key(&self, write: u64) -> String {
         let tag = (write as usize).checked_rem(self.tags.len()).map_or("", |index| &self.tags[index]);
         format!("{tag}{}:{write}", self.name)
@@ -196,12 +196,12 @@ impl ClusterClient {
         let command = self.command(purpose);
         let slot = command.as_args().get(1).filter(|_| purpose != Purpose::Table).map(key_slot);
         if self.cache.places.is_empty() {
-            // Without any known node, start again from the seeds.
+            // The cache knows no node, so start again from the seed nodes.
             self.cache = Cache::new(self.seeds.clone());
         }
         let Some(mut request) = self.cache.send(slot) else { return };
         if purpose == Purpose::Table {
-            // Ask a random seed, because any single node may be partitioned without knowing it.
+            // Ask a random seed node, because any fixed node may be partitioned and have a stale view.
             request.to = self.rng.pick(&self.seeds).unwrap_or(&request.to).clone();
         }
         self.pending =

@@ -16,13 +16,13 @@ pub struct Shard {
     pub slots: SlotSet,
     /// The master's configuration epoch.
     pub epoch: Epoch,
-    /// Its replicas.
+    /// The master's replicas.
     pub replicas: Vec<HostId>,
 }
 
 /// Returns the shards if the cluster has converged. All nodes must be up, reach each other, serve clients,
-/// and agree on roles, epochs and slots. Masters must have distinct epochs, every slot an owner, and every
-/// replica a link to its master.
+/// and agree on roles, epochs and slots. Masters must have distinct epochs, every slot must have an owner,
+/// and every replica must be connected to its master.
 ///
 /// # Errors
 /// Describes the first condition that does not hold.

@@ -31,7 +31,7 @@ pub(super) struct Ballots {
 #[derive(Clone, Debug)]
 struct Winner {
     host: HostId,
-    /// The masters with slots that the winner knew, of which it needed a majority.
+    /// The winner's view of the masters with slots. The winner needed a majority of these.
     electorate: BTreeSet<HostId>,
 }
 
@@ -47,7 +47,7 @@ impl Ballots {
         votes.filter(move |(_, chosen)| **chosen == host).map(|((_, voter), _)| *voter)
     }
 
-    /// Has this node asked for votes in that epoch?
+    /// Whether the node `id` has asked for votes in `epoch`.
     pub(super) fn has_asked(&self, epoch: Epoch, id: NodeId) -> bool {
         self.asked.get(&epoch).is_some_and(|asked| asked.contains_key(&id))
     }
@@ -91,7 +91,7 @@ impl Audit {
         if epoch == record.owned {
             return Err(Broken::new(RIGHT_TO_ASK, format!("in {epoch}, in which it has owned slots")));
         }
-        // The request may have waited, for the disk or for a connection.
+        // The request may have been delayed, so check it against the node's state when the epoch began.
         let Some(Candidacy { at, orphaned, rank }) = record.candidacies.get(&epoch).copied() else {
             return Err(Broken::new(RIGHT_TO_ASK, format!("in {epoch}, which is no epoch of its own")));
         };
@@ -227,8 +227,8 @@ impl Audit {
         Ok(())
     }
 
-    /// Checks that the first candidate had the greatest of the replicas' `offsets`, and had no rival. Only
-    /// valid if a master's crash is the only fault.
+    /// Checks that the first candidate had the greatest of the replicas' `offsets`, and was the only
+    /// candidate in its epoch. Valid only if a master's crash is the only fault.
     ///
     /// # Errors
     /// If another replica has a greater offset, or has asked in the same epoch.

@@ -1,8 +1,8 @@
 //! Which shard's history each node holds, and the rules for taking over a shard.
 //!
-//! A shard is named after its first master. Every replication ID under which a master of the shard writes
-//! belongs to the shard's history. A node holds that history if its own replication ID is one of them,
-//! whatever it believes.
+//! A shard is named after its first master. The shard's history consists of all replication IDs under which
+//! its masters have written. A node holds that history if its own replication ID is one of these, regardless
+//! of its view of the cluster.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,11 +27,11 @@ pub type ShardId = NodeId;
 #[derive(Debug, Default)]
 pub struct Lineage {
     members: BTreeMap<HostId, Member>,
-    /// The host of each node ID, and the shard of which that node was last the master.
+    /// For each node ID: its host, and the last shard in which the node was the master.
     masters: BTreeMap<NodeId, (HostId, ShardId)>,
-    /// The shard of each replication ID, and how far it has been written.
+    /// For each replication ID: its shard, and the greatest offset written.
     histories: BTreeMap<ReplId, (ShardId, Offset)>,
-    /// The replication ID that each shard began last.
+    /// The newest replication ID of each shard.
     newest: BTreeMap<ShardId, ReplId>,
     /// The shard and position of each replica at its promotion.
     promotions: Vec<(ShardId, Position)>,
@@ -46,17 +46,17 @@ pub struct Lineage {
 struct Member {
     starts: u32,
     packets_seen: usize,
-    /// Its master, if it is a replica.
+    /// The node's master, if the node is a replica.
     master: Option<NodeId>,
-    /// The shard in which it is the master or a replica.
+    /// The node's current shard.
     shard: Option<ShardId>,
-    /// Its replication ID and offset.
+    /// The node's replication ID and offset.
     position: Option<Position>,
-    /// All shards whose history it has ever held.
+    /// All shards whose history the node has ever held.
     has_held: BTreeSet<ShardId>,
-    /// Since its link was last up, it has been a replica in a shard whose history it did not hold.
+    /// Since its link was last up, the node has been a replica in a shard without holding its history.
     has_moved: bool,
-    /// Its link has not been up since it started.
+    /// The replication link has not been up since the process started.
     has_restarted: bool,
     is_online: bool,
     /// The epoch in which this process last asked for votes.
@@ -67,9 +67,9 @@ struct Member {
 /// A `CLUSTER FAILOVER` that a replica has accepted.
 #[derive(Clone, Copy, Debug)]
 enum ManualFailover {
-    /// With `FORCE` or `TAKEOVER`. It can take effect until this time, by the replica's clock.
+    /// With `FORCE` or `TAKEOVER`. The command can take effect until this time, by the replica's clock.
     Forced { until: Millis },
-    /// Without either option. `starts` is the master's start count at that time.
+    /// Without either option. `starts` is the master's start count at the time of the command.
     Unforced { master: HostId, starts: u32 },
 }
 
@@ -94,7 +94,7 @@ impl Lineage {
         let Lineage { members, masters, .. } = &mut *guard;
         if let Some(member) = members.get_mut(&host) {
             let master = member.master.and_then(|id| masters.get(&id)).map(|(master, _)| *master);
-            // If the node refuses this command, a forced failover that it has begun continues.
+            // If the node refuses this command, an earlier forced failover still continues.
             let is_forced = member.is_forced(world.clock(host)) || command != "CLUSTER FAILOVER";
             member.manual = match is_forced {
                 true => Some(ManualFailover::Forced { until: world.clock(host) + manual::TIMEOUT + TICK }),
@@ -122,7 +122,7 @@ impl Lineage {
         self.members.get(&host)?.asked
     }
 
-    /// Is this a running replica that holds its shard's history and is allowed to stand for election?
+    /// Whether this is a running replica that holds its shard's history and may be elected.
     ///
     /// The age of a restarted replica's data is unknown, so it counts only if
     /// `cluster-replica-validity-factor` is 0.
@@ -165,7 +165,7 @@ impl Lineage {
         checked
     }
 
-    /// Brings the record of the node that was stepped last up to date.
+    /// Updates the record of the node that handled the last event.
     fn update(
         &mut self,
         world: &World<'_>,
@@ -179,7 +179,7 @@ impl Lineage {
                 self.rolled_back.extend(member.shard);
             }
             let (starts, has_held) = (world.starts(host), std::mem::take(&mut member.has_held));
-            // A process that has lost a promotion with its machine is a replica again, in the same shard.
+            // If the crash undid a promotion, the node is a replica again, and stays in the same shard.
             let (shard, has_moved) = (member.shard.filter(|_| member.master == master), member.has_moved);
             *member = Member { starts, has_held, shard, has_moved, has_restarted: true, ..Member::default() };
             member.master = master;
@@ -200,7 +200,7 @@ impl Lineage {
             }
             member.has_moved |= held != member.shard;
             member.has_held.extend(held);
-            // After the master fails, an election may be due to the failure rather than to the command.
+            // Once the master has failed, an election may be automatic, so discard an unforced command.
             let has_failed = || view.member(master).is_none_or(|master| master.has_failed());
             let is_stale = member.master != Some(master);
             member.manual.take_if(|manual| {
@@ -222,7 +222,7 @@ impl Lineage {
         Ok(())
     }
 
-    /// A replica has just become a master.
+    /// Checks a replica that has just become a master.
     fn check_promotion(
         &mut self,
         world: &World<'_>,
@@ -234,7 +234,7 @@ impl Lineage {
         let (host, slots) = (world.last_stepped(), view.myself().slots());
         let is_forced = member.is_forced(world.clock(host));
         self.tally.count("promotions", 1);
-        // The event that promoted it may also have brought more of the stream.
+        // The event that promoted the replica may also have delivered more of the stream.
         let received = node.history().earlier.or(member.position);
         match received.filter(|at| self.newest.get(&shard) == Some(&at.id)) {
             Some(at) => self.promotions.push((shard, at)),
@@ -302,7 +302,7 @@ impl Lineage {
     }
 }
 
-/// A node notices a timeout at its next tick.
+/// The cron interval. A node notices a timeout only at its next tick.
 const TICK: Millis = Millis(100);
 
 impl Member {

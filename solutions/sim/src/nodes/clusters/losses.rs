@@ -1,8 +1,8 @@
 //! Traces each lost acknowledged write to the event that lost it.
 //!
-//! A slot's server is the last node that began to serve it in the greatest epoch: a promoted replica, a
-//! restarted process, or a master that gained the slot. At that moment, the node becomes responsible for the
-//! acknowledged writes that it holds. The others are lost, for one of these reasons:
+//! A slot's *server* is the last node that began to serve the slot in the greatest epoch: a promoted replica,
+//! a restarted process, or a master that gained the slot. The new server becomes responsible for the
+//! acknowledged writes that it holds. Any other acknowledged write is lost, for one of these reasons:
 //!
 //! - *unreceived*: a replica was promoted. The write must come after its offset ([`SUCCESSOR`]). Both
 //!   positions are traced back through earlier promotions, and compared under a shared replication ID.
@@ -37,14 +37,14 @@ pub const LOST_IN_RESTART: &str = "writes lost in a restart";
 /// The server of each slot, and the outcome of each write.
 #[derive(Debug, Default)]
 pub(super) struct Custody {
-    /// By client, in the order in which they were acknowledged.
+    /// The writes of each client, in the order in which they were acknowledged.
     writes: Vec<Vec<Entry>>,
-    /// By slot.
+    /// The server of each slot.
     servers: Vec<Option<Server>>,
     seen: BTreeMap<HostId, Seen>,
-    /// When each node last restarted after a crash (the time of the crash), or was demoted to a replica.
+    /// The time of each node's last crash (recorded at its restart) or demotion.
     ends: BTreeMap<HostId, Millis>,
-    /// Histories that continue another one, and where they branched off.
+    /// For each history that continues another one: the position at which it branched off.
     origins: BTreeMap<ReplId, Position>,
     /// The participants of each current or past slot migration.
     migrations: BTreeMap<Slot, BTreeSet<HostId>>,
@@ -88,7 +88,7 @@ struct Seen {
     master: bool,
     epoch: Epoch,
     slots: SlotSet,
-    /// The replication ID that it writes under, and since when.
+    /// The replication ID that the node writes under, and since when.
     writes: Option<(ReplId, Millis)>,
 }
 
@@ -123,7 +123,7 @@ impl Custody {
         }
     }
 
-    /// A node has died or stopped being a master at this time.
+    /// Records when a node crashed or stopped being a master.
     pub(super) fn note_end(&mut self, host: HostId, at: Millis) {
         self.ends.insert(host, at);
     }
@@ -203,7 +203,7 @@ impl Custody {
         self.begin(world, clients, &Beginning { host, slots, epoch, how, unvoted_epochs })
     }
 
-    /// Handles a restarted node that has forgotten slots that it served. They return to their previous
+    /// Handles a restarted node that has forgotten slots that it served. The slots return to their previous
     /// server, which either never stopped serving them or has restarted since.
     fn revert_forgotten_slots(
         &mut self,
@@ -249,7 +249,7 @@ impl Custody {
             match server {
                 // The same master continues to serve the slot.
                 Some(server) if server.host == host && how == How::Claim => server.epoch = epoch,
-                // The node does not know that it was replaced. The host is compared too, because a restarted
+                // This node was replaced, and does not know it yet. Compare hosts too, because a restarted
                 // node may have forgotten its own last epoch without being replaced.
                 Some(server) if server.host != host && server.epoch > epoch => {}
                 _ => {
@@ -379,14 +379,13 @@ impl Custody {
     }
 }
 
-/// Expresses what a replica has `received` and the position of a `write` under one replication ID, if there
-/// is one.
+/// Converts a replica's `received` position and a `write`'s position to a common replication ID, if any.
 fn align(
     origins: &BTreeMap<ReplId, Position>,
     received: Position,
     write: Position,
 ) -> Option<(Position, Position)> {
-    // A position implies its history's origin, as far as the position itself reaches.
+    // The same position in each earlier history, capped at the offset of the branch point.
     let ancestors = |start: Position| {
         let parent = |at: &Position| {
             origins.get(&at.id).map(|origin| Position { id: origin.id, offset: origin.offset.min(at.offset) })
@@ -398,7 +397,6 @@ fn align(
     names.find_map(|write| Some((ancestors(received).find(|at| at.id == write.id)?, write)))
 }
 
-/// Does this node hold the key?
 fn has(world: &World<'_>, host: HostId, key: &str) -> bool {
     rules::node(world, host).is_some_and(|node| node.keyspace().db(0).get(key.as_bytes()).is_some())
 }

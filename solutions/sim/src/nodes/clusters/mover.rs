@@ -18,7 +18,7 @@ pub struct Mover {
     nodes: Vec<Endpoint>,
     jobs: VecDeque<Job>,
     link: Option<Link>,
-    /// The node that the connection leads to.
+    /// The node that the operator is connected to.
     peer: usize,
     /// Whether a command is in flight.
     waiting: bool,
@@ -81,7 +81,7 @@ impl Mover {
         self.given_up
     }
 
-    /// Is a `MIGRATE` of this key in flight, or has the last one failed? Then both nodes may have the key.
+    /// Whether this key's last `MIGRATE` is in flight or has failed. If so, both nodes may have the key.
     pub fn is_unconfirmed(&self, key: &[u8]) -> bool {
         self.unconfirmed.contains(key)
     }

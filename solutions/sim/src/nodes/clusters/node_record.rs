@@ -19,53 +19,53 @@ pub(super) struct NodeRecord {
     pub(super) host: HostId,
     pub(super) id: Option<NodeId>,
     pub(super) starts: u32,
-    /// The number of its sent packets that have been checked.
+    /// The number of sent packets that have been checked.
     pub(super) packets_seen: usize,
-    /// The current epoch that it last sent on each connection.
+    /// The current epoch that the node last sent on each connection.
     pub(super) sent_epochs: BTreeMap<Conn, Epoch>,
     pub(super) current_epoch: Epoch,
     pub(super) last_vote: Epoch,
-    /// The greatest epoch in which it has sent a vote request or claimed slots. This and the following epochs
-    /// are kept across crashes.
+    /// The greatest epoch in which the node has requested votes or claimed slots. This field and the
+    /// following epochs are kept across crashes.
     pub(super) promised: Epoch,
-    /// The greatest epoch in which it has sent a vote.
+    /// The greatest epoch in which the node has sent a vote.
     pub(super) voted: Epoch,
-    /// The greatest epoch in which it has claimed slots.
+    /// The greatest epoch in which the node has claimed slots.
     pub(super) owned: Epoch,
-    /// The epoch ranges in which it was a master. A single event can take it through several epochs.
+    /// The epoch ranges in which the node was a master. A single event can advance it by several epochs.
     owns: Vec<(Epoch, Epoch)>,
-    /// The greatest epoch of a master that it has followed.
+    /// The greatest epoch of any master that the node has followed.
     pub(super) followed: Epoch,
     pub(super) is_master: bool,
     pub(super) master: Option<NodeId>,
     pub(super) size: usize,
-    /// When it last considered each node down, while it was a master.
+    /// When this node, as a master, last considered each other node down.
     pub(super) held_down: BTreeMap<NodeId, Millis>,
-    /// The nodes that it flags `FAIL`, and since when.
+    /// The nodes that this node flags `FAIL`, and since when.
     failed: BTreeMap<NodeId, Millis>,
-    /// Each time that it flagged a node `FAIL`, and the majority needed in its view at that time.
+    /// For each other node: every time at which it was flagged `FAIL`, with the majority that was needed.
     verdicts: BTreeMap<NodeId, Vec<(Millis, usize)>>,
-    /// When it last broadcast `FAIL` for each node.
+    /// When this node last broadcast `FAIL` for each other node.
     pub(super) announced: BTreeMap<NodeId, Millis>,
-    /// Since when it has flagged its own master `FAIL`, if it does.
+    /// Since when the node has flagged its own master `FAIL`, if it does.
     orphaned: Option<Millis>,
-    /// Each failure of its master.
+    /// Each failure of the node's master.
     outages: Vec<Outage>,
-    /// Its state when its current epoch reached each value, possibly as a candidate.
+    /// The node's state at the start of each epoch, in case it is a candidate in that epoch.
     pub(super) candidacies: BTreeMap<Epoch, Candidacy>,
-    /// Its recent ranks among its master's replicas.
+    /// The node's recent ranks among its master's replicas.
     ranks: Vec<(Millis, usize)>,
     /// The number of this process's ballots that have been recorded.
     decided: usize,
-    /// For each vote, the time of the decision by its clock, and its view then.
+    /// For each vote: the time of the decision by the node's clock, and the node's view at that time.
     pub(super) ballots: BTreeMap<Epoch, (Millis, Ballot)>,
-    /// For each master, when it last voted for one of its replicas (by its clock), and for which.
+    /// For each master: the node's last vote for one of its replicas, as the local time and the replica's ID.
     pub(super) helped: BTreeMap<NodeId, (Millis, NodeId)>,
-    /// The error of its clock when the process began.
+    /// The error of the node's clock when the process started.
     clock_error: i64,
 }
 
-/// A replica has flagged its master `FAIL`.
+/// A period in which a replica has flagged its master `FAIL`.
 #[derive(Clone, Copy, Debug)]
 struct Outage {
     master: NodeId,
@@ -78,7 +78,7 @@ struct Outage {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Candidacy {
     pub(super) at: Millis,
-    /// Since when its master had failed, if it had.
+    /// When the node flagged its master `FAIL`, if it did.
     pub(super) orphaned: Option<Millis>,
     /// The number of replicas with a greater offset.
     pub(super) rank: usize,
@@ -171,8 +171,8 @@ impl NodeRecord {
 
     /// Records a master's epoch. Call this before recording the node's new role.
     ///
-    /// `taken_by_hand`: the node was a candidate in this epoch, and an operator may have given the same epoch
-    /// to its master. The node may then win an epoch that it has followed, which is an ordinary collision.
+    /// `taken_by_hand` means that the node was a candidate in this epoch, and an operator may have given its
+    /// master the same epoch. Winning that epoch is then an ordinary collision, and breaks no rule.
     pub(super) fn note_owned(&mut self, view: &ClusterView<'_>, taken_by_hand: bool) -> Result<(), Broken> {
         let (myself, before) = (view.myself(), self.owns.last().copied());
         let epoch = myself.config_epoch();
@@ -184,7 +184,7 @@ impl NodeRecord {
         if epoch != Epoch(0) && epoch <= known && !self.has_owned(epoch) && !rival {
             return Err(Broken::new(NEW_EPOCH, format!("it is a master in {epoch}, and knew of {known}")));
         }
-        // A master may have passed through all epochs in between. A promoted replica starts at this one.
+        // A master may have had every epoch since its last recorded one. A promoted replica has only `epoch`.
         let first = before.filter(|_| self.is_master).map_or(epoch, |(_, last)| last.next());
         self.owns.push((first.min(epoch), epoch));
         Ok(())
@@ -195,8 +195,8 @@ impl NodeRecord {
     ///
     /// The election delay is drawn when the master fails. It is not drawn again if the master recovers and
     /// fails during the same attempt, which lasts two node timeouts (at least 2 s) after the delay. (In
-    /// Redis, only `auth_retry_time` lets `clusterHandleSlaveFailover` draw another.) So the earliest failure
-    /// that could have set the delay counts, with the rank at that time.
+    /// Redis, `clusterHandleSlaveFailover` draws again only after `auth_retry_time`.) So the record uses the
+    /// earliest failure that could have set the delay, and the rank at that time.
     pub(super) fn note_candidacy(&mut self, epoch: Epoch, now: Millis, timeout: Millis) {
         let rank = self.ranks.iter().map(|(_, rank)| *rank).min().unwrap_or(0);
         let attempt = (timeout.0 * 2).max(2000);

@@ -14,36 +14,33 @@ use crate::world::Conn;
 /// A sent packet.
 #[derive(Clone, Debug)]
 pub(super) struct SentPacket {
-    /// The connection.
     pub(super) conn: Conn,
     /// The sender that the header names.
     pub(super) sender: NodeId,
-    /// What kind of packet.
     pub(super) what: Message,
     /// The greatest epoch that the sender knows.
     pub(super) current_epoch: Epoch,
-    /// The epoch of its slots, or of its master's.
+    /// The configuration epoch of the sender, or of its master.
     pub(super) config_epoch: Epoch,
     /// Whether the header has the master flag.
     pub(super) master: bool,
-    /// Its master, if it is a replica.
+    /// The sender's master, if the sender is a replica.
     pub(super) replica_of: Option<NodeId>,
-    /// Its replication offset.
+    /// The sender's replication offset.
     pub(super) offset: Offset,
-    /// How many slots it, or its master, serves.
+    /// The number of slots of the sender, or of its master.
     pub(super) slots: u32,
 }
 
-/// The kind of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Message {
     /// A heartbeat. It is recorded only if it differs from the previous one.
     Beat,
     /// A `FAIL` message about this node.
     Fail(NodeId),
-    /// A vote request. `forced` applies even if the master has not failed.
+    /// A vote request.
     Ask {
-        /// An operator ordered the failover.
+        /// An operator ordered the failover, so the master need not have failed.
         forced: bool,
     },
     /// A vote for the receiver.
@@ -59,7 +56,7 @@ pub(super) struct Ballot {
     pub(super) epoch: Epoch,
     /// Whether the voter was a master with slots.
     pub(super) voter: bool,
-    /// Each replica, its master, and whether that had failed.
+    /// Each replica, its master, and whether that master had failed.
     pub(super) replicas: Vec<(NodeId, NodeId, bool)>,
 }
 
@@ -87,10 +84,10 @@ pub(in crate::nodes) struct Wiretap {
     last_heartbeat: Bytes,
 }
 
-/// The header bytes that describe the sender: epochs, slots and master ID, and flags (`WIRE.md`).
+/// The header bytes with the sender's epochs, slots, master ID and flags; see `solutions/bus/src/header.rs`.
 const SENDER: [std::ops::Range<usize>; 3] = [16..32, 80..2168, 2250..2252];
 
-/// No test publishes a longer message, in bytes.
+/// The message size limit in bytes. No test publishes a longer message.
 const LONGEST_MESSAGE: u64 = 1 << 20;
 
 impl Wiretap {

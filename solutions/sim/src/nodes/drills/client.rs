@@ -16,7 +16,7 @@ pub struct Exchange {
     pub command: String,
     /// When the command was typed.
     pub at: Millis,
-    /// False if there was no connection to send it on.
+    /// False if the client had no connection.
     pub sent: bool,
     /// The reply and its arrival time. `None` if no reply arrived.
     pub answer: Option<(Millis, Frame)>,
@@ -24,7 +24,7 @@ pub struct Exchange {
     pub to: Endpoint,
 }
 
-/// The interval between writes of a load. The rate determines their length.
+/// The interval between the writes of a load. The load's rate determines the size of each write.
 const LOAD_PACE: Millis = Millis(100);
 
 /// A client of one node that sends scripted commands, and can add a steady write load.

@@ -32,7 +32,7 @@ const FORMED: &str = "before anything breaks, the cluster serves (a fault of the
 pub struct Plan {
     /// The masters and their replicas.
     pub map: Map,
-    /// `cluster-node-timeout` of all nodes, unless a line says otherwise.
+    /// `cluster-node-timeout` of all nodes, unless `settings` override it.
     pub timeout: Millis,
     /// Additional lines for the nodes' configuration files.
     pub settings: Settings,
@@ -52,7 +52,7 @@ pub struct Cluster<'t> {
     /// The drill, which plays schedules and owns the world.
     pub drill: Drill<'t>,
     map: Map,
-    /// In the order of [`Map::nodes`].
+    /// The members, in the order of [`Map::nodes`].
     layout: Layout,
     /// A hash tag for each shard.
     tags: Vec<String>,
@@ -176,7 +176,7 @@ fn config(plan: &Plan, name: &str) -> Result<Config, Broken> {
         plan.timeout.0
     );
     for line in plan.settings.lines_of(name) {
-        // Remove line breaks, which would let one counted line hold several directives.
+        // Remove line breaks, so that a learner cannot put several directives into what counts as one line.
         text += &line.replace(['\n', '\r'], " ");
         text.push('\n');
     }

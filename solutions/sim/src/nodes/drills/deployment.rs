@@ -20,7 +20,7 @@ pub enum Part {
     },
     /// A sentinel that watches [`SHOP`], whose master is the first node that follows no other.
     Sentinel {
-        /// How many must agree that a master is down.
+        /// How many sentinels must agree that the master is down.
         quorum: usize,
     },
     /// A client of a node.
@@ -103,7 +103,7 @@ impl Deployment {
         self
     }
 
-    /// Sets the configuration lines that follow the given ones.
+    /// Sets the configuration lines that are appended after the exercise's own lines.
     #[must_use]
     pub fn settings(mut self, settings: Settings) -> Deployment {
         self.settings = settings;
@@ -136,7 +136,7 @@ impl Deployment {
         self.parts.iter().map(|(name, _)| name.as_str()).collect()
     }
 
-    /// The hosts that play a certain part, as [`build`](Deployment::build) numbers them.
+    /// The IDs that [`build`](Deployment::build) gives to the hosts with a `wanted` role.
     pub(super) fn ids(&self, wanted: impl Fn(&Part) -> bool) -> Vec<HostId> {
         (0..self.parts.len()).filter(|index| wanted(&self.parts[*index].1)).map(HostId).collect()
     }
@@ -217,7 +217,7 @@ impl Deployment {
     }
 }
 
-/// Parses the configuration of the host `name`. An invalid one breaks `rule`, with the node's own message.
+/// Parses the configuration of the host `name`. An error is reported as `rule`, with the node's message.
 pub(super) fn read_config(name: &str, args: &[&str], text: &str, rule: &str) -> Result<Config, Broken> {
     Config::from_args(args, &mut |_| Ok(text.to_string().into())).map_err(|error| {
         let why = match &error {

@@ -1,4 +1,4 @@
-//! A drill: the hosts start, a schedule is played, everything is repaired, and a judge looks at the result.
+//! A drill: starts the hosts, plays a schedule, and repairs all faults. An exercise then checks the result.
 
 use core_types::{Broken, Frame, Millis, Role};
 use drill::{Event, Schedule};
@@ -24,15 +24,15 @@ pub struct Drill<'t> {
 /// A client's write and its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
-    /// Its key.
+    /// The key.
     pub key: String,
-    /// Its value.
+    /// The value.
     pub value: String,
-    /// When it was typed.
+    /// When the command was typed.
     pub at: Millis,
     /// When the client received `OK`, if it did.
     pub acknowledged: Option<Millis>,
-    /// What the next `WAIT` on the same connection answered, if there was one before the next write.
+    /// The reply to a `WAIT` that followed on the same connection, before the next write.
     pub confirmed: Option<i64>,
 }
 
@@ -79,7 +79,7 @@ impl<'t> Drill<'t> {
         Ok(drill)
     }
 
-    /// Wraps an existing world. Starts no host, and includes none in [`agreed`](Drill::agreed).
+    /// Wraps an existing world without starting any host. [`agreed`](Drill::agreed) ignores its hosts.
     pub fn around(world: World<'t>) -> Drill<'t> {
         Drill { world, nodes: Vec::new(), sentinels: Vec::new(), begin: Millis::ZERO }
     }
@@ -89,7 +89,7 @@ impl<'t> Drill<'t> {
         self.begin = self.world.now();
     }
 
-    /// Starts those of these hosts that do not run yet.
+    /// Starts these hosts, except those that are already running.
     fn start(&mut self, mut hosts: Vec<HostId>) -> Result<(), Broken> {
         hosts.retain(|id| !self.world.is_up(*id));
         for id in hosts {
@@ -184,7 +184,7 @@ impl<'t> Drill<'t> {
         }
     }
 
-    /// A client sends a command to its node. At any other host an operator types it.
+    /// Sends a command from a client to its node. On any other host, runs it as an operator's command.
     fn say(&mut self, host: HostId, command: &str) -> Result<(), Broken> {
         if self.world.get::<ScriptedClient>(host).is_some() {
             self.world.act(host, |scripted: &mut ScriptedClient, io| scripted.say(io, command)).map(drop)

@@ -21,7 +21,7 @@ const END: Millis = Millis::from_secs(90);
 pub struct Read {
     /// When the reply arrived.
     pub at: Millis,
-    /// How long ago the master had acknowledged a newer price. Zero if there was none.
+    /// The time since the master acknowledged a newer price. Zero if the read was current.
     pub age: Millis,
     /// Whether the replica's `INFO` showed `master_link_status:up` at that time.
     pub up: bool,
@@ -47,7 +47,7 @@ impl Outcome {
         self.reads.iter().find(|read| !read.up)
     }
 
-    /// Was there a time of more than three seconds in which no read was answered?
+    /// Whether reads went unanswered for more than three seconds.
     pub fn has_pause(&self) -> bool {
         self.reads.windows(2).any(|pair| pair[1].at.since(pair[0].at) > Millis(3000))
     }
@@ -66,7 +66,7 @@ fn deployment(seed: u64) -> Deployment {
     })
 }
 
-/// What a schedule may do here.
+/// The limits on a schedule in this drill.
 pub fn limits() -> Limits<'static> {
     Limits {
         hosts: vec!["master", "replica-1", "client", "reader"],
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn with_nothing_broken_reads_are_fresh() {
+    fn reads_are_fresh_without_faults() {
         let outcome = play(&Schedule::new(), 1, None).expect("no rule is broken");
         assert!(outcome.is_level() && outcome.first_down().is_none());
         assert!(outcome.stalest(|_| true).is_some_and(|read| read.age < Millis(50)), "{outcome:?}");

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_summary_keeps_the_whole_run_with_the_initial_host_states() {
+    fn a_summary_includes_the_full_trace() {
         let mut run = Trace::new("a run");
         run.state(Millis(1), "a", "Loading files ⇨ Master");
         run.state(Millis(2), "b", "Connecting ⇨ Handshake");

@@ -1,4 +1,5 @@
-//! A replica that cannot keep up with a full synchronisation, and the limit that cuts it off.
+//! A replica that cannot keep up with a full synchronisation, and the output buffer limit that disconnects
+//! it.
 
 use core_types::Millis;
 use node::config::OutputLimit;
@@ -14,7 +15,7 @@ pub struct Sample {
     pub at: Millis,
     /// The master's pending output for the replica, in bytes.
     pub waiting: u64,
-    /// Bytes that the master has sent to it since the beginning.
+    /// The total bytes that the master has sent to the replica.
     pub sent: u64,
 }
 
@@ -29,8 +30,8 @@ pub struct SyncProgress {
     pub in_sync: Option<Millis>,
 }
 
-/// The master's data set, its bandwidth, and its write rate, in bytes and bytes per second. The transfer
-/// takes eight seconds, during which 512 KiB are written.
+/// The master's data size in bytes, and its bandwidth and write rate in bytes per second. The transfer takes
+/// eight seconds, during which 512 KiB are written.
 pub const SETTING: [u64; 3] = [8 * MIB, MIB, 64 * KIB];
 
 /// Synchronises an empty replica, with an output buffer limit of `limit` bytes. Samples the progress at
@@ -75,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_small_output_limit_makes_the_full_sync_loop() {
+    fn a_small_output_buffer_limit_causes_endless_full_syncs() {
         let (length, every) = (Millis::from_secs(20), Millis(500));
         let small = sync_progress(256 * KIB, length, every);
         assert!(small.full_syncs >= 3 && small.in_sync.is_none(), "{small:?}");

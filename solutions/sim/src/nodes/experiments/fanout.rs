@@ -10,7 +10,7 @@ use crate::world::{HostId, Profile};
 /// The replication topology.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tree {
-    /// All follow the master.
+    /// All replicas follow the master.
     Star,
     /// Every node has at most this many replicas, and the upper layers are full.
     Layers(usize),
@@ -40,8 +40,7 @@ pub fn outgoing(shape: Tree, replicas: usize, written: u64) -> u64 {
     so_far(&group) - before
 }
 
-/// The time until a burst of `written` bytes reaches the last replica. Each node's bandwidth is
-/// [`WIRE`](super::WIRE).
+/// The time until a burst of `written` bytes reaches the last replica, over links of [`WIRE`](super::WIRE).
 pub fn spread(shape: Tree, replicas: usize, written: u64) -> Millis {
     let mut group = tree(network(), &shape.upstream(replicas), |_, _| {});
     group.start_replicas();
@@ -66,8 +65,7 @@ pub struct Layer {
     pub slow: Millis,
 }
 
-/// How long a small write takes from the master to each layer of a chain, over `writes` writes. Each message
-/// takes between one millisecond and five.
+/// Measures the delay of `writes` small writes at each layer of a chain. Each message takes 1 to 5 ms.
 pub fn layers(depth: usize, writes: usize) -> Vec<Layer> {
     let profile = Profile { latency: (Millis(1), Millis(5)), split_percent: 0, ..network() };
     let mut group = tree(profile, &Tree::Layers(1).upstream(depth), |_, _| {});
@@ -101,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_star_costs_the_master_a_copy_for_each_replica_and_a_tree_does_not() {
+    fn a_tree_needs_less_master_bandwidth_than_a_star() {
         let star = outgoing(Tree::Star, 6, MIB);
         let tree = outgoing(Tree::Layers(2), 6, MIB);
         assert!((6 * MIB..6 * MIB + 64 * KIB).contains(&star), "{star}");
@@ -110,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn each_layer_adds_its_delay() {
+    fn replication_lag_grows_with_each_layer() {
         let layers = layers(4, 100);
         assert!(
             layers.is_sorted_by(|upper, lower| upper.median < lower.median && upper.slow < lower.slow),

@@ -1,8 +1,7 @@
 //! Measures gossip bandwidth and failure detection time by cluster size.
 //!
 //! [`whole`] runs whole nodes on the simulated network. It is the reference, but needs 40,000 connections for
-//! 200 nodes. [`bare`] runs only the bus code, so a thousand nodes fit in memory. A test checks that the two
-//! agree.
+//! 200 nodes. [`bare`] runs only the bus code, so a thousand nodes fit in memory. A test compares the two.
 //!
 //! Half of the nodes are masters, each with one replica. Nodes are assigned to machines round-robin, so a
 //! replica never shares a machine with its master.
@@ -24,7 +23,7 @@ pub use whole::{whole, whole_deaths};
 /// A cluster and its setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
-    /// Nodes, half of them replicas.
+    /// The number of nodes. Half of them are replicas.
     pub nodes: usize,
     /// The number of machines.
     pub machines: usize,
@@ -38,12 +37,12 @@ impl Size {
         node % self.machines
     }
 
-    /// How many masters there are: the first nodes.
+    /// The number of masters. They have the lowest node indexes.
     pub fn masters(&self) -> usize {
         self.nodes.div_ceil(2)
     }
 
-    /// Is this one of the masters? They all own slots.
+    /// Whether this node is a master. All masters own slots, so they all vote.
     pub fn votes(&self, node: usize) -> bool {
         node < self.masters()
     }
@@ -77,11 +76,11 @@ impl Size {
 pub struct Traffic {
     /// Pings that one node sends in a second, on average. It sends as many pongs.
     pub pings: f64,
-    /// Bytes of the packets that one machine sends to others in a second, on average. It receives as many.
+    /// The average bytes per second that a machine sends to other machines. It receives the same amount.
     pub out: f64,
-    /// Bytes that stay on the machine, from one of its nodes to another.
+    /// The bytes per second between nodes on the same machine.
     pub inside: f64,
-    /// The most that any machine sends.
+    /// The bytes per second that the busiest machine sends.
     pub busiest: f64,
 }
 
@@ -122,21 +121,21 @@ pub struct Detection {
 
 /// A cluster whose nodes can be killed: [`whole`] nodes, or [`bare`] ones.
 trait Killable {
-    /// Lets time pass.
     fn wait(&mut self, time: Millis);
     fn kill(&mut self, node: usize);
     fn restart(&mut self, node: usize);
-    /// How each node that is up sees this one.
+    /// Each running node's view of `node`.
     fn views_of(&self, node: usize) -> impl Iterator<Item = MemberView<'_>>;
 
-    /// How many nodes flag this one as `PFAIL` or `FAIL`, and how many of them as `FAIL`.
+    /// How many nodes flag `node` as `PFAIL` or `FAIL`, and how many of them as `FAIL`.
     fn flags(&self, node: usize) -> (usize, usize) {
         let flagged = self.views_of(node).filter(|view| view.has_failed() || view.may_have_failed());
         flagged.fold((0, 0), |(any, failed), view| (any + 1, failed + usize::from(view.has_failed())))
     }
 
     /// Kills a node, measures the detection times, and restarts it. Returns once no node flags it, so that
-    /// the next crash hits a healthy cluster. The first millisecond is counted as the time `first`.
+    /// the next crash hits a healthy cluster. `first` is the time recorded for events in the first
+    /// millisecond.
     fn detect(&mut self, size: Size, victim: usize, first: Millis) -> Detection {
         let limit = Millis(size.timeout.0 * 10);
         let (mut since, mut suspected, mut agreed) = (first, None, None);
@@ -166,7 +165,7 @@ trait Killable {
     }
 }
 
-/// Nodes that start together ping in lockstep, which takes a few timeouts to wear off.
+/// The warm-up time. Nodes that start together ping in lockstep for the first few timeouts.
 fn warm_up(timeout: Millis) -> Millis {
     Millis(timeout.0 * 4)
 }

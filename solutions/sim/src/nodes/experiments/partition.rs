@@ -24,7 +24,7 @@ pub struct Partition {
 /// The result of a run. Times count from the start of the partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
-    /// Writes that the old master answered with `OK`, from the cut on.
+    /// The number of writes that the old master acknowledged after the partition began.
     pub acknowledged: usize,
     /// How many of those writes are missing once there is one master again.
     pub lost: usize,
@@ -147,8 +147,8 @@ mod tests {
         let (short, long) = (run(None, 10), run(None, 40));
         assert_eq!(short.lost, short.acknowledged, "{short:?}");
         assert_eq!(long.lost, long.acknowledged, "{long:?}");
-        // The loss lasts for the partition, up to 15 s until a sentinel reconnects, and 8 s in which the node
-        // reports itself as a master, seen by an `INFO` every 10 s.
+        // Writes are lost during the partition, and afterwards until the old master is demoted: up to 15 s
+        // for a sentinel to reconnect, and 8 s of reporting the master role, checked by `INFO` every 10 s.
         assert!(long.lost > 400 && long.lost > short.lost + 250, "{short:?} {long:?}");
         assert!((Millis(48_000)..Millis(68_000)).contains(&long.converted), "{long:?}");
     }

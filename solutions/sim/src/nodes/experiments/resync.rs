@@ -46,10 +46,10 @@ pub fn partial(data: u64) -> Cost {
     Cost { bytes: group.sent_to(REPLICA) - before, time }
 }
 
-/// The parts of a full synchronisation that cross the wire.
+/// The network traffic and the duration of a full synchronisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Parts {
-    /// Bytes of the snapshot, with its frame.
+    /// The size of the snapshot in bytes, including its framing.
     pub snapshot: u64,
     /// Bytes of the stream that accumulated during the transfer.
     pub stream: u64,
@@ -77,7 +77,6 @@ pub fn parts(data: u64, rate: u64) -> Parts {
     Parts { snapshot: group.sent_to(REPLICA).saturating_sub(applied), stream, transfer, catching_up }
 }
 
-/// True once the replica has started the handshake.
 fn has_started_handshake(group: &Group<'_>) -> bool {
     matches!(
         group.get(REPLICA).link_state(),
@@ -91,7 +90,7 @@ mod tests {
     use crate::nodes::experiments::MIB;
 
     #[test]
-    fn a_full_sync_grows_with_the_data_and_a_partial_one_does_not() {
+    fn only_a_full_sync_costs_more_with_more_data() {
         let (small, large) = (full(256 * KIB), full(MIB));
         assert!(small.bytes > 256 * KIB && large.bytes > MIB, "{small:?} {large:?}");
         assert!(small.bytes < 300 * KIB && large.bytes < MIB + 50 * KIB, "{small:?} {large:?}");

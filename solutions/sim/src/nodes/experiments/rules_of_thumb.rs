@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn a_timeout_below_the_ping_period_cuts_a_healthy_link() {
+    fn a_repl_timeout_below_the_ping_period_drops_a_healthy_link() {
         assert!(flapping(Millis(50), Millis(1000)) > 10);
         assert_eq!(flapping(Millis(50), Millis(60_000)), 0);
     }

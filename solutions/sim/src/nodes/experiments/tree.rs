@@ -15,10 +15,10 @@ pub const WIRE: u64 = 12 * MIB;
 
 /// The root of a [`tree`].
 pub(super) const MASTER: HostId = HostId(0);
-/// Its first replica.
+/// The root's first replica.
 pub(super) const REPLICA: HostId = HostId(1);
 
-/// Links of [`WIRE`] with a millisecond of latency.
+/// A network with a bandwidth of [`WIRE`] and one millisecond of latency.
 pub(super) fn network() -> Profile {
     Profile { bandwidth: Some(WIRE), ..Profile::calm() }
 }
@@ -50,7 +50,6 @@ pub(super) fn pair(tune: impl Fn(&mut Config)) -> Group<'static> {
     tree(network(), &[None, Some(0)], |_, config| tune(config))
 }
 
-/// What an experiment does with a [`tree`].
 impl Group<'_> {
     /// Starts all replicas, and waits until they are in sync.
     pub(super) fn start_replicas(&mut self) {
@@ -58,8 +57,7 @@ impl Group<'_> {
         self.wait_for_replicas();
     }
 
-    /// Lets time pass until each replica has applied the master's whole stream, and returns how long that
-    /// took.
+    /// Runs until each replica has applied the master's whole stream. Returns the time taken.
     pub(super) fn wait_for_replicas(&mut self) -> Millis {
         // The nodes were added before the client.
         let replicas = REPLICA.0..self.world.id("client").0;
@@ -95,7 +93,6 @@ impl Group<'_> {
         self.start(&[writer]);
     }
 
-    /// Ends the steady writes.
     pub(super) fn stop_writing(&mut self) {
         unbroken(self.world.act(self.world.id("writer"), |client: &mut Client, _| client.stop_load()));
     }
@@ -127,7 +124,7 @@ mod tests {
     use crate::nodes::experiments::KIB;
 
     #[test]
-    fn a_steady_load_has_its_rate() {
+    fn a_steady_load_writes_at_the_requested_rate() {
         let mut group = pair(|_| {});
         group.start_replicas();
         group.write_steadily(64 * KIB, Millis(125));
@@ -135,7 +132,7 @@ mod tests {
         let begin = group.offset(MASTER);
         group.wait(2000);
         let grown = group.offset(MASTER) - begin;
-        // Sixteen writes, each of an eighth of the rate, and perhaps a ping.
+        // Expect sixteen writes, each of an eighth of the rate, and perhaps a ping.
         assert!((128 * KIB - 32..128 * KIB + 64).contains(&grown), "{grown}");
         group.stop_writing();
         group.wait(100);

@@ -28,7 +28,7 @@ pub struct Roster {
     pub sentinels: Vec<HostId>,
     /// The monitored nodes. The first one is the initial master.
     pub nodes: Vec<HostId>,
-    /// The `replica-priority` of each of those.
+    /// The `replica-priority` of each node.
     pub priorities: Vec<u32>,
     /// The client.
     pub client: HostId,
@@ -48,7 +48,7 @@ struct SentinelRecord {
     starts: u32,
     events: usize,
     votes: usize,
-    /// The epoch of its newest attempt.
+    /// The epoch of the sentinel's newest failover attempt.
     attempt: Option<Epoch>,
     chosen: bool,
     forced: bool,
@@ -56,7 +56,7 @@ struct SentinelRecord {
     coordinated: bool,
     config_epoch: Epoch,
     current_epoch: Epoch,
-    /// When it last considered each master down, by address.
+    /// When the sentinel last considered each master down, by address.
     held_down: BTreeMap<String, Millis>,
 }
 
@@ -65,7 +65,7 @@ struct SentinelRecord {
 pub(super) struct NodeRecord {
     host: HostId,
     starts: u32,
-    /// The run ids of all its processes.
+    /// The run IDs of all processes that have run on this node.
     pub(super) run_ids: BTreeSet<String>,
     /// When the replica lost its link, if it was online before.
     pub(super) apart_since: Option<Millis>,
@@ -301,7 +301,7 @@ impl Audit {
                 }
             }
             ["+elected-leader", ..] => self.check_leader(world, index)?,
-            // It may have switched to another master in the same step.
+            // Read the address from the event: the sentinel may have switched masters in the same step.
             ["+sdown", "master", _, ip, ..] => {
                 self.sentinels[index].held_down.insert(ip.into(), world.now());
             }
@@ -344,7 +344,7 @@ impl Audit {
     }
 
     /// Checks `+odown` for the master at `ip`: enough sentinels must have considered it down. Their reports
-    /// may be old. One about an earlier master counts if it is at most [`MAX_DELAY`] old.
+    /// may be old. A report about an earlier master counts if it is at most [`MAX_DELAY`] old.
     fn check_agreement(&self, world: &World<'_>, index: usize, ip: &str) -> Result<(), Broken> {
         let oldest = Millis(world.now().0.saturating_sub(MAX_DELAY.0));
         let agrees = |record: &&SentinelRecord| {

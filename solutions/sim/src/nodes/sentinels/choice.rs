@@ -10,11 +10,11 @@ use super::{BEST, LEGAL};
 use crate::nodes::rules;
 use crate::world::{HostId, World};
 
-/// A node's clock counts a lost link in whole seconds, and its `INFO` is a little old when it is read.
+/// The tolerance for link downtimes: a node counts them in whole seconds, and its `INFO` arrives late.
 const SLACK: Millis = Millis(2500);
 
 impl Audit {
-    /// Call this in the step that made the choice, while the sentinel's view is unchanged.
+    /// Checks a choice. Call this in the step that made the choice, while the sentinel's view is unchanged.
     pub(super) fn check_choice(
         &self,
         world: &World<'_>,
@@ -43,8 +43,7 @@ impl Audit {
         self.data.check_choice(world, watched, replica, &able)?;
         // A sentinel without an `INFO` from the master cannot compare histories.
         let id = |replica: &WatchedReplica| watched.history().and(replica.history).map(|its| its.id);
-        // A former master may pass on a history of its own, and a replica that has only that one is not
-        // eligible.
+        // A former master may have passed its own history on to a replica. That replica is not eligible.
         let is_eligible = |other: &WatchedReplica| {
             other.says_master || !replica.says_master || id(other) == watched.history().map(|its| its.id)
         };
@@ -99,8 +98,8 @@ impl Audit {
         {
             return Some("it has restarted since its last INFO, and the connection is new".into());
         }
-        // A master's `INFO` has no priority. As in Redis, a returning old master counts as 100 until it is a
-        // replica, and may be promoted although its file says 0.
+        // A master's `INFO` has no priority. As in Redis, a returning old master has priority 100 until it
+        // becomes a replica, so it may be promoted although its configured priority is 0.
         if self.roster.priorities[index] == 0 && !replica.says_master {
             return Some("its priority is 0, in truth".into());
         }

@@ -22,7 +22,7 @@ pub(super) struct DataRecord {
     processes: BTreeMap<HostId, (RunId, bool)>,
     /// The scenario has written [`ORIGIN`].
     has_origin: bool,
-    /// A sentinel has named a master without [`ORIGIN`]. From then on, that node's data may be the group's.
+    /// A sentinel has announced a master that lacks [`ORIGIN`]. That node's data may now be the group's data.
     master_was_empty: bool,
     /// A master has crashed or has restarted, or was replaced without a handover.
     pub(super) may_have_lost_writes: bool,
@@ -34,7 +34,7 @@ impl Audit {
         !self.data.may_have_lost_writes
     }
 
-    /// The operator has moved a node out of the group, and perhaps its only copy of a write.
+    /// Allows lost writes: the operator has removed a node, which may have had the only copy of a write.
     pub fn give_up_writes(&mut self) {
         self.data.may_have_lost_writes = true;
     }
@@ -61,7 +61,7 @@ impl DataRecord {
         if is_handover { self.check_handover(world, host, node) } else { Ok(()) }
     }
 
-    /// Checks a replica that has just been promoted. Its old master follows it already.
+    /// Checks that a just-promoted replica is not behind its old master, which already follows it.
     fn check_handover(&self, world: &World<'_>, host: HostId, node: &Node) -> Result<(), Broken> {
         let Some(at) = node.history().earlier else { return Ok(()) };
         let is_ahead = |other: &&Node| {
@@ -84,8 +84,8 @@ impl DataRecord {
         self.master_was_empty |= self.has_origin && master.is_some_and(|host| !Audit::has_data(world, host));
     }
 
-    /// Did a replica hold the data when it sent its last `INFO`, and has it not restarted without them since?
-    /// `None` if the sentinel cannot know of that restart yet.
+    /// Whether a replica held the data at its last `INFO`, and has not lost them in a restart since. `None`
+    /// if the sentinel cannot know of that restart yet.
     fn holds_data(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<bool> {
         let host = world.host_at(&replica.at.host)?;
         let (run_id, _) = *self.processes.get(&host)?;
@@ -99,7 +99,7 @@ impl DataRecord {
         }
     }
 
-    /// True if a replica is known to lack the group's data. It has no claim to be chosen, whatever its offset.
+    /// Whether a replica is known to lack the group's data. Such a replica is ineligible at any offset.
     pub(super) fn is_foreign(&self, world: &World<'_>, replica: &WatchedReplica) -> bool {
         self.has_origin && !self.master_was_empty && self.holds_data(world, replica) == Some(false)
     }
@@ -112,7 +112,7 @@ impl DataRecord {
         chosen: &WatchedReplica,
         able: &[&WatchedReplica],
     ) -> Result<(), Broken> {
-        // A sentinel without an `INFO` from the master since its own start can only guess.
+        // A sentinel that has had no `INFO` from the master since it started cannot compare histories.
         let Some(history) = watched.history().filter(|_| !self.master_was_empty) else { return Ok(()) };
         let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
         if self.holds_data(world, chosen) == Some(false)

@@ -15,7 +15,6 @@ pub(super) struct Death {
     written: Option<Millis>,
 }
 
-/// The state of the measurement.
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
     death: Option<Death>,
@@ -24,7 +23,7 @@ pub(super) struct Stopwatch {
 }
 
 impl Audit {
-    /// How many deaths of a master have ended with a write to another master.
+    /// The number of master crashes after which the client has written to a new master.
     pub fn takeovers(&self) -> u64 {
         self.tally.get("failovers")
     }
@@ -43,7 +42,7 @@ impl Audit {
         }
     }
 
-    /// A leader has switched from `from` to another master.
+    /// Records that a leader has switched from the master `from` to another master.
     pub(super) fn note_switch(&mut self, world: &World<'_>, from: &str) {
         let now = world.now();
         if let Some(death) = &mut self.stopwatch.death

@@ -12,12 +12,12 @@ pub struct SentinelTap {
 }
 
 impl SentinelTap {
-    /// Lines of its log that are events: `+odown master …`.
+    /// The log lines that are events, such as `+odown master …`.
     pub fn events(&self) -> &[String] {
         &self.events
     }
 
-    /// The votes that it has sent, including repeats.
+    /// The sent votes, including repeats.
     pub fn votes(&self) -> &[(RunId, Epoch)] {
         &self.votes
     }

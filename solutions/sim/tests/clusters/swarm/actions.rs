@@ -12,20 +12,20 @@ use super::{Run, choose};
 /// Something that happens to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
-    /// It crashes, and restarts soon or only at the end of the run.
+    /// The node crashes, and restarts either soon or at the end of the run.
     Kill,
     /// Two masters crash together.
     KillMasters,
-    /// It restarts without its files, and so under a new ID.
+    /// The node restarts without its files, and so with a new ID.
     LoseDisk,
-    /// It restarts at a new IP address.
+    /// The node restarts at a new IP address.
     ChangeAddress,
     Pause,
-    /// It is cut off from all other nodes, in one direction or in both.
+    /// The node is partitioned from all other nodes, in one direction or in both.
     Isolate,
-    /// It is cut off from one other node.
+    /// The node is partitioned from one other node.
     Cut,
-    /// One of its connections to most other nodes is slow.
+    /// For most other nodes, one of this node's connections to them becomes slow.
     Lag,
     /// `CLUSTER FAILOVER`
     Failover,
@@ -35,7 +35,7 @@ pub(super) enum Action {
     Replicate,
     /// `CLUSTER BUMPEPOCH`
     BumpEpoch,
-    /// A slot migration begins. If it is the master's only slot, that drains the shard.
+    /// A slot migration begins. If the master has only that slot, the migration drains the shard.
     MoveSlot,
     /// `BGSAVE`, so that the node has data after a restart.
     Save,
@@ -90,7 +90,7 @@ impl Run {
                 self.crash(world, other_master.into_iter().chain([host]).map(Fault::Kill).collect());
             }
             Action::LoseDisk => self.inflict(world, vec![Fault::LoseDisk(host)]),
-            // Nodes find each other again only through a node that has kept its address.
+            // Limit the address changes: nodes rediscover each other only through an unchanged address.
             Action::ChangeAddress if self.tally.get("new addresses") >= 2 => {}
             Action::ChangeAddress => {
                 self.tally.count("new addresses", 1);
@@ -147,7 +147,7 @@ impl Run {
         (world.now(), end)
     }
 
-    /// These faults begin now, and end together.
+    /// Injects faults that begin now and end together.
     fn inflict(&mut self, world: &mut World<'_>, faults: Vec<Fault>) {
         let (span, mut plan) = (self.draw_span(world), FaultPlan::none());
         faults.into_iter().for_each(|fault| plan.during(span, fault));
@@ -187,8 +187,7 @@ impl Run {
         }
     }
 
-    /// Begins to move a slot that has keys. Each slot is moved only once: a migration that was given up stays
-    /// open.
+    /// Starts migrating a slot with keys. No slot migrates twice, because an abandoned migration stays open.
     fn move_slot(&mut self, world: &mut World<'_>, source: HostId, target: HostId) -> Result<(), Broken> {
         let (Some(from), Some(to)) = (rules::cluster_view(world, source), rules::cluster_view(world, target))
         else {

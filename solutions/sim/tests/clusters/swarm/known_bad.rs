@@ -1,5 +1,4 @@
-//! Each of these bugs of Redis 7.0, switched on alone, is found by a random schedule:
-//! `cargo test -p sim --features switch`.
+//! Random schedules must find each of these Redis 7.0 bugs: `cargo test -p sim --features switch`.
 //!
 //! Each test starts at the seed that found the bug. One extra packet can change what a seed does, so the
 //! search continues from there. It skips seeds that do not enable the actions that the bug needs.
@@ -39,17 +38,17 @@ fn a_manual_failover_before_the_first_sync_is_caught() {
 }
 
 #[test]
-fn a_demoted_master_that_never_stands_is_caught() {
+fn a_demoted_master_that_cannot_be_elected_is_caught() {
     check("11.1/demoted-master-too-old", 0, &[Failover, Kill], &[GETS_MASTER]);
 }
 
 #[test]
-fn a_replica_that_keeps_the_old_address_is_caught() {
+fn a_replica_that_keeps_its_masters_old_address_is_caught() {
     check("11.3/keeps-old-master-address", 13, &[ChangeAddress], &[CONVERGES]);
 }
 
 #[test]
-fn a_master_that_is_never_replaced_after_losing_its_disk_is_caught() {
+fn a_missing_failover_after_a_lost_disk_is_caught() {
     check("11.3/never-suspects-lost-address", 13, &[LoseDisk], &[GETS_MASTER]);
 }
 
@@ -69,12 +68,12 @@ fn slots_that_lose_their_owner_in_a_demotion_are_caught() {
 }
 
 #[test]
-fn a_replica_of_a_replica_is_caught() {
+fn a_permanent_sub_replica_is_caught() {
     check("11.4/stays-sub-replica", 10937, &[Replicate, ForceFailover], &[CONVERGES, GETS_MASTER]);
 }
 
 #[test]
-fn a_replica_that_is_refused_for_its_old_epoch_is_caught() {
+fn a_vote_refusal_without_an_update_packet_is_caught() {
     check("11.5/refuses-without-update", 414594, &[BumpEpoch, Kill], &[GETS_MASTER]);
 }
 
@@ -84,12 +83,12 @@ fn a_manual_failover_that_gets_no_votes_is_caught() {
 }
 
 #[test]
-fn a_candidate_that_waits_out_a_lost_election_is_caught() {
+fn a_slow_retry_after_a_lost_election_is_caught() {
     check("11.5/waits-out-lost-election", 230299, &[KillMasters], &[ASKS_AGAIN]);
 }
 
 #[test]
-fn a_forgotten_migration_is_caught() {
+fn a_slot_migration_lost_in_a_failover_is_caught() {
     check("11.6/forgets-open-migration", 848, &[MoveSlot, Failover], &[ONE_COPY, REDIRECTED]);
 }
 

@@ -24,7 +24,7 @@ pub(super) const OBEYED: &str =
     "with nothing broken, CLUSTER FAILOVER promotes the replica within 1 node timeout";
 pub(super) const CONVERGES: &str = "after all is repaired, the cluster converges within 20 node timeouts";
 
-/// What the cluster has yet to do, and since when.
+/// The pending liveness conditions, each with its start time.
 #[derive(Debug, Default)]
 pub(super) struct Deadlines {
     /// Shards that have no master and could elect one.
@@ -36,7 +36,7 @@ pub(super) struct Deadlines {
 }
 
 impl Deadlines {
-    /// Does every shard that can have a master have one?
+    /// Whether every shard that can elect a master has one.
     pub(super) fn is_idle(&self) -> bool {
         self.vacant.is_empty()
     }
@@ -124,7 +124,7 @@ impl Run {
         running.len() > self.setup.layout.0.iter().filter(|member| member.slots.is_some()).count() / 2
     }
 
-    /// Nothing is broken or in progress, and all nodes agree.
+    /// Whether all faults and operations have ended, and all nodes agree.
     pub(super) fn is_settled(&self, world: &World<'_>) -> bool {
         world.now() > self.calm_from.max(self.deadlines.manual_until)
             && !self.is_moving(world)
@@ -137,7 +137,7 @@ impl Run {
         let (before, first_write) = (master(world), self.client(world).acknowledged().len());
         let end = world.now() + self.timeouts(1);
         Lineage::order_failover(&self.lineage, world, replica, "CLUSTER FAILOVER")?;
-        // Replica migration may take it to another master first.
+        // Replica migration may move the replica to another master first.
         self.until(world, |_, world| master(world) != before || world.now() > end)?;
         if before.is_some() && master(world) == before {
             return Err(Broken::new(OBEYED, format!("{} is still a replica", world.name(replica))));
@@ -166,8 +166,7 @@ impl Run {
         }
     }
 
-    /// Why the cluster has not converged. Shards that nobody can take over, and open migrations, are left to
-    /// an operator.
+    /// Why the cluster has not converged. Ignores open migrations, and shards without an electable replica.
     fn disagreement(&self, world: &World<'_>) -> Option<String> {
         let mut views = Vec::new();
         for host in &self.nodes {
@@ -177,8 +176,8 @@ impl Run {
             let Some(view) = view else { return Some(format!("{} is loading", world.name(*host))) };
             views.push((*host, view));
         }
-        // A node that lost its disk is a member only once another member has met it and remembers it. If that
-        // member crashes before it saves or announces the newcomer, the operator must repeat `CLUSTER MEET`.
+        // A node that lost its disk rejoins only when a member has met it and remembers it. If that member
+        // crashes before it saves or announces the new node, the operator must repeat `CLUSTER MEET`.
         views.retain(|(_, view)| view.members().filter(MemberView::is_known).count() > 1);
         let is_remembered = |id| views.iter().any(|(_, view)| view.me() != id && view.member(id).is_some());
         let views: Vec<_> = views.iter().filter(|(_, view)| is_remembered(view.me())).collect();
@@ -188,7 +187,7 @@ impl Run {
                 let owns = |(_, slot): &(ShardId, Slot)| theirs.myself().slots().contains(*slot);
                 let knows_owner =
                     self.home_slots().filter(owns).all(|(_, slot)| view.owner(slot) == Some(theirs.me()));
-                // A newcomer cannot learn of a master that has lost its disk, and with it its address.
+                // A new node cannot learn of a master that has lost its disk, because that ID has no address.
                 let master = theirs.myself().master();
                 let is_lost = |id| view.member(id).is_none() && views.iter().all(|(_, any)| any.me() != id);
                 let knows_role = view.member(theirs.me()).is_some_and(|member| {

@@ -1,8 +1,8 @@
 //! What must hold for the keys of a slot that was being moved during the faults.
 //!
-//! A migration is replicated asynchronously, like any write. A promoted replica that had not received a key's
-//! deletion has a second copy through no fault of its own. So these rules apply only to shards that have lost
-//! no part of their stream.
+//! A migration is replicated asynchronously, like any write. If a replica is promoted before it receives a
+//! key's deletion, a duplicate key is unavoidable. So these rules apply only to shards that have lost no part
+//! of their stream.
 
 use core_types::{Broken, Slot, show_bytes};
 use sim::nodes::clusters::Mover;

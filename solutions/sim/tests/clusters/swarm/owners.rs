@@ -1,5 +1,5 @@
-//! A failover passes a shard's slots from one owner to the next, in whatever order its packets arrive. A node
-//! that sees a gap in between answers `CLUSTERDOWN`, and counts one voter too few.
+//! Checks that slots keep an owner throughout a failover, in any order of packets. A node that sees the slots
+//! without an owner replies `CLUSTERDOWN`, and counts one voter too few.
 
 use core_types::{Broken, Slot};
 use sim::World;
@@ -11,14 +11,14 @@ use super::setup::Setup;
 pub(super) const KEEPS_OWNER: &str = "a node that misses no failover knows an owner for every slot";
 
 impl Setup {
-    /// Checks the rule after every step. It does not apply to a node that has restarted, nor in a run with
-    /// partitions or pauses. Nor does it with `CLUSTER REPLICATE`: a node may learn that an old owner is in
-    /// another shard before it learns of the new owner.
+    /// Checks the rule after every step. Skips restarted nodes, and runs with partitions, pauses or
+    /// `CLUSTER REPLICATE`. After that command, a node may learn that the old owner is in another shard
+    /// before it learns of the new owner.
     pub(super) fn watch_owners(&self, world: &mut World<'_>) {
         if self.actions.iter().any(|action| [Pause, Isolate, Cut, Replicate].contains(action)) {
             return;
         }
-        // The last slot of each master. Only a shard's single slot is ever migrated among these.
+        // Watch each master's last slot, which never migrates unless it is the master's only slot.
         let ranges = self.layout.0.iter().filter_map(|member| member.slots.clone());
         let slots: Vec<Slot> =
             ranges.filter(|range| range.len() > 1).filter_map(|range| Slot::new(*range.end())).collect();

@@ -21,17 +21,16 @@ pub(super) struct Setup {
     pub(super) layout: Layout,
     /// `cluster-node-timeout`
     pub(super) timeout: Millis,
-    /// The actions that are enabled. One that is listed twice happens twice as often.
+    /// The enabled actions. An action that is listed twice happens twice as often.
     pub(super) actions: Vec<Action>,
-    /// How often the next action waits for a change in the cluster, and not for a random time.
+    /// The percentage of actions that are triggered by a change in the cluster instead of a random delay.
     pub(super) reacts_percent: u64,
     /// The time between two commands of a slot migration.
     pub(super) move_pace: Millis,
-    /// The hash tags of the client's keys: one for each master. Some are listed twice, so that offsets
-    /// differ.
+    /// The hash tags of the client's keys, one per master. Some are listed twice, so that offsets differ.
     pub(super) tags: Vec<String>,
     config: Config,
-    /// The nodes' own invariants take a third of the time, so only some runs check them.
+    /// Whether nodes check their own invariants. That takes a third of the run time, so only some runs do.
     checks_nodes: bool,
     /// The longest time that a disk takes for a request.
     disk: Millis,
@@ -47,7 +46,7 @@ impl Setup {
 
     pub(super) fn draw(rng: &mut Rng) -> Setup {
         let actions = Setup::draw_actions(rng);
-        // It takes five masters for a majority to survive the loss of two.
+        // A majority survives the loss of two masters only if there are at least five.
         let masters = if actions.contains(&Action::KillMasters) { 5 } else { choose(rng, &[3, 3, 3, 4]) };
         let replicas: Vec<usize> = (0..rng.between(2, 4)).map(|_| rng.below(3) as usize).collect();
         let mut layout = Layout::draw(rng, masters, replicas);
@@ -60,7 +59,7 @@ impl Setup {
         }
         tags.extend((0..3).map(|_| tags[rng.below(3) as usize].clone()).collect::<Vec<_>>());
         if actions.contains(&Action::Replicate) && layout.0.len() == masters + 4 {
-            // One of four replicas has only just joined, and is still an empty master.
+            // If there are four replicas, the first has only just joined, and is still an empty master.
             layout.0[masters].master = None;
         }
         let timeout = Millis(rng.between(1500, 2000));
@@ -95,7 +94,7 @@ impl Setup {
     /// Starts the cluster, and waits until every shard has keys.
     pub(super) fn start(self, world: &mut World<'_>, mut rng: Rng) -> Result<Run, Broken> {
         let nodes: Vec<HostId> = (0..self.layout.0.len()).map(|index| self.add_node(world, index)).collect();
-        // By name, so that the operator and the client find a node at its new address.
+        // Connect by name, so that the operator and the client find a node at its new address.
         let endpoints: Vec<Endpoint> =
             nodes.iter().map(|host| Endpoint::new(world.name(*host), PORT)).collect();
         let (seeds, tags) = (endpoints.clone(), self.tags.clone());

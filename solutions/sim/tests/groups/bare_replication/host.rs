@@ -16,7 +16,6 @@ const CRON: Millis = Millis(100);
 /// A snapshot repeats the checksum this many times, once per cron tick, so that writes can interleave.
 const PIECES: usize = 4;
 
-/// One connection.
 #[derive(Default)]
 struct Peer {
     hello: Hello,
@@ -36,7 +35,7 @@ pub(crate) struct Bare {
     master: Option<Conn>,
     /// The data at the start of the current snapshot, and the number of pieces left.
     saving: Option<(u64, usize)>,
-    /// What has arrived of the master's snapshot.
+    /// The bytes of the master's snapshot that have arrived so far.
     loading: Option<Vec<u8>>,
     crons: u64,
     next_cron: Millis,
@@ -123,7 +122,7 @@ impl Bare {
                 let batch = self.replication.begin_batch(&bytes);
                 self.apply(batch, io);
             }
-            // The rest is for clients, and for the cluster.
+            // The other outputs concern clients and the cluster, which this host does not have.
             _ => {}
         }
     }
@@ -143,7 +142,7 @@ impl Bare {
         self.enter(io, |context| context.end_batch(batch));
     }
 
-    /// Bytes from a replica, or from a client that is to become one.
+    /// Handles bytes from a replica, or from a client that is starting the replication handshake.
     fn serve(&mut self, conn: Conn, bytes: &[u8], io: &mut Io<'_, '_>) {
         let id = id_of(conn);
         let mut input = std::mem::take(&mut self.peer(id).input);
@@ -199,7 +198,7 @@ impl Bare {
         }
     }
 
-    /// Ends the turn and writes, until neither leaves anything to do.
+    /// Alternates between ending the state machine's turn and sending output, until both have no work.
     fn end_turn(&mut self, io: &mut Io<'_, '_>) {
         loop {
             while self.replication.wants_turn() {

@@ -14,14 +14,14 @@ pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster) -> Fa
     let all: Vec<HostId> =
         roster.nodes.iter().chain(&roster.sentinels).chain([&roster.client]).copied().collect();
     let mut plan = FaultPlan::none();
-    // Most runs lose the master, because little happens otherwise.
+    // Most runs make the master fail, because runs without a failover test little.
     if rng.chance(75) {
         let at = begin + Millis(rng.below(BUSY.0 / 4));
         let span = (at, at + Millis(rng.between(500, BUSY.0)));
         plan.take_away(rng, span, roster.nodes[0], &all);
     }
     for _ in 0..rng.between(1, 7) {
-        // Short faults are as interesting as long ones: the magnitude is drawn first.
+        // Draw an upper bound for the duration first, so that short faults are common too.
         let at = begin + Millis(rng.below(BUSY.0 * 2 / 3));
         let longest = rng.between(300, LONGEST);
         let span = (at, at + Millis(rng.between(100, longest)));

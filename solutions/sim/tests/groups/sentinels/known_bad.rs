@@ -28,23 +28,23 @@ fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play(seed, trace, |host, _| host)
 }
 
-/// No wrong answer makes a sentinel skip the wait for its disk, so a disk that lies simulates that bug.
+/// Simulates a sentinel that does not wait for `fsync`, by a disk that reports each sync too early.
 fn lying_disks(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play(seed, trace, |host, seed| host.with_lying_disk((Millis(100), Millis(600)), seed))
 }
 
 #[test]
-fn a_vote_that_is_not_in_the_file_is_caught() {
+fn a_vote_missing_from_sentinel_conf_is_caught() {
     check_caught(&["5.1/vote-not-saved"], 0..1000, &[MAJORITY, ONE_VOTE, ONE_LEADER], any_run);
 }
 
 #[test]
-fn a_vote_that_is_sent_before_it_is_in_the_file_is_caught() {
+fn a_vote_sent_before_it_is_durable_is_caught() {
     check_caught(&[], 0..1000, &[ONE_VOTE, ONE_LEADER], lying_disks);
 }
 
 #[test]
-fn a_majority_that_is_counted_among_survivors_is_caught() {
+fn a_majority_of_only_the_reachable_sentinels_is_caught() {
     check_caught(&["5.2/majority-among-survivors"], 0..300, &[MAJORITY, ONE_LEADER], any_run);
 }
 
@@ -54,13 +54,13 @@ fn a_sentinel_that_acts_without_a_quorum_is_caught() {
 }
 
 #[test]
-fn a_run_id_that_is_compared_the_wrong_way_round_is_caught() {
+fn a_reversed_run_id_comparison_is_caught() {
     check_caught(&["5.4/run-id-the-wrong-way-round"], 0..300, &[BEST], any_run);
 }
 
-/// A change of the node may move a bug to another seed, so the search goes on from the known one.
+/// A code change may move a bug to another seed, so the search continues from the known seed.
 #[test]
-fn each_bug_of_redis_is_caught_by_its_seed() {
+fn each_known_redis_bug_is_caught() {
     for (mistake, seed, rules) in REDIS_BUGS {
         check_caught(&[mistake], seed..seed + 300, rules, operations::play);
     }

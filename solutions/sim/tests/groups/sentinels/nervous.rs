@@ -3,7 +3,7 @@
 use sim::nodes::Group;
 use sim::{Fault, Profile};
 
-/// The master hangs for five seconds. Is its replica promoted?
+/// Pauses the master for five seconds, and returns whether its replica was promoted.
 fn replaced_with_quorum(quorum: usize) -> bool {
     let mut group = Group::new(Profile::calm(), None);
     let nodes = [("master", None), ("replica", Some("master"))]
@@ -20,7 +20,7 @@ fn replaced_with_quorum(quorum: usize) -> bool {
 }
 
 #[test]
-fn one_sentinel_with_a_short_timeout_causes_a_failover_only_with_quorum_1() {
+fn one_short_down_after_causes_a_failover_only_with_quorum_1() {
     assert!(replaced_with_quorum(1));
     assert!(!replaced_with_quorum(2));
 }

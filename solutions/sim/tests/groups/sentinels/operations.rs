@@ -1,6 +1,6 @@
 //! Sentinels and the group's data: an operator acts during faults, and nodes lose their disks or addresses.
 //!
-//! The audit judges each choice of a replica. Besides, a run is one of four kinds, each with its own promise:
+//! The audit checks each choice of a replica. There are four kinds of run, each with an additional promise:
 //!
 //! | kind | promise |
 //! |---|---|
@@ -30,15 +30,14 @@ pub(crate) const RANKS_LAST: &str =
 pub(crate) const TIE_ENDS: &str =
     "after all is repaired, sentinels with the same epoch name the same master within 6 seconds";
 
-/// The operator looks at the group this often.
+/// The interval at which the operator checks the group.
 const STEP: Millis = Millis(50);
 
-/// Plays the run of a seed.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let kind = rng.below(10);
     let mut setting = Setting::draw(&mut rng);
-    // Disks are lost by faults here.
+    // In this family, nodes lose their data only through `Fault::LoseDisk`.
     setting.nodes.iter_mut().for_each(|node| node.forgets = false);
     if kind >= 8 {
         setting.nodes.iter_mut().for_each(|node| node.priority = node.priority.max(1));
@@ -61,7 +60,7 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken
     Ok(Tally::of(&world).and(&run.tally).and(&audit.tally).and(&audit.elections()))
 }
 
-/// Starts the master of another group. Once it has a replica, its offset grows faster than that of our group.
+/// Starts the master of another group. Once it has a replica, its offset grows faster than our master's.
 fn start_other_master(world: &mut World<'_>) -> Result<HostId, Broken> {
     let file = format!("port {PORT}\nsave \"\"\nrepl-diskless-sync-delay 0");
     let other =
@@ -178,7 +177,7 @@ impl Run {
         if world.is_paused(host) { Ok(String::new()) } else { world.order(host, command) }
     }
 
-    /// Compares replicas as a sentinel of Redis would, which reads no replication IDs.
+    /// Compares the replicas as Redis Sentinel would, without reading replication IDs.
     fn check_ranks(&self, world: &mut World<'_>) -> Result<(), Broken> {
         let Some(master) = self.named_master(world).filter(|host| Audit::has_data(world, *host)) else {
             return Ok(());
@@ -200,7 +199,7 @@ impl Run {
             let priority = field("slave_priority:").filter(|priority| *priority > 0);
             Ok::<_, Broken>(priority.zip(field("slave_repl_offset:").map(Reverse)))
         };
-        // A priority above the default is the operator's own decision.
+        // If the online replica's priority is above 100, the operator wants it to rank lower.
         match rank(waiting)?.zip(rank(online)?) {
             Some((first, second)) if first < second && second.0 <= 100 => Err(Broken::new(
                 RANKS_LAST,
@@ -210,7 +209,7 @@ impl Run {
         }
     }
 
-    /// A replica that has just been chosen crashes, perhaps with its disk, and is back soon.
+    /// Crashes a replica that has just been chosen, and restarts it soon. It may also lose its disk.
     fn crash_soon(&mut self, world: &mut World<'_>, host: HostId) {
         // Short times are much more likely than long ones.
         let [delay, downtime] =
@@ -244,7 +243,7 @@ impl Run {
         Ok(())
     }
 
-    /// Only as many sentinels are left as a failover needs, so the first leader must take part in the second.
+    /// Kills two masters in turn. Only the minimum of sentinels is left, so the first leader must vote again.
     fn two_masters_die(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let needed = self.setting.quorum.max(self.roster.sentinels.len() / 2 + 1);
         let (mut master, first_death) = (self.roster.nodes[0], world.now());
@@ -253,7 +252,7 @@ impl Run {
         }
         for is_second in [false, true] {
             world.inflict(Fault::Kill(master))?;
-            // By the rule of chapter 5, a replica may have been without a master for ten times `down-after`.
+            // Stop well before the replicas become too old to promote, at ten times `down-after`.
             if world.now().since(first_death) > Millis(5 * self.setting.down_after.0) {
                 return Ok(());
             }

@@ -21,13 +21,12 @@ const WRITABLE: &str = "after all is repaired, the client can write to the maste
 pub(crate) const LOSSLESS: &str = "a coordinated failover loses no acknowledged write";
 const EQUAL: &str = "after all is repaired, all nodes hold the master's data";
 
-/// How often a condition that is expensive is checked.
+/// How often an expensive condition is checked.
 pub(crate) const POLL: Millis = Millis(40);
 
-/// Changes a sentinel as it starts. It gets a seed of its own.
+/// Changes a sentinel as it starts. The second argument is a random seed.
 type Defect = fn(NodeHost, u64) -> NodeHost;
 
-/// Plays the run of a seed.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let (mut world, mut run) = Run::start(Setting::draw(&mut rng), rng, trace, defect)?;
@@ -124,7 +123,7 @@ impl Run {
         Ok((world, Run { setting, roster, audit, rng, tally: Tally::default() }))
     }
 
-    /// The master comes back only when everything is repaired.
+    /// Kills the master, which stays down until the final repair.
     fn only_the_master_dies(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let end = world.now() + Millis(self.rng.between(200, 1500));
         world.plan(&FaultPlan::none().at(end, Fault::Kill(self.roster.nodes[0])));

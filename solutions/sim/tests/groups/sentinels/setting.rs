@@ -5,12 +5,12 @@ use sim::nodes::sentinels::NAME;
 use sim::nodes::{PORT, SENTINEL_PORT, run_id};
 use sim::{HostId, Profile};
 
-/// Everything that is drawn from the seed, the faults excepted.
+/// Everything that is drawn from the seed, except the faults.
 #[derive(Debug)]
 pub(crate) struct Setting {
     pub(crate) profile: Profile,
     pub(crate) nodes: Vec<NodeSetting>,
-    /// The run id of each sentinel.
+    /// The run ID of each sentinel.
     pub(crate) sentinels: Vec<String>,
     pub(crate) periods: Periods,
     pub(crate) quorum: usize,
@@ -27,7 +27,7 @@ pub(crate) struct Setting {
     pub(crate) pace: (Millis, Millis),
 }
 
-/// A node that is watched.
+/// The settings of a monitored node.
 #[derive(Debug)]
 pub(crate) struct NodeSetting {
     pub(crate) priority: u32,
@@ -75,8 +75,8 @@ impl Setting {
         }
     }
 
-    /// A setting for scenarios: a master, two replicas, and three sentinels with Redis's periods, except
-    /// `tilt`.
+    /// A fixed setting: a master, two replicas and three sentinels. All periods but `tilt` are Redis's
+    /// defaults.
     pub(crate) fn plain(rng: &mut Rng, tilt: Millis) -> Setting {
         let directives = vec!["save \"\"".into(), "repl-diskless-sync-delay 0".into()];
         let node = |_| NodeSetting { priority: 100, directives: directives.clone(), forgets: false };
@@ -97,7 +97,7 @@ impl Setting {
         self.nodes[1..].iter().any(|node| node.priority > 0)
     }
 
-    /// The configuration file of a node, as it was installed.
+    /// The initial configuration file of a node.
     pub(crate) fn node_file(&self, index: usize) -> String {
         let node = &self.nodes[index];
         let mut lines = node.directives.clone();
@@ -109,7 +109,7 @@ impl Setting {
         lines.join("\n")
     }
 
-    /// The configuration file of a sentinel, as it was installed.
+    /// The initial configuration file of a sentinel.
     pub(crate) fn sentinel_file(&self, index: usize) -> String {
         let mut lines = vec![
             format!("port {SENTINEL_PORT}"),
@@ -164,7 +164,7 @@ impl NodeSetting {
             1 => directives.push("appendonly yes".into()),
             _ => directives.push("save \"\"".into()),
         }
-        // Mostly equal, so that offsets and run ids decide.
+        // Most priorities are equal, so that offsets and run IDs decide the choice.
         let priority = if rng.chance(80) { 100 } else { *rng.pick(&[0, 10, 200]).unwrap_or(&100) };
         NodeSetting { priority, directives, forgets: !calm && rng.chance(20) }
     }

@@ -3,10 +3,10 @@
 //! Redis enters TILT when two runs of its timer are over two seconds apart (`SENTINEL_TILT_TRIGGER`). The
 //! timer last ran up to 0.1 s before the pause, so a pause of 2 s nearly always causes TILT, and 1.8 s never
 //! does. The shorter pause still exceeds a `down-after-milliseconds` of 1000. That is harmless: downtime
-//! counts from an unanswered `PING`, and replies that arrived during the pause are read first. After
-//! `SIGSTOP`, Redis runs its timer *before* it reads them, because the signal interrupts its wait for
-//! sockets. So it can wrongly flag an instance for one timer run, if it was paused between a `PING` and the
-//! reply.
+//! counts from an unanswered `PING`, and our sentinel first reads the replies that arrived during the pause.
+//! After `SIGSTOP`, Redis runs its timer *before* it reads those replies, because the signal interrupts its
+//! wait for sockets. So if Redis was paused between a `PING` and the reply, it can wrongly flag the instance
+//! for one timer run.
 
 use core_types::{Broken, Millis, Rng};
 use node::layers::failover::Stage;
@@ -43,7 +43,7 @@ fn events_after_stall(seed: u64, stall: Millis) -> Result<Vec<String>, Broken> {
 }
 
 #[test]
-fn a_stall_of_two_seconds_causes_tilt_and_a_shorter_one_does_not() -> Result<(), Broken> {
+fn tilt_needs_a_stall_of_two_seconds() -> Result<(), Broken> {
     for seed in 0..6 {
         let long = events_after_stall(seed, Millis(2000))?;
         assert_eq!(long, ["+tilt #tilt mode entered"], "seed {seed}");
@@ -56,7 +56,7 @@ fn a_stall_of_two_seconds_causes_tilt_and_a_shorter_one_does_not() -> Result<(),
 /// The leader is in TILT when the chosen replica first reports that it is a master, and ignores the report.
 /// The failover continues at the next report after TILT, with a configuration in its own epoch.
 #[test]
-fn a_leader_paused_during_the_promotion_finishes_it_with_a_new_epoch() -> Result<(), Broken> {
+fn a_leader_finishes_the_promotion_after_tilt() -> Result<(), Broken> {
     for seed in 0..3 {
         let (mut world, roster) = calm_world(seed, Millis::from_secs(1))?;
         world.inflict(Fault::Kill(roster.nodes[0]))?;

@@ -45,12 +45,12 @@ fn a_replica_that_resumes_after_unapplied_bytes_is_caught() {
 }
 
 #[test]
-fn a_middle_node_that_adds_a_ping_of_its_own_is_caught() {
+fn a_chained_replica_that_adds_pings_to_the_stream_is_caught() {
     check_caught(&[], 0..SEEDS, &[NOT_AHEAD, ONE_DATA_SET], |seed, trace| play(seed, trace, adds_pings));
 }
 
-/// Injects pings on the wire. The wrong answer of 3.5 would fail the node's own invariants before the
-/// ledger's.
+/// Adds pings to the sent bytes. The wrong answer of 3.5 is not used, because the node's own invariants would
+/// catch it before the ledger does.
 fn adds_pings(node: NodeHost) -> NodeHost {
     let (mut replicas, mut count) = (BTreeSet::new(), 0);
     node.with_tampering(move |passing: Passing<'_>| {
@@ -67,16 +67,16 @@ fn adds_pings(node: NodeHost) -> NodeHost {
 }
 
 #[test]
-fn a_hole_in_the_stream_is_caught() {
+fn a_gap_in_the_replication_stream_is_caught() {
     check_caught(&["1.4/lost-while-sending"], 0..SEEDS, &[ONE_DATA_SET, LEVEL, ASKS_FOR_NEXT_BYTE], any_run);
 }
 
 #[test]
-fn a_master_that_continues_beyond_the_shared_history_is_caught() {
+fn a_partial_resync_beyond_second_repl_offset_is_caught() {
     check_caught(&["2.3/earlier-name-has-no-end"], 0..SEEDS, &[ONLY_WHAT_IT_HAS], any_run);
 }
 
 #[test]
-fn a_wait_that_counts_replicas_without_the_write_is_caught() {
+fn a_wait_reply_that_counts_lagging_replicas_is_caught() {
     check_caught(&["2.7/attached-is-enough"], 0..SEEDS, &[WAIT_IS_TRUE], any_run);
 }

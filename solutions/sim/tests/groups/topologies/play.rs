@@ -1,4 +1,4 @@
-//! One run: a tree, its clients and operators, faults; then the repair, and one root.
+//! One run: a tree with clients, operators and faults, followed by a repair that leaves one root.
 
 use core_types::{Broken, Endpoint, Millis, Rng};
 use sim::nodes::load::Mixture;
@@ -10,13 +10,11 @@ use super::setting::Setting;
 /// Changes a node as it starts.
 type Defect = fn(NodeHost) -> NodeHost;
 
-/// Plays the run of a seed.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Tally, Broken> {
     play_with(seed, trace, defect, |_, _, _| FaultPlan::none())
 }
 
-/// Plays the run of a seed with more faults: hosts lose their disks and change their addresses, and
-/// connections lag.
+/// Like `play`, with more faults: hosts lose their disks and change their addresses, and connections lag.
 pub(crate) fn play_with_lost_hosts(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let draw = |rng: &mut Rng, nodes: &[HostId], busy: Millis| {
         let mut plan = FaultPlan::none();

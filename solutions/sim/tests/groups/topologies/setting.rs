@@ -12,7 +12,7 @@ pub(crate) struct Setting {
     /// The period in which faults and operator commands happen.
     pub(crate) busy: Millis,
     pub(crate) faults: FaultMix,
-    /// Time between two orders of the operators.
+    /// The range of the delay between two operator commands.
     pub(crate) orders: (Millis, Millis),
     /// The longest value a client writes.
     pub(crate) value: u64,
@@ -23,9 +23,9 @@ pub(crate) struct Setting {
 /// One node of the tree.
 pub(crate) struct Member {
     pub(crate) name: String,
-    /// The node it follows at first; the root follows none.
+    /// The index of the node's initial master. `None` for the root.
     pub(crate) master: Option<usize>,
-    /// Directives of its configuration file.
+    /// The directives in the node's configuration file.
     directives: Vec<String>,
 }
 
@@ -92,7 +92,7 @@ fn draw_master(rng: &mut Rng, shape: u64, index: usize) -> Option<usize> {
     })
 }
 
-/// What all nodes of a tree have in common.
+/// Draws the directives that all nodes of a tree share.
 fn common_directives(rng: &mut Rng) -> Vec<String> {
     let mut lines = vec![
         format!("repl-timeout {}", rng.between(3, 8)),
@@ -108,7 +108,7 @@ fn common_directives(rng: &mut Rng) -> Vec<String> {
 
 /// Draws the directives that differ between nodes.
 fn own_directives(rng: &mut Rng) -> Vec<String> {
-    // The log is kept in blocks of 16 KiB: sizes below, at and above one block, and one that is never full.
+    // The log uses 16 KiB blocks. Try sizes below, at and above one block, and one that never fills up.
     let sizes = [1, 4000, 16_383, 16_384, 16_385, 33_000, 1 << 20];
     let mut lines = vec![
         format!("repl-backlog-size {}", rng.pick(&sizes).copied().unwrap_or(4000)),

@@ -36,13 +36,13 @@ impl Outcome {
         self.successor.is_some() && self.unserved.is_empty() && self.kept == WRITES
     }
 
-    /// How many writes there were.
+    /// The number of initial writes.
     pub fn writes(&self) -> usize {
         WRITES
     }
 }
 
-/// How many lines of the nodes' files a fix touches: one that goes to every node counts once for each.
+/// The number of lines that a fix adds to the nodes' files. A line for all nodes counts once per node.
 pub fn lines(stuck: &StuckCluster, fix: &Settings) -> usize {
     let count = |whose: &ConfigTarget| match whose {
         ConfigTarget::Nodes => stuck.map.nodes().len(),
@@ -93,7 +93,7 @@ fn play_in(
     let (begin, death) = (cluster.drill.begin(), cluster.drill.world.now());
     let mut outcome = Outcome::default();
     if taken < WRITES {
-        // With these lines, the cluster does not serve even while all nodes are up.
+        // The fix has broken the cluster: it refuses writes even while all nodes are up.
         outcome.unserved = cluster.unserved();
         return Ok((outcome, begin, death));
     }
@@ -117,7 +117,7 @@ fn play_in(
 const REPEATED: [&str; 4] =
     ["Connecting to MASTER", "Reconnecting to MASTER", "sync started", "Error condition on socket for SYNC"];
 
-/// What the replicas of `A` have logged from its death on.
+/// The log lines of the replicas of `A` since `A` crashed.
 fn logged(trace: &Trace, stuck: &StuckCluster, death: Millis) -> Vec<(String, Millis, String)> {
     let replicas = &stuck.map.shards[0].replicas;
     let mut log = Vec::new();

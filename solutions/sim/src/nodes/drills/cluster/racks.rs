@@ -6,16 +6,15 @@ use drill::{Map, Site, Spot, kill};
 use super::{Cluster, Plan};
 use crate::nodes::rules;
 
-/// All slots must be served again within this time. It allows for a node timeout to detect the failures, and
-/// for several elections in a row.
+/// The time limit for serving all slots again. It allows for failure detection and several elections.
 pub const LIMIT: Millis = Millis::from_secs(45);
 
-/// What the loss of a rack has done to a cluster.
+/// The state of a cluster after the loss of a rack.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
     /// The rack.
     pub rack: usize,
-    /// Masters that died with it.
+    /// The masters that were in the rack.
     pub died: Vec<String>,
     /// How many masters were left.
     pub left: usize,
@@ -43,8 +42,8 @@ pub fn weakness(site: &Site, spots: &[Spot]) -> Option<Weakness> {
     None
 }
 
-/// True if a placement without a [`weakness`] exists. Only valid for sites whose racks have one slot more
-/// than an equal share of the nodes needs, or too few.
+/// Whether a placement without a [`weakness`] exists. Valid only if each rack has space for one node more
+/// than its equal share, or if the racks are too small for all nodes.
 pub fn is_possible(site: &Site) -> bool {
     let capacity = site.racks.saturating_mul(site.room);
     let masters_at_most = site.racks.saturating_mul((site.shards.max(1) - 1) / 2);
@@ -65,14 +64,14 @@ pub enum Weakness {
     Masters {
         /// The rack.
         rack: usize,
-        /// Masters elsewhere.
+        /// The number of masters outside the rack.
         left: usize,
         /// The size of a majority.
         majority: usize,
     },
 }
 
-/// Plays the loss of each rack in a fresh cluster. Returns the first loss that it does not survive.
+/// Plays the loss of each rack in a fresh cluster. Returns the first loss that the cluster does not survive.
 ///
 /// # Errors
 /// If a rule of the simulator breaks, which is a bug in the workbook.
@@ -153,7 +152,6 @@ mod tests {
         Spot { master, replicas: vec![replica] }
     }
 
-    /// The prediction of `weakness` matches the simulation.
     #[test]
     fn predicted_weaknesses_match_the_simulation() {
         let mut rng = Rng::new(10);

@@ -20,11 +20,11 @@ pub const WATCHED: Millis = Millis::from_secs(20);
 pub struct Outcome {
     /// The largest fully connected group of nodes at the end.
     pub connected: Vec<String>,
-    /// The largest such group of masters alone.
+    /// The largest fully connected group of masters.
     pub voters: Vec<String>,
-    /// The nodes that accepted writes at the end, sorted, each with the original master of the slots.
+    /// The nodes that accepted writes at the end, sorted, each with its shard's original master.
     pub accepting: Vec<(String, String)>,
-    /// The time from the last event to the first of those writes.
+    /// The time from the last event to the first accepted write.
     pub first: Option<Millis>,
     /// The time from the repair until all slots were served. `None` if that took over two minutes.
     pub healed: Option<Millis>,
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_largest_group_is_found() {
+    fn the_largest_clique_is_found() {
         // Nodes 0, 1 and 2 are all connected, and so are 2 and 3.
         assert_eq!(largest(&[0b0110, 0b0101, 0b1011, 0b0100], 0, 0b1111), 0b0111);
         assert_eq!(largest(&[0, 0], 0, 0b11).count_ones(), 1);

@@ -18,7 +18,7 @@ pub use skewed::SkewedCluster;
 
 /// How far a master's memory may exceed the bound after rebalancing, in percent.
 pub const SLACK: u64 = 10;
-/// No plan moves more than this much of all memory, in percent.
+/// The maximum share of all memory that a plan may move, in percent.
 pub const MOVED: u64 = 50;
 /// The maximum number of keys per listing command. Listing keys blocks the node's other clients.
 pub const PAGE: u64 = 100;
@@ -53,9 +53,9 @@ const ALLOWED: [&str; 21] = [
 pub struct Truth {
     /// For each slot with keys: its owner, its number of keys, and their memory in bytes.
     pub slots: BTreeMap<Slot, (usize, usize, u64)>,
-    /// The key that takes the most memory, and how many bytes.
+    /// The key that takes the most memory, and its size in bytes.
     pub big: (String, u64),
-    /// The key that is used most, and its counter.
+    /// The most accessed key, and its access counter.
     pub hot: (String, u64),
 }
 
@@ -71,7 +71,7 @@ impl Truth {
         loads
     }
 
-    /// The target for a master's memory: an equal share or, since slots cannot be split, the largest slot.
+    /// The target for a master's memory: an equal share, or the size of the largest slot if that is greater.
     pub fn bound(&self, masters: usize) -> u64 {
         let total: u64 = self.slots.values().map(|(.., bytes)| bytes).sum();
         let heaviest = self.slots.values().map(|(.., bytes)| *bytes).max().unwrap_or(0);
@@ -286,9 +286,8 @@ mod tests {
         assert_eq!((asker.left(), asker.asked(), asker.refused().len()), (0, 3, 2));
     }
 
-    /// Three slots have many keys, one key is big, one is hot, and one master holds too much.
     #[test]
-    fn skewed_clusters_are_uneven() {
+    fn skewed_data_has_heavy_slots_a_big_key_and_a_hot_key() {
         for seed in 0..10 {
             let mut skewed = SkewedCluster::build(seed).expect("no rule is broken");
             let truth = skewed.cluster.truth();

@@ -45,10 +45,10 @@ pub fn deaths(size: Size, count: usize, seed: u64) -> Vec<Detection> {
     (0..count).map(die).collect()
 }
 
-/// One end of a connection: the node, and how it numbers the connection.
+/// One end of a connection: the node, and the node's ID for the connection.
 type End = (usize, u64);
 
-/// What happens to the other end of a connection, a millisecond later.
+/// An event that reaches the other end of a connection after one millisecond.
 enum Event {
     Open { to: usize },
     Packet(BytesMut),
@@ -97,7 +97,7 @@ impl Bare {
         cluster
     }
 
-    /// What arrives in this millisecond, and the ticks that are due in it.
+    /// Delivers this millisecond's events, and runs the ticks that are due.
     fn millisecond(&mut self) {
         while self.wire.front().is_some_and(|(at, ..)| *at <= self.now)
             && let Some((_, from, event)) = self.wire.pop_front()
@@ -151,7 +151,7 @@ impl Bare {
         }
     }
 
-    /// Carries out what a node asks for.
+    /// Executes a node's outputs.
     fn serve(&mut self, index: usize) {
         let effects = self.nodes[index].as_mut().map(BusNode::effects).unwrap_or_default();
         for effect in effects {

@@ -1,7 +1,7 @@
 //! Recorded results of the large runs, which take minutes. The book reads its numbers from this file.
 //!
-//! Each line has a run's name, a colon, and its results. Small runs are fast, so they are repeated wherever
-//! the file is used, and must match.
+//! Each line has a run's name, a colon, and its results. Code that uses the file repeats the small runs,
+//! which are fast, and checks that they match.
 
 use core_types::Millis;
 
@@ -21,13 +21,13 @@ const FEW: usize = 20;
 /// One run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Run {
-    /// A quiet cluster of whole nodes.
+    /// A healthy cluster of whole nodes.
     Whole(Size),
     /// A healthy cluster of nodes that run only the bus code.
     Bare(Size, Hearsay),
     /// A cluster in which this many masters crash, one after the other.
     Deaths(Size, usize),
-    /// The same with whole nodes.
+    /// Like `Deaths`, but with whole nodes.
     WholeDeaths(Size, usize),
 }
 
@@ -70,7 +70,7 @@ pub fn plan() -> Vec<Run> {
 }
 
 impl Run {
-    /// Runs it, and returns its line.
+    /// Performs the run, and returns its line for the file.
     pub fn line(self) -> String {
         let outcome = match self {
             Run::Whole(size) => Outcome::Traffic(whole(size, COUNTED, 1)),
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_runs_are_recorded_and_small_ones_reproduce() {
+    fn the_recorded_gossip_results_are_up_to_date() {
         for run in plan() {
             assert!(run.recorded().is_some(), "`{}` is to be recorded", run.name());
             if let Some(difference) = run.difference() {
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn gossiped_pong_times_keep_pings_below_the_bound() {
+    fn gossiped_pong_times_reduce_the_number_of_pings() {
         let size = of(20, Millis::from_secs(15));
         let [believed, ignored] =
             [Hearsay::Believed, Hearsay::Ignored].map(|hearsay| bare(size, hearsay, COUNTED, 1));
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn fail_is_flagged_after_the_timeout_and_broadcast_at_once() {
+    fn all_nodes_flag_fail_within_two_node_timeouts() {
         let size = of(20, Millis::from_secs(15));
         for Detection { suspected, agreed, known } in deaths(size, 3, 2) {
             let (least, most) = (size.timeout, Millis(size.timeout.0 * 2));

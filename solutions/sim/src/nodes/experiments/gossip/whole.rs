@@ -1,4 +1,4 @@
-//! Whole nodes: they start from a `nodes.conf` that names them all, and find each other.
+//! A cluster of whole nodes, which start from a `nodes.conf` that lists all members.
 
 use core_types::{Millis, Rng};
 use node::MemberView;
@@ -41,7 +41,7 @@ struct Whole {
 }
 
 impl Whole {
-    /// All nodes, started within half a timeout.
+    /// Starts all nodes, spread over half a node timeout.
     fn new(size: Size, seed: u64) -> Whole {
         let mut group = Group::seeded(seed, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
         let layout = size.layout();
@@ -64,7 +64,7 @@ impl Whole {
         world.hosts().flat_map(|from| world.hosts().map(move |to| world.sent_between(from, to))).collect()
     }
 
-    /// Pings that were sent so far, by the nodes' own count.
+    /// The number of pings sent so far, according to the nodes' statistics.
     fn pings(&mut self) -> u64 {
         let mut sum = 0;
         for host in self.group.world.hosts() {

@@ -92,7 +92,7 @@ impl SkewedCluster {
         self.keys += 1;
     }
 
-    /// The key with the most elements, all of them short.
+    /// Writes the key with the most elements, which are all short.
     fn put_wide(&mut self, rng: &mut Rng) {
         let key = format!("visitors:{}", rng.below(1000));
         let members: Vec<String> = (0..400).map(|number| format!("{}", 1000 + number)).collect();
