@@ -74,12 +74,12 @@ pub fn update(workspace: &Workspace, language: &str) -> Result<String> {
     let mut new = polib::catalog::Catalog::new(std::mem::take(&mut old.metadata));
     let messages = messages::all(workspace)?;
     let current: BTreeSet<&str> = messages.iter().map(|message| &*message.english).collect();
-    let removed: Vec<_> =
-        old.messages().filter(|old| old.is_translated() && !current.contains(old.msgid())).collect();
+    let removed =
+        Removed::new(old.messages().filter(|old| old.is_translated() && !current.contains(old.msgid())));
     let mut left = 0;
     for message in &messages {
         let same = old.find_message(None, &message.english, None).filter(|old| old.is_translated());
-        let found = same.or_else(|| most_similar(&message.english, &removed));
+        let found = same.or_else(|| removed.most_similar(&message.english));
         let mut flags = MessageFlags::new();
         if found.is_some_and(|old| old.is_fuzzy() || same.is_none()) {
             flags.add_flag("fuzzy");
@@ -91,15 +91,35 @@ pub fn update(workspace: &Workspace, language: &str) -> Result<String> {
     Ok(format!("{}: {left} of {} messages are left to translate", workspace.show(&file), messages.len()))
 }
 
-fn most_similar<'a>(english: &str, removed: &[&'a dyn MessageView]) -> Option<&'a dyn MessageView> {
-    let words: BTreeSet<&str> = english.split_whitespace().collect();
-    let shares = removed.iter().map(|old| {
-        let others: BTreeSet<&str> = old.msgid().split_whitespace().collect();
-        (words.intersection(&others).count() as f64 / words.len().max(others.len()) as f64, *old)
-    });
-    let best =
-        shares.filter(|(share, _)| *share >= MIN_SIMILARITY).max_by(|one, other| one.0.total_cmp(&other.0));
-    best.map(|(_, old)| old)
+/// Translated messages that the book no longer has, indexed by their words.
+struct Removed<'a> {
+    /// Each message, with its number of distinct words.
+    messages: Vec<(&'a dyn MessageView, usize)>,
+    by_word: BTreeMap<&'a str, Vec<usize>>,
+}
+
+impl<'a> Removed<'a> {
+    fn new(messages: impl Iterator<Item = &'a dyn MessageView>) -> Self {
+        let mut removed = Removed { messages: Vec::new(), by_word: BTreeMap::new() };
+        for (index, message) in messages.enumerate() {
+            let words: BTreeSet<&str> = message.msgid().split_whitespace().collect();
+            removed.messages.push((message, words.len()));
+            words.into_iter().for_each(|word| removed.by_word.entry(word).or_default().push(index));
+        }
+        removed
+    }
+
+    fn most_similar(&self, english: &str) -> Option<&'a dyn MessageView> {
+        let words: BTreeSet<&str> = english.split_whitespace().collect();
+        let mut shared = vec![0.0; self.messages.len()];
+        for index in words.iter().filter_map(|word| self.by_word.get(word)).flatten() {
+            shared[*index] += 1.0;
+        }
+        let scores = shared.iter().zip(&self.messages);
+        let scores = scores.map(|(shared, (old, count))| (shared / words.len().max(*count) as f64, *old));
+        let best = scores.max_by(|one, other| one.0.total_cmp(&other.0));
+        best.filter(|(score, _)| *score >= MIN_SIMILARITY).map(|(_, old)| old)
+    }
 }
 
 fn entry(message: &Message, translation: &str, flags: MessageFlags) -> polib::message::Message {

@@ -52,7 +52,9 @@ pub fn check(workspace: &Workspace, language: &str) -> Result<Checked> {
             checked.untranslated += 1;
             continue;
         };
-        let terms = banned.iter().filter(|(word, _)| translation.contains(word));
+        // In quotation marks, a word is only mentioned, so that a search finds it.
+        let is_used = |word: &str| translation.replace(&format!("“{word}”"), "").contains(word);
+        let terms = banned.iter().filter(|(word, _)| is_used(word));
         let terms = terms.map(|(word, right)| format!("write {right}, not {word}"));
         for what in differences(message, translation).into_iter().chain(terms) {
             let begin: String = message.english.chars().take(40).collect();
