@@ -34,12 +34,12 @@ fn a_candidate_without_data_is_caught() {
 
 #[test]
 fn a_manual_failover_before_the_first_sync_is_caught() {
-    check("11.1/switchover-before-sync", 0, &[Replicate, Failover], &[SWITCHOVER]);
+    check("11.1/switchover-before-sync", 16445, &[Replicate, Failover], &[SWITCHOVER, REDIRECTED]);
 }
 
 #[test]
 fn a_demoted_master_that_cannot_be_elected_is_caught() {
-    check("11.1/demoted-master-too-old", 0, &[Failover, Kill], &[GETS_MASTER]);
+    check("11.1/demoted-master-too-old", 1001151, &[Failover, Kill], &[GETS_MASTER]);
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn a_missing_failover_after_a_lost_disk_is_caught() {
 
 #[test]
 fn a_sync_from_the_wrong_node_is_caught() {
-    check("11.3/syncs-from-any-node", 9, &[LoseDisk], &[OWN_MASTER]);
+    check("11.3/syncs-from-any-node", 11, &[LoseDisk], &[OWN_MASTER]);
 }
 
 #[test]

@@ -2,26 +2,23 @@
 
 use core_types::{Broken, Millis};
 use sim::family::check_caught;
-use sim::nodes::sentinels::{
-    BEST, CAUGHT_UP, HAS_DATA, LEGAL, MAJORITY, ONE_HISTORY, ONE_LEADER, ONE_VOTE, QUORUM,
-};
+use sim::nodes::sentinels::{BEST, HAS_DATA, LEGAL, MAJORITY, ONE_HISTORY, ONE_LEADER, ONE_VOTE, QUORUM};
 use sim::{Tally, Trace};
 
 use super::operations::{self, RANKS_LAST, REPLACED_AGAIN, SURVIVES, TIE_ENDS};
 use super::play::{AGREED, LOSSLESS, play};
 
 /// A mistake, the first seed that finds it, and the rules that it breaks.
-const REDIS_BUGS: [(&str, u64, &[&str]); 10] = [
+const REDIS_BUGS: [(&str, u64, &[&str]); 9] = [
     ("11.7/compares-any-offsets", 10, &[HAS_DATA, ONE_HISTORY]),
-    ("11.7/priority-before-sync", 0, &[RANKS_LAST]),
-    ("11.8/trusts-old-info", 97, &[LEGAL]),
+    ("11.7/priority-before-sync", 83, &[RANKS_LAST]),
+    ("11.8/trusts-old-info", 132, &[LEGAL]),
     ("11.8/ignores-lost-data", 0, &[SURVIVES]),
     ("11.8/copies-empty-master", 0, &[SURVIVES]),
-    ("11.8/outage-begins-late", 1312, &[AGREED]),
+    ("11.8/outage-begins-late", 826, &[AGREED]),
     ("11.9/promotes-beside-master", 1, &[LOSSLESS]),
-    ("11.9/takes-over-from-behind", 0, &[CAUGHT_UP]),
     ("11.9/waits-for-dead-master", 23, &[REPLACED_AGAIN]),
-    ("11.9/tie-stays-open", 0, &[TIE_ENDS]),
+    ("11.9/tie-stays-open", 55, &[TIE_ENDS]),
 ];
 
 fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {

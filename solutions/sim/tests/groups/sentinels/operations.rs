@@ -1,10 +1,11 @@
 //! Sentinels and the group's data: an operator acts during faults, and nodes lose their disks or addresses.
 //!
-//! The audit checks each choice of a replica. There are four kinds of run, each with an additional promise:
+//! The audit checks each choice of a replica. There are five kinds of run, each with an additional promise:
 //!
 //! | kind | promise |
 //! |---|---|
 //! | any faults, `REPLICAOF` and `SENTINEL FAILOVER` | all agree in the end |
+//! | `SENTINEL FAILOVER` at several sentinels, and no faults | [`TIE_ENDS`] |
 //! | a few faults and coordinated failovers | [`LOSSLESS`](super::play::LOSSLESS) |
 //! | the master returns at once, without its disk | [`SURVIVES`] |
 //! | the master dies, and then its successor | [`REPLACED_AGAIN`] |
@@ -28,7 +29,7 @@ pub(crate) const REPLACED_AGAIN: &str = "with a majority of sentinels and a rece
 pub(crate) const RANKS_LAST: &str =
     "by priority and offset, a replica that waits for the group's data ranks behind those that have them";
 pub(crate) const TIE_ENDS: &str =
-    "after all is repaired, sentinels with the same epoch name the same master within 6 seconds";
+    "with nothing broken, sentinels of the same epoch name the same master within 3 hello periods";
 
 /// The interval at which the operator checks the group.
 const STEP: Millis = Millis(50);
@@ -46,7 +47,8 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken
     let (mut world, mut run) = Run::start(setting, rng, trace, |host, _| host)?;
     run.write_origin(&mut world)?;
     match kind {
-        0..=4 => run.operate(&mut world, false)?,
+        0..=3 => run.operate(&mut world, false)?,
+        4 => run.force_failovers(&mut world)?,
         5..=7 => run.operate(&mut world, true)?,
         8 => run.master_returns_empty(&mut world)?,
         _ => run.two_masters_die(&mut world)?,
@@ -70,6 +72,10 @@ fn start_other_master(world: &mut World<'_>) -> Result<HostId, Broken> {
         world.order(other, &format!("SET other:{key} 1"))?;
     }
     Ok(other)
+}
+
+fn is_master(world: &World<'_>, host: HostId) -> bool {
+    rules::node(world, host).is_some_and(|node| *node.role() == Role::Master)
 }
 
 impl Run {
@@ -133,7 +139,9 @@ impl Run {
         world.plan(&plan);
         let (mut last_chosen, mut last_order) = (None, Millis::ZERO);
         while world.now() < begin + BUSY + Millis(3000) {
-            world.run_for(STEP)?;
+            if let Some(successor) = self.wait_for_demotion(world)?.filter(|_| self.rng.chance(40)) {
+                self.crash_soon(world, successor);
+            }
             if !gently && self.rng.chance(10) {
                 world.order(other, &format!("SET other:0 {}", "x".repeat(4000)))?;
             }
@@ -152,6 +160,33 @@ impl Run {
                 self.crash_soon(world, host);
             }
             last_chosen = chosen;
+        }
+        Ok(())
+    }
+
+    /// Lets one [`STEP`] pass. Stops early if the master becomes a replica, and returns the node it follows.
+    fn wait_for_demotion(&self, world: &mut World<'_>) -> Result<Option<HostId>, Broken> {
+        let master = self.named_master(world).filter(|host| is_master(world, *host));
+        let successor = |world: &World<'_>| match rules::node(world, master?)?.role() {
+            Role::Replica { of } => world.host_at(&of.host),
+            Role::Master => None,
+        };
+        let end = world.now() + STEP;
+        world.run_to(BUSY, "time passes", |world| world.now() >= end || successor(world).is_some())?;
+        Ok(successor(world))
+    }
+
+    /// Operators force failovers at random sentinels and times, so that two can take the same epoch.
+    fn force_failovers(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+        for _ in 0..self.rng.between(2, 6) {
+            let sentinel = self.any(|all| &all.sentinels);
+            world.order(sentinel, &format!("SENTINEL FAILOVER {NAME}"))?;
+            world.run_for(Millis(self.rng.below(1000) >> self.rng.below(3)))?;
+        }
+        for _ in 0..20 {
+            let limit = Millis(3 * self.setting.periods.hello.0);
+            world.poll_to(POLL, limit, TIE_ENDS, |world| !self.has_tie(world))?;
+            world.run_for(Millis(200))?;
         }
         Ok(())
     }
@@ -209,11 +244,11 @@ impl Run {
         }
     }
 
-    /// Crashes a replica that has just been chosen, and restarts it soon. It may also lose its disk.
+    /// Crashes a replica that is about to take over, and restarts it soon. It may also lose its disk.
     fn crash_soon(&mut self, world: &mut World<'_>, host: HostId) {
         // Short times are much more likely than long ones.
         let [delay, downtime] =
-            [300, 1200].map(|longest| Millis(self.rng.below(longest) >> self.rng.below(6)));
+            [300, 1200].map(|longest| Millis(self.rng.below(longest) >> self.rng.below(10)));
         let at = world.now() + delay;
         let fault = if self.rng.chance(50) { Fault::Kill(host) } else { Fault::LoseDisk(host) };
         let mut plan = FaultPlan::none();
@@ -272,15 +307,8 @@ impl Run {
         world.heal_all()?;
         let nodes = self.roster.nodes.clone();
         let moved: Vec<HostId> = nodes.iter().copied().filter(|node| world.ip(*node) != node.ip()).collect();
-        let is_master =
-            |world: &World<'_>, host| rules::node(world, host).is_some_and(|it| *it.role() == Role::Master);
-        let mut tied_for = 0;
         for second in 1..=90 {
             world.run_for(Millis(1000))?;
-            tied_for = if self.has_tie(world) { tied_for + 1 } else { 0 };
-            if tied_for > 6 {
-                return Err(Broken::new(TIE_ENDS, format!("they differ after {second} seconds")));
-            }
             if sentinels::settled(world, &self.roster).is_some() && self.all_are_known(world) {
                 return Ok(true);
             }
