@@ -20,7 +20,7 @@ use crate::repo::{self, Lab, Repo};
 use crate::{backup, source};
 
 const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
-/// The hints of a design task are questions, because its only rule is its promise.
+/// The labels of a design task's hints. They are questions, because a design has no rule except its promise.
 const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
 
 /// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
@@ -168,7 +168,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
     Ok(())
 }
 
-/// Giving up is only restricted in a handout.
+/// Checks that the learner may give up, which only a handout restricts.
 fn may_give_up(repo: &Repo, key: Option<&str>) -> Result<()> {
     Handout::load(repo)?.map_or(Ok(()), |handout| handout.may_give_up(key))
 }
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn reset_restores_the_starter_and_backs_up_the_answer() {
+    fn reset_backs_up_the_answer_that_it_replaces() {
         let (_folder, repo) = small_workbook();
         assert_eq!(repo.labs[0].title, "The wire");
         reset(&repo, name("0.1"), true).unwrap();

@@ -22,7 +22,7 @@ fn pointer(repo: &Repo, id: &str) -> PathBuf {
 pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
-    // Fail before the experiment if the markers are missing: `undo` needs them.
+    // Fail now if the markers are missing, because `undo` will need them.
     answers::regions_of(repo, &path, id)?;
     let copy = backup::make(repo, [&path])?.join(&path);
     if let Ok(earlier) = fs::read_to_string(pointer(repo, id)) {
@@ -75,7 +75,7 @@ mod tests {
     const NAME: Name = Name { lab: 0, exercise: Some(1) };
 
     #[test]
-    fn undo_restores_one_answer_and_keeps_all_other_work() {
+    fn undo_restores_only_the_named_exercise() {
         let (_folder, repo) = small_workbook();
         checkpoint(&repo, NAME).unwrap();
         let later = repo::read(&repo.path(FILE)).unwrap() + "// <exercise 0.2>\nlater\n// </exercise>\n";
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn undo_without_markers_changes_nothing_and_names_the_backup() {
+    fn undo_with_missing_markers_only_points_to_the_backup() {
         let (_folder, repo) = small_workbook();
         checkpoint(&repo, NAME).unwrap();
         repo::write(&repo.path(FILE), "fn mine() {}\n").unwrap();

@@ -1,8 +1,8 @@
 //! Builds in which a [copy](regions::copy) replaces a lab: nodes with the learner's code or without a
 //! promise, and suites with known mistakes.
 //!
-//! Cargo builds the labs and their dependents as usual, and shares everything else with other builds. But
-//! this program is its `RUSTC_WRAPPER`, and [`compile`] passes the sources of the copies to the compiler.
+//! Cargo builds the labs and their dependents as usual, and shares everything else with other builds. This
+//! program acts as `RUSTC_WRAPPER`, and [`compile`] passes the copies' sources to the compiler instead.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -13,8 +13,8 @@ use crate::repo::{Lab, Repo};
 /// The environment variable that tells the wrapper where the copies are.
 pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
 
-/// The path shown for compiler errors in reference bodies. The learner may have removed an import that they
-/// need.
+/// The path shown for compiler errors in reference bodies, which occur if the learner has removed a needed
+/// import.
 const REFERENCE_PATH: &str =
     "reference answers (they need the `use` lines and functions that the starter had)";
 
@@ -52,7 +52,7 @@ impl Purpose {
     }
 }
 
-/// Runs the compiler, whose path is the first of `args`, on the copy of a lab's sources if there is one.
+/// Runs the compiler command in `args`. If the crate is a lab that has a copy, compiles the copy instead.
 pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
     let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
     let copy = copies.join(env::var_os("CARGO_PKG_NAME").unwrap_or_default());
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_wrapper_replaces_a_lab_only_if_it_has_a_copy() {
+    fn the_rustc_wrapper_replaces_only_labs_that_have_a_copy() {
         let copy = tempfile::tempdir().expect("a temporary folder");
         let call = ["--edition=2024", "labs/x/src/lib.rs"].map(str::to_owned);
         assert_eq!(with_copy(copy.path(), &call), call);

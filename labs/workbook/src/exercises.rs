@@ -12,7 +12,6 @@ pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>> {
     Ok(exercises)
 }
 
-/// The design task of a lab, if it has one.
 pub(crate) fn task(repo: &Repo, lab: &Lab) -> Result<Option<Exercise>> {
     Ok(load_all(repo, lab)?.into_iter().find(|exercise| exercise.world.is_some()))
 }
@@ -40,7 +39,7 @@ pub(crate) fn display_title(repo: &Repo, id: &str, title: &str) -> String {
     find(repo, id).map_or_else(|_| title.to_string(), |(_, exercise)| exercise.display_title)
 }
 
-/// The place in the book that shows a run without a promise. The page is that of the lab's first exercise.
+/// The link to the book's run without a promise, on the page of the lab's first exercise.
 pub(crate) fn address_without(repo: &Repo, lab: &Lab, promise: &str) -> Result<String> {
     let first = load_all(repo, lab)?.into_iter().next().unwrap_or_default();
     Ok(format!("{}#without-{promise}", first.chapter.split('#').next().unwrap_or_default()))

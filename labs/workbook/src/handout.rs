@@ -39,24 +39,23 @@ pub(crate) struct Handout {
 }
 
 impl Handout {
-    /// Returns `None` in the full repository.
+    /// Loads `handout.toml`. Returns `None` if this repository is not a handout.
     pub(crate) fn load(repo: &Repo) -> Result<Option<Handout>> {
         let path = repo.path(FILE);
         Ok(path.is_file().then(|| repo::read_toml(&path)).transpose()?)
     }
 
-    /// A handout in which this key lets learners give up. Without a key, nobody can.
+    /// Creates a handout in which this key unlocks the answers. Without a key, learners cannot give up.
     pub(crate) fn with_key(key_text: Option<&str>) -> Handout {
         Handout { key: key_text.map(checksum) }
     }
 
-    /// The text of `handout.toml`.
     pub(crate) fn text(&self) -> Result<String> {
         let body = toml::to_string(self).context("cannot store the key")?;
         Ok(format!("{HEAD}{body}"))
     }
 
-    /// Checks whether the answer to an exercise that does not pass may be shown.
+    /// Checks whether this key allows showing the answer to a failing exercise.
     pub(crate) fn may_give_up(&self, key_text: Option<&str>) -> Result<()> {
         let first = "This is a handout: you can see a reference answer once your own passes";
         match (&self.key, key_text) {

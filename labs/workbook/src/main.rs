@@ -223,7 +223,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
         Some(Task::Checkpoint { exercise }) => checkpoint::checkpoint(repo, exercise).map(done),
         Some(Task::Undo { exercise }) => {
             checkpoint::undo(repo, exercise)?;
-            // Score again, or the progress would keep the experiment's result.
+            // Score the restored answer, or the progress would keep the result of the discarded code.
             scoring::score_all(repo, &[exercise], false, false).map(|_| true)
         }
         Some(Task::Watch { lab }) => watch::watch(repo, lab).map(done),

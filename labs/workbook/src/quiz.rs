@@ -57,7 +57,7 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Ques
     Ok(pool)
 }
 
-/// The most urgent questions. Where several are equally urgent, the labs take turns.
+/// Selects the most urgent questions. Among equally urgent ones, alternates between the labs.
 fn round<'a>(pool: &'a [Question], progress: &Progress, now: u64) -> Vec<&'a Question> {
     let mut turns = BTreeMap::new();
     let mut order = BTreeSet::new();
@@ -153,7 +153,7 @@ impl Dialogue<'_> {
         }
     }
 
-    /// `choice` is `None` for a number that no known mistake gives.
+    /// Explains the answer. `choice` is `None` for a typed number that matches no choice.
     fn explain(&mut self, question: &Question, choice: Option<&Choice>, is_understood: bool) {
         let (right, is_right) = (&question.choices[question.answer()], choice.is_some_and(Choice::is_right));
         let verdict = if is_right { "✓ Right.".green() } else { "✗ Not quite.".red() };
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_choice_is_explained_and_the_right_one_counts_later() {
+    fn a_missed_question_only_counts_after_a_later_retry() {
         let (_folder, repo) = small_workbook();
         let screen = play(&repo, "0.1", b"a\nB)\n", 0).unwrap();
         for part in [
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_typed_and_its_choices_stay_hidden() {
+    fn a_numeric_question_hides_its_choices() {
         let (_folder, repo) = small_workbook();
         let path = repo.path("solutions/wire/questions.toml");
         let text = std::fs::read_to_string(&path).unwrap();
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_quiz_resumes_and_typos_are_ignored() {
+    fn a_quiz_survives_interruptions_and_typos() {
         let (_folder, repo) = small_workbook();
         play(&repo, "0", b"\n1\nc\nab\n\xff\nb\n", 0).unwrap();
         let screen = play(&repo, "0", b"", 1).unwrap();
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_mixes_started_labs_and_begins_with_a_hard_question() {
+    fn a_mixed_round_asks_missed_questions_first() {
         let repo = Repo::find().unwrap();
         let hard = questions::load(&repo.root, 5).unwrap().pop().unwrap();
         let mut progress = Progress::default();

@@ -12,12 +12,11 @@ pub(crate) use regions::files::{read, rust_files, slashes, sorted_entries, write
 pub(crate) struct Repo {
     /// The directory with the workspace's `Cargo.toml`.
     pub(crate) root: PathBuf,
-    /// The labs, in order.
     pub(crate) labs: Vec<Lab>,
 }
 
 impl Repo {
-    /// Finds the nearest workbook around the current directory.
+    /// Finds the workbook that contains the current directory.
     pub(crate) fn find() -> Result<Repo> {
         let here = std::env::current_dir().context("cannot read the current directory")?;
         let is_one = |path: &&Path| {
@@ -32,7 +31,6 @@ impl Repo {
         Repo::open(root)
     }
 
-    /// Opens the repository at `root`.
     pub(crate) fn open(root: &Path) -> Result<Repo> {
         Ok(Repo { root: root.to_path_buf(), labs: lessons::labs::load(root)? })
     }
@@ -64,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_tests_depend_on_the_packages_in_tests() {
+    fn packages_in_tests_are_only_dev_dependencies() {
         let output =
             crate::scoring::cargo().args(["metadata", "--no-deps", "--format-version=1"]).output().unwrap();
         let metadata: Value = serde_json::from_slice(&output.stdout).expect("cargo prints JSON");

@@ -19,7 +19,7 @@ pub(crate) fn cargo() -> Command {
     Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// The index of the learner's current lab: the one scored last, or else the last one with a result.
+/// The index of the learner's current lab: the most recently scored one, or else the highest with a result.
 pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
     let scored = repo.labs.iter().position(|lab| Some(lab.id) == progress.current_lab);
     scored.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab)))
@@ -48,9 +48,9 @@ pub(crate) fn default_lab(repo: &Repo) -> Result<Lab> {
     next.or_else(|| repo.labs.last().cloned()).context("there are no labs")
 }
 
-/// The next exercise to do: in the current lab, then in later labs, then in skipped ones. Core exercises come
-/// first, except those of detours that the learner has not taken. Then come design tasks, the detours' core
-/// exercises, and the extras.
+/// The next exercise to do. The order is: core exercises, design tasks, core exercises of optional labs, and
+/// extras. Within each kind, the current lab comes first, then later labs, then skipped ones. The current lab
+/// never counts as optional.
 pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>> {
     next_from(repo, progress, current(repo, progress))
 }
@@ -79,7 +79,7 @@ fn next_from(repo: &Repo, progress: &Progress, here: Option<usize>) -> Result<Op
 }
 
 /// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
-/// `all`, most labs are usually not started, so it is enough that nothing fails.
+/// `all`, exercises that are not started do not count as failures.
 pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> Result<bool> {
     names.iter().try_for_each(|name| require(repo, *name))?;
     let labs = match names {
@@ -163,7 +163,7 @@ fn remember(repo: &Repo, lab: &Lab, report: &Report, all: bool) -> Result<()> {
         if !all {
             progress.current_lab = Some(lab.id);
         }
-        // Update the result of `cargo test`, in which the harness checks whether the core passes.
+        // Also update the stored `cargo test` result, which the harness reads to see whether the core passes.
         let path = progress::last_score(repo, lab);
         let _ = repo::write(&path, &report.clone().merged(Report::read(&path)).to_json().to_string());
     };
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_lab_includes_its_named_exercises() {
+    fn naming_a_whole_lab_overrides_its_named_exercises() {
         let names = ["5.1", "2.3", "5.4", "2"].map(|name| name.parse().unwrap());
         assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"]);
         assert!(named_exercises(&names, 2).is_empty());

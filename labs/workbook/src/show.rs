@@ -1,7 +1,7 @@
 //! `cargo workbook show`: the learner's run of a failing exercise, next to the reference's run.
 //!
-//! Lab 10 has no reference to compare with, because any answer with the right outcome passes. Its runs are
-//! runs of whole nodes, and the player in the book's pages shows them.
+//! Lab 10 has no reference to compare with, because any answer with the right outcome passes. It simulates
+//! whole nodes, so its runs are shown in the book's player.
 
 use std::env;
 use std::io::{self, IsTerminal};
@@ -79,7 +79,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     watch(repo, &file, open)
 }
 
-/// Whether the run has hosts and times. It has none if the answer panicked at once, or only fills in a table.
+/// Whether the player can show the run. That needs hosts and times, which a table or an early panic lacks.
 fn can_be_watched(run: &FailedRun) -> bool {
     let trace = run.whole.as_ref().unwrap_or(&run.trace);
     let has_hosts = trace["hosts"].as_array().is_some_and(|hosts| !hosts.is_empty());
@@ -103,7 +103,7 @@ fn watch(repo: &Repo, run: &Path, open: bool) -> Result<()> {
     ended.map(drop).with_context(context)
 }
 
-/// Lays out two runs in columns, and marks the rows from `divergence` on that differ.
+/// Lays out two runs in columns, and marks the differing rows, starting at `divergence`.
 fn side_by_side(
     yours: &[String],
     reference: &[String],

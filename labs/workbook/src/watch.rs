@@ -1,4 +1,4 @@
-//! `cargo workbook watch`: scores a lab at each save, and takes single keys for a hint and to quit.
+//! `cargo workbook watch`: scores a lab each time a file is saved. The key `h` shows a hint, and `q` quits.
 
 use std::io::{self, IsTerminal, Read, Write};
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -79,7 +79,7 @@ fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Resul
     Ok(watcher)
 }
 
-/// Waits for an event. The steps of one save are merged, and keys other than `q` are dropped meanwhile.
+/// Waits for an event, and debounces file changes. Keys other than `q` are dropped while debouncing.
 fn next_event(events: &Receiver<Event>) -> Event {
     let first = events.recv().unwrap_or(Event::Interrupted);
     if matches!(first, Event::Saved) {

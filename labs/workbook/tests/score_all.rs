@@ -47,7 +47,7 @@ fn workbook(copy: &TempDir, args: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
-fn an_untouched_copy_passes_and_still_begins_with_lab_1() {
+fn score_all_on_an_untouched_copy_succeeds_without_side_effects() {
     let copy = untouched_copy();
     let (_, overview) = workbook(&copy, &[]);
     assert!(overview.contains("Next  1."), "{overview}");
@@ -58,7 +58,7 @@ fn an_untouched_copy_passes_and_still_begins_with_lab_1() {
 }
 
 #[test]
-fn score_all_keeps_the_current_lab_and_fails_on_a_wrong_answer() {
+fn a_failing_score_all_keeps_the_current_lab() {
     let copy = untouched_copy();
     assert_eq!(workbook(&copy, &["score", "2"]).0, Some(1), "a lab that is named must pass");
     set_first_exercise(&copy, 7, State::Failed);
@@ -68,7 +68,7 @@ fn score_all_keeps_the_current_lab_and_fails_on_a_wrong_answer() {
 }
 
 #[test]
-fn a_finished_core_leads_to_the_next_chapter_but_is_not_full_points() {
+fn passing_core_exercises_is_enough_for_the_next_chapter() {
     let copy = untouched_copy();
     let catalog = Catalog::parse(include_str!("../../../tests/lab-1/catalog.json")).unwrap();
     let scores = catalog.exercises.into_iter().map(|exercise| {
@@ -83,7 +83,7 @@ fn a_finished_core_leads_to_the_next_chapter_but_is_not_full_points() {
 }
 
 #[test]
-fn a_design_scored_alone_decides_the_exit_code() {
+fn a_design_task_scored_alone_sets_the_exit_code() {
     let copy = untouched_copy();
     for (state, code) in [(State::Failed, 1), (State::Passed, 0)] {
         let report =

@@ -63,7 +63,7 @@ impl Drop for Terminal {
 
 #[test]
 #[ignore = "builds nodes"]
-fn quick_without_survives_a_restart_and_affects_only_the_chosen_node() {
+fn quick_only_the_chosen_node_breaks_the_promise_even_after_a_restart() {
     for (node, answer) in [("replica", "OK"), ("master", "READONLY")] {
         let terminal = Terminal::new();
         let port = terminal.port;
@@ -79,7 +79,7 @@ fn quick_without_survives_a_restart_and_affects_only_the_chosen_node() {
 
 #[test]
 #[ignore = "builds nodes"]
-fn quick_a_riddle_matches_its_nodes_and_no_file_reveals_the_answer() {
+fn quick_only_the_nodes_behaviour_reveals_a_riddles_answer() {
     let terminal = Terminal::new();
     terminal.expect("cargo workbook riddle 1 --guess a", "start a riddle first");
     let mut seen = [false; 2];
@@ -108,7 +108,7 @@ fn quick_a_riddle_matches_its_nodes_and_no_file_reveals_the_answer() {
 /// Runs each experiment of a chapter against each of its riddles. `CHAPTERS=4,5` selects the chapters.
 #[test]
 #[ignore = "a tool for authors: the experiments wait for real timeouts, for minutes in all"]
-fn each_experiment_shows_its_own_promise_and_no_other() {
+fn each_experiment_detects_only_its_own_missing_promise() {
     let chapters = env::var("CHAPTERS").unwrap_or_else(|_| "1,2,3,4,5,6,7,8,9".into());
     let mut good = true;
     for chapter in chapters.split(',').map(|chapter| chapter.parse().expect("a chapter")) {

@@ -21,8 +21,8 @@ impl Request {
         !self.ids.is_empty() || self.arguments.filter.as_deref().is_some_and(is_id)
     }
 
-    /// Whether an extra that is not started fails instead of being ignored. A user who selects an exercise
-    /// with a filter wants to know whether it passes.
+    /// Whether unstarted extras fail instead of being ignored. They do if the user has asked for them
+    /// explicitly.
     pub(crate) fn demands_extras(&self) -> bool {
         let arguments = &self.arguments;
         arguments.include_ignored || arguments.ignored || arguments.filter.is_some() || !self.ids.is_empty()
@@ -44,7 +44,7 @@ pub(crate) fn take_seed(
         } else if let Some(value) = text.strip_prefix("--seed=") {
             seed = Some(parse_seed(value)?);
         } else if text == "--no-capture" {
-            // libtest's newer spelling, which libtest-mimic does not know.
+            // Translate libtest's newer spelling of this flag, which libtest-mimic does not know.
             rest.push("--nocapture".into());
         } else {
             rest.push(argument);
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_seed_is_removed_from_any_position() {
+    fn the_seed_option_is_accepted_at_any_position() {
         let parse = |line: &str| take_seed(line.split_whitespace().map(OsString::from));
         assert_eq!(parse("score 1.2 --seed 7").unwrap(), (vec!["score".into(), "1.2".into()], Some(7)));
         assert_eq!(parse("score --seed=0 --list").unwrap(), (vec!["score".into(), "--list".into()], Some(0)));
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_selects_itself_and_other_words_search() {
+    fn filters_match_an_exact_id_or_part_of_a_title() {
         assert_eq!(selected(""), [0, 1, 2]);
         assert_eq!(selected("1.1"), [0]);
         assert_eq!(selected("1.2 --nocapture 1.1"), [0, 1]);

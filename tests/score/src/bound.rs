@@ -19,8 +19,8 @@ pub(crate) fn cap_memory(bytes: usize) {
     CAP.store(IN_USE.load(Relaxed).saturating_add(bytes), Relaxed);
 }
 
-/// Runs `work` without the cap, so that the harness's diagnostics do not count against the answer. A failed
-/// allocation during a backtrace would also deadlock, because reporting it takes the backtrace lock.
+/// Runs `work` without the memory cap, so that the harness's diagnostics do not count against the answer. It
+/// also avoids a deadlock: reporting a failed allocation during a backtrace takes the backtrace lock again.
 pub(crate) fn without_cap<R>(work: impl FnOnce() -> R) -> R {
     let (cap, before) = (CAP.swap(usize::MAX, Relaxed), IN_USE.load(Relaxed));
     let result = work();
@@ -31,8 +31,8 @@ pub(crate) fn without_cap<R>(work: impl FnOnce() -> R) -> R {
 
 /// Runs `work`, and also returns its peak additional memory use in bytes.
 ///
-/// This is for rules such as "a claimed length reserves nothing". The number depends on the implementation,
-/// so a suite should compare it with a generous bound, and never write it into a trace.
+/// Use it to check rules such as "a declared length must not be allocated in advance". The number depends on
+/// the implementation, so compare it with a generous bound, and never write it into a trace.
 pub fn peak_bytes<R>(work: impl FnOnce() -> R) -> (R, usize) {
     let before = IN_USE.load(Relaxed);
     PEAK.store(before, Relaxed);
@@ -91,13 +91,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_peak_includes_memory_that_was_freed() {
+    fn peak_bytes_includes_freed_memory() {
         let (length, peak) = peak_bytes(|| {
             drop(Vec::<u8>::with_capacity(3 << 20));
             Vec::<u8>::with_capacity(1 << 20).len()
         });
         assert_eq!(length, 0);
-        // The count covers the whole process, in which other tests may free some memory meanwhile.
+        // Allow a margin: the counter is process-wide, and other tests may free memory meanwhile.
         assert!(peak > 2 << 20, "{peak}");
     }
 }

@@ -24,7 +24,7 @@ use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
 use crate::{Lab, bound, printed, settings, snapshot, task};
 
-/// Rust's default stack size for threads and tests, so that deep recursion on a peer's input overflows early.
+/// Rust's default thread stack size. It is small, so unbounded recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
 
 /// The number of events in the current run. A child has one run at a time.
@@ -132,7 +132,7 @@ fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<File>) -> End {
     )]
     let begun = Instant::now();
     let (each, all) = (settings::timeout(), settings::timeout() * 6);
-    // Only the workbook's code runs before the answer's first run, so allow more time on a busy machine.
+    // Allow a longer timeout for the setup, which runs none of the learner's code and may be slow under load.
     let mut timeout = all;
     let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: events() };
     loop {

@@ -17,7 +17,7 @@ pub(crate) struct Divergence {
 /// How a line of a timeline is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Gutter {
-    /// A line that both runs have, or a line of the only run.
+    /// An ordinary line, without a marker.
     Plain,
     /// The learner's run, where it diverges.
     Yours,
@@ -81,7 +81,7 @@ pub(crate) fn diverged_timeline(
     timeline
 }
 
-/// The end of one run, with the arrow at its last line: the last event before a rule was broken.
+/// The end of a run, with the arrow at the last event before a rule was broken.
 pub(crate) fn last_timeline(yours: &Trace, window: Window) -> Timeline {
     let lines = yours.text_lines();
     let Some(last) = lines.len().checked_sub(1) else { return Timeline::new() };
@@ -94,7 +94,7 @@ pub(crate) fn last_timeline(yours: &Trace, window: Window) -> Timeline {
 pub(crate) fn stuck_timeline(reference: &Trace, events: usize, window: Window) -> Timeline {
     let mut so_far = reference.clone();
     so_far.events.truncate(events);
-    // A message that is still in flight is rendered differently, so only count the lines that match.
+    // Count only matching lines, because the truncated trace renders in-flight messages differently.
     let settled = so_far.lines().iter().zip(reference.lines()).take_while(|(a, b)| **a == *b).count();
     let lines = reference.text_lines();
     let mut timeline = before(&lines, settled, window);
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_diverge_at_their_first_difference_or_where_one_ends() {
+    fn first_divergence_finds_a_differing_or_missing_line() {
         for (yours, reference, expected) in [
             ("a b", "a b", None),
             ("", "", None),

@@ -6,7 +6,7 @@ use std::{fmt, io};
 /// Why the harness cannot score a lab or an exercise.
 #[derive(Debug)]
 pub(crate) enum Error {
-    /// The value of `--seed` is missing, or is this text instead of a number.
+    /// The value of `--seed` is missing (`None`) or is not a number.
     Seed(Option<String>),
     /// This lab has no exercise with this ID.
     NoExercise(u32, String),
@@ -23,7 +23,7 @@ pub(crate) enum Error {
     Overloaded(String),
     /// The child process for this exercise exited before its first run, with this output.
     EarlyExit(String, Vec<String>),
-    /// The child process reported an error, of which only the message crosses the process boundary.
+    /// The child process reported an error with this message.
     Child(String),
 }
 

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_difference_elsewhere_has_the_same_fingerprint() {
+    fn a_fingerprint_does_not_depend_on_the_line_index() {
         let divergence = |index| Divergence { index, yours: Some("f 1  ⇒ 2".into()), reference: None };
         assert_eq!(of_divergence(&divergence(3)), "parts | f 1 ⇒ 2 | (end)");
         assert_eq!(of_divergence(&divergence(3)), of_divergence(&divergence(4)));

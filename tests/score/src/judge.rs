@@ -124,7 +124,8 @@ fn compare_runs(
             match unwritten(&message) {
                 Some(reached) if plan.may_call(reached) => {
                     let missing = source::missing(reached, &location);
-                    // The written code must be correct up to the `todo!`.
+                    // Report a divergence before the `todo!`, because the code written so far must be
+                    // correct.
                     let wrong = divergence.as_ref().filter(|(divergence, _)| divergence.yours.is_some());
                     let (Some(function), Some((divergence, _))) = (&missing, wrong) else {
                         return Some(Outcome::NotStarted { reached: reached.to_string(), missing });
@@ -134,7 +135,7 @@ fn compare_runs(
                     );
                     verdict.fingerprint = fingerprint::of_divergence(divergence);
                 }
-                // The unwritten exercise is not the cause: the reference never calls it.
+                // The reference never calls this unwritten exercise, so the call itself is the learner's bug.
                 Some(reached) => {
                     verdict.happened =
                         format!("Your code calls exercise {reached}, and the reference does not:");
@@ -173,7 +174,7 @@ fn compare_runs(
 /// Locates the failure in the run that has just ended.
 fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
     let (counted, length) = (child::events(), yours.events.len());
-    // A suite may have replaced its trace during the run, so align the two counts at their ends.
+    // The event counter may include events of a trace that the suite has since replaced.
     let discarded = counted.saturating_sub(length);
     let differs = expected.and_then(|expected| {
         let same = yours.events.iter().zip(&expected.events).take_while(|(a, b)| a == b).count();
@@ -184,12 +185,12 @@ fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
         (false, ..) => Case::Run,
         (true, End::Panicked { .. }, _) => Case::Row(vec![counted]),
         (true, _, Some(row)) => Case::Row(vec![row]),
-        // A suite checks a rule either before or after it writes the row.
+        // Try two rows, because a suite may check a rule before or after writing its row.
         (true, _, None) => Case::Row(vec![counted, counted.saturating_sub(1)]),
     }
 }
 
-/// The reference must never fail. If it does, blame the workbook instead of the learner.
+/// Reports a failed reference run as a bug in the workbook, not in the learner's code.
 fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
     let during = seed.map_or("the fixed scenario".to_string(), |seed| format!("seed {seed}"));
     let details = match end {
@@ -266,7 +267,7 @@ const SOLUTIONS: &str = "solutions/";
 /// The location relative to the repository root, if it is in a lab, in a known mistake or in `solutions/`.
 fn in_repository(location: &str) -> Option<String> {
     let location = location.trim().replace('\\', "/");
-    // `solutions/` comes last, because the repository itself may be in a folder of that name.
+    // Try `solutions/` last, because the repository itself may be in a folder of that name.
     let start = ["labs/lab-", "mistakes/", SOLUTIONS].iter().find_map(|folder| location.rfind(folder))?;
     Some(location[start..].to_string())
 }

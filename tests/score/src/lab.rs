@@ -39,8 +39,8 @@ impl Lab {
 pub struct Check {
     /// The exercise, for example `1.3`.
     pub id: &'static str,
-    /// The fixed scenario. Its trace is compared with the snapshot, event by event. It returns an error for a
-    /// broken rule, which the transcript may not show.
+    /// The fixed scenario, whose trace is compared with the snapshot. Returns an error if a rule is broken,
+    /// even where the trace does not show that.
     pub scenario: fn(&mut Trace) -> Result<(), Broken>,
     /// Many small scenarios, each generated from a seed.
     pub family: Option<Family>,
@@ -75,7 +75,8 @@ pub struct Family {
     pub seeds: u64,
     /// Runs one scenario. Returns an error if an invariant is violated.
     pub run: fn(seed: u64, trace: &mut Trace) -> Result<(), Broken>,
-    /// Whether each run must equal the reference's, event by event. If false, only the suite's result counts,
-    /// even in the fixed scenario, whose snapshot then only records the reference's run.
+    /// Whether each run must equal the reference's, event by event. If false, only the suite's own checks
+    /// count. This also applies to the fixed scenario, whose snapshot then only documents the reference's
+    /// run.
     pub agree: bool,
 }

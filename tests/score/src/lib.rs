@@ -15,9 +15,9 @@
 //!
 //! A panic from `todo!("lab 3.2: …")` counts as "not started".
 //!
-//! A lab passes if its core exercises pass, and so does every extra that the learner has started. The other
-//! extras are ignored, unless a filter, `--ignored` or `--include-ignored` asks for them. The design task
-//! decides only if it is scored alone.
+//! A lab passes if its core exercises and all started extras pass. The other extras are ignored, unless a
+//! filter, `--ignored` or `--include-ignored` selects them. The design task affects the result only if it is
+//! scored alone.
 //!
 //! Tools can set these environment variables: `SCORE_JSON=file`, `SCORE_TIMEOUT_MS`, `SCORE_MEMORY_MB`,
 //! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`, `SCORE_ROWS`, `SCORE_HISTORY=directory`.
@@ -85,7 +85,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     let mut exercises: Vec<_> = lab.subject.iter().map(exercise).collect();
     exercises.extend(lab.task.as_ref().and(catalog.task.clone()));
-    // A filter matches either title.
+    // A filter may match the frozen title or the displayed one.
     let titles = |exercise: &Exercise| format!("{} {}", exercise.title, exercise.display_title());
     let names: Vec<_> = exercises.iter().map(|exercise| (exercise.id.clone(), titles(exercise))).collect();
     // Reject unknown IDs. Otherwise the other exercises would pass and hide the typo.

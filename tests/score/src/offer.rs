@@ -23,7 +23,7 @@ pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
         && fs::File::create_new(report.with_extension("quiz-offered")).is_ok()
 }
 
-/// The folder with earlier results. `None` if only a tool reads this run, which would waste the offer.
+/// The folder with earlier results. `None` if no person reads the screen, so that the offer is not wasted.
 fn history(lab: &Lab) -> Option<PathBuf> {
     match env::var_os(settings::HISTORY) {
         Some(folder) => Some(folder.into()),

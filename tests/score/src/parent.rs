@@ -26,7 +26,7 @@ pub(crate) struct Options {
 }
 
 /// Scores these exercises in parallel, and returns their outcomes in the same order. An ID that is not in the
-/// suite is the design task's.
+/// suite refers to the design task.
 pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Outcome> {
     let next = AtomicUsize::new(0);
     let outcomes = Mutex::new(vec![None; ids.len()]);
@@ -167,7 +167,7 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
         .env(settings::CHILD, id)
         .env("INSTA_OUTPUT", "none")
         .env("INSTA_FORCE_PASS", "0")
-        // The panic hook prints nothing. This shortens the runtime's own output before an abort.
+        // Keep the runtime's output before an abort short. The panic hook itself prints nothing.
         .env("RUST_BACKTRACE", "0")
         .stdin(Stdio::null())
         .stdout(writer.try_clone().map_err(spawn_error)?)
@@ -175,7 +175,7 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
     if let Some(root) = snapshot::root(lab.id) {
         command.env("INSTA_WORKSPACE_ROOT", root);
     }
-    // Only the reference may update snapshots. Otherwise accepting one could make a wrong answer pass.
+    // Only the reference may update snapshots, or a wrong answer could overwrite them and pass.
     if !lab.package.starts_with("solution-") {
         command.env("INSTA_UPDATE", "no");
     }
@@ -187,7 +187,7 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
     Ok(Attempt { report: Report::parse(&text), status, printed })
 }
 
-/// Waits for the child. Kills it if its own timeout does not fire, for example because it is suspended.
+/// Waits for the child, and kills it if it fails to time out by itself, for example because it is suspended.
 fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<ExitStatus>, Printed) {
     let (sender, tail) = mpsc::channel();
     thread::spawn(move || sender.send(Printed::read(output, echo.as_deref())));
@@ -198,7 +198,7 @@ fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<E
     (child.wait().ok(), printed.unwrap_or_default())
 }
 
-/// Shows where the answer died, in the reference's run with this seed: after this many `events`.
+/// The outcome of an answer that died after `events` events. Marks that point in the reference's run.
 fn death_of_exercise(
     reference: &Check,
     death: &Death,

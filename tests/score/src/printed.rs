@@ -28,7 +28,7 @@ pub(crate) enum Case {
     Run,
     /// The run up to and including this event.
     UpTo(usize),
-    /// One row of a table of calls: the first of these rows during which something is printed.
+    /// One row in a table of calls. Of these candidate rows, the first with any output is used.
     Row(Vec<usize>),
 }
 

@@ -3,7 +3,7 @@
 use std::env;
 use std::time::Duration;
 
-/// Internal: marks a child process, and names the exercise that it scores. Its options are its argument.
+/// Internal: marks a child process, and holds the ID of the exercise to score.
 pub(crate) const CHILD: &str = "SCORE_CHILD";
 
 /// Set by `cargo workbook watch`: the maximum number of rows on the screen.

@@ -104,7 +104,7 @@ fn trim() {
 ";
 
     #[test]
-    fn the_unwritten_function_is_named_once_another_is_written() {
+    fn a_partly_written_exercise_reports_its_missing_function() {
         assert_eq!(missing_in("2.1", HALF, 10).as_deref(), Some("trim"));
         let untouched = HALF.replace("rest();", "todo!(\"lab 2.1: What the backlog keeps\")");
         assert_eq!(missing_in("2.1", &untouched, 10), None);
@@ -112,7 +112,7 @@ fn trim() {
     }
 
     #[test]
-    fn comments_and_layout_do_not_start_an_exercise() {
+    fn comments_and_formatting_do_not_mark_an_exercise_as_started() {
         for (body, expected) in [
             ("todo!(\"lab 2.1: Say \\\"a // b\\\"\")", true),
             ("// Later.\n/* x = 1; */ todo!(\n\"lab 2.1: A\",\n);", true),
@@ -126,7 +126,7 @@ fn trim() {
     }
 
     #[test]
-    fn rustfmt_with_its_default_settings_leaves_every_design_untouched() {
+    fn default_rustfmt_does_not_mark_a_design_as_started() {
         let solutions = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../solutions")).unwrap();
         let files = solutions.flatten().flat_map(|one| fs::read_dir(one.path().join("exercises"))).flatten();
         let starters =
@@ -152,7 +152,7 @@ fn trim() {
     }
 
     #[test]
-    fn formatting_does_not_change_a_design_but_moving_a_brace_does() {
+    fn normalised_code_ignores_formatting_but_not_block_structure() {
         let region = |body: &str| design(&format!("use a;\n// <exercise 5.9>\n{body}\n// </exercise>\n"));
         let starter = region("if a { f(|x| P { x, y }); } g();");
         assert_eq!(starter, region("if a {\n\tf(|x| {\nP {\nx,\ny,\n}\n});\n}\n// Why?\ng();"));

@@ -27,7 +27,7 @@ impl Task {
 }
 
 /// Judges the design in the child process. The verdict explains the first missing star. For a passing replay,
-/// it only has the run.
+/// the verdict only holds the timeline.
 pub(crate) fn judge(
     id: &str,
     task: &Task,

@@ -11,7 +11,7 @@ use crate::printed::{Case, Printed};
 pub(crate) enum Outcome {
     /// Full points.
     Passed {
-        /// Only filled for a replay by `--seed`.
+        /// The whole run in a replay with `--seed`, and otherwise empty.
         timeline: Timeline,
     },
     /// The run reached an exercise that is not written yet: this one, or an earlier one that it needs.
@@ -44,14 +44,14 @@ pub(crate) struct Verdict {
     pub(crate) fingerprint: String,
     /// The part of the run that fails.
     pub(crate) case: Case,
-    /// What the answer printed in that part.
+    /// What the answer printed during `case`.
     pub(crate) printed: Printed,
 }
 
 impl Verdict {
     pub(crate) const WORKBOOK: &str = "This is a fault of the workbook, not of your answer.";
 
-    /// Whether the workbook is at fault, in which case neither a hint nor the chapter helps.
+    /// Whether the failure is a bug in the workbook, so that neither a hint nor the chapter helps.
     pub(crate) fn blames_workbook(&self) -> bool {
         self.rule == Verdict::WORKBOOK
     }

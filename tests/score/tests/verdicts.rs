@@ -115,7 +115,7 @@ fn conversation<const IS_SUBJECT: bool>(trace: &mut Trace) -> Result<(), Broken>
     }
 }
 
-/// A design, and what goes wrong with it when member 3 has been called a few times.
+/// A design with the bug `BUG`, which triggers after member 3 has been called a few times.
 struct Design<const BUG: u8> {
     calls: u32,
 }
@@ -185,8 +185,8 @@ fn fake(kind: &str) -> ExitCode {
         "design_dives" => task::<DIVES>(),
         _ => None,
     };
-    // `SCORE_FAKE=author INSTA_UPDATE=always cargo test -p score --test verdicts` writes fake/*.snap: only
-    // the reference may.
+    // Only a reference package may write snapshots. To update `fake/*.snap`, run `SCORE_FAKE=author
+    // INSTA_UPDATE=always cargo test -p score --test verdicts`.
     let package = if kind == "author" { "solution-9" } else { "lab-9" };
     let (subject, reference) = (suite::<true>(), suite::<false>());
     score::main(score::Lab { id: 9, package, catalog: CATALOG, subject, reference, task })
@@ -267,7 +267,7 @@ fn here() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")
 }
 
-/// A repository with the fake lab, whose file for 9.2 has this text, and the catalog of the next lab.
+/// A repository with the fake lab and the next lab's catalog. `answer` is the text of the file for 9.2.
 fn repository(answer: &str) -> Result<tempfile::TempDir, Failed> {
     let root = tempfile::tempdir()?;
     for (file, text) in [

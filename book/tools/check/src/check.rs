@@ -43,7 +43,7 @@ pub enum Part {
     /// The syllabus index has no empty cell, each common mistake has evidence, and the tests that they name
     /// exist.
     Syllabus,
-    /// Every module's "Differences from Redis" is on the page that collects them.
+    /// Every module's "Differences from Redis" section is on the page of differences.
     Differences,
     /// No text for readers uses a coined word where Redis has its own term.
     Words,
@@ -51,10 +51,9 @@ pub enum Part {
     Translations,
     /// The recordings match new runs.
     Traces,
-    /// Every promise has an experiment that ends as its page claims, with the promise and without it, for 20
-    /// seeds.
+    /// With 20 seeds, each promise's experiment ends as its page claims, with and without the promise.
     Promises,
-    /// The preprocessor of plain mdBook runs, and makes the same pages.
+    /// The preprocessor also runs under plain mdBook, and produces the same pages.
     Plain,
     /// The terminal sessions print what the pages show.
     Sessions,
@@ -70,13 +69,13 @@ pub struct Options {
     pub programs: Option<Programs>,
     /// The timeout for one step of a session.
     pub limit: Duration,
-    /// Makes the new recordings that the files are compared with.
+    /// Records the runs again, for comparison with the stored recordings.
     pub recordings: fn(&Only) -> Vec<(&'static str, Recording)>,
     /// Selects recordings and sessions. The other parts are fast, and always cover the whole book.
     pub only: Only,
     /// Called before each part.
     pub progress: fn(Part),
-    /// Called with a message that is not a problem.
+    /// Called with each informational message.
     pub remark: fn(&str),
 }
 
@@ -155,7 +154,6 @@ fn load(workspace: &Workspace) -> Option<MDBook> {
     book::logs::collect(|| book::pages::load(workspace, None)).0.ok()
 }
 
-/// Reads a file that is known to exist.
 fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }

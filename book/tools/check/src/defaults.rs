@@ -17,7 +17,7 @@ pub fn all() -> String {
     format!("# The node's defaults, written by `cargo book record`.\n{text}")
 }
 
-/// Writes the file if it has changed, and then returns a line that reports it.
+/// Updates `defaults.toml`. Returns a message if the file has changed.
 pub fn record(workspace: &Workspace) -> io::Result<Option<String>> {
     let (file, text) = (workspace.src().join(FILE), all());
     if std::fs::read_to_string(&file).ok().as_ref() == Some(&text) {

@@ -21,7 +21,7 @@ pub fn files(folder: &Path, pattern: &str) -> Vec<PathBuf> {
     glob::glob(&format!("{folder}/{pattern}")).expect("a valid pattern").flatten().collect()
 }
 
-/// Whether `HA_BOOK_ALL` is set. Without it, browser tests cover only examples of code that all pages share.
+/// Whether `HA_BOOK_ALL` is set. If not, browser tests check shared code on a few sample pages only.
 pub fn is_all_wanted() -> bool {
     std::env::var_os("HA_BOOK_ALL").is_some()
 }

@@ -1,7 +1,7 @@
 //! `cargo book look`: opens every page in a browser, in a light and a dark theme, wide and narrow.
 //!
-//! It finds what only a browser can: script errors, missing images, horizontal scrolling, and text in
-//! drawings that is too small or too faint. The checks are in `page.js`, `audit.js` runs the accessibility
+//! It finds errors that only show in a browser: script errors, missing images, horizontal scrolling, and text
+//! in drawings that is too small or too faint. `page.js` has the checks, `audit.js` runs the accessibility
 //! rules of axe-core, and [`chromium`] controls the browser.
 
 pub mod chromium;
@@ -49,14 +49,14 @@ const PAGE_CHECKS: &str = include_str!("look/page.js");
 /// A JavaScript expression that returns the serious and critical findings of axe-core.
 const AUDIT: &str = include_str!("look/audit.js");
 
-/// An audit takes seconds, so by default only these pages get one. Together they have a scene, promises, a
-/// riddle, a quiz, listings, figures, plots and every kind of box.
+/// The pages that get an accessibility audit by default, since each audit takes seconds. Together they have a
+/// scene, promises, a riddle, a quiz, listings, figures, plots and every kind of box.
 const AUDITED: [&str; 3] = ["ch05-failing-over.html", "understood.html", "zh-CN/introduction.html"];
 
-/// Reads axe-core from the repository at `root`. Returns `None`, and says so, if it is not installed.
+/// Reads axe-core from the repository at `root`. If it is not installed, prints a note and returns `None`.
 ///
 /// # Errors
-/// If it is not installed, and `HA_REQUIRE_CHROMIUM` is set.
+/// If axe-core is not installed, and `HA_REQUIRE_CHROMIUM` is set.
 pub fn axe(root: &Path) -> Result<Option<String>> {
     const MISSING: &str = "axe-core is not installed: `npm ci --prefix .ci/js`";
     let source = std::fs::read_to_string(root.join(".ci/js/node_modules/axe-core/axe.min.js"));
@@ -70,7 +70,7 @@ pub fn axe(root: &Path) -> Result<Option<String>> {
 /// Checks every page below `root`, and returns the number of pages and their problems.
 ///
 /// # Errors
-/// If no page has such a name, if there is no browser, or if it stops answering.
+/// If no page matches `options.page`, or the browser is missing or stops responding.
 pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
     let (all, part) = (pages(root), options.page.as_deref().unwrap_or_default());
     let pages: Vec<&PathBuf> = all.iter().filter(|page| page.to_string_lossy().contains(part)).collect();
@@ -137,7 +137,7 @@ fn look(browser: &mut Chromium, url: &str, view: &View) -> Result<BTreeSet<Strin
     Ok(browser.errors().into_iter().chain(reported).collect())
 }
 
-/// Audits the open page. This changes the page, so it comes last.
+/// Audits the open page's accessibility. Call this last, because it modifies the page.
 fn audit(browser: &mut Chromium, axe: &str) -> Result<Vec<String>> {
     browser.value(&format!("{axe}\n;null"))?;
     serde_json::from_value(browser.value(AUDIT)?).context("audit.js returns a list of strings")

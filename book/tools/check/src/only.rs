@@ -25,7 +25,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn selects_by_chapter_figure_or_word() {
+    fn names_are_selected_by_substring() {
         let only = |wanted: &str| Only(vec![wanted.into()]);
         assert!(Only::default().matches("ch05-failover") && Only::default().may_match_in("ch05"));
         assert!(only("ch05").matches("ch05-failing-over.md") && !only("ch05").matches("ch04-sdown-odown"));

@@ -76,8 +76,8 @@ enum Task {
     Record(Forwarded),
 }
 
-/// Arguments for the checker. It is a separate program because it contains the nodes, which readers should
-/// not have to build.
+/// Arguments that are forwarded to the checker. The checker is a separate program because it links the nodes,
+/// which readers should not have to build.
 #[derive(clap::Args)]
 struct Forwarded {
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]

@@ -10,14 +10,14 @@ use serde_json::json;
 /// The script that turns the embedded sources into modules.
 const LOADER: &str = include_str!("offline.js");
 
-/// Writes `offline.js` beside the modules of the built pages in `output`. A book without a player needs none.
+/// Writes `offline.js` next to the player's modules in `output`. Does nothing if the book has no player.
 pub fn write(output: &Path) -> Result<()> {
     let folder = output.join("play");
     let Ok(engine) = fs::read(folder.join("engine.wasm")) else { return Ok(()) };
     let modules = texts(&folder, |name| name.ends_with(".js") && !["load.js", "offline.js"].contains(&name))?;
     let forks = texts(&output.join("forks"), |name| name.ends_with(".json"))?;
-    // A script can hold only text, so each byte becomes a character from a range that needs no escaping.
-    // Storing it in a byte array keeps the low eight bits.
+    // A script can hold only text, so each byte of the engine is encoded as a character that needs no
+    // escaping. The loader recovers the byte from the character's low eight bits.
     let engine: String =
         engine.into_iter().filter_map(|byte| char::from_u32(0x100 + u32::from(byte))).collect();
     let text = format!("{LOADER}{});\n", json!({ "modules": modules, "engine": engine, "forks": forks }));

@@ -22,7 +22,7 @@ pub struct Built {
     pub problems: Vec<Problem>,
     /// The warnings and errors that mdBook logged.
     pub logged: Vec<Logged>,
-    /// The error that stopped mdBook, unless it is one of the problems.
+    /// The error that stopped mdBook, unless it is already in `problems`.
     pub failure: Option<String>,
 }
 
@@ -55,7 +55,7 @@ pub fn load(workspace: &Workspace, output: Option<&Path>) -> Result<MDBook> {
     MDBook::load_with_config(&workspace.book, config)
 }
 
-/// A way to build the book: [`build`], or one that adds other languages.
+/// A build function: [`build`], or one that adds other languages.
 pub type Build = fn(&Workspace, Option<&Path>) -> Built;
 
 /// Builds the English book.
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn the_old_pages_are_served_until_the_new_ones_are_there() {
+    fn old_pages_are_served_during_a_rebuild() {
         let folder = tempfile::tempdir().unwrap();
         let workspace = Workspace::at(folder.path());
         fs::create_dir_all(workspace.src()).unwrap();

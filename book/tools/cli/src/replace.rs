@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_new_files_are_left() {
+    fn replace_leaves_only_the_new_files() {
         let folder = tempfile::tempdir().unwrap();
         let output = folder.path();
         let write = |path: &str, text: &str| {

@@ -35,7 +35,7 @@ pub struct Options {
     pub mine: Vec<u32>,
     /// A run that a lab's harness has recorded, to be shown on its own page.
     pub run: Option<PathBuf>,
-    /// The path at which the reader begins: `/`, or that of another language.
+    /// The URL path of the start page: `/`, or a translation's folder.
     pub start: String,
 }
 
@@ -70,7 +70,7 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
         watch.also(&built.sources);
         let changed = watch.wait()?;
         println!("{} changed", workspace.show(&changed));
-        // A broken chapter leaves the old pages, and its problems are shown on top of them.
+        // If a chapter is broken, keep serving the old pages, and show the errors on top of them.
         let sources = std::mem::take(&mut built.sources);
         built = build(workspace, None);
         if !built.is_good() {
@@ -185,8 +185,8 @@ impl Site {
             return respond(request, response);
         }
         let run = recorded(recorded::PAGE);
-        // Read the version before the file. A build that ends in between then causes an extra reload instead
-        // of a missed one.
+        // Read the version before the file. If a build finishes in between, the page reloads once too often
+        // instead of staying stale.
         let script = self.live.script();
         let (status, path) = match files::find(&self.root, request.url()) {
             _ if run.is_some() => (200, self.root.join("404.html")),
@@ -239,7 +239,6 @@ fn with_script(page: &[u8], script: &str) -> Vec<u8> {
     format!("{}{script}{}", &text[..at], &text[at..]).into_bytes()
 }
 
-/// The parent folder of `path`.
 fn folder_of(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("."))
 }

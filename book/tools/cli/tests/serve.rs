@@ -77,7 +77,7 @@ fn paths_outside_the_folder_get_the_404_page() {
 }
 
 #[test]
-fn only_get_and_head_are_allowed() {
+fn only_get_and_head_requests_are_allowed() {
     let (_folder, site, address) = site();
     assert!(request(address, "POST /").starts_with("HTTP/1.0 405 "));
     let head = request(address, "HEAD /");
@@ -86,7 +86,7 @@ fn only_get_and_head_are_allowed() {
 }
 
 #[test]
-fn the_engine_answers_the_pages_of_this_book_only() {
+fn the_engine_rejects_cross_site_requests() {
     let (_folder, site, address) = site();
     let port = address.port();
     let ours = format!("Host: localhost:{port}\r\nOrigin: http://localhost:{port}\r\n");
@@ -95,7 +95,7 @@ fn the_engine_answers_the_pages_of_this_book_only() {
     let lines = send(address, "POST /play/run", &ours, "{\n\"version\":2}");
     assert!(lines.contains("{\"asked\":{ \"version\":2}}"), "{lines}");
     assert!(send(address, "GET /play/run", &ours, "").starts_with("HTTP/1.0 405 "));
-    // Only a page that may use the engine gets its address.
+    // The engine's address is only inserted into pages that may use the engine.
     let page = |host: &str| send(address, "GET /", &format!("Host: {host}\r\n"), "");
     assert!(page(&address.to_string()).contains("playEngine"));
     assert!(!page("example.org").contains("playEngine"));
@@ -128,8 +128,8 @@ fn read_as_browsers_do(mut stream: TcpStream) -> Option<TcpStream> {
 }
 
 #[test]
-fn many_connections_at_once_are_all_answered() {
-    // Use a new server each time, because the bug needs a thread pool that is still small.
+fn all_concurrent_connections_are_answered() {
+    // Use a new server each time: connections only got stuck while the thread pool was still small.
     for _ in 0..200 {
         let (_folder, site, address) = site();
         let streams: Vec<TcpStream> = (0..12)

@@ -18,7 +18,7 @@ pub struct Catalog {
 
 struct Item {
     name: String,
-    /// Its chapter's `promises.toml`.
+    /// The `promises.toml` that declares the experiment.
     source: PathBuf,
     selected: bool,
     experiment: Result<Experiment>,
@@ -115,7 +115,7 @@ impl Catalog {
         let chapter: Vec<_> = chapter.filter_map(|other| other.experiment.as_ref().ok()).collect();
         let experiment = item.experiment.as_ref().map_err(|error| anyhow!("{error:#}"))?;
         let recording = experiment.record(RECORDED_SEED, &chapter)?;
-        // Another crate in the same build can make serde_json keep the order of insertion.
+        // Sort the keys, because another crate in the build may enable serde_json's `preserve_order`.
         let mut recording = serde_json::to_value(recording)?;
         recording.sort_all_objects();
         let text = format!("{recording}\n");
@@ -123,7 +123,7 @@ impl Catalog {
     }
 }
 
-/// Plays the seeds that are not recorded, each on its own thread, and describes the failures.
+/// Plays the experiment with the unrecorded seeds, each on its own thread, and describes the failures.
 fn other_seeds(experiment: &Experiment) -> Option<String> {
     let failures: Vec<(u64, String)> = thread::scope(|scope| {
         let seeds = SEEDS.filter(|seed| *seed != RECORDED_SEED);

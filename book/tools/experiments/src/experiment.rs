@@ -58,7 +58,7 @@ impl Experiment {
         self.play_without(missing, branch, seed, messages).context(branch)
     }
 
-    /// Plays the steps of a branch with the wrong answers of the `missing` promise.
+    /// Plays the steps of a branch on nodes that break the `missing` promise.
     fn play_without(
         &self,
         missing: Option<&Experiment>,
@@ -79,8 +79,8 @@ impl Experiment {
         Run::of_scene(&self.script, branch, request, messages)
     }
 
-    /// The wrong answers of each host. They go to the hosts that the `missing` promise names, or to all hosts
-    /// if this scene has other hosts than that promise's.
+    /// The known mistakes that each host makes. They apply to the hosts that the `missing` experiment names,
+    /// or to all hosts if the two scenes have different hosts.
     fn mistakes_by_host<'a>(&self, missing: &'a Experiment) -> BTreeMap<String, &'a [String]> {
         let all = self.scene.get("hosts").and_then(Value::as_array).into_iter().flatten();
         let all = all.filter_map(|host| Some(host.as_str()?.split_once(':')?.0.to_string()));
@@ -119,8 +119,8 @@ impl Experiment {
         Ok((proven(Branch::With)?, proven(Branch::Without)?))
     }
 
-    /// Records the experiment for the page. `chapter` has the experiments whose promises a riddle may take
-    /// away instead.
+    /// Records the experiment for the page. `chapter` lists the chapter's experiments: for riddles, this one
+    /// is also played without each of their promises.
     pub fn record(&self, seed: u64, chapter: &[&Experiment]) -> Result<Fork> {
         let (with, without) = self.prove(seed)?;
         let is_dead = |index: &usize| with.steps.time_of(*index).or(without.steps.time_of(*index)).is_none();
@@ -131,7 +131,8 @@ impl Experiment {
         if let Some((one, other)) = shared.iter().zip(&also).find(|(one, other)| one.text != other.text) {
             bail!("the runs differ before the question: \"{}\" and \"{}\"", one.text, other.text);
         }
-        // A wrong answer can shift a shared line a little. The earlier time keeps both sides in order.
+        // A mistake can shift the time of a shared line. Use the earlier time, so that both runs stay in
+        // order.
         let earlier = |(one, other): (Line, Line)| Line { at: one.at.min(other.at), ..one };
         Ok(Fork {
             change: self.script.change.clone(),
@@ -156,7 +157,8 @@ impl Experiment {
         }
     }
 
-    /// Plays this experiment on nodes that lack another promise. `None` if this promise fails there, too.
+    /// Plays this experiment on nodes that break the `other` promise. `None` unless its own promise still
+    /// holds.
     fn despite(&self, other: &Experiment, seed: u64) -> Option<Side> {
         if other.id == self.id || other.mistakes.is_empty() || self.mistakes.is_empty() {
             return None;

@@ -20,9 +20,9 @@ pub struct Interpreter<'a> {
     pub(crate) stage: Box<dyn Stage + 'a>,
     steps: Vec<Progress<'a>>,
     is_sequence: bool,
-    /// The steps that wait only for their time: the time, the step's index, and its repetition from 1.
+    /// The scheduled steps, each as its time, its index, and its repetition (counted from 1).
     due: BTreeSet<(u64, usize, u64)>,
-    /// The repetition of the step that is being taken: the value `n`.
+    /// The repetition number of the current step, which texts can use as `{n}`.
     round: u64,
     captures: Captures,
     /// The acts so far, each with its time, as in a request to the engine.
@@ -35,27 +35,27 @@ pub struct Interpreter<'a> {
 
 struct Progress<'a> {
     step: &'a Step,
-    /// Its name in errors.
+    /// The step's name in error messages.
     name: String,
     state: State,
-    /// The index of the step that it waits for.
+    /// The index of the step that must happen first.
     after: Option<usize>,
     on: Option<Vec<Piece<'a>>>,
     /// The number of lines that have matched `on`.
     matches: usize,
-    /// The indexes of its acts.
+    /// The indexes of the step's acts.
     acts: Vec<usize>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
 enum State {
-    /// It belongs to the other branch.
+    /// The step belongs to the other branch.
     Excluded,
-    /// It waits for the step `after`.
+    /// The step waits for the step named in `after`.
     Blocked,
-    /// It waits for a line that matches `on`.
+    /// The step waits for a line that matches `on`.
     Listening,
-    /// It waits for its time or its reply, or its conditions did not hold.
+    /// The step waits for its time or its reply, or its conditions did not hold.
     Triggered,
     Happened(u64),
 }
@@ -140,8 +140,7 @@ impl<'a> Interpreter<'a> {
         }
     }
 
-    /// Cancels the steps that are due, and adds a last line to the journal. Returns whether it triggers a
-    /// step.
+    /// Cancels the scheduled steps, and adds a last journal line. Returns whether that line triggers a step.
     pub(crate) fn end(&mut self, text: String) -> Result<bool> {
         self.due.clear();
         self.read(Entry { at: self.stage.now(), text, reply_to: None })
@@ -156,7 +155,7 @@ impl<'a> Interpreter<'a> {
         Ok(has_entries)
     }
 
-    /// Matches a journal line against all steps. Returns whether it triggers one.
+    /// Matches a journal line against all steps. Returns whether the line triggers a step.
     fn read(&mut self, entry: Entry) -> Result<bool> {
         let (now, mut triggers, mut answered) = (self.stage.now(), false, None);
         for (index, Progress { step, state, on, matches, acts, .. }) in self.steps.iter_mut().enumerate() {
@@ -208,7 +207,7 @@ impl<'a> Interpreter<'a> {
         if self.unmet(&step.conditions)?.is_some() {
             return self.unblock(Some(index));
         }
-        // The step is completed before its act, because the act may end the run.
+        // Complete the step before performing its act, because the act may end the run.
         let text = if is_due { self.complete(index)? } else { None };
         self.unblock(Some(index))?;
         if !step.act.is_empty() {
@@ -233,8 +232,8 @@ impl<'a> Interpreter<'a> {
         Ok(text)
     }
 
-    /// Starts the steps that wait for the step `done`, if it has happened and has no repetition left. `None`
-    /// starts those that wait for no step.
+    /// Unblocks the steps that wait for the step `done`, once its last repetition has happened. With `None`,
+    /// unblocks the steps that have no predecessor.
     fn unblock(&mut self, done: Option<usize>) -> Result<()> {
         let repeats = |done| self.due.iter().any(|(_, index, _)| *index == done);
         if done.is_some_and(|done| self.time_of(done).is_none() || repeats(done)) {

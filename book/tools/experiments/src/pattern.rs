@@ -41,8 +41,8 @@ pub fn parse(text: &str) -> Result<Vec<Piece<'_>>> {
     Ok(pieces)
 }
 
-/// Matches the pattern against the start of the line, and returns the captures. A name in `known` matches
-/// only its value.
+/// Matches the pattern against the start of the line, and returns the captures. A placeholder that is already
+/// in `known` must match the value stored there.
 pub fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Option<Captures> {
     let Some((first, rest)) = pattern.split_first() else { return Some(Captures::new()) };
     let from = |end: usize| find(rest, line.get(end..)?, known);
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn captures_words_and_the_rest_of_a_line() {
+    fn placeholders_capture_a_word_or_the_rest_of_the_line() {
         assert_eq!(captured("{a} log: * {b}/{c}", "s1 log: A ⇨ B 12/3 more").unwrap(), "s1|12|3");
         assert_eq!(captured("*lag={a}*why:{b..}", "x\nlag=4,y\nwhy:no, never\nz").unwrap(), "4|no, never");
         assert_eq!(captured("SET {{{a}}}", "SET {cart}:1").unwrap(), "cart");
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bound_name_matches_only_its_value() {
+    fn a_known_placeholder_matches_only_its_value() {
         assert!(captured("for {known}", "for s1").is_some());
         assert_eq!(captured("for {known}", "for s12"), None);
         assert_eq!(captured("{a} for {a}", "s2 for s3"), None);

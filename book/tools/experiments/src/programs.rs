@@ -1,5 +1,5 @@
-//! Experiments that need other actors than a scene offers. A program only writes a journal. The text for the
-//! reader and the conditions are in `promises.toml`, as for a scene.
+//! Programs for experiments whose actors do not exist in a scene. A program only writes a journal. The text
+//! for the reader and the conditions are in `promises.toml`, as for a scene.
 
 mod connections;
 mod pool;
@@ -26,7 +26,7 @@ const PROGRAMS: &[(&str, Program)] = &[
 /// The parameters of a program.
 pub(crate) struct Setup<'a> {
     pub(crate) seed: u64,
-    /// The wrong answers of this run. They are switched on for the program's thread.
+    /// The known mistakes that are enabled on the program's thread.
     pub(crate) mistakes: Mistakes,
     pub(crate) input: &'a Value,
 }

@@ -17,14 +17,15 @@ use crate::script::Script;
 pub struct Run<'a> {
     /// The steps, and what happened.
     pub steps: Interpreter<'a>,
-    /// A panic or a flood that no step expects.
+    /// Why the run ended unexpectedly: a panic or a message flood.
     pub(crate) early_end: Option<String>,
     /// The request with which the engine replays the run.
     pub(crate) request: Option<Value>,
 }
 
 impl<'a> Run<'a> {
-    /// Plays the scene of a request. The journal has the `messages` on demand, or if a step needs them.
+    /// Plays the scene of a request. Network messages are journalled if `messages` is set or a step needs
+    /// them.
     pub(crate) fn of_scene(
         script: &'a Script,
         branch: Branch,
@@ -73,7 +74,7 @@ fn catch_end(work: impl FnOnce() -> Result<()>) -> Result<Option<String>> {
         static CATCHING: Cell<bool> = const { Cell::new(false) };
     }
     static HOOK: Once = Once::new();
-    // A panic that goes into the journal is not printed as well.
+    // Do not print panics that are recorded in the journal.
     HOOK.call_once(|| {
         let print = panic::take_hook();
         panic::set_hook(Box::new(move |info| {

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 #[serde(deny_unknown_fields)]
 pub(crate) struct Script {
     pub(crate) change: String,
-    /// The hosts that get the wrong answers; `None`: all.
+    /// The hosts that make the known mistakes, or `None` for all hosts.
     pub(crate) hosts: Option<Vec<String>>,
     /// Replaces fields of the chapter's scene.
     #[serde(default)]

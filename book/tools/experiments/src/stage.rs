@@ -10,8 +10,8 @@ pub trait Stage {
     /// The current time in milliseconds.
     fn now(&self) -> u64;
 
-    /// Advances towards `limit`, and returns the new journal lines. While a step `is_listening`, the stage
-    /// must stop at the first millisecond that has any. Otherwise it may skip them.
+    /// Advances towards `limit`, and returns the new journal lines. If `is_listening`, the stage must stop at
+    /// the first millisecond that produces a line. Otherwise it may skip lines.
     fn advance(&mut self, limit: u64, is_listening: bool) -> Result<Vec<Entry>>;
 
     /// Performs an act now.

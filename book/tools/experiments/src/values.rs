@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn fills_sentences() {
+    fn fill_replaces_expressions_by_their_values() {
         let text = NineLost.fill("{lost - 6 * 512:bytes} in {lost * 100:seconds} s, {{a}}*");
         assert_eq!(text.unwrap(), "1.5 KB in 0.9 s, {a}*");
         assert!(NineLost.fill("{lots}").unwrap_err().to_string().contains("`lots` has no value"));
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn compares_numbers_as_numbers() {
+    fn conditions_compare_numbers_numerically() {
         let holds = |condition: &str| NineLost.unmet(&[condition.into()]).unwrap().is_none();
         assert!(["lost < 10", "lost + 1 >= 10", "lost != 'a b c'", "led", "not won"].into_iter().all(holds));
         assert!(!["lost > 9", "lots != 0", "not led", "won"].into_iter().any(holds));

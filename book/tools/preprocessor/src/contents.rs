@@ -29,9 +29,9 @@ pub struct Page {
     pub name: String,
     /// The number that a chapter's name begins with.
     pub number: Option<u32>,
-    /// Its headings, from the top.
+    /// The page's headings, in order.
     pub sections: Vec<Section>,
-    /// Its figures, sessions and common mistakes.
+    /// The page's figures, sessions and common mistakes.
     pub shown: Vec<Shown>,
     /// The amount to read outside the optional sections.
     pub core: Amount,
@@ -52,7 +52,7 @@ pub struct Shown {
     pub kind: &'static str,
     /// The name of the recording or session; empty for a mistake.
     pub name: String,
-    /// The index of its section. The page title starts the first section.
+    /// The index of the enclosing section. The page title starts the first section.
     pub section: usize,
 }
 
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn sections_have_the_ids_of_mdbook() {
+    fn section_ids_match_those_of_mdbook() {
         let contents = contents();
         let page = contents.page("of-it.md").unwrap();
         let fragments: Vec<&str> = page.sections.iter().map(|section| section.fragment.as_str()).collect();
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn figures_and_sessions_are_found_in_their_sections() {
+    fn figures_and_sessions_are_assigned_to_their_sections() {
         let contents = contents();
         for (kind, name) in
             [("figure", "one"), ("session", "pair"), ("session", "of-it.md pair"), ("mistake", "")]

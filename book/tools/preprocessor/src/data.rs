@@ -74,7 +74,7 @@ pub struct Axis {
     /// The unit of its values.
     #[serde(default)]
     pub unit: Unit,
-    /// Whether the scale is logarithmic. Every value must then be above zero.
+    /// Whether the scale is logarithmic, which requires positive values.
     #[serde(default, skip_serializing_if = "is_false")]
     pub log: bool,
 }
@@ -110,7 +110,7 @@ pub enum Shape {
 pub struct Series {
     /// Its name in the legend.
     pub name: String,
-    /// Whether it is computed by a formula rather than measured. It is then drawn as a thin line without
+    /// Whether the series is computed by a formula, not measured. Such a series is a thin line without
     /// markers.
     #[serde(default, skip_serializing_if = "is_false")]
     pub formula: bool,
@@ -121,9 +121,9 @@ pub struct Series {
 /// A labelled line across the whole plot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Mark {
-    /// The axis that it belongs to. A mark on `x` is vertical.
+    /// The axis that the mark belongs to. A mark on `x` is vertical.
     pub axis: Which,
-    /// Its value on that axis.
+    /// The mark's position on its axis.
     pub at: f64,
     /// Its label.
     pub label: String,
@@ -144,7 +144,7 @@ pub enum Which {
 pub struct Plot {
     /// A short title.
     pub title: String,
-    /// How it is drawn.
+    /// How the plot is drawn.
     pub shape: Shape,
     /// The independent variable. A bar chart uses only its name.
     pub x: Axis,
@@ -206,7 +206,7 @@ impl Plot {
         self
     }
 
-    /// True if it is drawn with bars, one group for each category.
+    /// Whether this is a bar chart.
     pub fn has_bars(&self) -> bool {
         matches!(self.shape, Shape::Bars | Shape::Stacked)
     }
@@ -293,9 +293,9 @@ impl From<String> for Cell {
 /// The origin of numbers that were measured on a real machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Measured {
-    /// The command that measures them.
+    /// The command that produces the numbers.
     pub command: String,
-    /// The machine it ran on.
+    /// The machine that the command ran on.
     pub machine: String,
     /// What was measured, with its version.
     pub with: String,

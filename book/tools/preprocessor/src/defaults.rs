@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, anyhow};
 
-/// The name of that file in `book/src`.
+/// The file in `book/src` with the default values.
 pub const FILE: &str = "defaults.toml";
 
 /// The default of a directive, as `CONFIG GET` reports it.

@@ -12,7 +12,7 @@ use regex::{Captures, Regex};
 use crate::figure::with_code;
 use crate::language::{Language, fill};
 
-/// The headings that start such a section.
+/// The headings that start a section of differences.
 const HEADINGS: [&str; 2] = ["# Differences from ", "# Known differences"];
 
 /// Rustdoc links, which do not work in the book: `` [`x`] ``, `` [`x`](path) ``.
@@ -58,8 +58,8 @@ fn shown(section: &str) -> String {
     .into_owned()
 }
 
-/// Every file below `root` that has such a section, in order. A starter repeats the section of its reference
-/// solution, so only the starter is listed.
+/// Every file below `root` with a section of differences, in order. A starter repeats the section of its
+/// reference solution, so only the starter is listed.
 pub fn files(root: &Path) -> Vec<String> {
     let mut found: Vec<(String, String)> = Vec::new();
     for folder in ["labs", "solutions", "tests"] {
@@ -102,7 +102,7 @@ mod tests {
         //!   No.\n\nuse x;\n";
 
     #[test]
-    fn a_section_is_shown_without_rustdocs_links() {
+    fn rustdoc_links_are_removed_from_a_section() {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("a.rs"), SOURCE).unwrap();
         assert_eq!(

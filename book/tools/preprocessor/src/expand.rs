@@ -303,8 +303,7 @@ impl Page<'_> {
         self.whole.times.as_ref().with_context(|| format!("there is no file {}", times::FILE))
     }
 
-    /// Reads a recording and translates it. Transcripts do not use this, because program output stays
-    /// English.
+    /// Reads a recording and translates it. Transcripts skip this, because program output stays in English.
     fn drawing(&self, name: &str) -> Result<Recording> {
         self.recording(name).map(|recording| self.language.recording(recording))
     }
@@ -372,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn includes_in_code_blocks_and_quotes() {
+    fn includes_are_expanded_in_code_blocks_and_quotes() {
         let (text, problems) =
             expand("```rust\n{{#include a.rs:x}}\n```\n\n> ```rust,ignore\n> {{#include a.rs:x}}\n> ```\n");
         assert_eq!(problems, Vec::<String>::new());
@@ -393,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn plots_include_their_numbers_and_tables_contain_no_blank_line() {
+    fn plots_and_tables_render_their_numbers_without_blank_lines() {
         let (text, problems) =
             expand("{{#plot growth \"It `grows`\"}}\n\n{{#table rows}}\n\n{{#table rows \"Rows\"}}\n\nEnd\n");
         assert_eq!(problems, Vec::<String>::new());
@@ -422,7 +421,7 @@ mod tests {
     const SCENE: &str = "```play\nscene = \"ping\"\ncaption = \"A `PING`\"\nsteps = [{ do = \"cut\", from = [\"a\"], say = \"<b>\" }]\n```\n";
 
     #[test]
-    fn a_scene_contains_its_recorded_figure_and_no_blank_line() {
+    fn a_scene_embeds_its_fallback_figure_without_blank_lines() {
         let (text, problems) = expand(&format!("# A\n\n{SCENE}\nEnd\n"));
         assert_eq!(problems, Vec::<String>::new());
         assert!(text.contains("<ha-play scene=\"ping\"") && text.contains("PING &lt;1&gt;"), "{text}");

@@ -23,7 +23,7 @@ pub struct Experiment {
     question: String,
     /// Two or three answers to choose from.
     guesses: Vec<String>,
-    /// The guesses in English, on a page in another language.
+    /// On a translated page, the original English guesses.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     english: Option<Vec<String>>,
     /// The number of the right guess, counted from 1.
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_have_line_numbers() {
+    fn experiment_errors_have_line_numbers() {
         assert_eq!(parse(&GOOD.replace("reads", "writes")).unwrap_err().line, 2);
         assert_eq!(parse(&GOOD.replace("because", "why")).unwrap_err().line, 6);
         assert_eq!(parse(&GOOD.replace("answer = 2", "answer = 3")).unwrap_err().line, 1);

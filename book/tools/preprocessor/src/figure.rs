@@ -10,8 +10,8 @@ use crate::data::Plot;
 use crate::language::{Language, is_wide};
 use crate::{plot, table};
 
-/// A diagram measures a label by counting characters, so this filler temporarily follows each double-width
-/// character.
+/// A diagram measures labels by counting characters, so this filler is temporarily inserted after each
+/// double-width character.
 const FILLER: char = '\u{2060}';
 
 /// Matches the opening tag and the content of a label, title or description in an SVG file.

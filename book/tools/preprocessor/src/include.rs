@@ -81,7 +81,7 @@ fn one() {
 ";
 
     #[test]
-    fn takes_whole_files_and_anchors() {
+    fn an_include_selects_a_whole_file_or_an_anchor() {
         assert_eq!(read("a.rs", "a\n").unwrap(), "a");
         assert_eq!(read("a.rs:head", SOURCE).unwrap(), "fn one() {\n    work();\n}");
     }

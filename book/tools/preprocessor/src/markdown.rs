@@ -1,5 +1,5 @@
-//! Splits a chapter into lines of prose and fenced blocks. Searching through these parts ensures that an
-//! example inside a longer fence is not mistaken for a heading or a block.
+//! Splits a chapter into lines of prose and fenced blocks, so that an example inside a fenced block is never
+//! mistaken for a real heading or block.
 
 /// A line with its number, counted from 1.
 pub type Line<'a> = (usize, &'a str);

@@ -39,7 +39,7 @@ struct Chapter {
 
 #[derive(Debug)]
 struct Mistake {
-    /// The heading above it.
+    /// The section that contains the mistake's box.
     section: Section,
     text: String,
 }
@@ -66,7 +66,7 @@ impl Mistakes {
             for mistake in mistakes {
                 let Mistake { section, text } = mistake;
                 let Section { title, fragment } = section;
-                // A link within the chapter needs the chapter's path here.
+                // Add the chapter's path to `#fragment` links, because the text moves to another page.
                 let words = explanation(text, language).replace("](#", &format!("]({path}#"));
                 let _ = write!(out, "- {words} → [{}]({path}#{fragment})", language.line(title, HEADING));
                 let shown: Vec<String> =
@@ -82,7 +82,7 @@ impl Mistakes {
         Ok(out.trim_end().to_string())
     }
 
-    /// Reports mistakes without evidence, and evidence without a mistake.
+    /// Reports mistakes without evidence, and evidence entries that match no mistake.
     pub fn problems(&self, evidence: &Evidence) -> Vec<String> {
         let texts =
             || self.chapters.iter().flat_map(|chapter| &chapter.mistakes).map(|mistake| &mistake.text);

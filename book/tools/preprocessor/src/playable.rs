@@ -19,8 +19,8 @@ pub(crate) fn read<T: DeserializeOwned>(what: &str, block: &Fenced<'_>) -> Resul
     })
 }
 
-/// Translates the `guesses` of a question, and returns the English ones if they differ. A reader's guess is
-/// stored in English, so that it survives a change of language.
+/// Translates the `guesses` of a question, and returns the English originals if they differ. A reader's guess
+/// is stored in English, so that it survives a change of language.
 pub(crate) fn translate_guesses(guesses: &mut Vec<String>, language: &dyn Language) -> Option<Vec<String>> {
     let translated =
         guesses.iter().map(|guess| language.text(guess, "A guess for the question above.")).collect();

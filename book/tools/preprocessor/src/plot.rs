@@ -23,7 +23,7 @@ const FONT: u32 = 12;
 /// Width of one character, and height of a row of text.
 const CHAR: f64 = 7.25;
 const ROW: f64 = 18.0;
-/// More series than this cannot be distinguished.
+/// The maximum number of series that readers can tell apart.
 const MAX_SERIES: usize = 5;
 /// The maximum length of a name, so that a legend entry or an axis label fits on one row.
 const MAX_NAME_LEN: usize = 56;
@@ -31,7 +31,7 @@ const MAX_NAME_LEN: usize = 56;
 /// Renders the plot as one `<svg>` element.
 ///
 /// # Errors
-/// If it has too many series, or a name is too long.
+/// If the plot has too many series, or a name is too long.
 pub fn svg(plot: &Plot, language: &dyn Language) -> Result<String> {
     let names = plot.series.iter().map(|series| &series.name).chain([&plot.x.name, &plot.y.name]);
     let labels = plot.marks.iter().map(|mark| &mark.label);
@@ -92,7 +92,6 @@ struct Canvas {
     y: f64,
 }
 
-/// Width of a text.
 fn width(text: &str) -> f64 {
     CHAR * columns(text) as f64
 }

@@ -10,8 +10,8 @@ use crate::expand::{self, Expanded};
 use crate::language::{English, Language};
 use crate::problem::Problem;
 
-/// The preprocessor's name in `book.toml`. An older mdBook prints only the name when it fails, so the name
-/// states the required version.
+/// The preprocessor's name in `book.toml`. It includes the required mdBook version, because an older mdBook
+/// prints nothing but this name when it fails.
 pub const NAME: &str = "workbook-for-mdbook-0-5";
 
 /// The preprocessor, see [`expand`].

@@ -30,7 +30,7 @@ pub(crate) struct Promises<'a> {
 struct Entry<'a> {
     id: &'a str,
     name: String,
-    /// The name of its recorded experiment.
+    /// The name of the promise's recorded experiment.
     fork: String,
     exercise: Option<&'a str>,
     /// The address of the exercise.
@@ -114,7 +114,7 @@ mod tests {
     use crate::language::English;
 
     #[test]
-    fn a_promise_is_one_row_whatever_its_text_contains() {
+    fn special_characters_in_a_promise_do_not_break_its_table_row() {
         let promise =
             toml::from_str("id = 'a'\nname = 'one vote'\nsays = '`a|b`'\nbreaks = '''Two\nlead.'''");
         assert_eq!(

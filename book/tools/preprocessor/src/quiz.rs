@@ -55,7 +55,7 @@ struct Entry {
     question: Question,
     answer: usize,
     numeric: bool,
-    /// The title of the section that explains it.
+    /// The title of the section that explains the answer.
     heading: String,
 }
 
@@ -82,7 +82,7 @@ impl Quiz {
         let Some(number) = page.number else { return Ok(()) };
         let Some(solution) = lessons::labs::solution(root, number) else { return Ok(()) };
         self.files.extend(["questions.toml", "promises.toml"].map(|name| solution.join(name)));
-        // The questions come last in their chapter.
+        // Sort the questions' messages after the rest of the chapter, for translators.
         language.at(Path::new(&page.path), usize::MAX);
         let entry = |mut question: Question| {
             let section = contents.section(&question.section.replacen(".html", ".md", 1));

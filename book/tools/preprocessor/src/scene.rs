@@ -21,8 +21,8 @@ use crate::problem::LineError;
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct Scene {
-    /// The engine's name for the scene. Without one, the reader chooses a scene and has all controls from the
-    /// start.
+    /// The engine's name for the scene. If it is missing, the reader picks a scene and gets all controls at
+    /// once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scene: Option<String>,
     /// The caption of the fallback figure.
@@ -34,19 +34,19 @@ pub struct Scene {
     /// Two or three answers to choose from.
     #[serde(default)]
     guesses: Vec<String>,
-    /// The guesses in English, on a page in another language.
+    /// On a translated page, the original English guesses.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     english: Option<Vec<String>>,
     /// The number of the right guess, counted from 1.
     #[serde(default)]
     answer: usize,
-    /// The moment that settles the question.
+    /// The moment (a named event of the run) that answers the question.
     #[serde(default)]
     pub settled: String,
-    /// Which occurrence of that moment counts, from 1.
+    /// Which occurrence of the `settled` moment counts, from 1.
     #[serde(default = "once")]
     pub times: usize,
-    /// The explanation of the answer, which is shown at that moment.
+    /// The explanation of the answer, shown at the `settled` moment.
     #[serde(default)]
     because: String,
     /// The steps. The player gets them grouped into buttons.
@@ -55,7 +55,7 @@ pub struct Scene {
     /// Texts that replace the engine's sentences, by the name of the moment.
     #[serde(default)]
     words: BTreeMap<String, String>,
-    /// Settings that differ from the scene's own.
+    /// Settings that override the scene's defaults.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
     /// A second run, which is offered with the answer.
@@ -68,7 +68,7 @@ pub struct Scene {
 pub struct Again {
     /// The name of the directive in Redis.
     pub setting: String,
-    /// Its value in the second run.
+    /// The directive's value in the second run.
     pub value: String,
     /// The moment at which the second run has its result.
     pub settled: String,
@@ -80,11 +80,11 @@ fn once() -> usize {
     1
 }
 
-/// A step with `say`, and the steps without `say` that follow it, as the player reads them.
+/// A button of the player: a step with `say`, and the following steps without `say`.
 #[derive(Serialize)]
 struct Button<'a> {
     label: &'a str,
-    /// The moment at which it appears.
+    /// The moment at which the button appears.
     when: Option<&'a str>,
     delay: u64,
     acts: Vec<Map<String, Value>>,
@@ -104,8 +104,8 @@ fn moment(step: &Step) -> Option<&str> {
     step.on.as_ref()?.strip_prefix("moment ").filter(|moment| !moment.contains(['*', '{', ':']))
 }
 
-/// Adds the omitted fields to an act on links, because the player compares acts field by field. An empty `to`
-/// means all other hosts.
+/// Fills in the omitted fields of an act on network links, because the player compares acts field by field.
+/// An empty `to` means all other hosts.
 fn with_defaults(mut act: Map<String, Value>) -> Map<String, Value> {
     if act.contains_key("from") {
         act.entry("to").or_insert(Value::Array(Vec::new()));

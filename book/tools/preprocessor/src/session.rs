@@ -27,8 +27,8 @@
 //! Node IDs differ in each run. Once the page shows an ID in an output, later commands get the actual ID
 //! instead.
 //!
-//! Output that ends with a line `^C` is that of a command that is interrupted, at the time that `#interrupt`
-//! names.
+//! If a command's output ends with a line `^C`, the command is interrupted when the `#interrupt` condition
+//! holds.
 //!
 //! A command that was started with `&` can be repeated further down, with a line `^C` in its output. It is
 //! interrupted at that point, and all of its output is compared. Lines below the `^C` are printed after the
@@ -52,13 +52,13 @@ pub fn is_id(text: &str) -> bool {
 /// One block of a session.
 #[derive(Debug)]
 pub struct Block {
-    /// The session it belongs to.
+    /// The name of the block's session.
     pub name: String,
-    /// The line it begins on.
+    /// The block's first line in the chapter.
     pub line: usize,
-    /// Its lines as they are written.
+    /// The block's source text.
     pub text: String,
-    /// Its steps, in order.
+    /// The block's steps, in order.
     pub steps: Vec<Step>,
     /// The number of spaces before each line.
     pub indentation: usize,
@@ -82,7 +82,7 @@ pub enum Action {
         command: String,
         /// The output on the page.
         expected: Vec<String>,
-        /// The line numbers of that output.
+        /// The line numbers of `expected`.
         at: Vec<usize>,
         /// Whether the command is a client that stays connected for [`Action::Typed`] lines.
         stays: bool,
@@ -95,7 +95,7 @@ pub enum Action {
         command: String,
         /// The output on the page.
         expected: Vec<String>,
-        /// The line numbers of that output.
+        /// The line numbers of `expected`.
         at: Vec<usize>,
     },
     /// `#id <ID on the page> ~ command`: the command prints the actual ID.
@@ -105,7 +105,7 @@ pub enum Action {
         /// The command that prints the actual ID.
         command: String,
     },
-    /// `#interrupt command ~ regex`: the next shown command is interrupted once this one prints a match.
+    /// `#interrupt command ~ regex`: interrupts the next shown command once `command` prints a match.
     Interrupt {
         /// The command to poll.
         command: String,
@@ -168,7 +168,7 @@ impl Action {
             }
             Action::Shown { command, .. } | Action::Run(command) => command.clone(),
             Action::Start(command) => format!("{command}{} &", own_config(command).unwrap_or_default()),
-            // `INFO` reports the process ID, no matter how the server was started.
+            // Get the process ID from `INFO`, which works however the server was started.
             Action::Kill(port) => {
                 format!(
                     "ha-cli -p {port} INFO server | grep -o 'process_id:[0-9]*' | cut -d: -f2 | xargs kill -9"
@@ -271,8 +271,8 @@ impl Block {
     }
 }
 
-/// A flag that gives a cluster node its own `nodes.conf`. The check starts each server in its own folder, but
-/// a reader starts all of them in one.
+/// A flag that gives a cluster node its own `nodes.conf`. Readers need it because they start all servers in
+/// one folder, unlike the check.
 fn own_config(command: &str) -> Option<String> {
     if !command.contains("--cluster-enabled yes") || command.contains("--cluster-config-file") {
         return None;
@@ -403,7 +403,7 @@ $ ha-cli -p 7000 GET \"a<b\"
     }
 
     #[test]
-    fn lines_with_a_prompt_are_typed_at_the_client_above() {
+    fn prompt_lines_are_input_for_the_interactive_client() {
         let text = "```session s\n$ ha-cli\n127.0.0.1:7000[1](TX)> GET a\n\"1\"\n$ ha-cli PING\nPONG\n```\n";
         let block = &blocks(text)[0];
         assert!(matches!(&block.steps[0].action, Action::Shown { stays: true, .. }));
@@ -421,7 +421,7 @@ $ ha-cli -p 7000 GET \"a<b\"
     }
 
     #[test]
-    fn a_console_block_looks_like_a_session() {
+    fn a_console_block_is_rendered_like_a_session() {
         let text = "```console\n$ cargo run \\\n    --bin a\n# heading\n$ b\n```";
         assert_eq!(
             console(&markdown::blocks(text, "console").next().unwrap()),
@@ -430,7 +430,7 @@ $ ha-cli -p 7000 GET \"a<b\"
     }
 
     #[test]
-    fn errors_have_line_numbers() {
+    fn session_errors_have_line_numbers() {
         let parse = |body: &str| {
             let text = format!("```session s\n{body}\n```");
             Block::parse(&markdown::blocks(&text, "session").next().unwrap()).unwrap_err().line

@@ -33,11 +33,11 @@ pub const FILE: &str = "syllabus.toml";
 /// The translator's note for a heading.
 pub(crate) const HEADING: &str = "A heading.";
 
-/// All rows.
+/// The contents of `syllabus.toml`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Syllabus {
-    /// Its parts, in order.
+    /// The parts, in order.
     #[serde(rename = "part")]
     pub parts: Vec<Part>,
 }
@@ -48,7 +48,7 @@ pub struct Syllabus {
 pub struct Part {
     /// The heading.
     pub title: String,
-    /// Its rows.
+    /// The rows below the heading.
     #[serde(rename = "row")]
     pub rows: Vec<Row>,
 }
@@ -59,12 +59,12 @@ pub struct Part {
 pub struct Row {
     /// The subject, as Markdown.
     pub says: String,
-    /// The sections that explain it.
+    /// The sections that explain the subject.
     pub read: Vec<String>,
-    /// The exercises that practise it.
+    /// The exercises that practise the subject.
     #[serde(rename = "do")]
     pub tasks: Vec<String>,
-    /// The runs and tests that demonstrate it.
+    /// The runs and tests that demonstrate the subject.
     pub shown: Vec<String>,
 }
 

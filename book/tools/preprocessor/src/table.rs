@@ -42,7 +42,7 @@ pub fn of_plot(plot: &Plot, language: &dyn Language) -> String {
                 false => Cell::Number(x),
             };
             let value = |points: &[(f64, f64)]| {
-                // A step has two points with the same x, and the later one counts.
+                // A step plot has two points with the same x. Use the later one.
                 let found = points.iter().rev().find(|point| point.0 == x);
                 found.map_or(Cell::Text(String::new()), |point| Cell::Number(point.1))
             };
@@ -89,7 +89,7 @@ mod tests {
     use crate::language::English;
 
     #[test]
-    fn numbers_get_units_and_text_can_contain_code() {
+    fn cells_are_formatted_with_units_and_inline_code() {
         let data = Table::new("sizes", &[("what", Unit::Number), ("size", Unit::Bytes)])
             .row(["`SET` < x".into(), 2048_u64.into()]);
         let html = table("sizes", &data, Some("All `sizes`."), &English);
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_measured_table_shows_its_origin() {
+    fn a_measured_table_shows_how_it_was_measured() {
         let mut data = Table::new("times", &[("n", Unit::Millis)]).row([1_u64.into()]);
         let [command, machine, with, date] =
             ["bench <x>", "2 cores", "Redis 7", "2026-11-22"].map(String::from);

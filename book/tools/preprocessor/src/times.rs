@@ -18,7 +18,7 @@ use crate::language::{Language, fill};
 /// The file in `book/src` with reading speeds and the minutes for each exercise.
 pub const FILE: &str = "times.toml";
 
-/// The content of that file.
+/// The contents of `times.toml`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Times {
@@ -37,7 +37,7 @@ struct Pace {
     seconds_a_line: u32,
     /// Seconds for a figure, transcript, plot or recorded table.
     seconds_a_drawing: u32,
-    /// Seconds for a command that is typed along.
+    /// Seconds for the reader to type one command.
     seconds_a_command: u32,
 }
 
@@ -103,7 +103,7 @@ impl Times {
         Ok(duration((minutes + 30) / 60 * 60, language))
     }
 
-    /// Renders the lines below a page's title: its times, and `text` about what it assumes.
+    /// Renders the lines below a page's title: the time estimates, and the prerequisites in `text`.
     pub fn head(&self, page: &Page, catalog: &Catalog, text: &str, language: &dyn Language) -> String {
         let ([reading, doing], extras) = (self.core(page, catalog), self.extras(page, catalog));
         let english = match (doing, extras) {
@@ -136,7 +136,7 @@ fn duration(minutes: u32, language: &dyn Language) -> String {
         _ => "{hours} h {minutes} min",
     };
     let values = [("hours", &*hours.to_string()), ("minutes", &minutes.to_string())];
-    // A number and its unit stay on one line.
+    // Non-breaking spaces keep a number and its unit on one line.
     fill(&language.text(english, "How long it takes to read or to do something."), &values)
         .replace(' ', "\u{a0}")
 }
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_rounded_and_at_least_five_minutes() {
+    fn times_are_rounded_to_at_least_five_minutes() {
         for (minutes, shown) in [
             (0, "5 min"),
             (2, "5 min"),

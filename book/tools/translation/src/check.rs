@@ -31,7 +31,7 @@ pub struct Checked {
     pub problems: Vec<Problem>,
     /// How many messages the book has.
     pub messages: usize,
-    /// How many of them are shown in English.
+    /// How many messages are untranslated, and so shown in English.
     pub untranslated: usize,
 }
 
@@ -52,7 +52,7 @@ pub fn check(workspace: &Workspace, language: &str) -> Result<Checked> {
             checked.untranslated += 1;
             continue;
         };
-        // In quotation marks, a word is only mentioned, so that a search finds it.
+        // A banned word is allowed in quotation marks, where it is mentioned for readers who search for it.
         let is_used = |word: &str| translation.replace(&format!("“{word}”"), "").contains(word);
         let terms = banned.iter().filter(|(word, _)| is_used(word));
         let terms = terms.map(|(word, right)| format!("write {right}, not {word}"));

@@ -1,9 +1,9 @@
 //! The passages of a page that are translated one by one: paragraphs, headings, cells and items.
 //!
 //! `mdbook-i18n-helpers` groups a page into messages and normalises them, so a paragraph keeps its
-//! translation when it is rewrapped. We do not let it write the page back, because it knows neither mdBook's
-//! alerts nor our blocks, and would translate the comments in listings. Instead, a translation replaces only
-//! the bytes of its passage.
+//! translation when it is rewrapped. The library does not write the translated page: it knows neither
+//! mdBook's alerts nor our blocks, and would translate the comments in listings. Instead, each translation
+//! replaces the bytes of its passage.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -29,7 +29,7 @@ static DRAWN: LazyLock<Regex> = LazyLock::new(|| pattern("[─│▶]|[^ \n] {3,
 pub(crate) struct Passage {
     /// Its byte range in the page.
     pub(crate) range: Range<usize>,
-    /// Its message, or `None` if it has no words.
+    /// The passage's message, or `None` if there is nothing to translate.
     pub(crate) english: Option<String>,
     pub(crate) kind: Kind,
 }
@@ -46,7 +46,7 @@ pub(crate) enum Kind {
     },
     /// The summary of a `<details>` element.
     Summary,
-    /// A whole block of `text`.
+    /// A whole `text` block that contains a drawing.
     Drawing,
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn line(text: &str) -> Passage {
     Passage { range: 0..text.len(), english: message(&events), kind: Kind::Prose }
 }
 
-/// Wraps a line in a heading, where it cannot start a list or another block.
+/// Turns a line into a heading, so that Markdown cannot parse it as a list or another block.
 pub(crate) fn as_heading(line: &str) -> String {
     format!("# {line}")
 }
@@ -158,8 +158,7 @@ fn drawing(page: &str, range: Range<usize>) -> Option<Passage> {
     })
 }
 
-/// False for a text that is the same in every language: numbers with units, code, directives, and words of
-/// the protocol.
+/// Whether a text needs translating. Numbers with units, code, directives and protocol keywords do not.
 pub(crate) fn has_words(text: &str) -> bool {
     static NO_WORDS: LazyLock<Regex> =
         LazyLock::new(|| pattern(r"`[^`]*`|\{\{#[^}]*\}\}|[\d ](ms|min|kb|mb|gb)\b"));
@@ -214,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_does_not_depend_on_wrapping_or_its_container() {
+    fn wrapping_and_nesting_do_not_change_a_message() {
         let message = "**Predict.** Is _it_ `so`?";
         assert_eq!(messages("> [!TIP]\n> **Predict.** Is\n> *it* `so`?\n"), [message]);
         assert_eq!(messages("- **Predict.**\n  Is *it* `so`?\n"), [message]);
@@ -222,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn code_output_numbers_and_directives_are_not_messages() {
+    fn only_prose_is_extracted_for_translation() {
         let page = "```rust\n// A comment\n```\n\n```text\nport 7000\n```\n\n{{#figure a \"Its caption\"}}\n\n\
                     | `code` | 10 ms | ASK | {{#default port}} | a word |\n|-|-|-|-|-|\n\n\
                     ```text\none ─▶ two\n```\n\n<details><summary>Answer</summary>\n";
@@ -230,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn emphasis_needs_no_spaces_beside_chinese() {
+    fn emphasis_works_next_to_chinese_characters() {
         for (line, tagged) in [
             ("**预测。**哨兵", "<strong>预测。</strong>哨兵"),
             (

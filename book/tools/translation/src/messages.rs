@@ -28,17 +28,17 @@ pub(crate) enum Form {
 pub(crate) struct Message {
     pub(crate) english: String,
     pub(crate) form: Form,
-    /// A note for the translator about where it appears.
+    /// A note for the translator about where the text appears.
     pub(crate) what: String,
-    /// The files that show it, relative to `book/src`.
+    /// The files that show the text, relative to `book/src`.
     pub(crate) files: Vec<PathBuf>,
-    /// Its line in the first of them.
+    /// The text's line in the first file.
     pub(crate) line: usize,
 }
 
 /// The messages of the book.
 pub(crate) fn all(workspace: &Workspace) -> Result<Vec<Message>> {
-    // An empty catalogue keeps the pages' line numbers, by which the messages are sorted.
+    // Translate with an empty catalogue, which preserves the line numbers by which messages are sorted.
     let translator = Translator::new(workspace, Catalog::default())?;
     let mut loaded = book::pages::load(workspace, None)?;
     let contents = Contents::collect(&loaded.book, &workspace.src());

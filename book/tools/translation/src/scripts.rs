@@ -29,7 +29,7 @@ static CALL: LazyLock<Regex> = LazyLock::new(|| {
 pub(crate) const MOMENT: &str =
     "A line in the log of a scene. The values are names of hosts, keys or numbers.";
 
-/// The texts that other programs bring into a page, as `book/po/elsewhere.toml` lists them.
+/// The texts that come from the engine and from mdBook, as listed in `book/po/elsewhere.toml`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Elsewhere {
@@ -47,7 +47,7 @@ impl Elsewhere {
     /// The name of the file in `book/po`.
     pub const FILE: &str = "elsewhere.toml";
 
-    /// Reads the list; a book without one has no such texts.
+    /// Reads the list. A missing file counts as empty.
     pub fn read(workspace: &Workspace) -> Result<Elsewhere> {
         let file = workspace.po().join(Self::FILE);
         let text = fs::read_to_string(&file).unwrap_or_default();

@@ -24,8 +24,8 @@ const ASSETS: &str = "translated";
 /// The script with a language's translations. It is generated, whereas the other assets are copied from the
 /// theme.
 const WORDS: &str = "words.js";
-/// The assets of a translated page, each with the text before which it is inserted. An English page gets only
-/// the first.
+/// The assets of a translated page, each with the HTML that it is inserted before. An English page gets only
+/// `switch.js`.
 const INSERTED: [(&str, &str); 5] = [
     ("switch.js", "</body>"),
     ("frame.js", "</body>"),
@@ -40,14 +40,14 @@ const MENU: &str = "<div class=\"right-buttons\">";
 /// The pages of one language.
 struct Edition {
     code: String,
-    /// Its name in the language switch.
+    /// The language's name in the language switch.
     name: String,
-    /// Its folder, relative to the English pages, such as `zh-CN/`.
+    /// The language's folder, relative to the English pages, such as `zh-CN/`.
     folder: String,
 }
 
 impl Edition {
-    /// The language switch that links to one of its pages.
+    /// The language switch's link to a page of this edition.
     fn link(&self, page: &str) -> String {
         let (code, name) = (&self.code, escape(&self.name));
         format!("<a class=\"language\" href=\"{page}\" hreflang=\"{code}\" lang=\"{code}\">{name}</a>")

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_closest_template_gives_the_values() {
+    fn values_are_extracted_with_the_best_matching_template() {
         let templates = ["{host} leads.", "{host} has {a - b} votes for {{x}}, and leads."].map(String::from);
         let (template, values) = recognise("s1 has 2 votes for {x}, and leads.", &templates).unwrap();
         assert_eq!(template, templates[1]);

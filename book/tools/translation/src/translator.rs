@@ -15,7 +15,7 @@ use crate::messages::{Form, Message};
 use crate::recordings;
 use crate::scripts::Elsewhere;
 
-/// The page on which the first cell of a row is a term. It is shown in both languages.
+/// The glossary page, whose terms are shown in both languages.
 const GLOSSARY: &str = "glossary.md";
 
 /// A cell with at least this many Chinese characters gets a class that keeps its column wide enough to read.
@@ -94,7 +94,7 @@ impl Language for Translator {
     }
 
     fn document(&self, english: &str) -> String {
-        // With a line number set, the text comes from a directive, and all of it belongs to that line.
+        // A line number other than 0 means that the text comes from a directive on that line.
         let is_page = self.notes().line == 0;
         let (mut translated, mut done) = (String::new(), 0);
         for passage in markdown::passages(english) {
@@ -140,8 +140,8 @@ fn cell(text: &str, term: Option<&str>) -> String {
     if is_long { format!("<span class=\"long\">{cell}</span>") } else { cell }
 }
 
-/// Renders a drawing as HTML. No font makes a Chinese character exactly two columns wide, so the style sheet
-/// enforces that.
+/// Renders a drawing as HTML. The style sheet makes each Chinese character exactly two columns wide, which no
+/// font does.
 fn drawing(text: &str) -> String {
     let chars: Vec<char> = escape(text).chars().collect();
     let runs = chars.chunk_by(|one, other| is_wide(*one) == is_wide(*other)).map(|run| {

@@ -137,7 +137,7 @@ fn the_labels_of_an_svg_file_are_translated_except_for_code() {
 }
 
 #[test]
-fn both_languages_have_the_same_ids_and_link_to_each_other() {
+fn translated_pages_keep_the_english_ids_and_link_back() {
     let book = Book::new(&CHINESE);
     has_all(
         &book.build(),
@@ -161,7 +161,7 @@ fn both_languages_have_the_same_ids_and_link_to_each_other() {
 }
 
 #[test]
-fn a_changed_paragraph_is_marked_as_untranslated_until_it_is_translated_again() {
+fn a_changed_paragraph_is_marked_as_untranslated() {
     let book = Book::new(&CHINESE);
     let before = book.check().untranslated;
     book.write("src/a.md", &PAGE.replace("one vote", "two votes"));
@@ -256,7 +256,7 @@ fn served(book: &Book, language: &str, other: &str) -> [String; 2] {
 }
 
 #[test]
-fn a_served_page_has_a_switch_only_if_the_other_language_is_served_too() {
+fn the_language_switch_appears_only_if_both_languages_are_served() {
     let book = Book::new(&CHINESE);
     let [chinese, english] = served(&book, "zh-CN", "/index.html");
     has_all(&chinese, &["它只增不减。", "href=\"../index.html\""]);

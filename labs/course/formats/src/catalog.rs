@@ -49,7 +49,7 @@ pub struct Exercise {
     pub chapter: String,
     /// The learner's file, relative to the repository root.
     pub file: String,
-    /// The other exercises that the reference calls in this one's scenarios. `None` until
+    /// The other exercises that the reference calls in this exercise's scenarios. `None` until
     /// `author mistakes --record` has run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub needs: Option<Vec<String>>,
@@ -65,10 +65,10 @@ pub struct Mistake {
     pub name: String,
     /// The wrong idea and its consequence.
     pub why: String,
-    /// The promise that it breaks.
+    /// The promise that the mistake breaks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub breaks: Option<Promise>,
-    /// The fingerprint of its failure. Empty until `author mistakes --record` has run.
+    /// The fingerprint of the mistake's failure. Empty until `author mistakes --record` has run.
     pub fingerprint: String,
 }
 
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mistake_is_found_by_its_fingerprint_in_an_incomplete_catalog() {
+    fn fingerprint_lookup_works_in_an_incomplete_catalog() {
         let text = r#"{"exercises": [{"id": "1.1", "mistakes": [
             {"name": "new", "why": "not recorded yet", "fingerprint": ""},
             {"name": "off-by-one", "why": "counts from 1", "fingerprint": "parts|1|0"}]}]}"#;

@@ -1,6 +1,6 @@
 //! The JSON that the score harness, `cargo workbook` and the book exchange, with one type for each file.
 //!
-//! Every lab's test depends on this crate, so it only uses dependencies that a lab builds anyway.
+//! Every lab's test depends on this crate, so the crate only uses dependencies that a lab builds anyway.
 
 pub mod catalog;
 pub mod report;

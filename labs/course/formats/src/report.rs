@@ -31,7 +31,7 @@ pub struct Report {
     /// How many of the lab's questions are understood. Added by `score --json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub questions: Option<Tally>,
-    /// Why the lab has no score. Usually it does not compile.
+    /// Why the lab has no score, usually a compile error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
@@ -57,7 +57,7 @@ pub struct Score {
     /// The lines that follow `happened`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub details: Option<Vec<String>>,
-    /// Present only if the failure could be a known mistake.
+    /// Identifies the mistake. Present only if the failure could be a known mistake.
     #[serde(flatten)]
     pub diagnosis: Option<Diagnosis>,
     /// Whether the exercise is written and understood. Added by `score --json`.
@@ -81,7 +81,7 @@ pub enum State {
 /// Identifies the mistake behind a failure.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Diagnosis {
-    /// The first thing that went wrong.
+    /// A description of the first failure.
     pub fingerprint: String,
     /// The name of the known mistake with this fingerprint.
     pub mistake: Option<String>,
@@ -223,7 +223,7 @@ impl fmt::Display for State {
     }
 }
 
-/// `5.2 is failed: Your code panicked at …`
+/// Formats a score as `5.2 is failed: Your code panicked at …`.
 impl fmt::Display for Score {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} is {}", self.id, self.state)?;

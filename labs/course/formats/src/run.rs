@@ -1,5 +1,5 @@
 //! The complete run of a failing exercise. The harness writes it to `SCORE_RUNS`. It is read by
-//! `cargo workbook show`, by the proof of the questions, and by the player in the book's pages.
+//! `cargo workbook show`, by the check of the quiz questions, and by the player in the book's pages.
 
 use std::fs;
 use std::path::Path;

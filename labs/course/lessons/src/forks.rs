@@ -16,7 +16,7 @@ pub struct Fork {
     pub question: String,
     /// The run with the promise.
     pub with: Side,
-    /// The run without it.
+    /// The run without the promise.
     pub without: Side,
     /// Complete runs in which this promise holds while another one is missing, keyed by the other promise's
     /// ID.

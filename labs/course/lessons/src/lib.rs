@@ -28,9 +28,9 @@ pub enum Error {
     Toml(PathBuf, Box<toml::de::Error>),
     /// No solution has exercises with this chapter number.
     NoChapter(u32),
-    /// A file declares the exercise with this ID, but is not named after it.
+    /// This file declares this exercise ID, but is not named after the ID.
     FileName(PathBuf, String),
-    /// This `titles.toml` has a title for this ID, which is not an exercise.
+    /// This `titles.toml` has a title for this unknown exercise ID.
     StrayTitle(PathBuf, String),
     /// A design task's starter file has no marked region.
     NoStarter(PathBuf),

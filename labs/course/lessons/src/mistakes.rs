@@ -18,11 +18,11 @@ pub struct Mistake {
     pub why: String,
     /// The label of the region, if the exercise has several.
     pub region: Option<String>,
-    /// The Rust code that replaces the region. It may be empty. In a handout it is sealed or missing.
+    /// The Rust code that replaces the region; it may be empty. In a handout, the code is sealed or missing.
     pub body: Option<String>,
 }
 
-/// The mistakes of the solution in this folder that have code, as choices for its `sources`.
+/// Loads a solution's known mistakes as alternative bodies for its `sources`. Skips those without code.
 pub fn choices(solution: &Path, sources: &[Source]) -> Result<Vec<Choice>> {
     declared_in(&solution.join("exercises"), sources)
 }
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mistake_belongs_to_one_region() {
+    fn a_mistake_must_identify_exactly_one_region() {
         let text = ["0.1 f", "0.1 g", "0.2 h"]
             .map(|name| format!("// <exercise {name}>\n// </exercise>\n"))
             .concat();

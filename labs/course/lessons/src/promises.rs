@@ -18,15 +18,15 @@ pub struct Promise {
     pub says: String,
     /// What breaks without the promise.
     pub breaks: String,
-    /// The exercise in which the learner implements it: `5.2`.
+    /// The exercise that implements the promise: `5.2`.
     pub exercise: Option<String>,
-    /// The known mistakes that together remove it: `5.2/half-is-enough`. Empty for an operational practice.
+    /// The known mistakes that together remove the promise: `5.2/half-is-enough`. Empty if operators keep it.
     #[serde(default)]
     pub mistakes: Vec<String>,
-    /// Other known mistakes that break it. A verdict that recognises one of them names this promise.
+    /// Other known mistakes that break the promise. A verdict on one of them names this promise.
     #[serde(default, rename = "also-broken-by", skip_serializing)]
     pub also_broken_by: Vec<String>,
-    /// The experiment that shows why it is needed. `book/tools/experiments` reads and runs it.
+    /// The experiment that shows why the promise is needed. `book/tools/experiments` runs it.
     #[serde(skip_serializing)]
     pub experiment: Option<toml::Table>,
 }

@@ -25,7 +25,7 @@ pub struct Question {
     pub section: String,
     /// What the reader is asked.
     pub situation: String,
-    /// For the proof: excerpts of the scenario's transcript, in order. Each result follows the last excerpt.
+    /// Excerpts of the scenario's transcript, in order, that locate the case. A choice's `result` comes next.
     #[serde(skip_serializing)]
     pub case: Vec<String>,
     /// Two to four choices, of which exactly one is right.
@@ -37,13 +37,13 @@ pub struct Question {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
-    /// The answer. It does not refer to other choices.
+    /// The text of the answer. It must not refer to other choices.
     pub text: String,
-    /// Why this is right, or what the mistake would do.
+    /// Why this choice is right, or what the mistake would do.
     pub why: String,
     /// The known mistake of the exercise that gives this answer: `half-is-enough`. The right choice has none.
     pub mistake: Option<String>,
-    /// For the proof: this answer as it appears in the transcript.
+    /// This answer as it appears in the transcript, for checking the question.
     #[serde(skip_serializing)]
     pub result: String,
 }
@@ -65,7 +65,7 @@ impl Question {
         self.choices.iter().position(Choice::is_right).expect("a question has a right choice")
     }
 
-    /// Whether all choices are whole numbers. The reader then types the answer, and does not see them.
+    /// Whether all choices are integers. If so, they are hidden, and the reader types the answer.
     pub fn is_numeric(&self) -> bool {
         self.choices.iter().all(|choice| choice.text.parse::<u32>().is_ok())
     }

@@ -7,14 +7,13 @@ use serde::{Deserialize, Serialize};
 
 const HOUR: u64 = 3600;
 
-/// Seconds until a question is due again: after a wrong answer, and after one, two or more right ones in a
-/// row.
+/// Seconds until a question is due again, indexed by the number of consecutive right answers.
 pub const INTERVALS: [u64; 4] = [HOUR, 24 * HOUR, 7 * 24 * HOUR, 30 * 24 * HOUR];
 
 /// The maximum number of questions in one quiz.
 pub const ROUND: usize = 10;
 
-/// One right answer may be luck, so it is never enough for a group of questions.
+/// The minimum number of right answers for a group of questions, because one may be luck.
 pub const MIN_RIGHT_ANSWERS: u64 = 2;
 
 /// How many more right answers a group of questions, such as an exercise's, needs before it is understood.
@@ -38,7 +37,7 @@ pub struct Record {
     pub at: u64,
 }
 
-/// Which questions a quiz asks first.
+/// The order in which a quiz asks questions, most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
     /// The question is due, and the reader has answered it wrongly before.
@@ -47,7 +46,7 @@ pub enum Priority {
     New,
     /// The question is due, and the reader has never answered it wrongly.
     Due,
-    /// The reader has seen its answer recently.
+    /// The reader has recently seen the question's answer.
     Recent,
 }
 
@@ -57,8 +56,8 @@ impl Record {
         self.streak > 0
     }
 
-    /// The record after one more answer. A right answer counts only if the question is due. Each answer
-    /// reveals the right choice, so trying the choices in turn must earn nothing.
+    /// The record after one more answer. A right answer counts only if the question is due. Otherwise a
+    /// reader could simply repeat the right choice that the quiz has just revealed.
     #[must_use]
     pub fn answered(self, is_right: bool, now: u64) -> Record {
         match (is_right, self.priority(now)) {
@@ -86,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn after_a_wrong_answer_a_right_one_counts_an_hour_later() {
+    fn a_retry_counts_only_an_hour_after_the_wrong_answer() {
         assert!(Record::default().answered(true, 0).is_understood());
         let missed = Record::default().answered(true, 0).answered(false, 10);
         assert!(!missed.is_understood());

@@ -22,8 +22,8 @@ impl Section {
     }
 }
 
-/// The ID that mdBook derives from a heading. If the two ever differ, `cargo book check` reports a broken
-/// link.
+/// The ID that mdBook derives from a heading. If mdBook's rule changes, `cargo book check` reports broken
+/// links.
 fn fragment(heading: &str) -> String {
     let allowed = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
     allowed.flat_map(char::to_lowercase).map(|c| if c == ' ' { '-' } else { c }).collect()

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Step {
-    /// The name by which other steps and conditions refer to it.
+    /// The name by which other steps and conditions refer to this step.
     pub id: Option<String>,
     /// Limits the step to one run of an experiment.
     pub only: Option<Branch>,
@@ -34,7 +34,7 @@ pub struct Step {
     pub reply: Option<String>,
     /// The text for the reader. In a `play` block, it is the label of the step's button.
     pub say: Option<String>,
-    /// Whether the text describes the reader's own action. By default, it does for an act without `reply`.
+    /// Whether the text describes the reader's own action. Defaults to true for an act without `reply`.
     pub action: Option<bool>,
 }
 

@@ -15,9 +15,9 @@ const FILE: &str = "terminal.toml";
 pub struct Experiment {
     /// The ID of the promise.
     pub promise: String,
-    /// Mistakes that replace the promise's own, if those have no visible effect in a terminal.
+    /// Mistakes to use if the promise's own have no visible effect in a terminal.
     pub mistakes: Option<Vec<String>>,
-    /// The numbers of the nodes that break the promise, if the others must keep it.
+    /// The numbers of the nodes that break the promise, if not all nodes should.
     pub nodes: Option<Vec<u16>>,
     /// The IDs of other promises whose absence also makes this experiment fail.
     #[serde(default)]
@@ -26,7 +26,7 @@ pub struct Experiment {
     commands: String,
     /// The outcome if the nodes keep the promise.
     pub with: Outcome,
-    /// The outcome if the nodes break it.
+    /// The outcome if the nodes break the promise.
     pub without: Outcome,
 }
 
@@ -36,7 +36,7 @@ pub struct Experiment {
 pub struct Outcome {
     /// A sentence for the user.
     pub says: String,
-    /// Part of the last command's output. Tests use it to verify the sentence.
+    /// Part of the last command's output, with which tests verify `says`.
     pub prints: String,
 }
 

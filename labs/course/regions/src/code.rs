@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unterminated_string_or_block_hides_no_lines() {
+    fn lines_after_an_unterminated_string_count_as_code() {
         let code = Code::of("fn a() {\n    \"\n// x\n");
         assert!(code.begins(2));
         assert_eq!(code.block(0), None);

@@ -20,7 +20,8 @@ use crate::{Result, files, seals};
 /// The environment variable that selects choices at run time: a comma-separated list of their names.
 pub const CHOSEN: &str = "HA_MISTAKES";
 
-/// The source of the switch. Each copy compiles it with its own table, so it cannot be a dependency.
+/// The source of the run-time switch. It cannot be a dependency, because each copy has its own table of
+/// names.
 const SWITCH: &str = include_str!("../../../../solutions/switch/src/chosen.rs");
 
 /// A file of a lab or of its solution.
@@ -33,8 +34,8 @@ pub struct Source {
     pub regions: Vec<Region>,
 }
 
-/// Reads the sources of a solution, and decodes a handout's seals. The design task is left empty: only its
-/// storm runs it, and it is slow to compile.
+/// Reads the sources of a solution, and decodes a handout's seals. The design task is left empty, because it
+/// compiles slowly and only runs in its storm.
 pub fn reference(solution: &Path) -> Result<Vec<Source>> {
     let folder = solution.join("src");
     let read = |file: PathBuf| {
@@ -52,9 +53,9 @@ pub fn reference(solution: &Path) -> Result<Vec<Source>> {
 /// An alternative body for a region.
 #[derive(Clone, Debug)]
 pub struct Choice {
-    /// The name that selects it: `5.2/half-is-enough`.
+    /// The name that selects this choice: `5.2/half-is-enough`.
     pub name: String,
-    /// The [name](Region::name) of its region.
+    /// The [name](Region::name) of the region.
     pub region: String,
     /// Rust code.
     pub body: String,
@@ -98,7 +99,7 @@ impl Generator {
         fallback: impl FnMut(&Region) -> Fallback,
     ) -> Result<()> {
         let switch = self.folder.join("chosen.rs");
-        // Add the module only if it is needed: its name could clash with one of the learner's.
+        // Add the switch module only if needed, because its name could clash with a learner's module.
         let module = match choices {
             [] => String::new(),
             _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),

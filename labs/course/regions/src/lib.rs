@@ -1,6 +1,7 @@
 //! The marked regions of a lab's sources, and copies of the sources with other bodies in those regions.
 //!
-//! This is the only parser of exercise markers. Every lab's test depends on it, so it has no dependencies.
+//! This is the only parser of exercise markers. The crate has no dependencies, because every lab's test
+//! builds it.
 
 pub mod code;
 pub mod copy;

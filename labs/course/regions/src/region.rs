@@ -56,7 +56,7 @@ pub enum Marker {
     Close,
 }
 
-/// Reads a line as a marker, tolerating malformed ones. [`parse`] reports those as errors.
+/// Reads a line as a marker. This accepts malformed markers, which [`parse`] reports as errors.
 pub fn marker(line: &str) -> Option<Marker> {
     let comment = line.trim().strip_prefix("//")?.trim();
     if comment.starts_with("</exercise") {
@@ -72,13 +72,13 @@ pub fn marker(line: &str) -> Option<Marker> {
 pub enum MarkerError {
     /// An opening marker has no valid ID, more than one label, or no closing `>`.
     Malformed,
-    /// A region opens inside this region, which starts on this line.
+    /// A region opens inside another one. Holds the outer region's name and line.
     Nested(String, usize),
     /// A closing marker has no opening marker.
     Unopened,
     /// This region has no closing marker.
     Unclosed(String),
-    /// This region already exists, on this line.
+    /// A region's name is used twice. Holds the name and the line of its first use.
     Duplicate(String, usize),
 }
 
@@ -248,7 +248,7 @@ impl X {
     }
 
     #[test]
-    fn errors_name_file_and_line() {
+    fn marker_errors_include_file_and_line() {
         let malformed = format!("src/x.rs:1: {}", MarkerError::Malformed);
         for (text, expected) in [
             (

@@ -1,6 +1,6 @@
 //! Sealed bodies in a handout, which a macro decodes at compile time.
 
-// A proc-macro crate cannot export functions, so the two crates share this file.
+// This file is shared with the crate `seal`, because a proc-macro crate cannot export functions.
 #[path = "../../../workbook/seal/src/code.rs"]
 mod code;
 
@@ -29,7 +29,7 @@ pub fn unsealed(body: &str) -> Result<String> {
     }
 }
 
-/// The checksum of a trimmed text, in hexadecimal. It is stored for handout keys and in long fingerprints.
+/// The checksum of a trimmed text, in hexadecimal. Used for handout keys and long fingerprints.
 pub fn checksum(key: &str) -> String {
     format!("{:016x}", code::checksum(key.trim().as_bytes()))
 }

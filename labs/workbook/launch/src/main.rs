@@ -28,7 +28,7 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>> {
-    // Ctrl-C reaches all programs of a terminal. Without `exec`, this one must outlive `workbook`.
+    // Without `exec`, this process gets Ctrl-C too. Ignore it, and wait for `workbook` to exit.
     #[cfg(not(unix))]
     ctrlc::set_handler(|| {}).map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
     let here =
@@ -78,7 +78,7 @@ fn run_workbook(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode>
     Err(Command::new(workbook).args(arguments).exec())
 }
 
-/// Without `exec`, waits for `workbook` and passes on its exit code.
+/// Runs `workbook` and passes on its exit code, on systems without `exec`.
 #[cfg(not(unix))]
 fn run_workbook(workbook: &Path, arguments: &[OsString]) -> io::Result<ExitCode> {
     Command::new(workbook).args(arguments).status().map(code)
@@ -90,7 +90,7 @@ fn code(status: ExitStatus) -> ExitCode {
 }
 
 #[cfg(test)]
-// On other systems a difference only costs build time.
+// Linux only: on other systems, differing features merely cost build time.
 #[cfg(target_os = "linux")]
 mod tests {
     use std::collections::BTreeSet;
@@ -109,7 +109,7 @@ mod tests {
         lines.lines().map(|line| line.trim_end_matches(" (*)").trim_end().to_string()).collect()
     }
 
-    /// Otherwise cargo would rebuild the crate, and all its dependents, for the next command.
+    /// If a dependency's features differed, cargo would rebuild it and its dependents for the next command.
     #[test]
     fn workbook_and_book_enable_the_same_dependency_features() {
         let together = crates(&[&WORKBOOK[..], &BOOK].concat());

@@ -31,7 +31,8 @@ impl Sandbox {
     fn new() -> Sandbox {
         let sandbox = Sandbox(tempfile::tempdir().expect("a folder"));
         fs::create_dir(sandbox.path("bin")).expect("a folder");
-        // Child processes write the executables. Otherwise another test's child could still have them open.
+        // Write the executables from child processes. If we opened them here, another test's child could
+        // inherit the open file and prevent their execution.
         let launch = env!("CARGO_BIN_EXE_launch");
         let copied = Command::new("cp").arg(launch).arg(sandbox.path("bin/launch")).status();
         assert!(copied.expect("cp is there").success());
@@ -61,7 +62,7 @@ impl Sandbox {
             .stderr(Stdio::piped())
             .spawn()
             .expect("it starts");
-        // The write fails if `launch` does not read its input. The test then detects that from the output.
+        // Ignore a failed write: if `launch` does not read its input, the test fails on the output.
         let _ = launch.stdin.take().expect("a pipe").write_all(input.as_bytes());
         launch.wait_with_output().expect("it ends")
     }
@@ -110,7 +111,7 @@ fn cargo_runs_only_after_a_change() {
 }
 
 #[test]
-fn start_shows_the_preview_and_then_builds_the_book_in_the_same_call() {
+fn start_shows_the_preview_before_building_workbook_and_book() {
     let sandbox = Sandbox::new();
     sandbox.run(&["start", "--pair"], "");
     let calls = sandbox.calls();
@@ -120,7 +121,7 @@ fn start_shows_the_preview_and_then_builds_the_book_in_the_same_call() {
 }
 
 #[test]
-fn a_failed_build_is_reported_and_retried_on_the_next_call() {
+fn a_failed_build_is_retried_on_the_next_call() {
     let sandbox = Sandbox::new();
     sandbox.run(&[], "");
     sandbox.touch("broken", BEFORE);

@@ -1,7 +1,7 @@
 //! The encoding of a seal: text to hexadecimal digits and back.
 //!
-//! A seal only prevents reading or finding an answer by accident. It is not secret: the compiler needs the
-//! decoder, so it is in the same repository. Decoding returns exactly the original text, or an error.
+//! A seal only prevents reading or finding an answer by accident. It is not secret, because the decoder is in
+//! the same repository. Decoding returns exactly the original text, or an error.
 
 use std::fmt;
 

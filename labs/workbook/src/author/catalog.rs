@@ -48,7 +48,7 @@ pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
     Catalog::parse(&repo::read(&path)?).with_context(|| path.display().to_string())
 }
 
-/// The expected contents of the catalog: the declarations, plus the dependencies and fingerprints on record.
+/// The expected contents of the catalog: the declarations, plus the recorded dependencies and fingerprints.
 pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String> {
     let old = read(repo, lab)?;
     text_with(

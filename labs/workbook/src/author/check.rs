@@ -14,8 +14,8 @@ use crate::{scoring, source};
 /// The problems found, one sentence each.
 pub(super) type Problems = Vec<String>;
 
-/// Prints all problems, and returns true if there are none. The files are checked first. The labs are built
-/// only if that finds nothing and `only_files` is false.
+/// Prints all problems, and returns true if there are none. Checks the files first, and builds the labs only
+/// if the files are valid and `only_files` is false.
 pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool> {
     let mut problems = Problems::new();
     let with_code = Handout::load(repo)?.is_none();

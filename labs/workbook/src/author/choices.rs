@@ -33,8 +33,8 @@ pub(crate) struct Runner {
 }
 
 impl Runner {
-    /// Runs the suite on the unchanged solution. Returns the report, and pairs of an exercise and an exercise
-    /// whose region it executed.
+    /// Runs the suite on the unchanged solution. Returns the report, and a pair `(a, b)` for each exercise
+    /// `a` whose scenarios executed a region of exercise `b`.
     pub(crate) fn run_unchanged(
         &self,
         exercises: &[Exercise],
@@ -113,7 +113,7 @@ pub(crate) struct CompileError {
     pub(crate) choice: Option<String>,
 }
 
-/// The error for `errors` in the code of the "mistakes" or the "mutants".
+/// Combines compiler errors into one error. `what` is "mistakes" or "mutants".
 pub(crate) fn compile_failure(what: &str, errors: &[CompileError]) -> anyhow::Error {
     anyhow!("{}the {what} do not compile", errors.iter().map(|error| error.text.as_str()).collect::<String>())
 }

@@ -94,12 +94,11 @@ impl Learner {
     }
 }
 
-/// The name of the known mistake that an answer makes.
 fn mistake(score: &Score) -> Option<&str> {
     score.diagnosis.as_ref()?.mistake.as_deref()
 }
 
-/// `None` if the exercise has no questions, or the score comes from a release without questions.
+/// Whether the exercise is understood. `None` if it has no questions, or the score predates the quiz.
 fn is_understood(score: &Score) -> Option<bool> {
     score.understanding?.understood
 }
@@ -328,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn a_single_report_is_accepted_and_other_json_is_rejected() {
+    fn a_score_file_must_contain_a_report() {
         assert!(Learner::parse("x", "{\"lab\": 3, \"points\": 1, \"of\": 2, \"exercises\": []}").is_ok());
         let error = |text| Learner::parse("x", text).err().unwrap().to_string();
         for text in ["[null]", "{}", "[{\"lab\": 3}]"] {

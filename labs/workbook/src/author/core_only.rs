@@ -1,7 +1,7 @@
 //! Checks that a lab passes with only its core written, and fails as soon as one extra is wrong.
 //!
-//! It shares the build of `author mistakes`: there, the starter's `todo!` is one more choice for each extra's
-//! regions.
+//! This check shares the build of `author mistakes`, in which each extra's regions have the starter's `todo!`
+//! as one more choice.
 
 use anyhow::Result;
 use regions::copy::{Choice, Source};

@@ -143,8 +143,8 @@ pub(crate) fn without_tests(text: &str) -> String {
 
 /// The comment for the learner at the top of each lab.
 ///
-/// Its last line must stay as it is: earlier releases had two `allow` lines after it, and git reports a
-/// conflict if a line changes next to lines that a learner has deleted.
+/// Do not change its last line. Earlier releases had two `allow` lines after it, which learners may have
+/// deleted, so git would report a conflict.
 const INTRODUCTION: &str = concat!(
     "// Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts\n",
     "// from generated code: `cargo workbook reset N.M` puts a body back.\n",
@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_starter_keeps_everything_but_the_answers_and_the_tests() {
+    fn a_starter_omits_only_answers_and_tests() {
         let solution = "\
 //! Chapter 0: reference answers
 

@@ -4,8 +4,8 @@
 //!
 //! - A solution's source is like its starter, but with a sealed body in place of each `todo!` (see
 //!   [`crate::handout`]). The unit tests in it are left out, because they give answers away.
-//! - Of a solution's integration tests, only the score is kept. Others may contain complete answers, as those
-//!   of chapter 10 do.
+//! - Of a solution's integration tests, only `score.rs` is kept. The others may contain complete answers, as
+//!   in chapter 10.
 //! - Known mistakes keep their names and explanations, but not their code, which is nearly right. Mistakes
 //!   that remove a promise keep their code, sealed.
 //! - Every lab is reset to its starter.
@@ -26,7 +26,8 @@ use crate::region;
 use crate::repo::{self, Lab, Repo};
 use crate::update::git;
 
-/// The CI scripts, which build every known mistake, and the answers to earlier releases.
+/// What a handout omits: the CI scripts, which build every known mistake, and the answers to earlier
+/// releases.
 const LEFT_OUT: [&str; 3] = [".ci", ".github", releases::ANSWERS];
 
 /// The files that differ from the repository, keyed by relative path. `None` means that the file is left out.
@@ -194,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seal_is_added_to_the_lock_file_in_sorted_order() {
+    fn the_seal_dependency_is_sorted_into_the_lock_file() {
         let lock = "version = 4\n\n[[package]]\nname = \"solution-0\"\nversion = \"0.1.0\"\ndependencies = [\n \"bytes\",\n \
                     \"sim\",\n]\n\n[[package]]\nname = \"solution-1\"\nversion = \"0.1.0\"\n";
         let expected = lock.replace(" \"sim\"", " \"seal\",\n \"sim\"").replace(
@@ -208,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn seal_is_added_to_a_manifest() {
+    fn the_seal_dependency_is_added_to_a_manifest() {
         assert_eq!(
             with_dependency("[dependencies]\na = 1\n"),
             "[dependencies]\nseal.workspace = true\na = 1\n"
@@ -234,9 +235,9 @@ mod tests {
         assert_eq!(count.sealed, 1);
     }
 
-    /// Skipped without git and inside a handout, where no handout can be made.
+    /// This test is skipped without git and inside a handout, because it cannot make a handout there.
     #[test]
-    fn a_handout_of_this_repository_gives_no_answer_away() {
+    fn a_handout_of_this_repository_leaks_no_answers() {
         let repo = Repo::find().expect("a repository");
         let files = tracked(&repo).unwrap_or_default();
         if Handout::load(&repo).expect("readable").is_some() || files.is_empty() {

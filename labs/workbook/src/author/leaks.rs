@@ -14,11 +14,11 @@ use crate::exercises;
 use crate::region;
 use crate::repo::{self, Repo};
 
-/// A line of this length is a leak on its own. In our measurements, lines that match by chance are shorter.
+/// A single matching line of at least this length is a leak. Accidental matches were shorter when measured.
 const LONG: usize = 60;
-/// A shorter line never counts, even as part of a pair.
+/// Lines shorter than this are ignored, even as part of a pair.
 const SHORT: usize = 12;
-/// Two consecutive lines count from this combined length. A typical "if not a digit, return None" is shorter.
+/// Two consecutive matching lines of at least this total length are a leak. Common idioms are shorter.
 const TOGETHER: usize = 52;
 
 /// A place where an answer can be read.
@@ -28,7 +28,6 @@ pub(crate) struct Leak {
     /// The line number, from 1.
     line: usize,
     text: String,
-    /// The answer that is leaked.
     answer: String,
 }
 

@@ -21,8 +21,8 @@ use crate::copies::Purpose;
 use crate::exercises;
 use crate::repo::{self, Lab, Repo};
 
-/// How long to wait for a mistake that loops. None does at present. The limit is high so that whole nodes on
-/// a busy machine are not mistaken for a loop.
+/// The timeout for a mistake that loops forever (none does at present). It is high so that slow node
+/// simulations on a busy machine do not reach it.
 const TIMEOUT_MS: &str = "60000";
 
 /// Returns true if every mistake is caught, is recognised, and behaves as the questions claim.

@@ -1,8 +1,8 @@
 //! `cargo workbook author mutants`: finds changes to an answer that the suite does not detect.
 //!
-//! `cargo mutants` lists small changes to a solution: `<` for `<=`, a missing field, a constant result. A
-//! learner might write those that are inside the marked regions, so the lab's suite should detect each. All
-//! of them are built into one crate, as the [choices](crate::author::choices) of their regions.
+//! `cargo mutants` lists small changes to a solution: `<` for `<=`, a missing field, a constant result.
+//! Inside the marked regions, a learner could make the same errors, so the lab's suite should detect them.
+//! All mutants are built into one crate, as the [choices](crate::author::choices) of their regions.
 
 use anyhow::{Context, Result, bail, ensure};
 use regions::copy::{self, Choice, Source};
@@ -21,7 +21,7 @@ const TIMEOUT_MS: &str = "5000";
 /// One entry of `cargo mutants --list --json`.
 #[derive(Deserialize)]
 struct Mutant {
-    /// `solutions/wire/src/line.rs:12:9: replace < with <= in find_line`
+    /// For example, `solutions/wire/src/line.rs:12:9: replace < with <= in find_line`.
     name: String,
     /// The path, relative to the repository root.
     file: String,

@@ -1,9 +1,9 @@
 //! `cargo workbook author release` and `releases`: they check that updates preserve learners' answers.
 //!
-//! `tests/releases/` has the starters of each release, which an update needs as its base. It also has answers
-//! to them: the reference's, and some in another style in `answers/COMMIT/`. The check updates these answers
-//! to the current tree in both ways that a learner can choose, `git merge` and `cargo workbook update`.
-//! Afterwards they must have the same score.
+//! `tests/releases/` has the starters of each release, which an update needs as its base. It also has two
+//! sets of answers: the reference's, and differently written ones in `answers/COMMIT/`. The check updates
+//! these answers to the current tree, with both `git merge` and `cargo workbook update`. Their score must not
+//! change.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -188,7 +188,6 @@ fn score(
     Ok(good)
 }
 
-/// The default folder for the copy.
 pub(super) fn default_folder(repo: &Repo) -> PathBuf {
     env::var_os("CARGO_TARGET_DIR").map_or_else(|| repo.path("target"), PathBuf::from).join("releases")
 }

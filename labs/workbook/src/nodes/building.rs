@@ -29,8 +29,8 @@ pub(super) struct Target<'a> {
 
 /// Builds the target's binaries, and returns their paths in the same order.
 ///
-/// Uses the `dev` profile unless the options override it. Its first build takes half as long as a release
-/// build, and rebuilds take seconds. A reader's commands are too few for the node's speed to matter.
+/// Uses the `dev` profile unless the options override it. A first `dev` build takes half as long as a release
+/// build, rebuilds take seconds, and the node is still fast enough for a reader's commands.
 pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>> {
     let mut command = cargo();
     command.current_dir(&repo.root).args(["build", "--package", target.package]);
@@ -49,7 +49,7 @@ pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf> {
     path.with_context(|| format!("cargo did not report the path of {name}"))
 }
 
-/// The verb for a running command, and for a finished one.
+/// The progress verbs: one for while the command runs, and one for when it has finished.
 pub(super) type Verbs = [&'static str; 2];
 pub(super) const BUILD: Verbs = ["Building", "Built"];
 
@@ -151,7 +151,7 @@ impl ProgressLine<'_> {
     fn draw(&mut self, text: &str) {
         if self.is_terminal {
             let line = format!("  {} {}: {text}, {}", self.verbs[0], self.what, shown(now() - self.began));
-            // A line that wraps could not be overwritten.
+            // Truncate to the terminal's width, because a wrapped line cannot be redrawn.
             let columns = terminal::columns().map_or(79, |columns| columns - 1);
             print!("\r\x1b[K{}", line.chars().take(columns).collect::<String>());
             let _ = io::stdout().flush();

@@ -90,7 +90,7 @@ pub(crate) enum Task {
     },
 }
 
-/// The option that several commands share.
+/// The `--watch` option, which several commands share.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct WatchOption {
     /// Keep showing the status and all changes, until Ctrl-C
@@ -262,7 +262,6 @@ pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
     })
 }
 
-/// Writes the node's PID file.
 pub(super) fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     Ok(repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))?)
 }
@@ -273,7 +272,7 @@ pub(super) fn down(repo: &Repo) -> usize {
     // Stop replicas first, so that their logs do not end in connection errors.
     for node in plan(repo).nodes().iter().rev() {
         if let Some(pid) = running(repo, node) {
-            // Try SHUTDOWN first, if this process is the one that listens on the port.
+            // Try `SHUTDOWN` first, but only if our process is the one listening on the port.
             let answers = talk::ask(node.port, "INFO").ok();
             let same = answers.is_some_and(|info| talk::field(&info, "process_id") == Some(&pid.to_string()));
             if same {

@@ -59,7 +59,7 @@ impl Credit {
         message.contains("by your code").then_some(Credit { when, node, message })
     }
 
-    /// The exercises whose decision the line reports. An exercise's first call does not count as a decision.
+    /// The exercises that made the logged decision. Empty if the line only reports an exercise's first call.
     pub(super) fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
         let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
         credits.filter(|(_, rest)| *rest != ", for the first time").map(|(id, _)| exercises::number(id))

@@ -56,7 +56,7 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
 
 struct Drawing<'s> {
     probes: &'s [Probe<'s>],
-    /// The view that is used where views differ.
+    /// The view with the greatest epoch, which is used when the nodes disagree.
     best: Option<&'s View>,
 }
 
@@ -81,7 +81,6 @@ impl<'s> Drawing<'s> {
         one.own().or_else(|| self.best?.rows.iter().find(|row| row.port == one.node.port))
     }
 
-    /// The node with this ID.
     fn by_id(&self, id: &str) -> Option<&'s Probe<'s>> {
         self.probes.iter().find(|one| self.row(one).is_some_and(|row| row.id == id))
     }
@@ -300,7 +299,7 @@ fn ranges(slots: &[(u16, u16)]) -> String {
     text
 }
 
-/// An empty cell gets no colour, so that it can be recognised as empty.
+/// Colours a cell. An empty cell gets no colour codes, so that it stays empty.
 fn painted(text: &str, color: Option<Color>) -> String {
     color.filter(|_| !text.is_empty()).map_or(text.to_owned(), |color| text.color(color).to_string())
 }
@@ -392,12 +391,12 @@ mod tests {
     }
 
     #[test]
-    fn a_narrow_terminal_gets_the_same_facts_in_more_lines() {
+    fn a_narrow_terminal_wraps_rows_without_losing_content() {
         let words = |text: &str| {
             text.split_whitespace().filter(|word| word.len() < BAR / 2).map(String::from).collect::<Vec<_>>()
         };
         let mut wide = words(&drawn(views(), None));
-        // The columns that move below the names lose their headings.
+        // In a narrow terminal, these columns move below the node's name and have no headings.
         wide.drain(4..7);
         for columns in [60, 80] {
             let text = drawn(views(), Some(columns));

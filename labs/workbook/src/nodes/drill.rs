@@ -99,7 +99,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     Ok(false)
 }
 
-/// Checks the ports, and builds the programs of all stages. Stops nodes that the same drill left running.
+/// Checks the ports, and builds the programs of all stages. Stops nodes left over from this drill's last run.
 fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs> {
     if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
         let healed = Plan { partition: Vec::new(), ..running };
@@ -145,8 +145,8 @@ fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -
     records
 }
 
-/// Scores the written exercises that a stage uses, and returns those that fail. Starts with the highest lab,
-/// and stops at the first lab with a failing exercise that is known to have run in the nodes.
+/// Scores the learner's exercises that a stage uses, and returns the failing ones. Goes from the highest lab
+/// downwards, and stops at the first lab with a failing exercise that ran in the nodes.
 fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>> {
     let mut failing = Vec::new();
     for lab in repo.labs.iter().rev().filter(|lab| record.shape.runs(lab.id)) {

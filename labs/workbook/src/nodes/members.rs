@@ -9,7 +9,7 @@ use super::shape::Node;
 use super::{READY_TRIES, log_path, log_tail, talk, wait_until};
 use crate::repo::Repo;
 
-/// The node timeout is short, so that users can watch a failover happen.
+/// A member's flags. The node timeout is short, so that users can watch a failover happen.
 pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
 
 /// Creates the cluster if the nodes are new. Then waits, up to a timeout, until each node serves and is
@@ -53,7 +53,7 @@ pub(super) const NO_LINK: &str = "no link";
 pub(super) struct View {
     pub(super) serves: bool,
     pub(super) current_epoch: u64,
-    /// Its `INFO replication`.
+    /// The member's `INFO replication` reply.
     pub(super) replication: String,
     pub(super) keys: u64,
     pub(super) rows: Vec<Row>,

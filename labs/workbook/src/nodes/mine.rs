@@ -3,8 +3,8 @@
 //! In the copy, the reference replaces each unwritten body, and each of the learner's bodies counts its calls
 //! (`core_types::learner`). No line moves, so the compiler's line numbers match the learner's file.
 //!
-//! All other labs are copies of the reference with its known mistakes. So cargo needs only one such build,
-//! whichever labs are the learner's and whichever promise is [removed](super::without).
+//! The other labs are built from copies of the reference that include its known mistakes. So one cargo build
+//! serves any choice of the learner's labs, and any [removed](super::without) promise.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -70,7 +70,7 @@ pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>>
     Ok(exercises::load(repo, lab)?.iter().map(|exercise| (exercise.clone(), author(&exercise.id))).collect())
 }
 
-/// Whose bodies a node runs for an exercise.
+/// Who wrote the code that a node runs for an exercise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Author {
     Learner,
@@ -132,10 +132,10 @@ fn is_unwritten(body: &str, id: &str) -> bool {
     code.contains(&format!("todo!(\"lab{id}:"))
 }
 
-/// Who has written what.
+/// Which bodies of a lab are the learner's, and which are the reference's.
 #[derive(Default)]
 struct Authorship {
-    /// For each exercise, the number of the learner's bodies and of the reference's.
+    /// For each exercise, how many bodies are the learner's, and how many are the reference's.
     bodies: BTreeMap<(u32, u32), (usize, usize)>,
     /// The names of all regions.
     found: BTreeSet<String>,
@@ -361,7 +361,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn a_broken_or_lost_marker_is_reported() {
+    fn a_malformed_or_missing_marker_is_reported() {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         let text = repo::read(&sandbox.lab()).expect("the learner's");
         repo::write(&sandbox.lab(), &text.replacen("    // </exercise>\n", "", 1)).expect("a file");
@@ -395,7 +395,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn every_credited_log_prefix_occurs_in_the_node() {
+    fn each_credit_log_prefix_exists_in_the_source_code() {
         let repo = Repo::find().expect("a repository");
         let node = repo.path("solutions/node/src");
         let files = repo::rust_files(&node).expect("sources");

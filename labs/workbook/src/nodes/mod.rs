@@ -72,7 +72,7 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
     if !node.is_redis {
         command.args(["--enable-test-partition", "yes"]);
     }
-    // By default a master waits 5 s for more replicas before it starts a snapshot. That is pointless here.
+    // Skip the 5 s that a master waits for more replicas by default before it starts a snapshot.
     command.args(["--repl-diskless-sync-delay", "0"]);
     if node.in_cluster {
         command.args(members::FLAGS);

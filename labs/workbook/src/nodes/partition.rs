@@ -8,7 +8,8 @@ use anyhow::{Context, Result, ensure};
 use super::shape::{Node, Plan};
 use super::talk;
 
-/// Resolves groups of node names and numbers into sides. All unnamed nodes form one more side.
+/// Resolves groups of node names and numbers into the sides of a partition. All other nodes form one more
+/// side.
 pub(super) fn sides(plan: &Plan, groups: &[String]) -> Result<Vec<Vec<u16>>> {
     let mut sides: Vec<Vec<u16>> = Vec::new();
     let mut seen = BTreeSet::new();
@@ -62,7 +63,6 @@ fn name_on_connections(node: &Node) -> Option<String> {
     Some(format!("sentinel-{}", id.get(..8)?))
 }
 
-/// Whether two nodes are on different sides.
 fn are_apart(sides: &[Vec<u16>], one: &Node, other: &Node) -> bool {
     let side = |node: &Node| sides.iter().position(|side| side.contains(&node.number));
     side(one) != side(other)
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn unnamed_nodes_form_one_side() {
+    fn unlisted_nodes_form_one_side_of_the_partition() {
         assert_eq!(read(&["0,3", "1,2,4,5"]).unwrap(), vec![vec![0, 3], vec![1, 2, 4, 5]]);
         assert_eq!(read(&["master,sentinel-1"]).unwrap(), vec![vec![0, 3], vec![1, 2, 4, 5]]);
         assert_eq!(read(&["0", "1"]).unwrap(), vec![vec![0], vec![1], vec![2, 3, 4, 5]]);
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn uncut_links_between_real_servers_are_reported() {
+    fn links_between_real_redis_servers_are_reported_as_not_cut() {
         let sides = [vec![0, 3], vec![1, 2, 4, 5]];
         let notes = uncut_links(&nodes(true), &sides);
         assert_eq!(notes.len(), 2, "sentinel-1 with replica-1 and with sentinel-3: {notes:?}");

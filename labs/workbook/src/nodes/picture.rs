@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-/// The current state of each node, keyed by its name and an aspect. `--watch` reports changes to it.
+/// The state of each node, keyed by node name and aspect. `--watch` reports the changes.
 pub(super) type Facts = BTreeMap<(String, Aspect), String>;
 
 /// The [`Aspect::Process`] of a node that is not running.
 pub(super) const DOWN: &str = "down";
 
-/// What a fact is about. Changes are reported in this order.
+/// A property of a node that is watched. Changes are reported in this order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Aspect {
     Configuration,
@@ -47,7 +47,7 @@ pub(super) struct Picture {
 pub(super) struct Row {
     /// The tree branch before the name: `│  └─ `.
     pub(super) branch: String,
-    /// Empty in the heading row.
+    /// The node's name, or empty in the heading row.
     pub(super) name: String,
     /// The columns that always stay on the name's line.
     pub(super) summary: String,
@@ -87,7 +87,7 @@ impl Picture {
         terminal::fit(&lines.join("\n"), columns).split('\n').map(str::to_string).collect()
     }
 
-    /// The lines below a node's name. The tree branches to the next node continue on their left.
+    /// The detail lines below a node's name, with the tree's vertical lines continued on their left.
     fn details(&self, index: usize, columns: usize) -> Vec<String> {
         let row = &self.rows[index];
         let cells: Vec<&str> =

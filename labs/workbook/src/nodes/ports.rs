@@ -14,8 +14,8 @@ const BOOK_PORT: u16 = 3000;
 /// How many alternative ports to try: in steps of 1 for the book, and of 100 for the nodes.
 const TRIES: u16 = 20;
 
-/// Fails if a port that these nodes need is in use, and suggests free ports. If `others_run`, the plan's
-/// running nodes would have to move too.
+/// Fails if a port that these nodes need is in use, and suggests free ports. If `others_run`, the suggestion
+/// includes stopping the running nodes first.
 pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<()> {
     let needs =
         |node: &&Node| node.ports().into_iter().map(|port| (port, node.name.clone())).collect::<Vec<_>>();
@@ -68,8 +68,8 @@ fn holder(port: u16) -> Option<String> {
     if error.is_none() && !cfg!(target_os = "macos") {
         return None;
     }
-    // macOS allows binding 127.0.0.1 while another program listens on all addresses. AirPlay does,
-    // harmlessly.
+    // On macOS, binding 127.0.0.1 succeeds even if another program listens on all addresses, so probe the
+    // port. AirPlay is such a program, but is harmless.
     match talk::listener(port) {
         Listener::Web(found) if error.is_none() && found.is_airplay() => None,
         Listener::Web(found) => Some(format!("{} answers there", found.name())),

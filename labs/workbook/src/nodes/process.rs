@@ -18,7 +18,7 @@ pub(super) fn is_ours(pid: u32) -> bool {
     }
 }
 
-/// A zombie stays in the process list until its parent reaps it, which may take long in a container.
+/// Whether this is a live node's command line. Zombies are excluded: in a container they may linger for long.
 fn is_node(command_line: &[u8]) -> bool {
     let text = String::from_utf8_lossy(command_line);
     !text.contains("<defunct>") && ["ha-server", "redis-server"].iter().any(|program| text.contains(program))

@@ -36,7 +36,8 @@ impl Programs {
             (programs.reference, programs.client) = (Some(server), Some(client));
         }
         if let Some(node) = nodes.iter().find(|node| !node.is_plain) {
-            // Cargo writes both servers to the same path.
+            // Keep a copy of the reference server, because cargo writes the learner's server to the same
+            // path.
             if let Some(reference) = &mut programs.reference {
                 *reference = preserve(repo, reference)?;
             }
@@ -153,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_lab_with_a_layer_runs_in_a_node() {
+    fn mine_rejects_a_lab_without_node_code() {
         let repo = Repo::find().expect("the repository");
         assert!(require_layers(&repo, &[]).is_ok() && require_layers(&repo, &[3]).is_ok());
         let error = require_layers(&repo, &[3, 10]).expect_err("no layer").to_string();

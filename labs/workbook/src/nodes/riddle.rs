@@ -36,7 +36,7 @@ pub(crate) struct Options {
     port: Option<u16>,
 }
 
-/// One riddle. The two numbers determine its answer.
+/// One riddle. Its chapter and number determine the answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Riddle {
     pub(super) chapter: u32,
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn riddles_use_every_answer_and_never_repeat_the_last() {
+    fn riddles_cover_every_answer_without_immediate_repeats() {
         let repo = Repo::find().expect("the repository");
         for chapter in 1..=9 {
             let count = candidates(&repo, chapter).expect("a riddle").len();

@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sentinels_row_shows_its_master_and_state() {
+    fn a_sentinel_row_shows_the_monitored_masters_state() {
         colored::control::set_override(false);
         let reply = "port 7001 ip 127.0.0.1 flags s_down,o_down,master,failover_in_progress failover-state wait_start \
                      config-epoch 3 num-slaves 2 num-other-sentinels 2 quorum 2";

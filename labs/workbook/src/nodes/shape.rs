@@ -17,22 +17,21 @@ use crate::repo::{self, Repo};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Node {
     pub(crate) name: String,
-    /// The offset of its port from the first node's port.
+    /// The offset of this node's port from the first node's port.
     pub(crate) number: u16,
     pub(crate) port: u16,
-    /// The port of its master.
+    /// For a replica, the port of its master.
     pub(crate) replica_of: Option<u16>,
     /// For a sentinel, the port of the master that it monitors.
     pub(crate) watches: Option<u16>,
-    /// Whether it is a member of a cluster.
     pub(crate) in_cluster: bool,
-    /// Whether it is a real `redis-server`.
+    /// Whether the node is a real `redis-server`.
     pub(crate) is_redis: bool,
-    /// The labs for which it runs the learner's code.
+    /// The labs for which the node runs the learner's code.
     pub(crate) mine: Vec<u32>,
-    /// The promise that it breaks. In a riddle this is set for all nodes, so that they look alike.
+    /// The promise that the node breaks. A riddle sets this for all nodes, so that they look alike.
     pub(crate) without: Option<Without>,
-    /// Whether it runs the ordinary build, which has neither the learner's code nor known mistakes.
+    /// Whether the node runs the ordinary build, which has neither the learner's code nor known mistakes.
     pub(crate) is_plain: bool,
 }
 
@@ -146,12 +145,10 @@ impl Shape {
         }
     }
 
-    /// How many sentinels watch the master.
     fn sentinels(self) -> u16 {
         if matches!(self, Shape::Sentinel | Shape::SentinelTree) { 3 } else { 0 }
     }
 
-    /// How many members a cluster has.
     fn members(self) -> u16 {
         if self == Shape::Cluster { 6 } else { 0 }
     }
@@ -373,8 +370,8 @@ impl Plan {
                 is_redis,
                 mine: if is_mine { self.mine.clone() } else { Vec::new() },
                 without: self.without.clone().filter(|_| is_mine),
-                // Nodes that keep the promise share a build with those that break it, unless it has the
-                // learner's code.
+                // All our nodes share the build with the known mistakes, unless that build has the learner's
+                // code.
                 is_plain: if self.mine.is_empty() { is_redis || self.without.is_none() } else { !is_mine },
             }
         };
@@ -426,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn every_replica_follows_a_node_before_it() {
+    fn each_replica_is_listed_after_its_master() {
         for shape in Shape::value_variants() {
             let nodes = Plan { shape: *shape, ..Plan::default() }.nodes();
             assert_eq!(nodes[0].replica_of, None);
@@ -448,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn sentinels_come_last_and_watch_the_master() {
+    fn sentinels_are_listed_last_and_monitor_the_master() {
         let nodes = plan(Shape::Sentinel, true).nodes();
         let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
         assert_eq!(names, ["master", "replica-1", "replica-2", "sentinel-1", "sentinel-2", "sentinel-3"]);
@@ -467,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn the_learners_layers_run_in_the_chosen_nodes() {
+    fn the_learners_code_runs_only_in_the_selected_nodes() {
         let options = |nodes: &[&str], with_redis| UpOptions {
             mine: Some(vec![9, 7, 9]),
             nodes: nodes.iter().map(|name| name.to_string()).collect(),
@@ -486,7 +483,7 @@ mod tests {
             Plan::of(&options(&["1"], true)).expect_err("a real one").to_string().contains("redis-server")
         );
         assert!(Plan::of(&options(&["6"], false)).expect_err("there are six").to_string().contains("node-5"));
-        // The plan survives being stored, and the same options match it again.
+        // A stored plan loads unchanged, and still matches the options that created it.
         let some = Plan::of(&options(&["1", "3"], false)).expect("it can be had");
         assert_eq!(toml::from_str::<Plan>(&toml::to_string(&some).expect("text")).unwrap(), some.clone());
         assert_eq!(Plan::beside(&options(&["3", "1"], false), some.clone()).unwrap(), some.clone());
@@ -494,7 +491,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_shape_the_highest_lab_chooses_one() {
+    fn the_default_shape_depends_on_the_highest_lab() {
         let repo = Repo::find().expect("the repository");
         let shape = |line: &str, preferred| {
             let matches = UpOptions::augment_args(Command::new("up")).get_matches_from(line.split(' '));
@@ -536,7 +533,7 @@ mod tests {
     }
 
     #[test]
-    fn another_shape_is_refused_while_one_runs() {
+    fn changing_the_shape_of_running_nodes_is_refused() {
         let tree = plan(Shape::Tree, false);
         assert_eq!(Plan::beside(&options(None, false), tree.clone()).unwrap(), tree.clone());
         assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), tree.clone()).unwrap(), tree.clone());

@@ -34,7 +34,7 @@ struct Process {
     name: String,
     child: Child,
     log: PathBuf,
-    /// Nodes are expected to crash. If the book's server exits, `start` fails.
+    /// Whether this is a node, which may crash. If the book's server exits instead, `start` fails.
     is_node: bool,
 }
 
@@ -191,7 +191,7 @@ fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -
     bail!("the book is not served on port {port}")
 }
 
-/// The server listens before it has rendered the pages, so wait for a response.
+/// Whether the book's server responds. An open port is not enough: it listens before the pages are rendered.
 fn book_answers(port: u16) -> bool {
     let ask = || -> io::Result<usize> {
         let mut stream = TcpStream::connect(("127.0.0.1", port))?;
@@ -208,7 +208,7 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
     processes.0.retain_mut(|process| {
         let Ok(Some(status)) = process.child.try_wait() else { return true };
         let what = format!("{} has exited ({status}).", process.name);
-        // A node that was killed by a signal needs no explanation. Otherwise show its log.
+        // Show the node's log, unless a signal killed the node.
         let log =
             if status.code().is_some_and(|code| code != 0) { log_tail(&process.log) } else { String::new() };
         match process.is_node {

@@ -9,7 +9,8 @@ use core_types::NotRedis;
 
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Sends one inline command and returns the reply's text: a bulk string's content, or any other reply's line.
+/// Sends one inline command. Returns the content of a bulk string reply, or the first line of any other
+/// reply.
 pub(super) fn ask(port: u16, command: &str) -> Result<String> {
     read_text(&mut send(port, command)?)
 }
@@ -142,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_are_found_by_their_whole_name() {
+    fn info_fields_are_matched_by_their_full_name() {
         let info = "# Server\r\nprocess_id:17\r\nrole:master\r\n";
         assert_eq!(field(info, "process_id"), Some("17"));
         assert_eq!(field(info, "process"), None);

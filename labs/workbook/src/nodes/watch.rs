@@ -9,7 +9,6 @@ use anyhow::{Context, Result};
 use super::now;
 use super::picture::{Aspect, Facts, Picture};
 
-/// The polling interval.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The maximum and minimum number of changes shown. In a short terminal they replace the end of the status.
@@ -19,8 +18,8 @@ const MIN_CHANGES: usize = 3;
 /// How a healthy node is described.
 pub(super) const HEALTHY: &str = "healthy";
 
-/// Polls until Ctrl-C. A terminal is redrawn in place. Otherwise the status is printed once, then the
-/// changes.
+/// Polls until Ctrl-C. In a terminal, redraws the status in place. In a pipe, prints the status once,
+/// followed by the changes.
 pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
@@ -87,7 +86,7 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
         let text = match before.get(what) {
             Some(then) if then == now => continue,
             Some(then) => format!("{} → {}", label(then), label(now)),
-            // A node that has come back reports all facts again. Skip its healthy peers.
+            // A node that comes back reports on all its peers again. Skip the healthy ones.
             None if seen.is_some() && now == HEALTHY => continue,
             None => label(now),
         };
@@ -144,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_has_changed_is_reported() {
+    fn watch_reports_only_changes() {
         let sees = |name: &str| Aspect::Sees(name.into());
         let facts = |rows: &[(&str, Aspect, &str)]| -> Facts {
             rows.iter()

@@ -27,7 +27,7 @@ pub(crate) enum Without {
         chapter: u32,
         name: String,
     },
-    /// The plan is stored next to the logs, so it must not reveal a riddle's answer.
+    /// A riddle. Its promise is not stored, because the user can read the plan next to the logs.
     Riddle(Riddle),
 }
 
@@ -87,7 +87,7 @@ impl Missing {
         self.promise.name.replace(['`', '"'], "")
     }
 
-    /// The place in the book that shows a run without the promise.
+    /// The link to the book's run without the promise.
     pub(super) fn address(&self, repo: &Repo) -> Result<String> {
         exercises::address_without(repo, repo.lab(self.chapter)?, &self.promise.id)
     }
@@ -136,7 +136,7 @@ pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>> {
         .collect())
 }
 
-/// Finds a promise by name. If two chapters have it, the shape decides, then `mine`, then the book's order.
+/// Finds a promise by name. If two chapters have it, chooses by `shape`, then by `mine`, then by book order.
 pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing> {
     let (named, others): (Vec<_>, Vec<_>) =
         all(repo)?.into_iter().partition(|missing| missing.is_called(name));
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_suggest_an_alternative() {
+    fn an_unusable_promise_name_gets_a_helpful_error() {
         for (name, shape, expected) in [
             ("a majority of all", Some(Shape::Pair), "needs a sentinel group"),
             ("majority", None, "chapter 9   --without \"a majority of all\""),

@@ -18,7 +18,8 @@ pub(super) struct Contents {
     pub(super) is_damaged: bool,
 }
 
-/// A missing file counts as empty. A newer format is an error, because rewriting the file would lose data.
+/// Reads the file; a missing one counts as empty. Rejects a newer format, because rewriting it would lose
+/// data.
 pub(super) fn read(path: &Path) -> Result<Contents> {
     let text = match fs::read(path) {
         Ok(bytes) => source::text(&bytes),
@@ -83,7 +84,7 @@ mod tests {
         [questions.first]\nstreak = 1\n";
 
     #[test]
-    fn a_damaged_byte_loses_at_most_one_table() {
+    fn a_corrupt_byte_loses_at_most_one_toml_table() {
         let whole: Progress = toml::from_str(FILE).unwrap();
         let mut rng = Rng::new(1);
         for at in (0..FILE.len()).filter(|at| FILE.as_bytes()[*at] != b'\n') {

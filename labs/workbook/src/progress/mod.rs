@@ -96,7 +96,8 @@ impl Progress {
         }
     }
 
-    /// Whether the learner can move on. A design needs two stars for that: it does not have to be lean.
+    /// Whether the learner can move on from an exercise. A design must be safe and live, but need not be
+    /// lean.
     pub(crate) fn done(&self, id: &str) -> bool {
         self.passed(id) || self.exercises.get(id).is_some_and(|exercise| exercise.stars.len() >= 2)
     }
@@ -167,7 +168,8 @@ impl Progress {
         // Write and rename, so that Ctrl-C cannot leave a partial file.
         let new = path.with_extension("toml.new");
         fs::write(&new, text).and_then(|()| fs::rename(&new, &path)).with_context(context)?;
-        // The current lab is saved now, and a later change must not be overridden.
+        // The current lab is saved now. Delete the marker from `cargo test`, or it would override later
+        // changes.
         let _ = fs::remove_file(repo.path(HISTORY).join(CURRENT_LAB));
         Ok(progress)
     }
@@ -269,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lab_that_cargo_test_scored_is_current_until_another_one_is_scored() {
+    fn the_last_scored_lab_is_the_current_lab() {
         let (_folder, repo) = crate::fixture::small_workbook();
         repo::write(&repo.path(HISTORY).join(CURRENT_LAB), "4").unwrap();
         assert_eq!(Progress::load(&repo).unwrap().current_lab, Some(4));
@@ -307,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_in_a_newer_format_is_left_as_it_is() {
+    fn a_file_in_a_newer_format_is_not_overwritten() {
         let (_folder, repo) = crate::fixture::small_workbook();
         let newer = "version = 2\nexercises = [1]\n";
         repo::write(&path(&repo), newer).unwrap();

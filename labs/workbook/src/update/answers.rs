@@ -1,8 +1,8 @@
 //! Splits a learner's source file into the answers, keyed by region name, and the surrounding code.
 //!
 //! Learners delete, copy or indent markers by accident. So a region is found by its markers if they are
-//! intact, and otherwise by its enclosing function. That works because a region is a whole body, and the
-//! signature is given.
+//! intact, and otherwise by its enclosing function. That works because a region is a whole function body, and
+//! the starter fixes the signature.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

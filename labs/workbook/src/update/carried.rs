@@ -1,8 +1,8 @@
 //! The release that is embedded in this program, so that an installed `workbook` needs neither a network nor
 //! git.
 //!
-//! Only a release build has one, as `cargo install` makes it. `cargo workbook` does not need it, because it
-//! runs inside a copy.
+//! Only a release build, such as one from `cargo install`, embeds the files. `cargo workbook` does not need
+//! them, because it runs inside a copy of the workbook.
 
 use anyhow::Result;
 

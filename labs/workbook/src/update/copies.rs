@@ -13,7 +13,7 @@ use super::tree::Tree;
 use crate::backup;
 use crate::repo::{self, Repo};
 
-/// The release that the learner's folder was based on. This file exists only while an update is in progress.
+/// The archive of the release that the learner's folder was based on. It exists only during an update.
 const BASE: &str = "base.tar.gz";
 /// The staging folder. Once all new files are in it, each is moved by a rename, which needs no disk space.
 const NEW: &str = "new";
@@ -98,7 +98,7 @@ impl Copies {
         let remove_old = |path: &PathBuf| match fs::remove_file(self.root.join(path)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => {
-                // Also remove the folders that this leaves empty.
+                // Also remove the folders that are now empty.
                 let _ =
                     path.ancestors().skip(1).try_for_each(|folder| fs::remove_dir(self.root.join(folder)));
                 Ok(())

@@ -1,8 +1,7 @@
 //! Merges what a learner has written outside of the regions with the changes of a release.
 //!
-//! Learners never have to resolve a conflict. If both sides changed the same lines, the additions of both are
-//! kept. If both changed a given line, the release's version wins, because the tests and the node depend on
-//! it.
+//! Learners never have to resolve a conflict. If both sides added lines at the same place, all are kept. If
+//! both changed an existing line, the release's version wins, because the tests and the node depend on it.
 
 use std::fmt::Write;
 
@@ -112,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn an_import_removed_by_the_release_is_kept_for_answers() {
+    fn a_removed_import_is_kept_if_the_file_has_answers() {
         let base = BASE.replace("use a::B;\n", "use a::{B, C};\n");
         assert_eq!(
             merge(&base, &base, BASE, true).text,
@@ -130,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn the_release_wins_a_conflict_and_the_dropped_line_is_reported() {
+    fn a_learners_line_dropped_in_a_conflict_is_reported() {
         let merged = merged(&BASE.replace("= 3", "= 4"), &BASE.replace("= 3", "= 5"));
         assert_eq!(merged.text, BASE.replace("= 3", "= 5"));
         assert_eq!(merged.dropped, ["const MOST: u8 = 4;"]);

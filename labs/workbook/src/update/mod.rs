@@ -42,9 +42,9 @@ const INSTALL: &str = "The latest `workbook` program includes the latest release
 /// An available release.
 struct Release {
     tree: Tree,
-    /// Its commit, if it was fetched with git.
+    /// The release's commit, if it was fetched with git.
     commit: Option<String>,
-    /// The message for a copy that already has this release: where we looked, and where a newer one may be.
+    /// The message for a copy that is up to date. It says where we looked, and where a newer release may be.
     up_to_date: String,
 }
 

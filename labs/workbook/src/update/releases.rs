@@ -56,7 +56,7 @@ impl Releases {
         tree.text(LIST).map_or(Ok(Releases::default()), |text| toml::from_str(&text).context(LIST))
     }
 
-    /// The entries that `older` lacks: the changes for a copy that came with that list.
+    /// The news and changes that the `older` list lacks. These apply to a copy that has the older list.
     pub(crate) fn since(&self, older: &Releases) -> Releases {
         let known = |commit: &str| older.all.iter().find(|release| release.commit == commit);
         let newer = |release: &Release| {
@@ -67,7 +67,7 @@ impl Releases {
                 changes: release.changes.iter().filter(|one| !known.changes.contains(one)).cloned().collect(),
             }
         };
-        // A release that the older list lacks is the copy's own release, or a later one.
+        // A release missing from `older` is the copy's own or a later one, so all its entries apply.
         Releases { all: self.all.iter().map(newer).collect() }
     }
 
@@ -146,7 +146,7 @@ impl Base {
         Base { name, sums: text.lines().filter_map(pair).collect(), texts: record }
     }
 
-    /// Among the releases that a newer tree knows, the one that matches most files of a copy.
+    /// Identifies the release that a copy came from: the one in the `newer` tree that matches the most files.
     pub(crate) fn recognised(
         newer: &Tree,
         releases: &Releases,

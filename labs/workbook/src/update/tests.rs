@@ -80,7 +80,7 @@ impl World {
         update(&Repo::open(&self.path("mine"))?, false)
     }
 
-    /// Asserts that the learner's lab is the new release's, with the answer in it.
+    /// Asserts that the learner's lab is updated to the new release, and still has the answer.
     #[track_caller]
     fn is_new_and_answered(&self) {
         let text = repo::read(&self.path("mine").join(LAB)).expect("the lab");
@@ -121,7 +121,7 @@ fn committed_answers_get_a_merge_commit() {
 }
 
 #[test]
-fn an_update_with_nothing_to_do_names_the_remote_that_it_asked() {
+fn the_up_to_date_message_names_the_remote() {
     let world = World::new();
     let root = world.path("mine");
     let message = || newest(Git::of(&root).as_ref(), &root).map(|release| release.up_to_date);
@@ -137,7 +137,7 @@ fn an_update_with_nothing_to_do_names_the_remote_that_it_asked() {
 }
 
 #[test]
-fn an_unreadable_clone_is_reported_as_unreadable() {
+fn an_unreadable_git_clone_is_reported() {
     let world = World::new();
     let root = world.path("mine");
     fs::remove_file(root.join(".git/HEAD")).expect("it was there");
@@ -147,7 +147,7 @@ fn an_unreadable_clone_is_reported_as_unreadable() {
 }
 
 #[test]
-fn without_a_network_nothing_is_touched() {
+fn a_failed_fetch_changes_no_files() {
     let world = World::new();
     world.answer();
     fs::rename(world.path("remote"), world.path("gone")).expect("it moves");
@@ -169,7 +169,7 @@ fn interrupted(world: &World) -> Repo {
 }
 
 #[test]
-fn an_interrupted_update_is_finished_by_the_next() {
+fn an_interrupted_update_is_resumed() {
     let world = World::new();
     let repo = interrupted(&world);
     world.update().expect("an update");
@@ -216,7 +216,7 @@ fn an_unwritable_backup_folder_blocks_the_update() {
 }
 
 #[test]
-fn an_update_keeps_quiz_results_and_moves_agents_md() {
+fn quiz_results_survive_an_update_that_moves_files() {
     let world = World::new();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let before =
@@ -227,7 +227,7 @@ fn an_update_keeps_quiz_results_and_moves_agents_md() {
 }
 
 #[test]
-fn a_new_workbook_and_its_handout_include_questions_and_agents_md() {
+fn new_workbooks_and_handouts_include_questions_and_agents_md() {
     let repo = Repo::find().expect("this workbook");
     let new = carried::around(&repo).expect("its files");
     let handout = new::sealed(&new, &Handout::with_key(None)).expect("a handout");

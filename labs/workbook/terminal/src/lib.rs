@@ -88,7 +88,7 @@ pub fn break_line(line: &str, indent: usize, columns: usize) -> Vec<String> {
     fill(pieces, indent, columns)
 }
 
-/// Puts as many pieces on each line as fit. A piece includes the spaces after it.
+/// Puts as many pieces as possible on each line. A piece includes the spaces after it.
 fn fill(pieces: impl IntoIterator<Item = impl AsRef<str>>, indent: usize, columns: usize) -> Vec<String> {
     let (mut lines, mut line) = (Vec::new(), String::new());
     for piece in pieces {
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_continues_below_its_column_and_a_command_stays_whole() {
+    fn wrapping_keeps_columns_aligned_and_commands_whole() {
         for (line, expected) in [
             ("  Run   this one       and then see", "  Run   this one\n        and then see"),
             ("  It fails. Read the whole log.", "  It fails.\n  Read the whole log."),

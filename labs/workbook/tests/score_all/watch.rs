@@ -44,7 +44,7 @@ impl Drop for Terminal {
 }
 
 #[test]
-fn compile_errors_stay_on_the_screen_and_keys_need_no_enter() {
+fn watch_shows_compile_errors_and_reacts_to_single_keys() {
     let copy = untouched_copy();
     // The fake cargo prints a short score, or several screens of errors while `broken.rs` exists.
     let cargo =

@@ -1,4 +1,4 @@
-//! The one screen: every exercise, the score, and the verdict on the first that fails.
+//! The score screen: every exercise, the points, and the verdict on the first failing exercise.
 
 mod next;
 
@@ -16,7 +16,7 @@ use crate::verdict::{Outcome, Verdict};
 pub(crate) struct Row {
     pub(crate) exercise: Exercise,
     pub(crate) outcome: Outcome,
-    /// The run reaches a `todo!`, but the learner has written some of the exercise.
+    /// Whether the learner has written part of the exercise, although its run reaches a `todo!`.
     pub(crate) is_started: bool,
     /// Whether this is an extra that is neither started nor explicitly requested.
     pub(crate) is_ignored: bool,
@@ -251,7 +251,7 @@ impl Screen<'_> {
         let width = if is_narrow { titles.max().unwrap_or(0).min(44) } else { 44 };
         let title = format!("{:<width$}", exercise.display_title());
         let points = format!("{:>3}", exercise.points);
-        // In a narrow window, the mark alone means "not started".
+        // In a narrow window, omit the words "not started", and show only the symbol.
         let note =
             if is_narrow { note.replace("not started, ", "").replace("not started", "") } else { note };
         let line = format!("  {} {:<5} {title} {points}   {}", mark(row), exercise.id, note.dimmed());
@@ -421,7 +421,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_line_is_shown_around_its_difference() {
+    fn truncating_a_long_line_keeps_the_difference_visible() {
         let (yours, reference) = (format!("{}a", "x".repeat(300)), format!("{}b", "x".repeat(300)));
         let common = Some(common_prefix(&yours, &reference));
         assert!(around(&yours, common).ends_with("xa"));

@@ -12,7 +12,7 @@ use chapters::times::{self, Times};
 use chapters::workspace::{Workspace, read_toml};
 use serde::de::DeserializeOwned;
 
-/// The directive of a page that collects differences.
+/// The directive that includes a module's differences from Redis in a page.
 const DIFFERENCES: &str = "{{#differences ";
 
 /// Checks an optional TOML file in `book/src`.
@@ -55,7 +55,7 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
     let pages = crate::files(&workspace.src(), "*.md").into_iter().map(|path| (read(&path), path));
     let pages: Vec<_> =
         pages.filter(|(text, _)| text.lines().any(|line| line.starts_with(DIFFERENCES))).collect();
-    // Such a page is optional.
+    // A book need not have a page of differences.
     let Some((_, page)) = pages.first() else { return Vec::new() };
     let listed: Vec<&str> = pages
         .iter()

@@ -63,7 +63,7 @@ pub(super) fn line_of_error(text: &str, message: &str) -> usize {
     by_position.or_else(by_key).unwrap_or(0)
 }
 
-/// Runs the commands of `[preprocessor.*]` as plain mdBook does, and checks the output of ours.
+/// Runs the commands of `[preprocessor.*]` as plain mdBook does, and checks our preprocessor's output.
 pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
     let file = workspace.book.join("book.toml");
     let Some(loaded) = load(workspace) else { return Vec::new() };
@@ -91,7 +91,7 @@ pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
 fn compare(loaded: &mdbook_driver::MDBook, external: &CmdPreprocessor) -> Result<()> {
     let mut inside: Book = loaded.book.clone();
     if !expand::book(&mut inside, &loaded.source_dir(), &English).problems.is_empty() {
-        // The chapters have problems of their own, and the command would fail on the same ones.
+        // The chapters have errors, so the external preprocessor would fail too.
         return Ok(());
     }
     let context = PreprocessorContext::new(loaded.root.clone(), loaded.config.clone(), "html".into());

@@ -9,7 +9,7 @@ use chapters::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace, pages: &Pages) -> Vec<Problem> {
     let mut problems = Vec::new();
-    // If the build has failed, its problems are reported with the chapters.
+    // A failed build has no pages, and `Part::Chapters` already reports it.
     if pages.pages.is_empty() {
         return problems;
     }

@@ -14,12 +14,12 @@ use html5ever::tokenizer::{
 /// The IDs, links and custom elements of a page.
 #[derive(Debug, Default)]
 pub(super) struct Page {
-    /// The valid targets of fragments.
+    /// The element IDs, which a link's `#fragment` may refer to.
     pub(super) ids: BTreeSet<String>,
     links: Vec<Link>,
-    /// The tag names of its scenes, quizzes and other custom elements, in order.
+    /// The tag names of the page's scenes, quizzes and other custom elements, in order.
     pub(super) elements: Vec<String>,
-    /// The number of times that `{{#` occurs in its text.
+    /// The number of unexpanded directives (`{{#`) in the page's text.
     pub(super) directives: usize,
 }
 
@@ -40,14 +40,13 @@ pub(super) struct Dead {
     pub(super) line: usize,
     /// The target as it is written.
     pub(super) target: String,
-    /// The reason why it is broken.
+    /// Why the link is broken.
     pub(super) what: String,
 }
 
 /// All pages of a rendered book, by their path relative to the output folder.
 #[derive(Debug, Default)]
 pub(super) struct Pages {
-    /// The HTML pages.
     pub(super) pages: BTreeMap<PathBuf, Page>,
     root: PathBuf,
 }
@@ -120,7 +119,7 @@ impl Page {
         let input = BufferQueue::default();
         input.push_back(StrTendril::from(text));
         let reader = Tokenizer::new(Reader::default(), TokenizerOpts::default());
-        // The tokenizer pauses only for a script handle, which our sink never returns.
+        // `feed` returns early only if the sink asks to run a script, and ours never does.
         let _ = reader.feed(&input);
         reader.end();
         let mut page = reader.sink.page.into_inner();

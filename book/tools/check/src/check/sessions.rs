@@ -15,7 +15,7 @@ use chapters::workspace::Workspace;
 /// folder.
 const THREADS: usize = 6;
 
-/// The blocks of each session, by its chapter and its name.
+/// The blocks of each session, keyed by chapter and session name.
 type Sessions = BTreeMap<(PathBuf, String), Vec<Block>>;
 
 pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
@@ -71,7 +71,6 @@ fn run_all<'a>(runner: &Runner, sessions: &'a Sessions) -> Vec<(&'a (PathBuf, St
     })
 }
 
-/// Applies the edits to the text of a chapter.
 fn edited(text: &str, edits: &[Edit]) -> String {
     let mut out = String::new();
     for (number, line) in (1..).zip(text.lines()) {
@@ -91,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_edit_replaces_only_its_output() {
+    fn an_edit_replaces_only_the_output_of_its_command() {
         let edits = [
             Edit { after: 1, remove: vec![2, 4], insert: vec!["x".into()] },
             Edit { after: 5, remove: vec![], insert: vec!["y".into(), "z".into()] },

@@ -1,4 +1,4 @@
-//! Checks and writes the recordings in `book/src/traces`, and checks the tables in its folder `measured`.
+//! Checks and writes the recordings in `book/src/traces`, and checks the tables in `traces/measured`.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -12,7 +12,7 @@ use crate::only::Only;
 
 type Recordings = fn(&Only) -> Vec<(&'static str, Recording)>;
 
-/// Records again and compares with the files.
+/// Records the runs again, and compares them with the stored files.
 pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) -> Vec<Problem> {
     let folder = workspace.traces();
     let Ok(recorded) = std::panic::catch_unwind(|| recordings(only)) else {

@@ -6,7 +6,7 @@ use translation::Checked;
 
 use super::html::Pages;
 
-/// Reports broken translations. Missing ones are only counted in a `remark`.
+/// Reports broken translations. Missing ones are not errors: `remark` only gets their count.
 pub(super) fn check(workspace: &Workspace, remark: fn(&str)) -> Vec<Problem> {
     let mut found = Vec::new();
     for language in workspace.languages() {

@@ -68,7 +68,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     problems
 }
 
-/// The coined words of a line, each once.
+/// The distinct coined words in a line, each with the term to use instead.
 fn coined(text: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     let normalise = |ch: char| if ch.is_alphabetic() { ch.to_ascii_lowercase() } else { ' ' };
     let words: String = without_code(text).chars().map(normalise).collect();
@@ -93,7 +93,7 @@ fn prose(text: &str) -> Vec<(usize, String)> {
     markdown::prose(text).map(|(line, text)| (line, text.to_string())).collect()
 }
 
-/// Extracts the prose of doc comments. Other lines count as empty, which keeps the line numbers.
+/// Extracts the prose of doc comments. Other lines become empty, to preserve the line numbers.
 fn documentation(text: &str) -> Vec<(usize, String)> {
     let docs = text
         .lines()
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_coined_word_is_found_in_prose_and_not_in_code() {
+    fn coined_words_are_reported_only_in_prose() {
         let found = |text: &str| coined(text).map(|(word, _)| word).collect::<Vec<_>>();
         assert_eq!(found("The heir has a Common Past."), ["common past", "heir"]);
         assert_eq!(found("`heir` and [a link](ch07.md#a-rumour), theirs, procured"), [""; 0]);

@@ -24,8 +24,7 @@ const NAMES: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "goog
 /// How long to wait for a message. This is far more than a loaded machine needs.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// Disables features that cost more than our pages do: the browser's internal pages, and a new process for
-/// each page.
+/// Disables slow browser features: the internal pages, and a new process for each page.
 const DISABLED_FEATURES: &str = "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,\
                         PreloadTopChromeWebUI,Translate,OptimizationHints,MediaRouter,\
                         BackForwardCache,RenderDocument,SpareRendererForSitePerProcess";
@@ -61,8 +60,8 @@ impl Chromium {
         command.args(["--headless", "--remote-debugging-pipe", "--disable-gpu", "--no-first-run"]);
         command.args([DISABLED_FEATURES, "--disable-site-isolation-trials"]);
         command.args(["--renderer-process-limit=1", "--disable-component-update"]);
-        // By default its child processes exit if they are not connected within 15 seconds, which a loaded
-        // machine may exceed.
+        // By default, Chromium's child processes exit unless they connect within 15 seconds. A loaded machine
+        // may need longer.
         command.arg(format!("--ipc-connection-timeout={}", TIMEOUT.as_secs()));
         // The sandbox cannot be set up in containers, and only our own pages are opened.
         command.args(["--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking"]);
@@ -74,7 +73,7 @@ impl Chromium {
         let output = BufReader::new(child.stdout.take().expect("it is piped"));
         let (sender, messages) = channel::<Value>();
         std::thread::spawn(move || {
-            // Ends when the browser exits or the receiver is dropped.
+            // The reader thread ends when the browser exits or the receiver is dropped.
             let mut parsed = output.split(0).map_while(|message| serde_json::from_slice(&message.ok()?).ok());
             parsed.try_for_each(|message| sender.send(message))
         });
@@ -86,7 +85,7 @@ impl Chromium {
         for domain in ["Page", "Runtime", "Log"] {
             browser.call(&format!("{domain}.enable"), &json!({}))?;
         }
-        // Enable this before opening a page. Enabling it during a load can miss the final event.
+        // Enable lifecycle events before opening a page, or its final load event can be missed.
         browser.call("Page.setLifecycleEventsEnabled", &json!({ "enabled": true }))?;
         Ok(browser)
     }
@@ -94,7 +93,7 @@ impl Chromium {
     /// Sends one DevTools command, and returns its result.
     ///
     /// # Errors
-    /// If it fails, or is not answered.
+    /// If the command fails or gets no reply.
     pub fn call(&mut self, method: &str, params: &Value) -> Result<Value> {
         self.last_id += 1;
         let mut message = json!({ "id": self.last_id, "method": method, "params": params });
@@ -127,7 +126,7 @@ impl Chromium {
     /// Opens a page in a window of this width, and waits until it has loaded. Earlier events are discarded.
     ///
     /// # Errors
-    /// If it cannot be opened.
+    /// If the page cannot be opened.
     pub fn open(&mut self, url: &str, width: u32) -> Result<()> {
         // Unload the previous page first, so that its late errors are not blamed on this one.
         self.load("about:blank")?;
@@ -154,7 +153,7 @@ impl Chromium {
     /// Evaluates a script, and awaits the result if it is a promise.
     ///
     /// # Errors
-    /// If it throws.
+    /// If the script throws an exception.
     pub fn value(&mut self, script: &str) -> Result<Value> {
         let params = json!({ "expression": script, "awaitPromise": true, "returnByValue": true });
         let answer = self.call("Runtime.evaluate", &params)?;
@@ -188,8 +187,8 @@ impl Chromium {
                         .collect();
                     errors.push(format!("console {}: {}", text(params, "/type"), args.join(" ")));
                 }
-                // A busy browser may request the icon after the page is closed, and then fail. The link check
-                // covers the icon.
+                // Ignore favicon errors: a busy browser may request the icon after the page is closed. The
+                // link check covers the icon.
                 "Log.entryAdded" if params["entry"].to_string().contains("/favicon") => {}
                 "Log.entryAdded" if ["error", "warning"].contains(&text(params, "/entry/level")) => {
                     let (what, url) = (text(params, "/entry/text"), text(params, "/entry/url"));

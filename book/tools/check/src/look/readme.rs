@@ -10,8 +10,8 @@ use super::chromium::Chromium;
 /// The path of the picture, relative to the repository.
 pub const PICTURE: &str = "book/scene.png";
 
-/// Takes the scene's first step, and plays until the second is offered. Evaluates to the area above the
-/// scene's log.
+/// A script that plays the scene until its second step is offered, and returns the area above the scene's
+/// log.
 const PLAY: &str = r#"(async () => {
     const scene = document.querySelector("ha-play");
     scene.scrollIntoView();

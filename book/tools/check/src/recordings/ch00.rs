@@ -15,7 +15,6 @@ use solution_0::{CommandDecoder, Encoder, Limits};
 /// The one-way latency in milliseconds.
 const LATENCY: u64 = 5;
 
-/// The recordings of this chapter, by name.
 pub(super) fn all() -> Vec<(&'static str, Trace)> {
     vec![
         ("foundations-registry", registry::registry()),
@@ -31,7 +30,7 @@ pub(super) fn all() -> Vec<(&'static str, Trace)> {
     ]
 }
 
-/// A server that treats each read as one command, which nearly always works.
+/// A buggy server that treats each read as one command. It fails when a command spans two packets.
 fn torn() -> Trace {
     let mut trace = Trace::default();
     let mut store = BTreeMap::new();
@@ -67,7 +66,7 @@ fn pieces() -> Trace {
     in_order(trace, "Three commands in four pieces")
 }
 
-/// The commands of the runs about pipelining.
+/// The commands for the pipelining examples.
 const THREE: [&[&str]; 3] = [&["SET", "name", "Ada"], &["INCR", "visits"], &["GET", "name"]];
 
 /// Sends commands in groups. Each group is sent at once, and answered before the next one is sent.
@@ -133,7 +132,7 @@ fn in_order(mut trace: Trace, title: &str) -> Trace {
     Trace { title: title.into(), ..trace }
 }
 
-/// Formats bytes. Long ones are truncated, and their length is added.
+/// Formats bytes for a label. Long input is truncated, and its length is appended.
 fn show(bytes: &[u8]) -> String {
     let shown = match bytes.len() {
         ..=64 => show_bytes(bytes),

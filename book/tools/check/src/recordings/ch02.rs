@@ -16,7 +16,7 @@ pub(super) fn all() -> Vec<(&'static str, Recording)> {
     ]
 }
 
-/// The cost of a one-second outage in bytes and in time, by the size of the data set.
+/// The bytes and the time needed to recover from a one-second outage, by data set size.
 fn full_or_partial() -> [Plot; 2] {
     let sizes = [64 * KIB, 256 * KIB, MIB, 4 * MIB, 16 * MIB];
     let costs: Vec<_> = sizes.map(|size| (size, experiments::full(size), experiments::partial(size))).into();

@@ -50,7 +50,7 @@ fn spread() -> Plot {
     .series("chain", counted(Tree::Layers(1)))
 }
 
-/// The time that a small write takes to reach each layer.
+/// The time that a small write takes to reach each level of the replication tree.
 fn delay() -> Plot {
     let layers = experiments::layers(5, 300);
     let points = |value: fn(&experiments::Layer) -> Millis| {
@@ -84,7 +84,7 @@ fn small_buffer(runs: &[(u64, SyncProgress)]) -> Plot {
     plot.mark(Which::Y, runs[0].0 as f64, "the small limit")
 }
 
-/// The bytes that the master has sent in the same runs.
+/// The bytes that the master has sent in the runs of [`small_buffer`].
 fn small_buffer_sent(runs: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
         "Bytes sent with a small and a sufficient limit",

@@ -34,7 +34,7 @@ fn partitioned(scripts: &Scripts) -> Result<Trace> {
     Ok(trace)
 }
 
-/// Orders lost by partitions of several lengths, without the write gate and with it.
+/// The number of orders lost in partitions of several lengths, with and without the write gate.
 fn losses() -> Table {
     const RATE: u64 = 10;
     let mut table = Table::new(
@@ -71,7 +71,7 @@ fn losses() -> Table {
     table
 }
 
-/// How many of one to seven sentinels can fail, computed by the lab's own functions.
+/// How many sentinel failures a group of one to seven tolerates, computed by the lab's own functions.
 fn quorums() -> Table {
     let mut table = Table::new(
         "Votes needed, and losses survived",

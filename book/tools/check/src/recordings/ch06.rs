@@ -12,7 +12,6 @@ use solution_6::{Ring, WIRE_LEN, batches, key_slot, to_wire};
 
 use chapters::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
-/// The recordings of this chapter, by name.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let keys = Keys::new(KEYS);
     vec![
@@ -50,7 +49,7 @@ fn one_more(keys: &Keys) -> Plot {
     .formula("1 / (n + 1)", counts.map(|count| (count as f64, 100.0 / (count + 1) as f64)))
 }
 
-/// Compares all schemes on five servers.
+/// Compares all sharding schemes on five servers.
 // ANCHOR: comparison
 fn comparison(keys: &Keys) -> Table {
     let mut table = Table::new(
@@ -112,8 +111,8 @@ fn small_ring() -> Table {
     table
 }
 
-/// The round trips for a hundred commands: unbatched, with a new batch at each change of node, and with one
-/// batch for each node.
+/// The round trips for 100 commands: unbatched, with a new batch whenever the target node changes, and with
+/// one batch per node.
 fn pipeline() -> Table {
     let slots: Vec<Slot> = (0..100).map(|number| key_slot(format!("user:{number}").as_bytes())).collect();
     let mut table = Table::new(

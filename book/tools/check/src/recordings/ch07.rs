@@ -14,7 +14,7 @@ use super::{Recorded, Scripts};
 
 const MEMBERS: [&str; 5] = ["A", "B", "C", "D", "E"];
 
-/// For each pair of nodes, the time from which the first knows the second.
+/// For each pair of nodes, the time at which the first learned of the second.
 type Known = BTreeMap<(&'static str, &'static str), Millis>;
 
 pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
@@ -23,7 +23,7 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     Ok(all)
 }
 
-/// F meets A. A later heartbeat is shown only if its receiver learns of a node from it.
+/// The new node F meets A. Later heartbeats are shown only if their receiver learns of a node from them.
 fn newcomer(scripts: &Scripts) -> Result<Trace> {
     let script = scripts.get("newcomer")?;
     let (mut trace, known) = script.play(until_all_are_known)?;
@@ -54,7 +54,7 @@ fn newcomer(scripts: &Scripts) -> Result<Trace> {
     Ok(trace)
 }
 
-/// Plays until F and the five members know each other, and notes each such moment.
+/// Runs until F and the five members know each other, and records when each learns of the other.
 fn until_all_are_known(run: &mut Run<'_>) -> Result<Known> {
     let mut known = Known::new();
     while known.len() < 2 * MEMBERS.len() {

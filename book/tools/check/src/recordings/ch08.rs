@@ -15,7 +15,6 @@ use solution_8::{
 
 use chapters::data::{Cell, Recording, Table, Unit};
 
-/// The recordings of this chapter, by name.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     vec![("ch08-one-slot-moves", one_slot_moves().into()), ("ch08-rebalance", rebalanced().into())]
 }
@@ -133,7 +132,7 @@ impl Migration {
         self.now += 1;
     }
 
-    /// The director sends its next migration command, and handles the reply.
+    /// The migration tool sends its next command, and handles the reply.
     fn direct(&mut self) -> Progress {
         let order = self.transfer.order().expect("it is not done");
         let reply = match order {
@@ -184,7 +183,7 @@ impl Migration {
     }
 }
 
-/// A slot with two keys moves, and a client reads between the director's commands.
+/// A slot with two keys moves, and a client reads between the migration commands.
 fn one_slot_moves() -> Trace {
     let (a, b) = ("{key:test:2}a", "{key:test:2}b");
     let mut migration = Migration::new();

@@ -21,7 +21,7 @@ fn loss(scripts: &Scripts) -> Result<Trace> {
     let is_ok =
         |kind: &Kind| matches!(kind, Kind::Send { to, label, .. } if to == "client 1" && label == "+OK");
     let acknowledged = after_cut.filter(|event| is_ok(&event.kind)).count();
-    // The first write was before the cut, and those that follow the acknowledged ones were refused.
+    // Skip the first write, which preceded the partition, and the last ones, which were refused.
     let lost = present[1..=acknowledged].iter().filter(|present| !**present).count();
     ensure!(
         present[0] && lost == acknowledged,

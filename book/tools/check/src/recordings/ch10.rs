@@ -41,7 +41,6 @@ mod tests {
         found.unwrap_or_else(|| panic!("{what} is not in {table:?}")).0
     }
 
-    /// The numbers of a row.
     fn numbers(table: &Table, row: &str) -> Vec<f64> {
         let found = table.rows.iter().find(|cells| cells[0] == Cell::from(row)).expect("the row is there");
         found[1..]

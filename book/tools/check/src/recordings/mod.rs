@@ -32,7 +32,7 @@ type Recorded = Vec<(&'static str, Recording)>;
 
 type Record = fn(&Scripts) -> Result<Recorded>;
 
-/// What each chapter records besides its scripts. The names of its recordings begin with the chapter's.
+/// Each chapter's function for unscripted recordings. Their names start with the chapter's prefix.
 const CHAPTERS: [(&str, Record); 11] = [
     ("ch00", |_| Ok(ch00::all().into_iter().map(|(name, trace)| (name, trace.into())).collect())),
     ("ch01", |_| Ok(vec![("ch01-full-sync", stories::full_synchronisation().into())])),
@@ -47,7 +47,7 @@ const CHAPTERS: [(&str, Record); 11] = [
     ("ch10", ch10::all),
 ];
 
-/// Makes the selected recordings. They show what Redis does, so their nodes have no safeguards.
+/// Makes the selected recordings. Our extra safeguards are off, so that the nodes behave like Redis.
 pub fn all(only: &Only) -> Recorded {
     let _as_redis = switch::as_redis().enter();
     let mut all = Vec::new();

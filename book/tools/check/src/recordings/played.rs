@@ -1,7 +1,7 @@
 //! Records each `play` block by taking its steps in order.
 //!
-//! The recording is the scene's fallback in print and in browsers without scripts. It has the scene's
-//! moments, and after each event only the client's next request and reply.
+//! The recording replaces the scene in print and in browsers without scripts. It shows the scene's moments.
+//! Of the client's traffic, it shows only the first request and reply after each event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -29,7 +29,7 @@ const REACTION_TIME: u64 = 1000;
 const RUN_LENGTH: u64 = 60_000;
 /// The maximum length of a line. A longer sentence is wrapped.
 const MAX_LINE_LEN: usize = 84;
-/// Moments that are also shown as a state of their host, so that the figure includes the hosts that decide.
+/// Moments that are also drawn as a state of their host, so that the deciding hosts appear in the figure.
 const STATES: [(&str, &str); 4] = [
     ("election-started", "candidate"),
     ("no-majority", "not elected"),
@@ -103,8 +103,8 @@ fn acts(scene: &Scene) -> anyhow::Result<Vec<Value>> {
     Ok(acts)
 }
 
-/// Checks the second run, which repeats the acts before the answer. It must reach its own result, and not
-/// that of the first run.
+/// Checks the run with the alternative setting (`again`), which repeats the acts up to the answer. It must
+/// reach its own result, and not that of the first run.
 fn check_second_run(scene: &Scene, acts: &[Value], answered: u64) {
     let Some(again) = &scene.again else { return };
     let mut settings = scene.settings.clone();

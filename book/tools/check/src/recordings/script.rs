@@ -33,9 +33,9 @@ pub(super) use view::retain;
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Scripts {
-    /// Fields that all scripts of the file have.
+    /// Default fields for all scripts in the file.
     common: Table,
-    /// Scripts that are recorded as they are, by the name of the recording.
+    /// Scripts that are recorded directly, keyed by recording name.
     run: Table,
     /// Scripts that a function of the chapter's module plays, to measure something.
     measured: Table,
@@ -98,7 +98,7 @@ impl Scripts {
     }
 }
 
-/// A field of `own` replaces that of `base`, except that tables are merged, and a view's patterns are
+/// Overrides the fields of `base` with those of `own`. Nested tables are merged, and view patterns are
 /// prepended.
 fn merge(mut base: Table, own: Table) -> Table {
     for (name, value) in own {

@@ -106,7 +106,7 @@ pub(super) fn difference(expected: &[String], actual: &[String], masks: &Masks) 
     format!("line {} of the output: the page has {}, the run has {}", same + 1, show(expected), show(actual))
 }
 
-/// The output that `--bless` writes. A line that differs only in masked text stays as it is on the page.
+/// The output that `--bless` writes. Lines that differ only in masked text keep the page's version.
 pub(super) fn blessed(expected: &[String], actual: &[String], masks: &Masks) -> Vec<String> {
     let mut old = expected.iter();
     without_tail(actual)
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_that_was_printed_before_must_be_the_same() {
+    fn a_known_node_id_must_match_in_later_output() {
         let mut masks = none();
         let (page, run) = (lines(&"a".repeat(40)), lines(&"b".repeat(40)));
         assert!(matches(&page, &run, &masks));
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_names_the_line() {
+    fn a_mismatch_is_reported_with_its_line_number() {
         assert_eq!(
             difference(&lines("a\nb"), &lines("a\nc"), &none()),
             "line 2 of the output: the page has `b`, the run has `c`"

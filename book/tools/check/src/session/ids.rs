@@ -9,13 +9,12 @@ use std::sync::LazyLock;
 use chapters::session::is_id;
 use regex::{Captures, Regex};
 
-/// A whole id, or its beginning as `ha-cli --cluster` abbreviates it.
+/// Matches a node ID, in full or abbreviated as by `ha-cli --cluster`.
 static ID: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\b(?:[0-9a-f]{40}\b|[0-9a-f]{8}\.\.\.)").expect("a fixed pattern"));
 
 const SHORT: usize = 8;
 
-/// The known pairs of IDs.
 #[derive(Debug, Default)]
 pub(super) struct Ids {
     /// The actual ID for each ID on the page.
@@ -95,7 +94,7 @@ mod tests {
             ids.without_unknown(&format!("{page} aaaaaaaa... {other} cccccccc...")),
             format!("{page} aaaaaaaa... ‹› ‹›")
         );
-        // An existing pair is not replaced, so another ID there is a difference.
+        // An existing pair is not replaced, so a different ID counts as a mismatch.
         ids.learn_from(&page, &other);
         assert_eq!(ids.on_this_machine(&page), real);
         assert_eq!(ids.on_the_page(&other), other);

@@ -1,7 +1,7 @@
 //! Maps the ports of a page, 7000 to 7999, to free ports.
 //!
-//! A reader may have the nodes of `cargo workbook start` on 7000 and 7001 while the book is checked. The
-//! substitutes also have four digits, so that lengths and columns in the output do not change.
+//! The page's own ports may be in use by `cargo workbook start` while the book is checked. The substitutes
+//! also have four digits, so that lengths and columns in the output do not change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, TcpListener};
@@ -16,7 +16,7 @@ static FOUR_DIGITS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b\d{4}\b").
 const FIRST: u16 = 8000;
 const COUNT: u16 = 2000;
 
-/// Two sessions of one process never try the same port.
+/// A shared counter, so that two sessions in this process never try the same port.
 static NEXT: AtomicU16 = AtomicU16::new(0);
 
 /// The substitute for each port of a page.
@@ -36,7 +36,7 @@ impl Ports {
         Ports { real: BTreeMap::new(), avoid }
     }
 
-    /// The port to use for `page`.
+    /// The substitute for this port of the page.
     pub(super) fn real(&mut self, page: u16) -> u16 {
         *self.real.entry(page).or_insert_with(|| free_port(&self.avoid))
     }

@@ -9,11 +9,9 @@ use anyhow::{Context, Result};
 
 /// The minimum interval between two polls.
 const MIN_PAUSE: Duration = Duration::from_millis(5);
-/// The maximum interval. Each poll may start a process, and frequent polls would slow down the awaited
-/// server.
+/// The maximum interval between polls. Each poll may start a process, which slows down the server under test.
 const MAX_PAUSE: Duration = Duration::from_millis(100);
 
-/// A timeout that has started.
 #[derive(Clone, Copy)]
 pub(super) struct Deadline {
     begin: Instant,
@@ -31,7 +29,8 @@ impl Deadline {
         self.limit.checked_sub(self.begin.elapsed()).filter(|left| !left.is_zero())
     }
 
-    /// Sleeps for a tenth of the elapsed time, within the limits above. Returns false after the deadline.
+    /// Sleeps for a tenth of the elapsed time, within the poll interval limits. Returns false after the
+    /// deadline.
     pub(super) fn pause(self) -> bool {
         let pause = (self.begin.elapsed() / 10).clamp(MIN_PAUSE, MAX_PAUSE);
         self.left().map(|left| std::thread::sleep(pause.min(left))).is_some()
@@ -45,10 +44,10 @@ struct Output {
     ended: bool,
 }
 
-/// A running program. Dropping it kills it.
+/// A running program, which is killed on drop.
 pub(super) struct Process {
     child: Child,
-    /// Its standard input, if that is a pipe.
+    /// The child's standard input, if it is a pipe.
     typist: Option<ChildStdin>,
     output: Arc<(Mutex<Output>, Condvar)>,
 }
@@ -82,7 +81,6 @@ impl Process {
         Ok(Process { typist: child.stdin.take(), child, output })
     }
 
-    /// Types a line.
     pub(super) fn type_line(&mut self, line: &str) -> Result<()> {
         let typist = self.typist.as_mut().context("nobody reads what is typed")?;
         typist.write_all(format!("{line}\n").as_bytes()).context("it does not read")

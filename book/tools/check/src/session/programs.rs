@@ -1,5 +1,4 @@
-//! The programs a session may run: our own, built once, and those that come with Redis, where they are
-//! installed.
+//! The programs that a session may run: our own, which are built once, and those of Redis, if installed.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -14,7 +13,7 @@ const OURS: [&str; 3] = ["ha-server", "ha-cli", "ha-proxy"];
 /// Programs that come with Redis. A session that needs one is skipped where it is not installed.
 const OF_REDIS: [&str; 2] = ["redis-server", "redis-cli"];
 
-/// The servers. They keep running, and the page shows a part of their log.
+/// The server programs. They keep running, and the page shows part of their log.
 const SERVERS: [&str; 3] = ["ha-server", "ha-proxy", "redis-server"];
 
 /// The clients, which get `--no-raw` so that they format replies as on a terminal.
@@ -74,8 +73,7 @@ impl Programs {
         self
     }
 
-    /// Our programs, from the folder `HA_BIN_DIR` or else built with cargo, and those of Redis that are
-    /// installed.
+    /// Finds our programs in `HA_BIN_DIR` or builds them with cargo, and adds the installed Redis programs.
     pub fn find(root: &Path) -> Result<Programs> {
         let folder =
             std::env::var_os("HA_BIN_DIR").map_or_else(|| build(root), |folder| Ok(folder.into()))?;
@@ -96,8 +94,7 @@ impl Programs {
         self.with(name, [path.into_os_string()].into_iter().chain(first))
     }
 
-    /// The Redis program that a command needs, if it is not installed. Any other unknown program is an error
-    /// when it is run.
+    /// The Redis program that a command needs, if it is not installed. Other unknown programs fail when run.
     pub(super) fn missing(&self, command: &str) -> Option<String> {
         let program = CommandLine::parse(command).ok()?.program;
         (OF_REDIS.contains(&program.as_str()) && !self.by_name.contains_key(&program)).then_some(program)

@@ -112,10 +112,9 @@ fn accepts_commands(address: &SocketAddr, limit: Duration) -> bool {
     asked.is_ok() && answer != *b"-LOADING"
 }
 
-/// The line in a command's output at which the command is interrupted.
+/// The output line that marks where a command is interrupted.
 const BREAK: &str = "^C";
 
-/// A running session.
 struct Session<'a> {
     runner: &'a Runner,
     folder: TempDir,
@@ -124,7 +123,7 @@ struct Session<'a> {
     servers: BTreeMap<u16, Process>,
     /// The background processes, each with its command without the `&`.
     background: Vec<(String, Process)>,
-    /// The interactive client, and the number of its output lines that earlier commands have consumed.
+    /// The interactive client, and how many lines of its output have been consumed.
     client: Option<(Process, usize)>,
     /// The condition of `#interrupt`, for the next command.
     interrupt: Option<(String, Regex)>,
@@ -351,7 +350,7 @@ impl Session<'_> {
     }
 
     /// Starts a server, and waits until it accepts commands and has printed the expected lines. Returns its
-    /// output, and true if it has exited instead.
+    /// output, and whether it has exited.
     fn start(&mut self, command: &str, expected: &[String]) -> Result<(Vec<String>, bool)> {
         let line = CommandLine::parse(command)?;
         let mut program = self.runner.programs.command(&line.program, &line.arguments)?;

@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::reader::{Reader, elements};
 
 #[test]
-fn a_reader_gets_from_each_question_to_its_answer() {
+fn every_scene_can_be_played_until_its_question_is_answered() {
     // All cases share one browser, because starting it takes longer than most of them.
     let Some(mut reader) = Reader::new() else { return };
     every_answer_is_fully_visible_and_the_run_can_continue(&mut reader);

@@ -15,7 +15,7 @@ fn one(problems: &[String], start: &str, what: &str) {
 }
 
 #[test]
-fn a_good_book_has_no_problems() {
+fn a_valid_book_passes_the_check() {
     let book = SmallBook::new(
         "# A\n\n## Second part\n\n[here](#second-part) [there](a.md#a) [out](https://redis.io)\n\n```rust,ignore\n{{#include ../../code/a.rs:x}}\n```\n\nWrite `\\{{#include x}}`.\n",
     );
@@ -40,7 +40,7 @@ fn a_good_book_has_no_problems() {
 }
 
 #[test]
-fn errors_in_a_chapter_have_line_numbers() {
+fn chapter_errors_have_line_numbers() {
     for (text, part, line, what) in [
         ("```rust\n{{#include ../../code/none.rs}}\n```", Part::Chapters, 4, "none.rs"),
         ("```rust\n{{#include SUMMARY.md:nope}}\n```", Part::Chapters, 4, "ANCHOR: nope"),
@@ -138,7 +138,7 @@ fn stale_missing_and_obsolete_recordings_are_reported() {
 }
 
 #[test]
-fn a_measured_table_without_its_origin_is_reported() {
+fn a_measured_table_must_say_how_it_was_measured() {
     let book = SmallBook::new("# A\n");
     let check = || book.check(&[Part::Traces]);
     let head = r#"{"kind":"table","title":"t","columns":[{"name":"n"}],"rows":[[1]]"#;

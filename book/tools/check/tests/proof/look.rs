@@ -25,7 +25,7 @@ fn problems_of(chapter: &str) -> Option<Vec<String>> {
 }
 
 #[test]
-fn a_good_page_has_no_problems() {
+fn a_valid_page_passes_the_browser_check() {
     let figure = "<figure id=\"f\"><div><svg viewBox=\"0 0 300 60\" width=\"300\"><title>t</title><text x=\"10\" y=\"20\" font-size=\"12\" fill=\"currentColor\">one</text><text x=\"10\" y=\"40\" font-size=\"12\" fill=\"currentColor\">two</text></svg></div></figure>";
     let scrolling = "<div style=\"overflow-x:auto\"><p style=\"width:3000px\">wide</p></div>";
     let Some(found) = problems_of(&format!("# A\n\nText.\n\n{figure}\n\n{scrolling}\n")) else { return };
@@ -33,7 +33,7 @@ fn a_good_page_has_no_problems() {
 }
 
 #[test]
-fn each_kind_of_problem_is_reported() {
+fn the_browser_check_reports_each_kind_of_problem() {
     let figure = "<figure id=\"f\"><div><svg viewBox=\"0 0 300 60\" width=\"300\"><text x=\"10\" y=\"20\" font-size=\"6\" fill=\"currentColor\">small</text><text x=\"100\" y=\"20\" font-size=\"12\" fill=\"currentColor\" fill-opacity=\"0.1\">faint</text><text x=\"10\" y=\"50\" font-size=\"12\" fill=\"currentColor\">below</text><text x=\"14\" y=\"51\" font-size=\"12\" fill=\"currentColor\">above</text></svg></div></figure>";
     let script = "<script>console.error('told', 7); undefined_function();</script>";
     let chapter = format!(
@@ -61,7 +61,7 @@ fn each_kind_of_problem_is_reported() {
 }
 
 #[test]
-fn a_cut_off_listing_and_an_inaccessible_button_are_reported() {
+fn clipped_listings_and_inaccessible_buttons_are_reported() {
     let axe = look::axe(&Workspace::find().expect("we are in it").root).expect("axe-core");
     if axe.is_none() || !has_chromium() {
         return;

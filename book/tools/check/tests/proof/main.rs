@@ -1,10 +1,9 @@
 //! Tests the book's checks, and its pages in a browser. Without Chromium the browser tests are skipped,
 //! unless `HA_REQUIRE_CHROMIUM` is set.
 //!
-//! - `check`, `sessions` and `look` find a planted error in a `small_book`.
+//! - `check`, `sessions` and `look` test that a deliberate error in a `small_book` is found.
 //! - `scenes`, `answers`, `page`, `promises`, `quiz`, `recorded` and `translated` use the real book in a
-//!   browser (`reader`). Code that all pages share is tested on examples, or on every page with
-//!   `HA_BOOK_ALL=1`.
+//!   browser (`reader`). Shared code is tested on a few sample pages, or on every page with `HA_BOOK_ALL=1`.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.
 
 mod answers;

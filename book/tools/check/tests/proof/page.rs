@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::reader::Reader;
 
 #[test]
-fn a_page_works_by_keyboard_and_on_paper() {
+fn a_page_supports_keyboard_navigation_and_printing() {
     let Some(mut reader) = Reader::new() else { return };
     reader.open("ch00-the-wire.html", 360);
     reader.press(&["Tab", "Enter"]);

@@ -1,4 +1,4 @@
-//! "Take it away" and "Which promise is missing?": every promise and every riddle of the book.
+//! Tests the "Take it away" button of every promise, and every "Which promise is missing?" riddle.
 
 use std::fs;
 use std::process::Command;
@@ -11,8 +11,8 @@ use crate::reader::{PAGES, Reader, elements, on_disk, serve};
 const HELPERS: &str = include_str!("promises.js");
 const FAILOVER: &str = "ch05-failing-over.html";
 
-/// The promises that are tested with real clicks and the player: one whose node panics, and one that exists
-/// in chapters 5 (sentinels) and 9 (cluster).
+/// The promises that are tested with real clicks. Without the first, a node panics. The second exists in both
+/// chapter 5 (sentinels) and chapter 9 (cluster).
 const EXAMPLES: [&str; 2] = ["limited-trust", "a-majority-of-all"];
 
 fn open(reader: &mut Reader, page: &str, address: &str, element: &str) {
@@ -22,7 +22,7 @@ fn open(reader: &mut Reader, page: &str, address: &str, element: &str) {
 }
 
 #[test]
-fn every_promise_can_be_taken_away_and_played() {
+fn the_run_without_each_promise_can_be_played() {
     let Some(mut reader) = Reader::new() else { return };
     reader.call(
         "Emulation.setEmulatedMedia",
@@ -83,9 +83,9 @@ fn the_riddles_of_each_chapter_are_distinguishable() {
     assert_eq!(reader.value("address()"), address);
 }
 
-/// No wrong answer loops on demand, so the test patches the worker to loop or trap on a certain command.
+/// No known mistake loops on demand, so the test patches the worker to loop or trap on a certain command.
 #[test]
-fn a_node_that_panics_or_loops_ends_its_run_without_breaking_the_page() {
+fn the_page_survives_a_node_that_panics_or_loops() {
     let Some(mut reader) = Reader::new() else { return };
     let begun = "self.postMessage({ begun: true });";
     let faulty = format!(

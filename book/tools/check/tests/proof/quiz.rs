@@ -47,13 +47,13 @@ fn the_quiz_works_in_a_browser() {
     the_overview_counts_promises(reader);
     storage_is_damaged_or_refused(reader);
     on_a_phone(reader);
-    // A page from disk cannot access another tab.
+    // The two-tab case needs HTTP, because a page opened from disk cannot access another tab.
     reader.url = served;
     in_two_tabs(reader);
 }
 
 #[test]
-fn questions_appear_below_their_exercises_but_not_in_print_or_search() {
+fn questions_appear_in_chapters_but_not_in_print_or_search() {
     let read = |pattern| fs::read_to_string(proof::files(&PAGES, pattern).remove(0)).unwrap();
     let (whole, index) = (read("print.html"), read("searchindex*.js"));
     assert_eq!(whole.matches("data-mixed").count(), 11);
@@ -86,7 +86,8 @@ fn by_keyboard_with_a_screen_reader(reader: &mut Reader) {
     assert_eq!(names(reader, "button"), ["Next question"]);
     reader.press(&["Enter"]);
     reader.holds("document.activeElement.textContent.startsWith('Question 2 of')");
-    // A typo is not an answer. A number that no mistake gives gets only the right answer.
+    // A typo is ignored. For a wrong number that matches no known mistake, the quiz shows just the right
+    // answer.
     reader.holds("type('4x4'); part('button').click(); part('[role=status]').textContent === ''");
     reader.holds("type('6 votes'); part('button').click(); /quite. The right answer: 4. A/.test(quiz.innerText.replace(/\\s+/g, ' '))");
 }

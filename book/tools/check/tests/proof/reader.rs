@@ -29,7 +29,7 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// `None` if there is no browser.
+    /// Starts the browser. Returns `None` if none is installed.
     pub(crate) fn new() -> Option<Reader> {
         has_chromium().then(|| {
             let site = Site::listen(PAGES.join("../.."), "127.0.0.1", 0).expect("a free port");

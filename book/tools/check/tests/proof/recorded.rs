@@ -38,7 +38,7 @@ fn record(file: &Path) {
 }
 
 #[test]
-fn a_recorded_run_can_be_watched_but_not_changed() {
+fn the_player_is_read_only_for_a_recorded_run() {
     let Some(mut reader) = Reader::new() else { return };
     let file = tempfile::NamedTempFile::new().expect("a file");
     record(file.path());

@@ -4,11 +4,11 @@ use serde_json::json;
 
 use crate::reader::{PAGES, Reader, Scene, elements, on_disk};
 
-/// Pages whose scenes a shared URL finds in different ways: one of two scenes by name, and any scene in the
-/// sandbox.
+/// Sample pages for the two ways in which a shared URL selects its scene: by name among the page's scenes,
+/// and freely in the sandbox.
 const EXAMPLES: [&str; 2] = ["ch03-trees.html", "sandbox.html"];
 
-/// A link that the book made when its hosts were named `master`, `replica-1` and `replica-2`.
+/// A link from an older release, whose hosts were named `master`, `replica-1` and `replica-2`.
 const OLD_LINK: &str = "#play=1.z1yj.promotion.1.9000~~~kill.2001.master~ask.3001.replica-1.REPLICAOF%20NO%20ONE\
                         ~ask.4001.replica-2.REPLICAOF%20replica-1%207000";
 
@@ -31,7 +31,7 @@ fn every_scene_can_be_played_and_shared() {
         );
         reader.value("press('Next')");
 
-        // The figure of all messages is drawn when it is opened.
+        // The diagram of all messages is only drawn when its section is expanded.
         reader.value("part('.play-spacetime').parentElement.open = true");
         reader.value("until(() => part('.play-spacetime .play-arrow') !== null)");
         reader.assert_no_errors();
@@ -62,7 +62,7 @@ fn by_keyboard_on_a_phone(reader: &mut Reader, scene: &Scene) {
 }
 
 #[test]
-fn every_experiment_answers_its_question_and_follows_its_controls() {
+fn every_experiment_responds_to_its_controls() {
     let Some(mut reader) = Reader::new() else { return };
     for (page, width) in elements("ha-experiment").iter().flat_map(|(page, _)| [(page, 1280), (page, 360)]) {
         reader.open(page, width);
@@ -77,7 +77,7 @@ fn every_experiment_answers_its_question_and_follows_its_controls() {
 }
 
 #[test]
-fn the_ring_works_by_keyboard_from_a_disk_and_matches_its_static_figure() {
+fn the_interactive_hash_ring_matches_its_static_figure() {
     const MOVED_KEYS: &str = "part('desc').textContent.split(' moves from ').length - 1";
     let Some(mut reader) = Reader::new() else { return };
     reader.url = on_disk(&PAGES);
@@ -94,7 +94,7 @@ fn the_ring_works_by_keyboard_from_a_disk_and_matches_its_static_figure() {
     let file = include_str!("../../../../src/figures/ch06-ring.svg").replace('\r', "");
     assert!(file.contains(&format!("\"img\">{drawn}")), "ch06-ring.svg should continue with:{drawn}");
 
-    // The focus is on the list of schemes, and the slider is next.
+    // The scheme selector has the focus, so Tab moves to the slider.
     reader.press(&["Tab", "ArrowRight"]);
     reader.value("until(() => part('.play-tally').textContent.includes('server 6 joins'))");
     for scheme in ["modulo", "slots"] {
@@ -103,14 +103,14 @@ fn the_ring_works_by_keyboard_from_a_disk_and_matches_its_static_figure() {
         reader.value(&format!("until(() => part('desc').textContent !== {rule})"));
         let moved = reader.value(MOVED_KEYS);
         reader.shows("part('.play-tally').textContent", &format!(" {moved} with {scheme}"));
-        // The legend has one more.
+        // There is one circle for each moved key, and one in the legend.
         reader.holds(&format!("part('svg').querySelectorAll('circle.accent').length === {moved} + 1"));
     }
     reader.assert_no_errors();
 }
 
 #[test]
-fn a_book_that_is_opened_from_a_disk_can_be_played() {
+fn scenes_can_be_played_from_a_file_url() {
     let Some(mut reader) = Reader::new() else { return };
     reader.url = on_disk(&PAGES);
     let scene = elements("ha-play").remove(0);
@@ -151,7 +151,7 @@ fn a_link_with_the_old_host_names_still_plays() {
 }
 
 #[test]
-fn a_run_round_trips_through_its_url_and_exports_as_a_schedule() {
+fn a_run_can_be_exported_as_a_url_or_a_schedule() {
     let Some(mut reader) = Reader::new() else { return };
     let scene = elements("ha-play").remove(0);
     reader.visit(&scene, 1280, "");

@@ -52,12 +52,12 @@ Could not connect to Redis at 127.0.0.1:7001: Connection refused
 ";
 
 #[test]
-fn a_correct_page_has_no_problems() {
+fn a_session_with_matching_output_passes() {
     assert_eq!(SmallBook::new(GOOD).sessions(false, LONG), Vec::<String>::new());
 }
 
 #[test]
-fn different_output_is_reported_and_can_be_blessed() {
+fn bless_fixes_a_reported_output_mismatch() {
     let wrong = GOOD.replace("\nhello\n", "\ngood bye\nand more\n").replace("  (nil)", "  nothing");
     let book = SmallBook::new(&wrong);
     assert_eq!(
@@ -78,7 +78,7 @@ fn has_problem(chapter: &str, limit: Duration, what: &str) {
     assert!(problems.len() == 1 && problems[0].contains(what), "{problems:?}");
 }
 
-/// A chapter in which a server runs before these steps.
+/// A chapter with one session, which starts a server and then runs these steps.
 fn with_server(steps: &str) -> String {
     format!("# A\n\n```session s\n#limit 20\n#start ha-server --port 7000\n#limit 0\n{steps}\n```\n")
 }
@@ -90,7 +90,7 @@ fn a_command_that_hangs_is_stopped() {
 }
 
 #[test]
-fn a_wait_times_out() {
+fn a_wait_directive_times_out() {
     let what = "a.md:7: session s: `ha-cli -p 7000 GET a` never said `x`";
     has_problem(&with_server("#wait ha-cli -p 7000 GET a ~ x"), SHORT, what);
 }
@@ -108,7 +108,7 @@ fn a_server_that_exits_immediately_is_reported() {
 }
 
 #[test]
-fn other_programs_are_not_run() {
+fn a_session_cannot_run_unknown_programs() {
     for (command, what) in [
         ("rm -rf x", "and not `rm`"),
         ("ha-cli -p 7000 GET a | wc", "no shell"),
@@ -163,12 +163,12 @@ before
 ";
 
 #[test]
-fn interactive_clients_ids_and_interrupts_work() {
+fn a_session_with_interactive_steps_passes() {
     assert_eq!(SmallBook::new(LONGER).sessions(false, LONG), Vec::<String>::new());
 }
 
 #[test]
-fn wrong_output_is_found_with_ids_and_interactive_clients() {
+fn wrong_output_in_interactive_steps_is_reported() {
     for (from, to, what) in [
         (
             "mine\n$ ha-cli -p 7001",
@@ -186,8 +186,8 @@ fn wrong_output_is_found_with_ids_and_interactive_clients() {
 
 #[test]
 fn extra_output_of_a_client_is_reported() {
-    // The reply has two lines, and the page shows only the first. The second may arrive with the first or
-    // later, which gives different problems, but both quote it.
+    // The reply has two lines, but the page shows only the first. The error message depends on when the
+    // second line arrives, but always quotes that line.
     has_problem(&with_server("$ ha-cli -p 7000\n127.0.0.1:7000> INFO\n# Replication"), SHORT, " `port:7000`");
 }
 
@@ -209,15 +209,15 @@ before
 ";
 
 #[test]
-fn a_background_command_is_interrupted_and_its_output_compared() {
+fn the_output_of_an_interrupted_background_command_is_compared() {
     assert_eq!(SmallBook::new(BACKGROUND).sessions(false, LONG), Vec::<String>::new());
     has_problem(&BACKGROUND.replace("before", "never said"), SHORT, "the page has `never said`");
 }
 
 #[test]
-fn a_session_with_redis_is_skipped_where_it_is_not_installed() {
-    // The fake programs include no `redis-server`. The whole session must be skipped, including the wrong
-    // output before it.
+fn a_redis_session_is_skipped_if_redis_is_not_installed() {
+    // The fake programs do not include `redis-server`. The whole session must be skipped, including the
+    // earlier step with wrong output.
     let chapter = "# A\n\n```session s\n#start ha-server --port 7000\n$ ha-cli -p 7000 GET a\nwrong\n$ redis-server --port 7001 &\n```\n";
     let problems = SmallBook::new(chapter).sessions(false, LONG);
     match std::env::var("HA_REQUIRE_REDIS").as_deref() {
@@ -226,7 +226,7 @@ fn a_session_with_redis_is_skipped_where_it_is_not_installed() {
         }
         _ => assert_eq!(problems, Vec::<String>::new()),
     }
-    // Another session of the same page runs.
+    // Other sessions on the same page still run.
     let other = format!(
         "{chapter}\n```session t\n#start ha-server --port 7000\n$ ha-cli -p 7000 GET a\nwrong\n```\n"
     );

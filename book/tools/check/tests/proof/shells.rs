@@ -120,7 +120,7 @@ fn in_sentences(text: &str) -> Vec<String> {
     COMMAND.captures_iter(text).map(|found| found[1].to_owned()).collect()
 }
 
-/// The commands that a program prints without backticks. They end at the end of the line, or at two spaces.
+/// The commands that a program prints without backticks. Each extends to a newline or a double space.
 fn printed(source: &str) -> Vec<String> {
     static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"[ "](cargo (?:workbook|test|run|book|suite)(?: [^ "`\\]+)*)"#).expect("a fixed pattern")

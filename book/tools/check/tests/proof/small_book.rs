@@ -20,7 +20,7 @@ create-missing = false
 smart-punctuation = true
 ";
 
-/// The section that plain mdBook also needs.
+/// The `book.toml` section that registers a preprocessor with plain mdBook.
 pub(crate) fn preprocessor(command: &str) -> String {
     format!("\n[preprocessor.{}]\nbefore = [\"links\"]\ncommand = '{command}'\n", chapters::NAME)
 }
@@ -36,7 +36,7 @@ pub(crate) struct SmallBook {
 }
 
 impl SmallBook {
-    /// A good book with one chapter, `a.md`.
+    /// A valid book with one chapter, `a.md`.
     pub(crate) fn new(chapter: &str) -> SmallBook {
         let book = SmallBook { folder: tempfile::tempdir().expect("a folder") };
         book.write("book/book.toml", &format!("{CONFIG}{}", preprocessor(&our_command())));
@@ -52,17 +52,14 @@ impl SmallBook {
         std::fs::write(path, text).expect("a file");
     }
 
-    /// The text of a file.
     pub(crate) fn read(&self, path: &str) -> String {
         std::fs::read_to_string(self.path(path)).expect("a file")
     }
 
-    /// `path` in the book's folder.
     pub(crate) fn path(&self, path: &str) -> PathBuf {
         self.folder.path().join(path)
     }
 
-    /// The workspace around the book.
     pub(crate) fn workspace(&self) -> Workspace {
         Workspace::at(self.folder.path())
     }
@@ -72,7 +69,6 @@ impl SmallBook {
         self.check_with(Options { parts: parts.to_vec(), recordings: |_| Vec::new(), ..Options::default() })
     }
 
-    /// The problems that `check` finds.
     pub(crate) fn check_with(&self, options: Options) -> Vec<String> {
         check::run(&self.workspace(), &options).iter().map(ToString::to_string).collect()
     }
@@ -87,7 +83,7 @@ impl SmallBook {
     }
 }
 
-/// `examples/pretend.rs`. Cargo builds examples beside the tests.
+/// The path of the binary built from `examples/pretend.rs`. Cargo builds examples next to the tests.
 fn pretend() -> PathBuf {
     let test = std::env::current_exe().expect("the path of this test");
     let target = test.parent().and_then(Path::parent).expect("target/debug/deps");

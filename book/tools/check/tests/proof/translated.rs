@@ -16,7 +16,7 @@ const IS_CHINESE: &str = r"void Object.assign(window, {
 })";
 
 #[test]
-fn the_chinese_book_works_below_any_path_and_from_a_disk() {
+fn the_chinese_book_works_from_a_subpath_and_a_file_url() {
     let Some(mut reader) = Reader::new() else { return };
     for url in [reader.url.clone(), on_disk(&PAGES)] {
         reader.url = url;
@@ -82,7 +82,7 @@ fn the_switch_stays_at_the_section(reader: &mut Reader) {
 
 fn words_without_spaces_are_found(reader: &mut Reader) {
     let words = [("部分重同步", "ch02-"), ("哨兵", "ch04-"), ("脑裂", "ch05-"), ("PSYNC", "ch01-")];
-    // The search index is the same on disk, so one word suffices there.
+    // The search index is the same for `file:` URLs, so one search term is enough for them.
     for (word, page) in &words[..if reader.url.starts_with("http") { words.len() } else { 1 }] {
         open(reader, "introduction.html", &format!("?search={word}"));
         reader.value("until(() => document.querySelector('#mdbook-searchresults li')).then(() => null)");

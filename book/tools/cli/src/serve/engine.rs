@@ -47,7 +47,6 @@ impl Engine {
                     Ok(answer) => {
                         Response::from_string(answer).with_header(header("Content-Type", "application/json"))
                     }
-                    // The engine has exited, and the page shows this error.
                     Err(why) => return refuse(request, 500, &format!("the engine has ended: {why}\n")),
                 };
                 // Ignore errors from a page that has been closed.
@@ -87,8 +86,8 @@ impl Engine {
         field(request, "Host").filter(|host| names.iter().any(|name| name == host))
     }
 
-    /// Rejects cross-site requests. Another site's page has its own name in `Origin`, and with DNS rebinding
-    /// also in `Host`.
+    /// Rejects cross-site requests. Such a request has a foreign `Origin` header, and with DNS rebinding also
+    /// a foreign `Host` header.
     fn is_ours(&self, request: &Request) -> bool {
         let origin = field(request, "Origin").and_then(|origin| origin.strip_prefix("http://"));
         origin.is_some() && origin == self.host(request)
@@ -117,7 +116,7 @@ impl Player {
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let answers = BufReader::new(process.stdout.take().context("it has no output")?);
         let mut player = Player { process, answers };
-        // Wait for a first answer, which arrives when the build is done.
+        // Block until the engine is built and answers an empty request.
         player.answer("{}")?;
         Ok(player)
     }

@@ -5,15 +5,13 @@ use std::path::{Path, PathBuf};
 /// The target of a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
-    /// This file.
     File(PathBuf),
-    /// A folder without its trailing slash, which relative links need. The value is the URL to redirect to.
+    /// A redirect to this URL, for a folder requested without the trailing slash that relative links need.
     Folder(String),
-    /// Nothing that we serve.
     Nothing,
 }
 
-/// The file below `root` for the path and query `url`.
+/// Resolves `url`, a path with an optional query, to a file below `root`.
 pub(super) fn find(root: &Path, url: &str) -> Found {
     let (encoded, query) = url.split_at(url.find(['?', '#']).unwrap_or(url.len()));
     let path = percent_decoded(encoded);
@@ -41,7 +39,6 @@ pub(super) fn find(root: &Path, url: &str) -> Found {
     if inside { Found::File(file) } else { Found::Nothing }
 }
 
-/// The content type for a file's name.
 pub(super) fn content_type(path: &Path) -> &'static str {
     match path.extension().and_then(|extension| extension.to_str()).unwrap_or_default() {
         "html" => "text/html; charset=utf-8",

@@ -12,7 +12,7 @@ use super::respond;
 /// The path that pages poll.
 pub(super) const PATH: &str = "/-live";
 
-/// The maximum number of pending polls. Beyond it, the oldest is answered and has to poll again.
+/// The maximum number of pending polls. When it is exceeded, the oldest poll is answered early.
 const MAX_WAITING: usize = 64;
 
 /// The state of the last build, and the pending polls.

@@ -59,8 +59,7 @@ impl Recorded {
 
     /// Renders the page. `frame` is the 404 page, which has the book's layout but is not a chapter.
     pub(super) fn page(&self, frame: &str) -> String {
-        // The 404 page has a base URL because it is served at any path. Here that would break links within
-        // the page.
+        // Remove the 404 page's `<base>` element, which would break links within this page.
         let frame = frame.replacen("<base href=\"/\">", "", 1);
         let frame = with_inside(&frame, "<title>", "</title>", &self.title);
         with_inside(&frame, "<main>", "</main>", &self.main)
@@ -84,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_uses_the_book_layout_and_escapes_text() {
+    fn the_run_is_html_escaped_inside_the_book_layout() {
         let run = read(
             r#"{"exercise": "10.1", "title": "<A day>", "rule": "`OK` & gone", "happened": "What was seen:",
                 "details": ["</main>"], "yours": ["1ms  <b>"], "trace": {"events": []}}"#,

@@ -1,4 +1,4 @@
-//! A node whose clients control every byte that they send. The input has one packet for each second.
+//! A node that receives raw bytes from its clients. The input lists one packet per second.
 
 use std::collections::BTreeMap;
 
@@ -49,9 +49,8 @@ pub(super) fn exchange(setup: &Setup<'_>, journal: &mut Journal) -> Result<()> {
     Ok(())
 }
 
-/// Gives each packet to the decoder of a new connection, because a node does not report the memory of its
-/// decoders. Writes `CLIENT sends N bytes`, and `CLIENT waits: N bytes reserved in all` if the command is
-/// incomplete.
+/// Feeds each packet to a separate decoder, because a node does not report its decoders' memory use. Writes
+/// `CLIENT sends N bytes`, and `CLIENT waits: N bytes reserved in all` if the command is incomplete.
 pub(super) fn decoder_memory(setup: &Setup<'_>, journal: &mut Journal) -> Result<()> {
     let Input { packets } = setup.input()?;
     let mut reserved = 0;

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_rounded_and_get_a_fitting_unit() {
+    fn numbers_are_rounded_to_a_suitable_unit() {
         for (unit, value, shown) in [
             (Unit::Bytes, 0.0, "0 B"),
             (Unit::Bytes, 1023.0, "1023 B"),

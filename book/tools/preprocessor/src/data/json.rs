@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_kind_survives_the_round_trip() {
+    fn every_kind_of_recording_round_trips_through_json() {
         let plot = Plot::new("a", Shape::Steps, Axis::new("t", Unit::Millis), Axis::log("b", Unit::Bytes))
             .series("one", [(0.0, 1.5), (10.0, 2.0)])
             .formula("two", [(0.0, 1.0)])
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_series_and_a_row_have_a_line_each() {
+    fn each_table_row_is_one_line_of_json() {
         let text =
             Recording::from(Table::new("c", &[("n", Unit::Bytes)]).row([1_u64.into()]).row([2_u64.into()]));
         assert_eq!(

@@ -35,7 +35,6 @@ impl Scale {
         self
     }
 
-    /// The coordinate of a value.
     pub(super) fn at(&self, value: f64) -> f64 {
         let measure = |value: f64| if self.log { value.log2() } else { value };
         let span = measure(self.to.0) - measure(self.from.0);
@@ -43,7 +42,7 @@ impl Scale {
         self.from.1 + (self.to.1 - self.from.1) * part.clamp(0.0, 1.0)
     }
 
-    /// True if a number lies within the scale.
+    /// Whether a value is within the scale's range.
     pub(super) fn covers(&self, value: f64) -> bool {
         (self.from.0..=self.to.0).contains(&value)
     }

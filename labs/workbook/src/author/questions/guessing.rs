@@ -1,5 +1,6 @@
-//! Checks that guessing does not pay. Authors tend to make the right choice the longest or the most cautious.
-//! Over the whole book, no such strategy may beat chance, or get many exercises understood by retrying.
+//! Checks that guessing does not work. Authors tend to make the right choice the longest or the most
+//! cautious. Over the whole book, no such strategy may beat chance, or pass many exercises' quizzes by
+//! retrying.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,10 +13,10 @@ use crate::author::check::Problems;
 /// How far a strategy may be above chance, in standard deviations.
 const TOLERANCE: f64 = 2.0;
 
-/// A guesser must get less than this percentage of the exercises understood.
+/// The limit on the percentage of exercises that a guesser gets marked as understood.
 const MAX_UNDERSTOOD: f64 = 10.0;
 
-/// Each list makes two strategies: prefer a choice with one of its words, or avoid it.
+/// Lists of cue words. Each gives two strategies: prefer choices that contain such a word, or avoid them.
 const CUES: [&str; 8] = [
     "yes",
     "no not none nothing nobody never neither",
@@ -30,11 +31,11 @@ const CUES: [&str; 8] = [
 /// The score that a guesser gives to the choice with this index.
 type Score = Box<dyn Fn(&Question, usize) -> i64>;
 
-/// Reports each strategy that pays, and returns a summary of the best results.
+/// Reports each guessing strategy that works too well, and returns a summary of the best results.
 pub(super) fn check(questions: &[Question], problems: &mut Problems) -> String {
     let (typed, chosen): (Vec<_>, Vec<_>) = questions.iter().partition(|question| question.is_numeric());
     let (number, hits) = best_number(&typed);
-    // Typing a number must be at least as hard as picking one of four choices.
+    // Guessing a typed number must be at least as hard as guessing one of four choices.
     if 4 * hits.len() > typed.len() {
         problems.push(format!("{number} is right in {} of {} numeric questions", hits.len(), typed.len()));
     }
@@ -88,7 +89,7 @@ fn words(text: &str) -> BTreeSet<String> {
 
 fn scores(questions: &[&Question]) -> Vec<(String, Score)> {
     let shared = |a: &str, b: &str| words(a).intersection(&words(b)).count() as i64;
-    // A word's weight in a question: 1 if its choice is right, minus the chance of that, in twelfths.
+    // Weigh each word by its choice: 1 if right or 0 if wrong, minus the odds of a random pick, times 12.
     let mut learnt: BTreeMap<String, Vec<(String, i64)>> = BTreeMap::new();
     for Question { id, choices, .. } in questions {
         for choice in choices {

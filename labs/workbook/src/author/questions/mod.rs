@@ -1,5 +1,5 @@
 //! The checks of `author check --files` on the questions: there are enough of them, everything that they
-//! refer to exists, and guessing does not pay. `author mistakes` also proves their [`wrong_choices`].
+//! refer to exists, and guessing does not work. `author mistakes` also verifies their [`wrong_choices`].
 
 mod guessing;
 mod proof;
@@ -15,7 +15,7 @@ use crate::author::check::Problems;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};
 
-/// The minimum number of questions for a core exercise, and for an extra that has any.
+/// The minimum number of questions for an exercise. An extra may also have none.
 const PER_EXERCISE: usize = 3;
 
 /// Checks the questions of all chapters.

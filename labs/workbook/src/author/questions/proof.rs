@@ -1,9 +1,8 @@
-//! Proves a question: in its case, the reference gives the right choice, and each named mistake gives its
-//! wrong one.
+//! Verifies a question against real runs: the reference must produce the right choice, and each named mistake
+//! must produce its wrong choice.
 //!
-//! The proof needs no runs of its own. The reference's transcript is the exercise's snapshot, which every
-//! score compares with a real run. A mistake's transcript comes from the run in which `author mistakes` takes
-//! its fingerprint.
+//! No extra runs are needed. The reference's transcript is the exercise's snapshot, which every score
+//! compares with a real run. A mistake's transcript comes from its run in `author mistakes`.
 
 use std::path::Path;
 
@@ -48,7 +47,7 @@ impl Transcript {
         Ok(Transcript::new(run.yours.iter().map(String::as_str), &verdict))
     }
 
-    /// Checks that the question's case is followed by the result of this choice, and of no other.
+    /// Checks that, after the question's case, the transcript has this choice's result and no other choice's.
     fn gives(&self, question: &Question, choice: &Choice) -> Result<()> {
         let mut rest = self.0.as_str();
         for piece in &question.case {
@@ -96,13 +95,13 @@ mod tests {
     }
 
     #[test]
-    fn the_result_follows_all_pieces_of_the_case() {
+    fn the_result_is_read_after_the_last_case_excerpt() {
         let lines = ["of 4 ⇒ 4", "quorum 1", "half of 4 ⇒ 1", "of 4    ⇒ 2"];
         assert_eq!(problems(question(), &lines, None), "");
     }
 
     #[test]
-    fn a_changed_result_or_case_fails_the_proof() {
+    fn a_transcript_mismatch_fails_the_proof() {
         for (lines, seed, expected) in [
             (["quorum 1", "of 4 ⇒ 3"], None, "was 2\n      is  3"),
             (["quorum 1", "of 4 ⇒ 22"], None, "was 2\n      is  22"),
@@ -115,14 +114,14 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_with_the_right_result_fails_the_proof() {
+    fn two_choices_with_the_same_result_fail_the_proof() {
         let mut question = question();
         question.choices[0].result = "3".into();
         assert!(problems(question, &["quorum 1", "of 4 ⇒ 3"], None).contains("the same result"));
     }
 
     #[test]
-    fn a_result_may_skip_lines() {
+    fn an_ellipsis_in_a_result_skips_lines() {
         let mut question = question();
         question.choices[0].result = "2\n…\nof 6 ⇒ 3".into();
         let run = |last| problems(question.clone(), &["quorum 1", "of 4 ⇒ 2", "of 5 ⇒ 3", last], None);
@@ -130,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_case_can_refer_to_the_verdict() {
+    fn a_question_can_match_the_verdict_line() {
         let mut question = Question { case: vec!["verdict ⇒".into()], ..question() };
         question.choices[0].result = "failed: two lead".into();
         assert_eq!(problems(question, &[], None), "");

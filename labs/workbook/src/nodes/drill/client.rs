@@ -69,7 +69,7 @@ impl Client {
         Ok(Client { process: Process(child), lines })
     }
 
-    /// Adds the client's reports to the record. Returns false if it exited without its final account.
+    /// Adds the client's output to the record. Returns false if the client exited without its final report.
     pub(super) fn report(&self, record: &mut Record) -> bool {
         loop {
             match self.lines.try_recv() {

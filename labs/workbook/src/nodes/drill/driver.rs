@@ -22,8 +22,8 @@ use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{cluster, log_path, log_tail, nodes_folder, now, partition, talk, wait_until, watch};
 use crate::repo::Repo;
 
-/// The timeout of one step. After a split vote, sentinels retry in 40 s and a cluster in 20 s, so the two
-/// timeouts allow three elections.
+/// The timeouts of one step. Each allows three elections: after a split vote, a cluster retries in 20 s, and
+/// sentinels in 40 s.
 const LIMIT: Duration = Duration::from_secs(70);
 const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
 
@@ -36,7 +36,7 @@ const MIN_POLLS: u32 = 100;
 /// The client has one list in each slot range of this size, so a reshard moves one list.
 const MOVED_SLOTS: usize = 16384 / LISTS;
 
-/// The exercises that run in `ha-cli`, which does not count calls: redirections and resharding.
+/// The exercises that run in `ha-cli` (redirections and resharding), where calls are not counted.
 const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
 
 /// The facts whose changes `drill all` prints.
@@ -82,7 +82,7 @@ struct Driver<'a> {
     victim: Option<Node>,
     /// The roles at the last checkpoint.
     members: Vec<Member>,
-    /// The facts that were printed last. `None` until the first checkpoint.
+    /// The node states that were printed last. `None` until the first checkpoint.
     facts: Option<Facts>,
     /// The credits that are already in the record.
     credits: BTreeSet<Credit>,
@@ -246,8 +246,8 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Adds the new writes and credits to the current phase. A node's call counts are lost when it crashes,
-    /// so they are read each time.
+    /// Adds the new writes and credits to the current phase. Also reads the nodes' call counts, which a crash
+    /// would lose.
     fn update_record(&mut self) {
         let with_layers = self.nodes.iter().filter(|node| !node.mine.is_empty());
         self.record.ran.extend(with_layers.flat_map(credit::ran));

@@ -74,7 +74,7 @@ impl fmt::Display for Problem {
 #[derive(Clone, Debug)]
 pub(super) struct Member {
     pub(super) node: Node,
-    /// The port of its master, if it is a replica.
+    /// The port of the node's master, if the node is a replica.
     pub(super) follows: Option<u16>,
     is_link_up: bool,
 }
@@ -154,8 +154,8 @@ fn check_sentinels(nodes: &[Node], members: &[Member]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Checks that every node serves, and that all agree on the working nodes. A master only votes for a replica
-/// that it knows.
+/// Checks that every node serves requests, and that all agree on which nodes work. The next failover needs
+/// this, because a master only votes for a replica that it knows.
 fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
     let mut first = None;
     for node in nodes {
@@ -214,7 +214,8 @@ mod tests {
     use super::*;
     use crate::nodes::shape::{Plan, Shape};
 
-    /// `links` has, for each node from port 7000 on, its master's port (or 0) and whether its link is up.
+    /// Checks the roles of nodes from port 7000 on. Each link is a master's port (or 0), and whether it is
+    /// up.
     fn roles(links: &[(u16, bool)]) -> Result<(), Problem> {
         let member = |(node, &(port, is_link_up)): (Node, &(u16, bool))| Member {
             node,

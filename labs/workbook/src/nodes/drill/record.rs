@@ -52,9 +52,9 @@ pub(super) struct Account {
 pub(super) struct Phase {
     /// The title, such as "node-0 crashes".
     pub(super) title: String,
-    /// The numbers of its writes.
+    /// The numbers of the writes in this phase.
     pub(super) writes: Range<usize>,
-    /// The ports and names of the masters at its checkpoint. Empty if the checkpoint was not reached.
+    /// The ports and names of the masters at the end of the phase. Empty if its checkpoint was not reached.
     pub(super) masters: Vec<(u16, String)>,
     /// The log lines about the learner's code during the phase.
     pub(super) credits: Vec<Credit>,
@@ -63,12 +63,12 @@ pub(super) struct Phase {
 #[derive(Debug, Default)]
 pub(super) struct Record {
     pub(super) shape: Shape,
-    /// The real server among the nodes, as in "node-5 is Redis 7.0.15".
+    /// Describes the real Redis server among the nodes, as in "node-5 is Redis 7.0.15".
     pub(super) redis: Option<String>,
     pub(super) phases: Vec<Phase>,
     pub(super) writes: Vec<Write>,
     pub(super) account: Option<Account>,
-    /// Why the last checkpoint was not reached, or why there is no account.
+    /// Why the last checkpoint was not reached, or why the client gave no final report.
     pub(super) problem: Option<Problem>,
     /// The exercises in which the learner's code has run.
     pub(super) ran: BTreeSet<(u32, u32)>,
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn an_outage_is_the_span_of_the_failed_writes_or_one_slow_write() {
+    fn an_outage_spans_the_failed_or_slow_writes() {
         let mut record = Record::example(&[]);
         record.writes[2].outcome = Outcome::Failed;
         record.writes[8].done_ms += 1000;
@@ -181,14 +181,14 @@ mod tests {
     }
 
     #[test]
-    fn an_incident_without_a_failover_may_lose_nothing() {
+    fn a_lost_write_without_a_failover_fails_the_stage() {
         let mut record = Record::example(&[3]);
         record.phases[1].masters = record.phases[0].masters.clone();
         assert!(!record.passes());
     }
 
     #[test]
-    fn a_stage_fails_on_duplicates_or_without_an_account_or_recovery() {
+    fn duplicate_writes_or_an_incomplete_run_fail_the_stage() {
         let duplicate = Some(Account { misordered: 1, ..Account::default() });
         assert!(!Record { account: duplicate, ..Record::example(&[]) }.passes());
         assert!(!Record { account: None, ..Record::example(&[]) }.passes());

@@ -35,7 +35,7 @@ pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
     text
 }
 
-/// The report of all stages, with the verdict at its end. `authors` are the exercises of the drill's labs.
+/// The report of all stages, ending with the verdict. `authors` says who wrote each exercise of the drill.
 pub(super) fn render(records: &[Record], authors: &[(Exercise, Author)]) -> String {
     let mut text = String::new();
     for record in records {
@@ -169,7 +169,7 @@ fn failure(record: &Record) -> String {
     )
 }
 
-/// Names the exercises that fail their tests after a stage has failed.
+/// After a failed stage, lists the exercises that fail their tests as likely causes.
 pub(super) fn suspects(failing: &[Score], record: &Record) -> String {
     let Some(first) = failing.first() else {
         let advice = if record.ran.is_empty() {
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_drill_says_what_is_wrong() {
+    fn a_failed_drill_reports_the_cause() {
         let lost = text(Record::example(&[1]));
         assert!(lost.contains("Broken promise.") && lost.contains("1 write acknowledged and lost"), "{lost}");
         let stuck =

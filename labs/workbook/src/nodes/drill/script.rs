@@ -11,7 +11,7 @@ use crate::nodes::shape::{Plan, Shape};
 /// A group of nodes, and the incidents that happen to them.
 pub(super) struct Stage {
     pub(super) plan: Plan,
-    /// The real server among the nodes: "Redis 7.0.15".
+    /// The version of the real Redis server among the nodes: "Redis 7.0.15".
     pub(super) redis: Option<String>,
     /// The incidents, each with the sentence that announces it.
     pub(super) incidents: Vec<(Incident, &'static str)>,
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_server_that_can_load_our_snapshots_joins() {
+    fn redis_below_version_7_is_left_out_of_a_drill() {
         for (banner, expected) in [
             ("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0", Some("Redis 7.0.15")),
             ("Valkey server v=9.1.0 sha=00000000:0", Some("Valkey 9.1.0")),

@@ -107,7 +107,7 @@ fn planned(learners: &str) -> Plan {
 }
 
 #[test]
-fn a_trial_release_renames_moves_changes_and_removes_exercises() {
+fn answers_follow_their_exercises_through_a_restructured_release() {
     let plan = planned(&solved(1..=5));
     let text = |path| plan.write.text(path).expect("it is written");
     assert_eq!(
@@ -167,7 +167,7 @@ fn a_file_that_does_not_compile_keeps_its_answers() {
 }
 
 #[test]
-fn a_handout_backs_up_changes_to_the_simulator_but_not_sealed_answers() {
+fn sealed_files_are_not_backed_up_as_learner_changes() {
     let paths =
         ["solutions/wire/exercises/0.1.toml", "solutions/wire/src/lib.rs", "solutions/sim/src/lib.rs"];
     let base = Base::of_tree("old".into(), &tree(&paths.map(|path| (path, "old"))));

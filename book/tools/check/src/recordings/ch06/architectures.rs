@@ -22,7 +22,6 @@ const MGETS: usize = KEYS / MGET_KEYS;
 /// Selects one of the costs.
 type Cost = fn(&Costs) -> usize;
 
-/// What one architecture costs.
 #[derive(Default)]
 struct Costs {
     /// Requests on the wire for a `GET` of each key.
@@ -31,7 +30,7 @@ struct Costs {
     connections: usize,
     /// Requests on the wire for the `MGET`s.
     mgets: usize,
-    /// How many `MGET`s a client cannot send as they are.
+    /// The number of `MGET`s that a client has to split.
     refused: usize,
     /// Keys that move when a fourth server joins.
     moved: usize,
@@ -55,7 +54,6 @@ fn keys() -> impl Iterator<Item = (usize, Vec<u8>)> {
     (0..KEYS).map(|number| (number % CLIENTS, key(number)))
 }
 
-/// The table of the chapter.
 pub(super) fn table() -> Table {
     let columns = ["client side", "proxy", "cluster"];
     let all = [on_a_ring(), by_proxy(), in_a_cluster()];
@@ -143,7 +141,7 @@ fn by_proxy() -> Costs {
         let pool = &mut pools[client % PROXIES];
         let server = server_of(pool, &key);
         if server == SERVERS - 1 {
-            // Time stands still, so an ejected server is never retried.
+            // The clock does not advance, so an ejected server is never retried.
             pool.failed(Millis(1), server);
             failed += 1;
         } else {
@@ -208,7 +206,7 @@ impl Cluster {
         self.owner.iter_mut().filter(|owner| **owner == dead).for_each(|owner| *owner = dead + 10);
     }
 
-    /// The slot table that a client gets.
+    /// The slot-to-node mapping that a client fetches.
     fn topology(&self) -> Topology {
         let mut shards: Vec<Shard> = Vec::new();
         for (slot, owner) in self.owner.iter().enumerate() {
@@ -280,7 +278,7 @@ fn in_a_cluster() -> Costs {
     let gets = cluster.get_all(&mut caches).requests;
     let connections = keys().map(|(client, key)| (client, cluster.owner[key_slot(&key).index()])).collect();
 
-    // Count the `MGET`s that are refused, and the commands if a library splits them by slot.
+    // Count the refused `MGET`s, and the commands needed if a client library splits them by slot.
     let (mut mgets, mut refused) = (0, 0);
     for first in (0..KEYS).step_by(MGET_KEYS) {
         let slots: Vec<Slot> = (first..first + MGET_KEYS).map(|number| key_slot(&key(number))).collect();

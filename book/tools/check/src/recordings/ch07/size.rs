@@ -1,5 +1,5 @@
-//! The bandwidth and speed of gossip in large clusters. These runs take minutes, so their results are stored
-//! in a file. Only the small ones are repeated here, to check that file.
+//! The bandwidth and speed of gossip in large clusters. These simulations take minutes, so their results are
+//! stored in a file. Only the small clusters are simulated again, to check that file.
 
 use core_types::Millis;
 use sim::nodes::experiments::gossip::record::{Outcome, Run, of, plan};

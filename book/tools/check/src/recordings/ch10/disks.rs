@@ -51,8 +51,8 @@ enum Slow {
 /// The disk latencies in milliseconds.
 const LATENCIES: [u64; 4] = [1, 50, 500, 3000];
 
-/// The worst latency of twenty writes, one every 700 ms; of a second client's pings right after them; and of
-/// its pings between writes.
+/// The worst latencies of 20 writes (one every 700 ms), of a second client's pings right after each write,
+/// and of its pings between writes.
 fn slowest(fsync: Fsync, slow_operations: Slow) -> [Millis; 3] {
     let mut world = World::new(1, Profile::calm(), None);
     let settings = Config { appendonly: true, appendfsync: fsync, ..config(None) };
@@ -96,7 +96,7 @@ fn pass(world: &mut World<'_>, millis: u64) {
     world.run_for(Millis(millis)).expect("no rule is broken");
 }
 
-/// Sends a command. Returns the client's reply count once this command is answered.
+/// Sends a command. Returns the reply count that the client will reach when the command is answered.
 fn say(world: &mut World<'_>, client: HostId, command: &str) -> u64 {
     let sent = world.act(client, |client: &mut Client, io| client.send(io, command));
     assert_eq!(sent.expect("no rule is broken"), Some(true), "it is connected");
@@ -111,8 +111,8 @@ fn await_answer(world: &mut World<'_>, client: HostId, answers: u64) {
     }
 }
 
-/// The time from a master's death until its replica is promoted, by which disks are slow and their `fsync`
-/// latency.
+/// The time from a master's crash until its replica is promoted, depending on which disks are slow, and how
+/// slow their `fsync` is.
 pub(super) fn election(scripts: &Scripts) -> Result<Table> {
     let mut table = Table::new(
         "How long an election takes",
@@ -139,8 +139,8 @@ pub(super) fn election(scripts: &Scripts) -> Result<Table> {
 
 /// Kills A, and returns the time until its replica is a master, or `None` after two minutes.
 fn elected(run: &mut Run<'_>, slow: &[&str], each: Millis) -> Result<Option<Millis>> {
-    // A node's first save creates `nodes.conf`, and later ones overwrite it. Save once, as long-running nodes
-    // would have.
+    // Save `nodes.conf` once beforehand, as a long-running node would have: the first save creates the file,
+    // and later ones overwrite it.
     for name in ["A", "B", "C", "a", "b", "c"] {
         run.order(name, "CLUSTER SAVECONFIG")?;
     }

@@ -60,7 +60,7 @@ struct Load {
     value_bytes: Option<usize>,
     #[serde(skip)]
     round: u64,
-    /// The client's reply count when it last sent the command; `None` if it had no connection.
+    /// The client's reply count when it last sent the command; `None` if the client was disconnected.
     #[serde(skip)]
     answered: Option<u64>,
     #[serde(skip)]
@@ -107,7 +107,7 @@ impl Logbook {
         Ok(rows.fold(Table::new(&trace.title, &columns), Table::row))
     }
 
-    /// The texts of its rows so far.
+    /// The text of each row so far.
     pub(super) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
         self.rows.iter_mut().map(|(.., text)| text)
     }
@@ -127,7 +127,7 @@ impl Watch {
         }
         let reply =
             drill.world.act(id, |node: &mut NodeHost, io| node.order(io, command))?.unwrap_or_default();
-        // An earlier write waits for the disk, and the reply waits for that write.
+        // An empty reply means that it is queued behind a write that waits for the disk.
         let is_delayed = reply.is_empty();
         if std::mem::replace(&mut self.is_delayed, is_delayed) != is_delayed {
             seen.push(if is_delayed { "does not answer at once".into() } else { "answers at once".into() });

@@ -17,11 +17,11 @@ use super::logbook::Logbook;
 use super::setup::{Setup, with_ids};
 use super::view::{label_mut, line};
 
-/// The acts that only a script has. All others are those of the engine.
+/// The acts that scripts have in addition to the engine's.
 #[derive(Deserialize)]
 #[serde(tag = "do", rename_all = "lowercase")]
 enum ScriptAct {
-    /// The host starts now, and not with the others.
+    /// Starts a host that was left out of the initial start.
     Start { host: String },
     /// The connections between two hosts are reset.
     Reset { host: String, peer: String },
@@ -46,8 +46,8 @@ impl<'t> Run<'t> {
         Ok(Run { drill, hosts, logbook: None })
     }
 
-    /// Starts the hosts that no step starts. Sentinels and cluster nodes start at staggered times, so that
-    /// their timers do not all fire together, and then get time to discover each other.
+    /// Starts all hosts that have no `start` step. Sentinels and cluster nodes start at staggered times, so
+    /// that their timers do not all fire together, and then get time to discover each other.
     pub(super) fn start_all_but<'s>(&mut self, steps: impl Iterator<Item = &'s Step>) -> Result<()> {
         let later: Vec<&str> = steps
             .filter(|step| step.act.get("do").is_some_and(|act| act == "start"))
@@ -122,7 +122,7 @@ impl<'t> Run<'t> {
         done.with_context(|| format!("{host} is down"))
     }
 
-    /// Types a command at a node, and returns its reply. The node's log gets a line.
+    /// Runs and logs a command on a node, and returns the reply.
     pub(crate) fn order(&mut self, host: &str, command: &str) -> Result<String> {
         let reply =
             self.drill.world.act(self.id(host)?, |node: &mut NodeHost, io| node.order(io, command))?;
@@ -154,7 +154,7 @@ impl<'t> Run<'t> {
         self.play("wait_for", &[Step { on: Some(pattern.into()), ..Step::default() }], 0)
     }
 
-    /// Cuts the trace at the start of the figure, and replaces IDs and addresses by host names in the trace
+    /// Drops the events before the figure's start, and replaces IDs and addresses by host names in the trace
     /// and the logbook.
     pub(super) fn end(mut self) -> Option<Logbook> {
         let is_cluster = self.hosts.count(Role::ClusterMaster) > 0;
@@ -174,7 +174,7 @@ impl<'t> Run<'t> {
     }
 }
 
-/// Repeats the last word of a command.
+/// Enlarges a command's last argument by repeating it.
 pub(super) fn enlarge(command: String, times: Option<usize>) -> String {
     match (command.rsplit_once(' '), times) {
         (Some((start, value)), Some(times)) => format!("{start} {}", value.repeat(times)),
@@ -199,7 +199,7 @@ impl Stage for &mut Run<'_> {
 
     fn act(&mut self, act: Map<String, Value>) -> Result<()> {
         if !act.contains_key("do") {
-            // Without an act, `host` only positions the step's text.
+            // In a step without `do`, `host` only says where the step's text is shown.
             return Ok(Act::check_fields(&act)?);
         }
         match serde_json::from_value(act.clone().into())? {

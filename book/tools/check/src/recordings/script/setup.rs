@@ -118,7 +118,7 @@ impl Setup {
             _ => {}
         }
         if sentinels > 0 && role != Role::Sentinel {
-            // The sentinels' events then have the node's name, and not its address.
+            // Makes the sentinels' events show the node's name instead of its address.
             lines.push(format!("replica-announce-ip {name}"));
         }
         let group = if role == Role::Sentinel { "sentinels" } else { "nodes" };

@@ -1,5 +1,5 @@
-//! Selects and rewords the events that the page shows of a run. It uses the same patterns for journal lines
-//! as steps do.
+//! Selects and rewords the events of a run that the page shows. Its patterns have the same syntax as a
+//! step's.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +10,8 @@ use serde::Deserialize;
 use sim::Trace;
 use sim::trace::{Event, Kind};
 
-/// The fields are applied in this order, so the patterns of later fields see the labels that `words` has
-/// produced.
+/// A filter for a trace. The fields are applied in order, so later patterns see the labels rewritten by
+/// `words`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) struct View {
@@ -24,13 +24,13 @@ pub(crate) struct View {
     /// Only these lines are shown; by default all.
     show: Vec<String>,
     hide: Vec<String>,
-    /// Lines that are hidden before the first line that matches the key.
+    /// For each key pattern, the lines to hide until that pattern first matches.
     hide_before: BTreeMap<String, Vec<String>>,
-    /// Lines that are hidden from the first line that matches the key onwards.
+    /// For each key pattern, the lines to hide once that pattern has matched.
     hide_after: BTreeMap<String, Vec<String>>,
-    /// The maximum number of times that a line is shown, if it matches the key.
+    /// For each key pattern, how many times a matching line may be shown.
     at_most: BTreeMap<String, usize>,
-    /// Shows a message that is never delivered as lost at the time when it was sent.
+    /// Whether undelivered messages are shown as lost at their send time.
     lose_undelivered: bool,
 }
 
