@@ -38,7 +38,7 @@ fn timed(work: impl FnOnce()) -> Duration {
     now() - start
 }
 
-/// Times `keys` writes separately.
+/// Times each of `keys` writes separately.
 fn measure(name: &str, keys: u64, mut make: impl FnMut() -> Box<dyn FnMut(&[u8])>) {
     let rounds = (0..ROUNDS).map(|_| {
         let mut write = make();
@@ -114,7 +114,7 @@ fn write(keyspace: &mut Keyspace, key: &[u8]) {
     }
 }
 
-/// Times random lookups, then removing and reinserting each key.
+/// Times random lookups, and then the removal and reinsertion of each key.
 fn read(keyspace: &mut Keyspace, keys: u64) {
     let mut best_of = |name: &str, work: &mut dyn FnMut(&mut Keyspace, u64)| {
         let rounds = (0..ROUNDS).map(|_| timed(|| (0..keys).for_each(|number| work(keyspace, number))));
@@ -130,7 +130,7 @@ fn read(keyspace: &mut Keyspace, keys: u64) {
     });
 }
 
-/// Times the steps of a snapshot, and 20 writes before each step.
+/// Times each step of a snapshot, and the 20 writes that run before each step.
 fn snapshot(keyspace: &mut Keyspace, keys: u64) {
     let mut rng = Rng::new(1);
     let mut write_any = |keyspace: &mut Keyspace| {

@@ -8,7 +8,7 @@ use crate::element::{Element, Sink};
 use crate::value::Digits;
 use crate::{Entry, Value};
 
-/// Elements per command, so that no command runs long (`AOF_REWRITE_ITEMS_PER_CMD` in Redis's `server.h`).
+/// Elements per command, to keep each command fast (`AOF_REWRITE_ITEMS_PER_CMD` in Redis's `server.h`).
 const MAX_ELEMENTS: usize = 64;
 
 /// Writes the `SELECT` that applies to the following keys.

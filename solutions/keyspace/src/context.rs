@@ -16,8 +16,8 @@ pub struct Ctx<'a> {
     pub expired: ExpiredKey,
     /// The connection's protocol. Some replies differ between RESP2 and RESP3.
     pub protocol: Protocol,
-    /// False inside a transaction and in the replication stream. A blocking command then replies immediately,
-    /// as if it had timed out.
+    /// Whether the command may block. False inside a transaction and in the replication stream, where a
+    /// blocking command replies immediately, as if it had timed out.
     pub may_block: bool,
     /// Receives exactly one reply, or none if the command blocks.
     pub reply: &'a mut dyn Reply,
@@ -47,18 +47,18 @@ pub struct Effects {
     pub expired: u64,
     /// `FLUSHALL` has run.
     pub emptied: bool,
-    /// The name of an unsupported type that the command was given, as in `RESTORE` of a stream. If the
-    /// command came from a master or a file, the node cannot reproduce that data.
+    /// The name of an unsupported type in the command's input, as in `RESTORE` of a stream. If the command
+    /// came from a master or a file, this node is now missing that data.
     pub missing: Option<&'static str>,
     /// Why a `RESTORE` payload is corrupt. The client gets only a generic error.
     pub damaged: Option<crate::rdb::RdbErrorKind>,
-    /// Set if the command blocks. It has not replied.
+    /// Set if the command blocks instead of replying.
     pub wait: Option<Wait>,
     /// Keys that have become a list or sorted set. Clients that are blocked on them should retry.
     pub ready: Vec<(usize, Box<[u8]>)>,
-    /// The event classes to record. The caller sets this, and [`clear`](Effects::clear) keeps it.
+    /// The event classes to record. Set by the caller, and not reset by [`clear`](Effects::clear).
     pub wanted: Classes,
-    /// The client's output limit in bytes. The caller sets this, and [`clear`](Effects::clear) keeps it.
+    /// The client's output limit in bytes. Set by the caller, and not reset by [`clear`](Effects::clear).
     pub most_reply: Option<u64>,
     /// The keyspace events of the `wanted` classes, in order.
     pub events: Vec<Event>,
@@ -72,7 +72,7 @@ pub struct Effects {
 /// in the order in which they blocked. If the command blocks again, its first deadline still applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wait {
-    /// The keys to wait for, in the client's selected database. One is enough.
+    /// The keys to wait for, in the client's selected database. Any one of them can unblock the client.
     pub keys: Vec<Box<[u8]>>,
     /// When the wait times out, if ever.
     pub deadline: Option<Millis>,
@@ -233,8 +233,8 @@ impl Ctx<'_> {
 
     /// Like [`write`](Ctx::write), in database `db`.
     ///
-    /// As in Redis, a writable replica deletes an expired key before a client writes to it. It does not
-    /// propagate the deletion, because its own replicas receive the master's stream.
+    /// As in Redis, a writable replica deletes an expired key before a client writes to the key. The deletion
+    /// is not propagated, because sub-replicas receive only the master's stream.
     #[inline]
     pub(crate) fn write_in(&mut self, db: usize, key: &[u8]) -> Option<usize> {
         let found = self.find_in(db, key);
@@ -288,8 +288,8 @@ impl Ctx<'_> {
         }
     }
 
-    /// True for a command from a master or from the append-only file. It may use options of newer servers. A
-    /// client may not, because a replica that runs Redis 7.0 would skip its write.
+    /// True for a command from a master or the append-only file. Only these may use options of newer servers.
+    /// Clients may not, because a Redis 7.0 replica would skip such a write.
     pub(crate) fn is_propagated(&self) -> bool {
         self.expired == ExpiredKey::Keep
     }
@@ -302,7 +302,6 @@ impl Ctx<'_> {
         length.checked_add(more).filter(|grown| *grown <= limit).ok_or_else(|| errors::TOO_LONG.into())
     }
 
-    /// Counts one change.
     pub(crate) fn changed(&mut self) {
         self.effects.dirty += 1;
     }

@@ -24,15 +24,14 @@ pub struct Db {
     volatile: Chunks<u32>,
     /// The cursor of active expiry in `volatile`.
     pub(crate) expire_cursor: u32,
-    /// The epoch of the latest snapshot. New entries get this epoch.
+    /// The epoch of the latest snapshot. New entries are created with it.
     pub(crate) epoch: u16,
-    /// Set while a running snapshot has not finished this database.
+    /// The state of the running snapshot, until that snapshot has finished this database.
     pub(crate) capture: Option<Box<Capture>>,
     /// Deleted values that have not been freed yet.
     pub(crate) leftovers: Leftovers,
     /// In a cluster: the keys of each slot.
     slots: Option<Box<SlotIndex>>,
-    /// Which access statistics are tracked.
     usage: Usage,
     /// A separate generator for LFU counters, so that they do not affect what `RANDOMKEY` returns.
     usage_rng: Rng,
@@ -117,7 +116,7 @@ impl Db {
         self.volatile.len()
     }
 
-    /// The position of `key`. It stays valid until any key is removed.
+    /// The position of `key`. A position stays valid until any key is removed.
     #[inline]
     pub fn find(&self, key: &[u8]) -> Option<usize> {
         self.entries.find(key)
@@ -148,7 +147,7 @@ impl Db {
         &mut self.entries.at_mut(position).entry
     }
 
-    /// Updates the access statistics of the key at a position. Snapshots do not treat this as a change.
+    /// Updates the access statistics of the key at a position. Snapshots do not count that as a change.
     #[inline]
     pub(crate) fn touch(&mut self, position: usize, now: Millis) {
         let (usage, rng) = (self.usage, &mut self.usage_rng);
@@ -156,7 +155,6 @@ impl Db {
         entry.touched = usage.touch(entry.touched, now, rng);
     }
 
-    /// Sets which access statistics are tracked.
     pub(crate) fn set_usage(&mut self, usage: Usage) {
         self.usage = usage;
     }
@@ -176,7 +174,6 @@ impl Db {
         Entry::with_access(value, self.usage.import(stats, now))
     }
 
-    /// Which access statistics are tracked.
     pub(crate) fn usage(&self) -> Usage {
         self.usage
     }
@@ -249,7 +246,6 @@ impl Db {
         }
     }
 
-    /// Removes the element at `volatile_index` from `volatile`.
     fn remove_volatile(&mut self, volatile_index: u32) {
         self.volatile.swap_remove(volatile_index as usize);
         if (volatile_index as usize) < self.volatile.len() {
@@ -289,7 +285,6 @@ impl Db {
         Dense::<KeyEntry>::BYTES_PER_SLOT + key.len() + expiry + entry.value.memory()
     }
 
-    /// Deletes the key at a position.
     pub(crate) fn delete_at(&mut self, position: usize) {
         let entry = self.take(position);
         self.leftovers.add_value(entry.value);

@@ -14,7 +14,7 @@ pub(crate) enum Element<'a> {
 }
 
 impl Value {
-    /// Visits the elements of a collection in its order. A string has none.
+    /// Visits the elements of a collection in iteration order. Does nothing for a string.
     pub(crate) fn for_each_element(&self, visit: impl FnMut(Element<'_>)) {
         match self {
             Value::String(_) => {}

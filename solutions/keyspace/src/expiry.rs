@@ -27,9 +27,9 @@ impl Keyspace {
     /// Runs one step of the round: samples 20 keys with an expiry in one database, deletes the expired ones,
     /// and adds them to `deleted`. Returns false if the round is over.
     ///
-    /// The round stays in a database while more than 10% of a sample has expired. So the number of steps
-    /// depends on the work, and the caller limits the time. Only a master calls this: a replica waits for its
-    /// master's `DEL`.
+    /// The round stays in a database while more than 10% of a sample has expired. So the number of steps is
+    /// not fixed, and the caller must limit the time. Only a master calls this method: a replica waits for
+    /// its master's `DEL`.
     pub fn expire_some(&mut self, now: Millis, deleted: &mut Vec<Deleted>) -> bool {
         while self.expire_left > 0 {
             let index = self.expire_next;
@@ -75,7 +75,7 @@ impl Db {
         (seen, expired)
     }
 
-    /// The index for the current cursor. It can be out of range, but at most on every second step.
+    /// The index in `volatile` that the cursor points to. At most every second index is out of range.
     fn expire_index(&self) -> usize {
         let bits = self.volatile_len().next_power_of_two().ilog2();
         // Reverse the low `bits` bits of the cursor. `bits` is 0 for a list of one key.

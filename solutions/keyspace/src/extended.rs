@@ -15,11 +15,11 @@ pub(crate) enum Extended {
     Infinite,
 }
 
-/// The exponent of the largest numbers, and of the smallest.
+/// The exponents of the largest and of the smallest representable numbers.
 const MAX_EXPONENT: i32 = 16383 - 63;
 const MIN_EXPONENT: i32 = -16382 - 63;
 
-/// A decimal exponent above this always overflows, and one below its negative always underflows.
+/// A decimal exponent above `MAX_DECIMAL` always overflows, and one below `-MAX_DECIMAL` always underflows.
 const MAX_DECIMAL: i64 = 5000;
 
 /// Text of this length or more is rejected (`MAX_LONG_DOUBLE_CHARS`).
@@ -148,14 +148,14 @@ impl Extended {
     }
 }
 
-/// Shifts, and sets the lowest bit if any bit was lost.
+/// Shifts right, and sets the lowest bit if any bit was lost.
 fn shift_right_sticky(value: u128, by: u32) -> u128 {
     let shifted = value.checked_shr(by).unwrap_or(0);
     let lost = if by < 128 { value & ((1 << by) - 1) } else { value };
     shifted | u128::from(lost != 0)
 }
 
-/// Shifts and rounds to nearest, ties to even.
+/// Shifts right and rounds to nearest, ties to even.
 fn round_shift(value: u128, by: u32) -> u128 {
     match by {
         0 => value,
@@ -360,7 +360,7 @@ mod tests {
 
     /// The expected sums are replies of `INCRBYFLOAT` in Redis 7.0 on x86-64.
     #[test]
-    fn sums_match_redis() {
+    fn sums_match_incrbyfloat_in_redis() {
         for (a, b, sum) in [
             ("1", "1", "2"),
             ("10.5", "0.1", "10.6"),

@@ -37,7 +37,7 @@ pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
     }
 }
 
-/// Matches `byte` with the element at `p`; returns where the next element begins.
+/// Matches `byte` against the pattern element at `p`. On a match, returns the index of the next element.
 fn match_one(pattern: &[u8], p: usize, byte: u8) -> Option<usize> {
     match pattern[p] {
         b'?' => Some(p + 1),
@@ -47,7 +47,7 @@ fn match_one(pattern: &[u8], p: usize, byte: u8) -> Option<usize> {
     }
 }
 
-/// Matches `byte` with the set that begins at `p`, just after the `[`.
+/// Like [`match_one`], for the set that begins at `p`, just after the `[`.
 fn match_set(pattern: &[u8], mut p: usize, byte: u8) -> Option<usize> {
     let negated = pattern.get(p) == Some(&b'^');
     p += usize::from(negated);

@@ -89,7 +89,6 @@ impl Hash {
         Hash::Packed(Packed::new())
     }
 
-    /// The name that `OBJECT ENCODING` reports.
     pub(crate) fn encoding(&self) -> &'static str {
         match self {
             Hash::Packed(_) => "listpack",
@@ -225,7 +224,6 @@ impl Hash {
     }
 }
 
-/// The position of a field.
 #[inline]
 fn find(packed: &Packed, field: &[u8]) -> Option<At> {
     packed.find(Item::new(field), packed.first()?, 2)

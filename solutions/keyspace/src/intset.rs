@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_intset_behaves_like_a_btree_set_at_every_width() {
+    fn an_intset_behaves_like_a_btree_set_at_every_integer_width() {
         for seed in 0..50 {
             let mut rng = Rng::new(seed);
             let (mut set, mut model) = (IntSet::new(), BTreeSet::new());

@@ -5,18 +5,18 @@ use crate::{Db, Entry};
 /// The size limits of the compact encodings. The directives and their defaults are those of Redis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Compact {
-    /// `hash-max-listpack-entries`: fields of a hash.
+    /// `hash-max-listpack-entries`: the maximum number of fields in a compact hash.
     pub hash_entries: usize,
-    /// `hash-max-listpack-value`: bytes of a hash's longest field or value.
+    /// `hash-max-listpack-value`: the maximum length of a field or value in a compact hash, in bytes.
     pub hash_value: usize,
     /// `list-max-listpack-size`: if positive, elements per list node. -1 to -5 limit a node's size to 4, 8,
     /// 16, 32 or 64 KiB.
     pub list_node: i32,
-    /// `set-max-intset-entries`: members of a set of numbers.
+    /// `set-max-intset-entries`: the maximum number of members in an intset.
     pub set_intset: usize,
-    /// `zset-max-listpack-entries`: members of a sorted set.
+    /// `zset-max-listpack-entries`: the maximum number of members in a compact sorted set.
     pub zset_entries: usize,
-    /// `zset-max-listpack-value`: bytes of a sorted set's longest member.
+    /// `zset-max-listpack-value`: the maximum length of a member in a compact sorted set, in bytes.
     pub zset_value: usize,
 }
 
@@ -45,9 +45,9 @@ pub struct Keyspace {
     pub numbers_are_shared: bool,
     /// Whether `RESTORE` verifies checksums. Only tests with hand-made payloads turn this off.
     pub checks_sums: bool,
-    /// Makes collisions hard to construct in the hash tables of values. It does not affect their order.
+    /// Seeds the hash tables inside values, so that collisions are hard to construct. Order is not affected.
     pub(crate) hash_seed: u64,
-    /// For `RANDOMKEY`, `SPOP` and other random commands.
+    /// The generator for `RANDOMKEY`, `SPOP` and other random commands.
     pub(crate) rng: Rng,
     /// The database that the active expiry cycle looks at next.
     pub(crate) expire_next: usize,
@@ -56,7 +56,7 @@ pub struct Keyspace {
 }
 
 impl Keyspace {
-    /// Empty databases. The same seed and the same commands give the same replies and the same order.
+    /// Creates empty databases. The same seed and the same commands give the same replies and key order.
     ///
     /// # Panics
     /// If `databases` is 0: a connection starts in database 0.

@@ -17,7 +17,6 @@ use crate::{Keyspace, Value};
 
 /// A collection that can be freed one part at a time.
 pub(crate) trait Parts {
-    /// How many parts there are.
     fn count(&self) -> usize;
     /// Frees one part. False if there is none left.
     fn free_one(&mut self) -> bool;
@@ -59,7 +58,7 @@ impl Leftovers {
         self.tables.is_empty() && self.values.is_empty()
     }
 
-    /// Takes a deleted value. A small one is freed immediately.
+    /// Queues a deleted value. A small value is freed immediately.
     #[inline]
     pub(crate) fn add_value(&mut self, value: Value) {
         if !matches!(value, Value::String(_)) {
@@ -67,7 +66,7 @@ impl Leftovers {
         }
     }
 
-    /// Takes the unwritten part of a large value from a cancelled snapshot. Parts still in use are not freed.
+    /// Queues the unwritten part of a cancelled snapshot's large value. Parts still in use are not freed.
     pub(crate) fn add_view<T: 'static>(&mut self, mut view: VecDeque<Arc<T>>) {
         view.retain(|part| Arc::strong_count(part) == 1);
         if !view.is_empty() {
@@ -75,7 +74,7 @@ impl Leftovers {
         }
     }
 
-    /// Takes the entries of a flushed table.
+    /// Queues the entries of a flushed table.
     pub(crate) fn add_table(&mut self, table: Chunks<KeyEntry>) {
         if !table.is_empty() {
             self.tables.push(table);
@@ -118,7 +117,7 @@ impl Leftovers {
     }
 }
 
-/// A copy of a data set does not need the original's deleted values.
+/// A clone is empty, because a copy of a data set does not need the original's deleted values.
 impl Clone for Leftovers {
     fn clone(&self) -> Leftovers {
         Leftovers::default()

@@ -208,7 +208,7 @@ impl List {
         let item = Item::new(text);
         let node = &self.nodes[number];
         if node.len() == 1 {
-            // The old element may be huge, and shared: do not copy it first.
+            // Replace the whole node, to avoid copying an old element that may be huge and shared.
             self.nodes[number] = Node::Owned(Packed::from_iter([item]));
         } else if self.fits(node, 0, item.packed_size()) {
             let node = &mut self.nodes[number];
@@ -234,7 +234,7 @@ impl List {
         if self.fits(&self.nodes[number], 1, size) {
             return self.nodes[number].insert(at, item);
         }
-        // The node is full: split it at the insertion point, unless that is its start.
+        // The node is full. Split it at the insertion point, unless that point is the node's start.
         let mut next = number;
         if inside > 0 {
             let tail = self.nodes[number].split_off(at);
@@ -325,7 +325,6 @@ impl List {
         }
     }
 
-    /// True if the list's invariants hold.
     #[cfg(test)]
     pub(crate) fn is_valid(&self) -> bool {
         let bounded = |node: &Packed| node.len() == 1 || self.fits(node, 0, 0);

@@ -89,7 +89,7 @@ enum LexBound<'a> {
 impl<'a> LexRange<'a> {
     pub(crate) fn parse(min: &'a [u8], max: &'a [u8]) -> Option<LexRange<'a>> {
         let bound = |text: &'a [u8]| match text {
-            // Redis treats this as a C string, which ends at a zero byte.
+            // Redis treats the bound as a C string, which ends at a zero byte.
             [b'-'] | [b'-', 0, ..] => Some(LexBound::First),
             [b'+'] | [b'+', 0, ..] => Some(LexBound::Last),
             [b'[', rest @ ..] => Some(LexBound::Including(rest)),

@@ -129,7 +129,7 @@ impl Set {
         members.insert(member)
     }
 
-    /// Converts the set to a hash table.
+    /// Converts the intset to a hash table.
     fn grow(&mut self, seed: u64) {
         let Set::Ints(ints) = self else { return };
         let mut members = Members(Dense::new(seed));
@@ -187,7 +187,6 @@ impl Set {
         }
     }
 
-    /// The name that `OBJECT ENCODING` reports.
     pub(crate) fn encoding(&self) -> &'static str {
         match self {
             Set::Ints(_) => "intset",

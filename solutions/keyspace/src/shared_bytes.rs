@@ -1,8 +1,8 @@
 //! Copy-on-write for a large string: a snapshot reads it while `SETBIT`, `SETRANGE` and `APPEND` keep
 //! changing it.
 //!
-//! Commands need the string as one slice, so they change it in place. Before they do, the pages that they
-//! overwrite are saved for the snapshot.
+//! Commands need the string as one slice, so they change it in place. The pages that a command will overwrite
+//! are first saved for the snapshot.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -32,7 +32,8 @@ struct Original {
     saved: BTreeMap<usize, Box<[u8]>>,
 }
 
-/// The lock is never contended: it only lets both sides reach the same state while a node stays `Send`.
+/// The lock is never contended. It only lets the string and the snapshot share state while a node stays
+/// `Send`.
 fn lock(original: &Mutex<Original>) -> MutexGuard<'_, Original> {
     original.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -50,7 +51,7 @@ impl SharedBytes {
         &self.bytes
     }
 
-    /// Takes the bytes out. Copies them if the snapshot still reads them.
+    /// Takes the bytes out, or copies them if the snapshot is still reading them.
     pub(crate) fn take(&mut self) -> Vec<u8> {
         Arc::unwrap_or_clone(std::mem::take(&mut self.bytes))
     }
@@ -60,7 +61,7 @@ impl SharedBytes {
         let Some(reader) = self.reader.upgrade() else { return change(Arc::make_mut(&mut self.bytes)) };
         let mut original = lock(&reader);
         original.save(range);
-        // Drop the reader's reference temporarily, so that `make_mut` does not copy the buffer.
+        // Drop the snapshot's reference temporarily, so that `make_mut` does not copy the buffer.
         original.bytes = Arc::default();
         let result = change(Arc::make_mut(&mut self.bytes));
         original.bytes = Arc::clone(&self.bytes);

@@ -56,7 +56,6 @@ pub(crate) struct SlotIndex {
 }
 
 impl SlotIndex {
-    /// An index for an empty table.
     pub(crate) fn new(slot_of: SlotOf) -> SlotIndex {
         SlotIndex { slot_of, links: Chunks::new(), chains: vec![EMPTY; usize::from(Slot::COUNT)].into() }
     }
@@ -111,7 +110,6 @@ impl SlotIndex {
         }
     }
 
-    /// How many keys a slot has.
     pub(crate) fn count(&self, slot: Slot) -> usize {
         self.chains[slot.index()].len as usize
     }
@@ -144,7 +142,7 @@ impl SlotIndex {
             }
         }
         let mut listed = 0;
-        // Check only non-empty slots, because this runs after every step of a simulation.
+        // Check only non-empty slots, to save time: the check runs after every step of a simulation.
         let used: BTreeSet<Slot> = self.links.iter().map(|link| link.slot).collect();
         for slot in used {
             let mut prev = NONE;

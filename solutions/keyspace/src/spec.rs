@@ -61,7 +61,7 @@ macro_rules! command_table {
 pub mod tips {
     /// The reply may differ the next time, even if nothing was written.
     pub const VARIES: &str = "nondeterministic_output";
-    /// The reply has the same elements, in any order.
+    /// The order of the reply's elements may differ between calls.
     pub const ORDER_VARIES: &str = "nondeterministic_output_order";
     /// Send the command to all masters and replicas.
     pub const ALL_NODES: &str = "request_policy:all_nodes";
@@ -69,7 +69,7 @@ pub mod tips {
     pub const ALL_SHARDS: &str = "request_policy:all_shards";
     /// Split the command by the slots of its keys.
     pub const MULTI_SHARD: &str = "request_policy:multi_shard";
-    /// The client must know this command to route it.
+    /// The client needs command-specific logic to route the command.
     pub const SPECIAL_REQUEST: &str = "request_policy:special";
     /// The command succeeds if no node replies with an error.
     pub const ALL_SUCCEEDED: &str = "response_policy:all_succeeded";
@@ -81,7 +81,7 @@ pub mod tips {
     pub const AGG_SUM: &str = "response_policy:agg_sum";
     /// The result is the logical AND of the replies.
     pub const AGG_AND: &str = "response_policy:agg_logical_and";
-    /// The client must know this command to combine the replies.
+    /// The client needs command-specific logic to combine the replies.
     pub const SPECIAL_RESPONSE: &str = "response_policy:special";
 }
 
@@ -134,13 +134,13 @@ flags! {
     NO_AUTH = 14 "no_auth";
     /// Not a write, but may be propagated to replicas.
     MAY_REPLICATE = 15 "may_replicate";
-    /// Its keys are optional.
+    /// The command's keys are optional.
     NO_MANDATORY_KEYS = 16 "no_mandatory_keys";
     /// Refused while a data set is being loaded in the background.
     NO_ASYNC_LOADING = 17 "no_async_loading";
     /// Not allowed between `MULTI` and `EXEC`.
     NO_MULTI = 18 "no_multi";
-    /// Its keys are not at fixed positions.
+    /// The command's keys are not at fixed positions.
     MOVABLE_KEYS = 19 "movablekeys";
     /// Allowed while a script runs too long.
     ALLOW_BUSY = 20 "allow_busy";
@@ -215,27 +215,28 @@ impl Keys {
 /// A command's metadata, as `COMMAND INFO` reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommandSpec {
-    /// Its name in lower case.
+    /// The command's name in lower case.
     pub name: &'static str,
     /// The number of arguments, including the name. `-n` means at least `n`.
     pub arity: i32,
     /// The command flags.
     pub flags: Flags,
-    /// The fixed positions of its keys.
+    /// The fixed positions of the command's keys.
     pub keys: Keys,
     /// The index of the `numkeys` argument, which gives the number of keys after it.
     pub numkeys: Option<usize>,
-    /// What it does to its first key and, if that differs, to the others. Users need permissions accordingly.
+    /// How the command uses its first key and, if different, its other keys. ACL checks depend on these
+    /// flags.
     ///
     /// The key is read (`RO`), read and written (`RW`), overwritten (`OW`) or removed (`RM`). With `access`
     /// the reply reveals the value; `insert`, `delete` and `update` change it. Without any of these four,
     /// only the key's metadata is read.
     pub key_flags: &'static [&'static [&'static str]],
-    /// The group under which Redis documents it.
+    /// The command's group in Redis's documentation.
     pub group: &'static str,
-    /// Its ACL categories, besides those that its flags imply. `None`: the category of its group.
+    /// The ACL categories, besides those that the flags imply. `None` means the category of the group.
     pub acl: Option<&'static [&'static str]>,
-    /// Its [`tips`].
+    /// The command's [`tips`] for cluster clients.
     pub tips: &'static [&'static str],
 }
 
@@ -271,7 +272,8 @@ impl CommandSpec {
         let stored = if self.name == "sort" { sort::store_key_index(args) } else { None };
         let (keys, first, end) = match self.name {
             "migrate" => migrated_keys(self.keys, args),
-            // The command will be rejected. Redis then reports no keys, not even those at fixed positions.
+            // `numkeys` is invalid. For such a call, Redis reports no keys, not even those at fixed
+            // positions.
             _ if self.numkeys.is_some() && (count == 0 || end > args.len()) => (Keys::NONE, 0, 0),
             _ => (self.keys, first, end),
         };

@@ -45,6 +45,6 @@ impl<'a> Undo<'a> {
 
 fn is_small(value: &Value) -> bool {
     let elements = if matches!(value, Value::String(_)) { 1 } else { value.len() };
-    // Counting the memory visits every element, so it comes second.
+    // Check the element count first, because computing the memory visits every element.
     elements <= MAX_ELEMENTS && value.memory() <= MAX_BYTES
 }

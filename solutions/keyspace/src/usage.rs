@@ -1,7 +1,7 @@
 //! Access statistics for eviction and `OBJECT`: when a key was last used (LRU), or how often (LFU).
 //!
-//! Both use the same four bytes of an entry, and the eviction policy decides which is stored. As in Redis,
-//! after a policy change the old bytes are reinterpreted until the key is used again.
+//! Both statistics use the same four bytes of an entry, and the eviction policy decides which is stored. As
+//! in Redis, after a policy change the old bytes are reinterpreted until the key is used again.
 
 use core_types::{Millis, Rng};
 
@@ -23,7 +23,7 @@ pub enum Usage {
     },
 }
 
-/// A new key's counter, so that it is not evicted first (`LFU_INIT_VAL` in Redis's `server.h`).
+/// The initial counter. It keeps new keys from being evicted first (`LFU_INIT_VAL` in Redis's `server.h`).
 const LFU_INIT: u8 = 5;
 
 /// A key's access statistics, as in an RDB file or `RESTORE`.
@@ -69,7 +69,7 @@ impl Usage {
         }
     }
 
-    /// The value to store for these statistics. If they do not fit the policy, the key counts as new.
+    /// The value to store for these statistics. If they are for another policy, the key counts as new.
     pub(crate) fn import(self, stats: AccessStats, now: Millis) -> u32 {
         match (self, stats) {
             (Usage::Time { .. }, AccessStats { idle: Some(idle), .. }) => {
@@ -82,7 +82,7 @@ impl Usage {
         }
     }
 
-    /// The statistics of a key, for a file that is written now.
+    /// The statistics to write to an RDB file for the `stored` value.
     pub(crate) fn export(self, stored: u32, now: Millis) -> AccessStats {
         let idle = matches!(self, Usage::Time { in_files: true })
             .then(|| now.as_secs().saturating_sub(u64::from(stored)));
@@ -102,7 +102,6 @@ fn pack(minutes: u16, counter: u8) -> u32 {
 /// The counter after decay (`LFUDecrAndReturn` in Redis's `evict.c`).
 fn decayed(stored: u32, now: Millis, decay: u32) -> u8 {
     let (then, counter) = ((stored >> 8) as u16, stored as u8);
-    // A `decay` of 0 disables decay.
     let lost = u32::from(minutes(now).wrapping_sub(then)).checked_div(decay).unwrap_or(0);
     counter.saturating_sub(u8::try_from(lost).unwrap_or(u8::MAX))
 }
@@ -158,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn access_stats_are_imported_if_they_fit_the_policy() {
+    fn access_stats_are_imported_if_they_match_the_eviction_policy() {
         let now = Millis::from_secs(6_000_000);
         let stats = |idle, frequency| AccessStats { idle, frequency };
         let times = Usage::Time { in_files: true };

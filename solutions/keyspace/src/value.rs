@@ -58,7 +58,7 @@ impl Value {
         }
     }
 
-    /// The number of bytes of a string, or of elements of a collection.
+    /// The length of a string in bytes, or the number of elements in a collection.
     pub(crate) fn len(&self) -> usize {
         match self {
             Value::String(string) => string.len(),
@@ -125,7 +125,7 @@ impl Value {
     }
 }
 
-/// Boxes a large collection for incremental freeing, and drops a small one.
+/// Boxes a large collection for incremental freeing. A small collection is dropped immediately.
 fn parts(all: impl Parts + 'static) -> Option<Box<dyn Parts>> {
     (all.count() > FEW_PARTS).then(|| Box::new(all) as Box<dyn Parts>)
 }
@@ -236,7 +236,7 @@ impl Str {
     }
 }
 
-/// The capacity that a reassigned string may keep beyond twice its length, in bytes.
+/// The bytes of capacity that a reassigned string may keep, in addition to twice its length.
 const SLACK: usize = 64;
 
 /// Compares the text, ignoring the encoding.
@@ -273,7 +273,8 @@ pub struct Entry {
     expire_at: u64,
     /// The last access time or the LFU counter: see [`Usage`](crate::Usage).
     pub(crate) touched: u32,
-    /// True if the string was changed in place. `OBJECT ENCODING` then reports `raw`, as in Redis.
+    /// True if the string was changed in place. As in Redis, `OBJECT ENCODING` reports such a string as
+    /// `raw`.
     pub(crate) edited: bool,
     /// The epoch of the last [`Snapshot`](crate::Snapshot) that handled this entry. It fits in padding.
     pub(crate) epoch: u16,
@@ -303,10 +304,10 @@ impl Entry {
         now.0 > self.expire_at
     }
 
-    /// Use [`Db::set_expire_at`](crate::Db::set_expire_at) for a stored entry, to update the database's
-    /// expiry list.
+    /// Sets the expiry. For an entry in a database, use [`Db::set_expire_at`](crate::Db::set_expire_at),
+    /// which also updates the database's expiry list.
     pub(crate) fn set_expire_at(&mut self, at: Option<Millis>) {
-        // `NEVER` is reserved, so clamp to one millisecond less. That is over 500 million years away.
+        // `NEVER` is reserved, so clamp to `NEVER - 1`, which is over 500 million years away.
         self.expire_at = at.map_or(NEVER, |at| at.0.min(NEVER - 1));
     }
 
@@ -329,7 +330,7 @@ impl Eq for Entry {}
 mod tests {
     use super::*;
 
-    /// Every key pays for this size. The other variants must fit into the string's layout.
+    /// Every key stores a `Value`, so no variant may make it larger than a string.
     #[test]
     fn a_value_takes_24_bytes() {
         assert_eq!(size_of::<Value>(), 24);

@@ -1,4 +1,4 @@
-//! A cluster member that has only a bus.
+//! A cluster member that runs only the cluster bus protocol.
 
 use bus::Packet;
 use bytes::BytesMut;
@@ -103,7 +103,7 @@ impl BusNode {
                 Output::Close { link } => effects.push(BusEffect::Close { link: link.0 }),
                 Output::Follow(master) => self.follows = Some(master),
                 Output::Lead(_) => self.follows = None,
-                // These concern the data, the clients and the log, which this node does not have.
+                // These outputs concern data, clients and the log, none of which a `BusNode` has.
                 Output::Log { .. }
                 | Output::DropChannels(_)
                 | Output::DeleteKeys(_)

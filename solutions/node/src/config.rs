@@ -72,8 +72,8 @@ pub const REDIS_VERSION: &str = "7.0.15";
 /// Every directive's value. `Config::default()` is what an empty file gives.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Config {
-    /// Addresses to listen on. A leading `-` means: no error if this machine does not have it.
-    /// `*` is every IPv4 address and `::*` every IPv6 address.
+    /// Addresses to listen on. An address with a leading `-` is skipped if this machine does not have it. `*`
+    /// is every IPv4 address and `::*` every IPv6 address.
     pub bind: Vec<String>,
     /// The source address of outgoing connections; empty to let the system choose.
     pub bind_source_addr: String,
@@ -91,7 +91,7 @@ pub struct Config {
     pub masterauth: Option<String>,
     /// The user to authenticate to our master as, if not the default user.
     pub masteruser: Option<String>,
-    /// Our master, if we are a replica. The node keeps it up to date when `REPLICAOF` changes it.
+    /// Our master, if we are a replica. `REPLICAOF` updates this field.
     pub replicaof: Option<Endpoint>,
     /// Run in cluster mode.
     pub cluster_enabled: bool,
@@ -149,7 +149,7 @@ pub struct Config {
     pub repl_diskless_sync_delay: Millis,
     /// Start the sync early once this many replicas are waiting; 0 to disable.
     pub repl_diskless_sync_max_replicas: usize,
-    /// Does not change loading: a snapshot is always loaded as it arrives, alongside the old data.
+    /// Accepted without effect on loading: a snapshot is always loaded as it arrives, alongside the old data.
     pub repl_diskless_load: DisklessLoad,
     /// Accepted without effect: output is always sent immediately.
     pub repl_disable_tcp_nodelay: bool,
@@ -245,13 +245,13 @@ pub struct Config {
     pub daemonize: bool,
     /// The supervisor to notify when the process is ready.
     pub supervised: Supervised,
-    /// Print a startup banner with mode, port and process ID, wherever the log goes.
+    /// Print a startup banner with mode, port and process ID, regardless of the log's destination.
     pub always_show_logo: bool,
     /// The shutdown options for SIGINT.
     pub shutdown_on_sigint: ShutdownOn,
     /// The shutdown options for SIGTERM.
     pub shutdown_on_sigterm: ShutdownOn,
-    /// For tests: the delay per loaded key in microseconds. A negative value gives keys per microsecond.
+    /// For tests: the delay per loaded key in microseconds. `-n` means one microsecond per `n` keys.
     pub key_load_delay: i32,
     /// For tests: the delay per key written to a snapshot, in microseconds.
     pub rdb_key_save_delay: i32,
@@ -293,7 +293,7 @@ pub struct Config {
     pub aof_use_rdb_preamble: bool,
     /// Write a timestamp to the append-only file once a second, for point-in-time recovery.
     pub aof_timestamp_enabled: bool,
-    /// Keep the parts that a rewrite has replaced.
+    /// Keep the parts of the append-only file that a rewrite has replaced.
     pub aof_disable_auto_gc: bool,
     /// The values of the directives that have no effect here, by name. They are shown as they were set.
     pub inert: BTreeMap<&'static str, String>,
@@ -304,7 +304,7 @@ pub struct Config {
 /// When the append-only file is fsynced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fsync {
-    /// Before the reply: an acknowledged write is not lost.
+    /// Before each reply, so that an acknowledged write is never lost.
     Always,
     /// Once a second.
     EverySec,

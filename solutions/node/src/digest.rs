@@ -7,7 +7,7 @@ use core_types::format_double;
 use keyspace::{Digits, Entry, Keyspace, Value};
 use sha1::{Digest as _, Sha1};
 
-/// 160 bits.
+/// A 160-bit digest.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Digest([u8; 20]);
 

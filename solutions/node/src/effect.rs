@@ -153,8 +153,8 @@ pub enum FileEffect {
         /// The path.
         name: String,
     },
-    /// Open a file for appending. Produces no event on success. Fails if an earlier `Truncate` of the file
-    /// failed and fails again.
+    /// Open a file for appending. Produces no event on success. If an earlier `Truncate` of the file failed,
+    /// it is retried first, and a second failure makes the open fail.
     Open {
         /// The ID of the open file.
         file: FileId,
@@ -171,8 +171,8 @@ pub enum FileEffect {
         /// Whether to fsync after the write.
         sync: bool,
     },
-    /// Append a small piece that clients are waiting for. It waits only for earlier operations on the same
-    /// file, not for other files. Once written, it survives a process crash but not a power failure. Produces
+    /// Append a small write that clients are waiting for. The write is ordered only after earlier operations
+    /// on the same file. Once written, it survives a process crash but not a power failure. Produces
     /// `Written`. A failed write is rolled back completely.
     Record {
         /// The open file.
@@ -180,13 +180,14 @@ pub enum FileEffect {
         /// The data.
         bytes: Bytes,
     },
-    /// Fsync everything written so far. Later writes to the file may overtake this. Produces `Synced`.
+    /// Fsync everything written so far. Later writes to the file need not wait for the fsync. Produces
+    /// `Synced`.
     Sync {
         /// The open file.
         file: FileId,
     },
-    /// Overwrite the start of a file with a single write, as promptly as a `Record`. Later bytes are kept.
-    /// The file is created if it is missing, and closed afterwards. Produces `Written`.
+    /// Overwrite the start of a file with a single write, and keep the rest. Like `Record`, it does not wait
+    /// for other files. The file is created if it is missing, and closed afterwards. Produces `Written`.
     Overwrite {
         /// The ID to use in the event.
         file: FileId,

@@ -11,10 +11,11 @@
 //!
 //! # Why the node does not implement `core_types::Machine`
 //!
-//! The chapters' small state machines do. Here the input is usually a slice of the driver's read buffer,
-//! parsed in place, and the output is usually a reply appended to an existing buffer. Wrapping both in owned
-//! enum values would add a copy and an allocation per command, a third of the cost of a `GET`. The contract
-//! is the same: one event at a time, `now` as an argument, ordered effects, a next deadline, and invariants.
+//! The chapters' small state machines implement that trait. Here the input is usually a slice of the driver's
+//! read buffer, parsed in place, and the output is usually a reply appended to an existing buffer. Wrapping
+//! both in owned enum values would add a copy and an allocation per command, a third of the cost of a `GET`.
+//! The contract is the same: one event at a time, `now` as an argument, ordered effects, a next deadline, and
+//! invariants.
 //!
 //! # Layers
 //!

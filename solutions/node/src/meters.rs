@@ -69,7 +69,7 @@ impl Meters for NoMeters {}
 pub enum OomScore {
     /// Added to the score that the process started with.
     Relative(i32),
-    /// Replaces that score.
+    /// Replaces the score that the process started with.
     Absolute(i32),
 }
 
@@ -81,7 +81,7 @@ pub trait Host {
         Ok(dir.to_owned())
     }
 
-    /// Listens on the addresses in `new`. On failure, it restores those in `old`.
+    /// Listens on the addresses in `new`. On failure, listens on those in `old` again.
     fn listen(&mut self, old: &Config, new: &Config) -> Result<(), String> {
         let _ = (old, new);
         Ok(())

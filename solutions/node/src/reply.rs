@@ -17,7 +17,6 @@ pub(crate) trait ReplyExt: Reply {
         }
     }
 
-    /// Writes an array of strings.
     fn list(&mut self, items: &[impl AsRef<[u8]>]) {
         self.array(items.len());
         items.iter().for_each(|item| self.bulk(item.as_ref()));
@@ -29,7 +28,6 @@ pub(crate) trait ReplyExt: Reply {
         flags.iter().for_each(|flag| self.simple(flag));
     }
 
-    /// Writes a map of strings.
     fn fields(&mut self, fields: &[(impl AsRef<str>, impl AsRef<[u8]>)]) {
         self.map(fields.len());
         fields.iter().for_each(|(name, value)| self.field(name.as_ref(), value));

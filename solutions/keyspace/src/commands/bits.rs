@@ -153,7 +153,7 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         () if args.is(1, "OR") => |a, b| a | b,
         () if args.is(1, "XOR") => |a, b| a ^ b,
         () if args.is(1, "NOT") => |a, _| !a,
-        // Redis 8.2 added these. The first three combine the first source with the union of the others.
+        // Added in Redis 8.2. `DIFF`, `DIFF1` and `ANDOR` combine the first source with the OR of the rest.
         () if is_newer("DIFF") => |a, b| a & !b,
         () if is_newer("DIFF1") => |a, b| !a & b,
         () if is_newer("ANDOR") => |a, b| a & b,
@@ -179,7 +179,7 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     } else if ["AND", "OR", "XOR"].iter().any(|name| args.is(1, name)) {
         texts.iter().for_each(|text| combine(&mut result, text, operation));
     } else {
-        // The bits that are set in at least one of the other sources, and in at least two.
+        // `any` has the bits that are set in at least one of the other sources, `several` in at least two.
         let (mut any, mut several) = (vec![0; length], vec![0; length]);
         for text in &texts {
             for ((any, several), byte) in any.iter_mut().zip(&mut several).zip(text) {

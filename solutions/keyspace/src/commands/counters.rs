@@ -65,7 +65,7 @@ pub(crate) fn incrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     };
     let by = Extended::parse(&args[2]).ok_or(errors::NOT_A_FLOAT)?;
     let sum = before.add(by).ok_or("ERR increment would produce NaN or Infinity")?.to_text();
-    // Like Redis, store the sum as a string even if it is an integer. `OBJECT ENCODING` shows this.
+    // Like Redis, store the sum as a string even if it is an integer. `OBJECT ENCODING` reveals the encoding.
     put(ctx, key, found, Str::Bytes(sum.as_bytes().to_vec()));
     ctx.event(Classes::STRING, "incrbyfloat", key);
     ctx.reply.bulk(sum.as_bytes());

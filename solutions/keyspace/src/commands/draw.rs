@@ -9,8 +9,8 @@ pub(super) fn one(rng: &mut Rng, len: usize) -> usize {
     rng.below(len as u64) as usize
 }
 
-/// The number of draws for `count`. A negative count allows repeats and can be huge, so it is capped. Each
-/// member takes at least six bytes of the reply, and a client is closed once it exceeds `reply_limit`.
+/// The number of draws for a negative `count`, which allows repeats. It is capped, because each member takes
+/// at least six bytes of the reply, and a client whose output exceeds `reply_limit` is closed anyway.
 pub(super) fn repeated(count: i64, reply_limit: Option<u64>) -> usize {
     let wanted = count.unsigned_abs();
     let enough = reply_limit.filter(|_| count < 0).map_or(wanted, |limit| limit / 6 + 1);
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_position_has_the_same_chance() {
+    fn distinct_positions_are_sampled_uniformly() {
         let mut rng = Rng::new(1);
         let mut seen = [0; 7];
         for _ in 0..7000 {

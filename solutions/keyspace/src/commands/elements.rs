@@ -173,7 +173,7 @@ fn scan_step(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind) -> Outcome {
     };
     let options = ScanOptions::parse(args, 3, false)?;
     let (mut next, mut shown) = (0, Vec::new());
-    // A compact collection is returned in one step, because its order can change between steps.
+    // A compact collection is returned in one step, because its order could change between scan steps.
     match all {
         Collection::Hash(Hash::Packed(_)) | Collection::Zset(Zset::Small(_)) => {
             all.for_each(|element| shown.push(element));

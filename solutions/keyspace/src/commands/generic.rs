@@ -87,7 +87,7 @@ pub(crate) fn copy(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         None => false,
         Some(_) if ctx.write_in(target, to).is_some() && !replace => false,
         Some(_) => {
-            // Look up the source again: deleting an expired target may have moved it.
+            // Look up the source again: deleting an expired target may have changed the source's position.
             let entry = ctx.keyspace.db(ctx.db).get(from).expect("the key has just been found").clone();
             ctx.keyspace.db_mut(target).insert_entry(to, entry);
             ctx.event_in(target, Classes::NEW, "new", to);

@@ -51,7 +51,7 @@ struct Match {
 }
 
 impl Match {
-    /// The first and last index of this match, if it starts at `begin`.
+    /// The first and last index of this match, in the string where it starts at `begin`.
     fn indexes(&self, begin: usize) -> [usize; 2] {
         [begin, begin + self.length - 1]
     }

@@ -20,7 +20,6 @@ use crate::list::End;
 use crate::value::Digits;
 use crate::{Classes, errors};
 
-/// Parses `LEFT` or `RIGHT`.
 fn end(args: Args<'_>, index: usize) -> Result<End, ErrorReply> {
     if args.is(index, "LEFT") {
         Ok(End::Front)
@@ -173,7 +172,7 @@ fn move_element(ctx: &mut Ctx<'_>, args: Args<'_>, from: End, to: End) -> Result
         ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;
     }
 
-    // Look up the source again: deleting an expired target may have moved it.
+    // Look up the source again: deleting an expired target may have changed the source's position.
     let db = ctx.keyspace.db_mut(ctx.db);
     let position = db.find(source).expect("the source has just been found");
     let list = db.at_mut(position).value.as_list_mut()?;

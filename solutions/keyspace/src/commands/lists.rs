@@ -39,7 +39,6 @@ fn push(ctx: &mut Ctx<'_>, args: Args<'_>, end: End, create: bool) -> Outcome {
     Ok(())
 }
 
-/// The name of the keyspace event for a push.
 pub(super) fn push_event(end: End) -> &'static str {
     match end {
         End::Front => "lpush",
@@ -47,7 +46,6 @@ pub(super) fn push_event(end: End) -> &'static str {
     }
 }
 
-/// The name of the keyspace event for a pop.
 pub(super) fn pop_event(end: End) -> &'static str {
     match end {
         End::Front => "lpop",
@@ -218,7 +216,7 @@ impl Search {
             }
             if args.is(index, "RANK") {
                 let rank = integer(args, index + 1)?;
-                // `i64::MIN` cannot be negated. Redis looks for the first match in that case.
+                // `i64::MIN` cannot be negated. For that rank, Redis looks for the first match.
                 let nth = rank.checked_abs().unwrap_or(1) as usize;
                 (search.backward, search.skip) = (rank < 0, nth.checked_sub(1).ok_or(RANK_ZERO)?);
             } else if args.is(index, "COUNT") {

@@ -31,7 +31,7 @@ pub(crate) fn memory(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             return Err(errors::SYNTAX.into());
         }
     }
-    // An expired key counts too: it uses memory until it is deleted.
+    // Report an expired key too, because it uses memory until it is deleted.
     match ctx.keyspace.db(ctx.db).find(&args[2]) {
         Some(position) => ctx.reply.integer(ctx.keyspace.db(ctx.db).memory_at(position) as i64),
         None => ctx.reply.null(),

@@ -32,7 +32,6 @@ use crate::number::parse_i64;
 use crate::value::{Digits, Value};
 use crate::{Classes, Ctx, Item, WrongType, errors};
 
-/// Parses argument `index` as a 64-bit integer.
 fn integer(args: Args<'_>, index: usize) -> Result<i64, ErrorReply> {
     parse_i64(&args[index]).ok_or_else(|| errors::NOT_AN_INTEGER.into())
 }
@@ -51,7 +50,7 @@ const NOT_POSITIVE: &str = "ERR value is out of range, must be positive";
 const NUMKEYS: &str = "ERR numkeys should be greater than 0";
 const NEGATIVE_LIMIT: &str = "ERR LIMIT can't be negative";
 
-/// Parses argument `index` as an integer of at least `min`. Fails with the error `text` otherwise.
+/// Parses argument `index` as an integer of at least `min`. `text` is the error for any other value.
 fn at_least(args: Args<'_>, index: usize, min: i64, text: &'static str) -> Result<usize, ErrorReply> {
     let number = parse_i64(&args[index]).filter(|number| *number >= min);
     number.and_then(|number| usize::try_from(number).ok()).ok_or_else(|| text.into())
@@ -75,13 +74,12 @@ fn span(start: i64, end: i64, len: usize) -> (usize, usize) {
     if start > end { (0, 0) } else { (start as usize, (end - start + 1) as usize) }
 }
 
-/// Replies with the text of an element.
 fn reply_item(reply: &mut dyn Reply, item: Item<'_>) {
     reply.bulk(item.as_bytes(&mut Digits::default()));
 }
 
-/// Removes elements from the value of `key` with `take_out`, and replies with their number. Deletes the key
-/// if the value becomes empty.
+/// Calls `take_out` to remove elements from the value of `key`, and replies with the number removed. Deletes
+/// the key if the value becomes empty.
 fn remove(
     ctx: &mut Ctx<'_>,
     key: &[u8],
@@ -117,7 +115,7 @@ fn store(ctx: &mut Ctx<'_>, key: &[u8], value: Option<Value>, event: (Classes, &
     true
 }
 
-/// Replies that end a command successfully.
+/// Helpers that write a reply and return `Ok`, for the end of a handler.
 impl Ctx<'_> {
     #[inline]
     fn reply_ok(&mut self) -> Outcome {

@@ -12,8 +12,8 @@ use crate::value::Digits;
 pub(crate) fn keys(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let pattern = &args[1];
     let db = ctx.keyspace.db(ctx.db);
-    // Collect the keys first, because the reply starts with their number. Expired keys are omitted but not
-    // deleted: this command only reads.
+    // Collect the keys first, because the reply starts with their count. Expired keys are omitted but not
+    // deleted, because this command is read-only.
     let positions: Vec<usize> = (0..db.len())
         .filter(|&position| !ctx.is_gone(ctx.db, position) && matches(pattern, db.at(position).0))
         .collect();
@@ -70,7 +70,6 @@ impl<'a> ScanOptions<'a> {
     }
 }
 
-/// Parses argument `index` as a cursor.
 pub(super) fn cursor(args: Args<'_>, index: usize) -> Result<u64, ErrorReply> {
     parse_cursor(&args[index]).ok_or_else(|| "ERR invalid cursor".into())
 }
@@ -130,8 +129,8 @@ pub(crate) fn randomkey(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
             ctx.expire(ctx.db, &key);
             continue;
         }
-        // A replica must not delete expired keys, and all its keys may be expired. So search from the random
-        // position, wrapping around once.
+        // A replica must not delete expired keys, and all its keys may be expired. So instead of drawing
+        // again, search linearly from the random position, wrapping around once.
         let alive = (start..len).chain(0..start).find(|&position| !ctx.is_gone(ctx.db, position));
         match alive {
             Some(position) => ctx.reply.bulk(ctx.keyspace.db(ctx.db).at(position).0),

@@ -9,7 +9,7 @@ pub(crate) fn dbsize(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
     ctx.reply_integer(ctx.keyspace.len(ctx.db) as i64)
 }
 
-/// `SYNC` and `ASYNC` behave the same: memory is freed incrementally, and no client waits for it.
+/// Validates the `SYNC` or `ASYNC` option. With either, memory is freed incrementally in the background.
 fn check_flush(args: Args<'_>) -> Result<(), ErrorReply> {
     match args.len() {
         1 => Ok(()),

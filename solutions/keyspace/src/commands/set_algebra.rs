@@ -36,7 +36,7 @@ fn inputs<'k>(keyspace: &'k Keyspace, db: usize, positions: &[Option<usize>]) ->
     positions.iter().map(|position| position.and_then(set)).collect()
 }
 
-/// The members that are in all of `sets`, in the order of the smallest.
+/// The members that are in all of `sets`, in the order of the smallest set.
 fn intersection<'s>(sets: &[Option<&'s Set>]) -> Box<dyn Iterator<Item = Item<'s>> + 's> {
     let Some(mut sets) = sets.iter().copied().collect::<Option<Vec<&Set>>>() else {
         return Box::new(std::iter::empty());
@@ -62,7 +62,6 @@ fn members<'s>(operation: Operation, sets: Vec<Option<&'s Set>>) -> Box<dyn Iter
     }
 }
 
-/// Collects `members` into a new set.
 fn collect<'s>(members: impl Iterator<Item = Item<'s>>, keyspace: &Keyspace) -> Set {
     let mut set = Set::new();
     let mut digits = Digits::default();

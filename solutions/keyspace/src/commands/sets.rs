@@ -73,7 +73,7 @@ pub(crate) fn smove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let (from, to, member) = (&args[1], &args[2], &args[3]);
     let source = ctx.write(from);
     let target = ctx.write(to);
-    // Look up the source again: deleting an expired target may have moved it.
+    // Look up the source again: deleting an expired target may have changed the source's position.
     let source = if source.is_some() { ctx.find_in(ctx.db, from) } else { None };
     let Some(source) = source else { return ctx.reply_integer(0) };
     found(ctx.keyspace, ctx.db, target)?;

@@ -63,7 +63,7 @@ impl<'a> Query<'a> {
     }
 }
 
-/// The argument index of the `STORE` key. If there are several, the last one counts.
+/// The argument index of the `STORE` key. If `STORE` is repeated, the last one is used.
 pub(crate) fn store_key_index(args: Args<'_>) -> Option<usize> {
     let (mut index, mut found) = (2, None);
     while index < args.len() {
@@ -184,8 +184,8 @@ fn order(ctx: &mut Ctx<'_>, query: &Query<'_>, elements: &mut Vec<Text>) -> Outc
     Ok(())
 }
 
-/// Resolves a `BY` or `GET` pattern for an element. `#` is the element itself. Otherwise the element replaces
-/// `*` in a key name, which may be followed by a hash field (`key_*->field`).
+/// Resolves a `BY` or `GET` pattern for an element. The pattern `#` means the element itself. Any other is a
+/// key name in which the element replaces `*`, optionally followed by a hash field (`key_*->field`).
 fn look_up(ctx: &mut Ctx<'_>, pattern: &[u8], element: &[u8]) -> Option<Text> {
     if pattern == b"#" {
         return Some(element.to_vec());

@@ -108,8 +108,8 @@ impl<'a> SetOptions<'a> {
     }
 }
 
-/// Parses the time after `EX`, `PX`, `EXAT` or `PXAT`. Repeating the same option is allowed, and the last one
-/// counts. Mixing two of them is an error.
+/// Parses the time after `EX`, `PX`, `EXAT` or `PXAT`. If the same option is repeated, the last one is used.
+/// Mixing two different options is an error.
 fn time_option<'a>(
     unit: Option<Unit>,
     before: Option<(Unit, &'a [u8])>,

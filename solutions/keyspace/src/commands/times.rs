@@ -43,7 +43,7 @@ pub(super) fn millis(instant: i64) -> Millis {
     Millis(instant.max(0) as u64)
 }
 
-/// Parses the expiry of `SET`, `SETEX` or `GETEX`. Unlike for `EXPIRE`, it must be positive.
+/// Parses the expiry of `SET`, `SETEX` or `GETEX`, which must be positive. (`EXPIRE` has no such rule.)
 pub(super) fn expiry(ctx: &Ctx<'_>, text: &[u8], unit: Unit, command: &str) -> Result<Millis, ErrorReply> {
     let time = parse_i64(text).ok_or(errors::NOT_AN_INTEGER)?;
     match unit.instant(time, ctx.now) {
@@ -52,7 +52,7 @@ pub(super) fn expiry(ctx: &Ctx<'_>, text: &[u8], unit: Unit, command: &str) -> R
     }
 }
 
-/// Parses the timeout of a blocking command, in fractional seconds, and returns the deadline. 0 means none.
+/// Parses a blocking command's timeout, in fractional seconds. Returns the deadline, or `None` for 0.
 pub(super) fn timeout(ctx: &Ctx<'_>, text: &[u8]) -> Result<Option<Millis>, ErrorReply> {
     let seconds = Extended::parse(text).ok_or("ERR timeout is not a float or out of range")?;
     let millis = (seconds.to_f64() * 1000.0).ceil();
@@ -63,7 +63,7 @@ pub(super) fn timeout(ctx: &Ctx<'_>, text: &[u8]) -> Result<Option<Millis>, Erro
     Ok((millis > 0.0).then(|| ctx.now + Millis(millis as u64)))
 }
 
-/// True if setting this expiry deletes the key immediately. That happens only on a master.
+/// True if this expiry is in the past, so that the key must be deleted now. Only a master does that.
 pub(super) fn is_past(policy: ExpiredKey, now: Millis, instant: i64) -> bool {
     instant <= now.0 as i64 && policy == ExpiredKey::Delete
 }

@@ -23,7 +23,8 @@ enum Aggregate {
 }
 
 impl Aggregate {
-    /// `inf - inf` counts as 0. `MIN` and `MAX` ignore a `NaN` in `b` (an infinite score with weight 0).
+    /// Combines two scores. `inf - inf` gives 0. `MIN` and `MAX` ignore a `NaN` in `b`, which results from an
+    /// infinite score with weight 0.
     fn apply(self, a: f64, b: f64) -> f64 {
         match self {
             Aggregate::Sum | Aggregate::Count => zero_if_nan(a + b),
@@ -190,14 +191,14 @@ fn inputs<'k>(keyspace: &'k Keyspace, db: usize, positions: &[Option<usize>]) ->
     positions.iter().map(|position| position.and_then(input).unwrap_or(Input::Missing)).collect()
 }
 
-/// The inputs with their weights, the smallest first: sums of floating-point numbers depend on the order.
+/// The inputs with their weights, smallest input first. The order affects floating-point sums.
 fn weighted<'k>(query: &Query, inputs: &[Input<'k>]) -> Vec<(Input<'k>, f64)> {
     let mut inputs: Vec<_> = inputs.iter().copied().zip(query.weights.iter().copied()).collect();
     inputs.sort_by_key(|(input, _)| input.len());
     inputs
 }
 
-/// The members that all inputs have, in the order of the smallest.
+/// The members that are in all inputs, in the order of the smallest input.
 fn intersection<'k>(query: &Query, inputs: &[Input<'k>]) -> impl Iterator<Item = (Item<'k>, f64)> {
     let mut inputs = weighted(query, inputs);
     let aggregate = query.aggregate;

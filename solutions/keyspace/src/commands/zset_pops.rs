@@ -55,7 +55,7 @@ enum Shape {
     KeyAndNested,
 }
 
-/// Pops up to `count` members from an existing sorted set, and replies with them. Returns their number.
+/// Pops up to `count` members from an existing sorted set, and replies with them. Returns their count.
 fn pop(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize, shape: Shape) -> Result<usize, ErrorReply> {
     let position = ctx.write(key);
     let zset = found(ctx.keyspace, ctx.db, position)?.expect("the key has just been found");

@@ -20,7 +20,6 @@ enum By {
     Lex,
 }
 
-/// The bounds of a range.
 enum Bounds<'a> {
     /// The first and the last rank; negative ones count from the end.
     Ranks(i64, i64),
@@ -40,7 +39,7 @@ impl<'a> Bounds<'a> {
         })
     }
 
-    /// The first rank, counted from the end if `backward`, and how many members there are.
+    /// The range's first rank (counted from the end if `backward`), and its number of members.
     fn ranks(&self, zset: &Zset, backward: bool) -> (usize, usize) {
         let len = zset.len();
         let (first, end) = match self {
@@ -174,8 +173,8 @@ pub(crate) fn zrangestore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         let mut digits = Digits::default();
         let members = query.run(zset);
         if matches!(query.bounds, Bounds::Ranks(..)) && members.len() > ctx.keyspace.compact.zset_entries {
-            // Like Redis, start with the large encoding only for a rank range, whose size it knows in
-            // advance.
+            // Like Redis, start with the large encoding only for a rank range. Redis does not know the size
+            // of other ranges in advance.
             result = Zset::new_large(ctx.keyspace.hash_seed);
         }
         for (member, score) in members {

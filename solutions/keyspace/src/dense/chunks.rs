@@ -19,7 +19,8 @@ const STEP: usize = CHUNK / 16;
 /// does not allocate on every write.
 #[derive(Debug)]
 pub(crate) struct Chunks<T> {
-    /// All are full, except the last one in use and an optional empty spare. A shared chunk is empty here.
+    /// All chunks are full, except the last one in use and an optional empty spare. A chunk that is shared
+    /// with a snapshot is replaced here by an empty vector.
     pub(super) chunks: Vec<Vec<T>>,
     pub(super) len: usize,
     /// The chunks that were [shared](super::shared) with a snapshot.

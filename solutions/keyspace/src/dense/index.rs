@@ -1,10 +1,10 @@
 use hashbrown::HashTable;
 
-/// A segment is added when the average number of positions per segment exceeds this. A segment then holds up
-/// to about twice as many, which fills 13/16 of its 1024 buckets.
+/// A segment is added when the average number of positions per segment exceeds this limit. The fullest
+/// segments hold about twice the average, which fills 13/16 of their 1024 buckets.
 const PER_SEGMENT: usize = 416;
 
-/// A segment is removed when the average falls below this.
+/// A segment is removed when the average number of positions per segment falls below this limit.
 const MIN_PER_SEGMENT: usize = PER_SEGMENT / 2;
 
 /// Below this number of segments, saving memory matters more than avoiding reallocations.
@@ -34,7 +34,7 @@ pub(super) struct Index {
 #[inline]
 fn segment_of(hash: u32, count: usize) -> usize {
     let mask = count.next_power_of_two() - 1;
-    // The lowest bits select the bucket within a segment, so use them last here.
+    // The lowest bits select the bucket within a segment, so rotate them to the top.
     let segment = hash.rotate_right(BUCKET_BITS) as usize & mask;
     if segment < count { segment } else { segment & (mask >> 1) }
 }
@@ -110,7 +110,7 @@ impl Index {
             return;
         }
         let sibling = sibling_of_last(count);
-        // The hashes are scattered across the table. Reading them all first lets the cache misses overlap.
+        // The hashes are scattered in memory. Reading them in one batch lets the cache misses overlap.
         let all: Vec<(u32, u32)> =
             self.segments[sibling].drain().map(|position| (position, hash_of(position as usize))).collect();
         // In a large table, allocate the segment's final capacity right away.
@@ -124,7 +124,7 @@ impl Index {
         }
     }
 
-    /// Removes a segment, or shrinks the only one.
+    /// Removes the last segment. If there is only one segment, shrinks it instead.
     #[cold]
     fn merge(&mut self, hash_of: &impl Fn(usize) -> u32) {
         let hasher = |position: &u32| spread(hash_of(*position as usize));

@@ -69,7 +69,6 @@ impl<S: Slot> Dense<S> {
         hasher.finish() as u32
     }
 
-    /// The position of `key`.
     #[inline]
     pub(crate) fn find(&self, key: &[u8]) -> Option<usize> {
         self.find_hashed(key, self.hash(key))
@@ -81,7 +80,6 @@ impl<S: Slot> Dense<S> {
         self.index.find(hash, |position| self.slots[position].key() == key)
     }
 
-    /// The slot of `key`.
     #[inline]
     pub(crate) fn get(&self, key: &[u8]) -> Option<&S> {
         self.find(key).map(|position| &self.slots[position])
@@ -123,7 +121,6 @@ impl<S: Slot> Dense<S> {
         self.slots.swap_remove(position)
     }
 
-    /// The slots in order.
     pub(crate) fn iter(&self) -> impl ExactSizeIterator<Item = &S> + Clone {
         self.slots.iter()
     }

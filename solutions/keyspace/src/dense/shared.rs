@@ -26,7 +26,7 @@ pub(super) struct SharedChunk<T> {
 }
 
 impl<T> SharedChunk<T> {
-    /// True if the snapshot no longer reads it.
+    /// True if the snapshot no longer reads this chunk.
     fn is_released(&self) -> bool {
         Arc::strong_count(&self.original) == 1
     }
@@ -58,8 +58,8 @@ impl<T: Clone> Chunks<T> {
         view
     }
 
-    /// Takes back the chunks that the snapshot has released, which makes access to them fast again. Without
-    /// this call, the next write to a chunk takes it back.
+    /// Unshares the chunks that the snapshot has released, which makes access to them fast again. Without
+    /// this call, each chunk is unshared by the next write to it.
     pub(crate) fn reclaim(&mut self) {
         while let Some((&number, chunk)) = self.shared.first_key_value()
             && chunk.is_released()
@@ -68,8 +68,8 @@ impl<T: Clone> Chunks<T> {
         }
     }
 
-    /// Drops the last element, or its whole chunk if the snapshot still holds that and will free it. False if
-    /// the table is empty.
+    /// Drops the last element. If the snapshot still shares the last chunk, drops the whole chunk, which the
+    /// snapshot will free. Returns false if the table is empty.
     pub(crate) fn drop_last(&mut self) -> bool {
         let Some(last) = self.shared.last_entry() else { return self.pop().is_some() };
         let start = last.key() * CHUNK;
@@ -100,7 +100,7 @@ impl<T: Clone> Chunks<T> {
         self.chunks[number] = elements;
     }
 
-    /// True if the snapshot still reads this chunk. A chunk that it has released is taken back.
+    /// True if the snapshot still reads this chunk. Unshares the chunk if the snapshot has released it.
     fn stays_shared(&mut self, number: usize) -> bool {
         let Some(chunk) = self.shared.get(&number) else { return false };
         let is_released = chunk.is_released();
@@ -125,7 +125,7 @@ impl<T: Clone> Chunks<T> {
         chunk.changed.entry(index).or_insert_with(|| chunk.original[index].clone())
     }
 
-    /// Appends to a last chunk that is shared, or has no spare capacity.
+    /// The slow path of `push`: the last chunk is shared, or has no spare capacity.
     #[cold]
     pub(super) fn push_slow(&mut self, element: T) {
         let position = self.len;
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_view_never_changes_and_a_write_copies_at_most_two_elements() {
+    fn copy_on_write_preserves_the_view_with_at_most_two_copies_per_write() {
         let copies = Cell::new(0);
         let mut rng = Rng::new(1);
         let (mut chunks, mut model) = (Chunks::new(), Vec::new());

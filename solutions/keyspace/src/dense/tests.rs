@@ -1,4 +1,4 @@
-//! Compares the table with `indexmap`, which it must behave like.
+//! Model tests: the table must behave like `indexmap`.
 
 use core_types::Rng;
 use indexmap::IndexMap;
@@ -123,7 +123,7 @@ fn lookups_stay_correct_while_segments_split_and_merge() {
 
 /// The worst-case cost of a write does not depend on the table's size, and the index's memory is bounded.
 #[test]
-fn segments_stay_small_and_memory_follows_the_number_of_slots() {
+fn segment_size_and_memory_per_slot_stay_bounded() {
     let mut table = Dense::new(5);
     for number in 0..300_000u32 {
         // Short and long keys, some of which differ only in the first or last bytes.

@@ -209,8 +209,8 @@ impl Packed {
         }
     }
 
-    /// Removes up to `limit` elements equal to `item`, after skipping the first `skip` matches. Returns their
-    /// number. It makes a single pass, so it takes linear time.
+    /// Removes up to `limit` elements equal to `item`, after skipping the first `skip` matches. Returns the
+    /// number removed. Takes linear time.
     pub fn remove_equal(&mut self, item: Item<'_>, skip: usize, limit: usize) -> usize {
         let len = self.len();
         let mut bytes = std::mem::take(&mut self.bytes).into_vec();

@@ -79,7 +79,7 @@ impl Builder {
                     self.left = Some(left);
                 }
             }
-            // Skip the earliest field expiry. It can be stale: that field may no longer have an expiry.
+            // Skip the stored minimum of the field expiries. It may be stale if an expiry was removed.
             kind::HASH_LISTPACK_EX if self.left.is_none() => match input.bytes::<8>() {
                 Some(_) => self.left = Some(1),
                 None => return Ok(None),

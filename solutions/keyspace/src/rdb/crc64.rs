@@ -35,7 +35,7 @@ const fn make_tables() -> [[u64; 256]; 8] {
 pub struct Crc64(u64);
 
 impl Crc64 {
-    /// Adds bytes.
+    /// Adds bytes to the checksum.
     pub fn update(&mut self, bytes: &[u8]) {
         let mut sum = self.0;
         let (eights, rest) = bytes.as_chunks::<8>();
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_checksum_matches_the_reference_value() {
+    fn crc64_matches_the_reference_value() {
         assert_eq!(crc64(b"123456789"), 0xe9c6_d914_c4b8_d9ca);
     }
 

@@ -15,7 +15,7 @@ pub enum BadDump {
     Footer,
     /// The checksum is correct, but the content is not a valid value.
     Format(RdbErrorKind),
-    /// The value has this unsupported type.
+    /// The value's type, named here, is not supported.
     Unsupported(&'static str),
 }
 
@@ -51,8 +51,8 @@ fn version_of(payload: &[u8]) -> u32 {
     footer.map_or(0, |footer| u32::from(u16::from_le_bytes([footer[0], footer[1]])))
 }
 
-/// True if a payload's RDB version is newer than ours. Redis 7.0 would reject it, so replicas and the
-/// append-only file get the value serialized again by [`dump`].
+/// True if a payload's RDB version is newer than ours. Redis 7.0 would reject such a payload, so the value is
+/// serialized again by [`dump`] for replicas and the append-only file.
 pub fn is_newer(payload: &[u8]) -> bool {
     version_of(payload) > VERSION
 }

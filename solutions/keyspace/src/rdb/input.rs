@@ -53,7 +53,6 @@ impl Input {
         self.pending.extend_from_slice(bytes);
     }
 
-    /// The number of bytes consumed so far.
     pub(super) fn position(&self) -> u64 {
         self.position
     }
@@ -65,7 +64,6 @@ impl Input {
         rest
     }
 
-    /// True if there are unconsumed bytes.
     pub(super) fn has_more(&self) -> bool {
         self.at < self.pending.len()
     }
@@ -93,7 +91,6 @@ impl Input {
         Some(bytes)
     }
 
-    /// Reads a length.
     pub(super) fn length(&mut self) -> Read<u64> {
         match peek_length(self.rest())? {
             Some((Length::Plain(length), size)) => {
@@ -150,8 +147,8 @@ impl Input {
         }))
     }
 
-    /// Reads the header of a string. Returns an integer-encoded string immediately. For any other string,
-    /// sets `self.string` once the header is complete.
+    /// Reads the header of a string. An integer-encoded string is returned immediately. For any other string,
+    /// this method sets `self.string` once the header is complete.
     fn string_header(&mut self) -> Read<i64> {
         let Some((length, size)) = peek_length(self.rest())? else { return Ok(None) };
         let body = &self.rest()[size..];

@@ -16,7 +16,7 @@ pub(super) struct Elements<'a> {
 
 const HEADER: usize = 6;
 pub(super) const END: u8 = 0xff;
-/// This count in the header means that the real count is unknown.
+/// The element count that a header holds if the real count is unknown.
 pub(super) const UNCOUNTED: usize = 0xffff;
 
 /// Checks the header and the end byte, and returns the elements.
@@ -96,8 +96,8 @@ pub(super) fn little_endian(bytes: &[u8]) -> i64 {
     i64::from_le_bytes(whole)
 }
 
-/// The size of the backlen field. As in Redis (`lpEncodeBacklen`), the multi-byte limits are one lower than
-/// needed.
+/// The size of the backlen field. As in Redis (`lpEncodeBacklen`), each multi-byte width ends one value
+/// earlier than necessary.
 fn backlen_width(size: usize) -> usize {
     match size {
         0..=127 => 1,

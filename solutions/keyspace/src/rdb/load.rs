@@ -13,14 +13,14 @@ use crate::{Compact, Keyspace, Str, Usage, Value, parse_i64};
 pub struct Options {
     /// The longest string, in bytes (keys, values and fields).
     pub longest_string: u64,
-    /// With `Some(now)`, keys that have expired by `now` are dropped, as on a master. With `None` they are
-    /// loaded, as on a replica, which waits for its master to delete them.
+    /// With `Some(now)`, keys that have expired by `now` are dropped, as on a master. With `None`, expired
+    /// keys are loaded, as on a replica, which waits for its master's `DEL`.
     pub drop_expired: Option<Millis>,
     /// The size limits of the compact encodings: see [`Keyspace::compact`].
     pub compact: Compact,
     /// Which access statistics are tracked: see [`Keyspace::set_usage`].
     pub usage: Usage,
-    /// The current time. It is the last access time of keys for which the file has none.
+    /// The current time. Keys without a last access time in the file get this one.
     pub now: Millis,
 }
 
@@ -39,7 +39,7 @@ impl Default for Options {
 
 /// Builds a data set from an RDB file that arrives in pieces.
 ///
-/// This is a state machine. Each state reads one item, and the loader stays in it until the item is complete.
+/// The loader is a state machine. Each state reads one item, and lasts until that item is complete.
 pub struct Loader {
     input: Input,
     state: State,
@@ -49,7 +49,7 @@ pub struct Loader {
     aux: Aux,
     options: Options,
     db: usize,
-    /// The format's version.
+    /// The file's RDB version.
     version: u32,
     /// The expiry and access statistics of the next key.
     expire_at: Option<Millis>,
@@ -112,7 +112,7 @@ enum State {
     End,
 }
 
-/// Large input is processed in slices of this size, so that it is never copied whole.
+/// Large input is processed in slices of this size, to avoid copying all of it at once.
 const SLICE: usize = 64 * 1024;
 
 impl Loader {

@@ -7,12 +7,13 @@ const MAX_RATIO: usize = 88;
 /// Decompresses LZF, which Redis uses for strings longer than 20 bytes.
 ///
 /// The input is a sequence of blocks, each starting with a control byte. A control byte below 32 is followed
-/// by `control + 1` literal bytes. Any other starts a back reference. Its upper three bits are the length
-/// minus two (if they are 7, the next byte is added). Its lower five bits and the following byte are the
-/// distance minus one. A back reference may overlap its own output, which encodes runs.
+/// by `control + 1` literal bytes. Any other control byte starts a back reference. The byte's upper three
+/// bits are the length minus two (if they are 7, the next byte is added). Its lower five bits and the
+/// following byte are the distance minus one. A back reference may overlap its own output, which encodes
+/// runs.
 ///
-/// `length` is the uncompressed length that the file declares. A length that the input is too short to
-/// produce is rejected before any memory is allocated.
+/// `length` is the uncompressed length that the file declares. If the input is too short to produce that
+/// length, it is rejected before any memory is allocated.
 pub fn decompress(compressed: &[u8], length: usize) -> Result<Vec<u8>, BadLzf> {
     if length > compressed.len().saturating_mul(MAX_RATIO) {
         return Err(BadLzf::TooShort);
@@ -80,14 +81,14 @@ mod tests {
     #[test]
     fn literals_and_back_references_are_decompressed() {
         assert_eq!(decompress(b"\x02abc", 3).unwrap(), b"abc");
-        // Three literals, then a copy of three from distance three.
+        // Three literals, then a back reference of length 3 and distance 3.
         assert_eq!(decompress(b"\x02abc\x20\x02", 6).unwrap(), b"abcabc");
-        // One literal, then a copy of 7 + 2 + 91 from distance one.
+        // One literal, then a back reference of length 7 + 2 + 91 and distance 1.
         assert_eq!(decompress(b"\x00a\xe0\x5b\x00", 101).unwrap(), [b'a'; 101]);
     }
 
     #[test]
-    fn bad_input_is_an_error() {
+    fn invalid_lzf_input_is_rejected() {
         assert_eq!(decompress(b"\x05abc", 6), Err(BadLzf::TooShort));
         assert_eq!(decompress(b"\x02abc", 4), Err(BadLzf::TooShort));
         assert_eq!(decompress(b"\x02abc", 2), Err(BadLzf::TooLong));

@@ -66,11 +66,11 @@ const FIRST_CHECKSUM_VERSION: u32 = 5;
 /// The auxiliary fields of an RDB file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Aux {
-    /// The version of the server that wrote it, such as `7.0.15`. Not written if empty.
+    /// The version of the server that wrote the file, such as `7.0.15`. Omitted if empty.
     pub redis_ver: String,
     /// When the file was written, in Unix seconds.
     pub ctime: Option<u64>,
-    /// The memory the server used at that moment, in bytes.
+    /// The server's memory usage when the file was written, in bytes.
     pub used_mem: Option<u64>,
     /// The database that the replication stream had selected, or -1 for none. A replica that continues the
     /// stream must start in this database.
@@ -83,11 +83,11 @@ pub struct Aux {
     pub aof_base: bool,
 }
 
-/// Opcodes share their byte with the value types.
+/// Opcodes appear in the same byte of the file as value types.
 mod opcode {
     /// Module metadata for the next key (since Redis 8.6).
     pub(super) const KEY_META: u8 = 243;
-    /// The same code in Valkey: slots that were being imported when the file was written.
+    /// Valkey uses the code of `KEY_META` for slots that were being imported when the file was written.
     pub(super) const SLOT_IMPORT: u8 = 243;
     pub(super) const SLOT_INFO: u8 = 244;
     pub(super) const FUNCTION2: u8 = 245;
@@ -156,7 +156,7 @@ mod kind {
         )
     }
 
-    /// The name of a type in errors, which depends on the file's version. `None` for an unknown code.
+    /// The name of a type, for error messages. It depends on the file's version. `None` for an unknown code.
     pub(super) fn name(code: u8, version: u32) -> Option<&'static str> {
         if version >= super::VALKEY_VERSION && code > 21 {
             return (code == 22).then_some(EXPIRING_HASH);

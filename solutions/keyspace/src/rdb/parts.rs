@@ -8,7 +8,7 @@ use super::input::Input;
 pub(super) struct Meta {
     /// The number of metadata classes left to read.
     pub(super) left: u64,
-    /// True if a class must not be skipped by a server that lacks its module.
+    /// True if the metadata is mandatory: a server without its module must not skip it.
     pub(super) needed: bool,
 }
 
@@ -31,7 +31,7 @@ pub(super) enum Part {
     HasDescription,
 }
 
-/// A database's number of keys and of expiries. They are only allocation hints, which our tables do not need.
+/// A database's key count and expiry count. These are allocation hints, which our tables do not need.
 pub(super) const SIZES: &[Part] = &[Part::Length, Part::Length];
 /// A slot number, and the slot's number of keys and of expiries.
 pub(super) const SLOT_INFO: &[Part] = &[Part::Length, Part::Length, Part::Length];
@@ -57,7 +57,7 @@ pub(super) fn of_module(code: u64) -> Result<Part, RdbErrorKind> {
     })
 }
 
-/// Skips one part. Returns its value if it is a length, otherwise 0, or `None` if more bytes are needed.
+/// Skips one part. Returns the value of a length, 0 for any other part, or `None` if more bytes are needed.
 pub(super) fn skip(input: &mut Input, part: Part) -> Result<Option<u64>, RdbErrorKind> {
     Ok(match part {
         Part::Length | Part::HasDescription => input.length()?,

@@ -28,7 +28,6 @@ pub fn save(keyspace: &Keyspace, aux: &Aux, out: &mut Vec<u8>) {
     out.extend_from_slice(&sum.to_le_bytes());
 }
 
-/// The time at which the file is written.
 pub(crate) fn creation_time(aux: &Aux) -> Millis {
     Millis::from_secs(aux.ctime.unwrap_or(0))
 }
@@ -39,8 +38,8 @@ pub(crate) fn write_header(aux: &Aux, out: &mut Vec<u8>) {
     write_aux(aux, out);
 }
 
-/// Selects the database for the following keys. `sizes` is an allocation hint for the reader: the number of
-/// keys, and of keys with an expiry.
+/// Selects the database for the following keys. `sizes` is an allocation hint for the reader: the total
+/// number of keys, and the number with an expiry.
 pub(crate) fn write_select(index: usize, sizes: Option<(usize, usize)>, out: &mut Vec<u8>) {
     out.push(opcode::SELECT_DB);
     write_length(index as u64, out);

@@ -14,7 +14,7 @@ use crate::packed::At;
 use crate::shared_bytes::BytesView;
 use crate::{Hash, Keyspace, Packed, Set, Value, Zset, aof, hash, rdb, set, zset};
 
-/// A value is large above this many bytes, or this many elements. Either takes about 0.1 ms to encode.
+/// A value is large if it exceeds this many bytes or elements. Either amount takes about 0.1 ms to encode.
 const LARGE_BYTES: usize = 128 * 1024;
 const LARGE_ELEMENTS: usize = 2048;
 
@@ -52,7 +52,7 @@ enum Content {
 }
 
 impl LargeValue {
-    /// Shares a value for which [`is_large`] holds.
+    /// Takes a copy-on-write view of a value for which [`is_large`] is true.
     pub(super) fn new(form: Form, key: &[u8], value: &mut Value) -> LargeValue {
         let (len, command) = (value.len(), aof::command_for(value));
         let content = match value {
@@ -80,7 +80,7 @@ impl LargeValue {
         }
     }
 
-    /// Returns the written chunks to the value, if it is still stored under the same key.
+    /// Unshares the chunks that have been written, if the value is still stored under the same key.
     pub(super) fn return_chunks(&self, keyspace: &mut Keyspace) {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
@@ -106,7 +106,7 @@ impl LargeValue {
     }
 }
 
-/// Writes elements until `write` returns false, and releases each finished chunk. True if none is left.
+/// Writes elements until `write` returns false, and releases each finished chunk. True if all are written.
 fn write_chunks<T>(view: &mut View<T>, next: &mut usize, mut write: impl FnMut(&T) -> bool) -> bool {
     while let Some(chunk) = view.front() {
         *next += chunk[*next..].iter().take_while(|element| write(element)).count();
@@ -147,12 +147,12 @@ struct ElementWriter {
     /// The number of elements, and the index of the next one.
     len: usize,
     index: usize,
-    /// How many bytes of that element are written already.
+    /// How many bytes of the next element are already written.
     offset: usize,
 }
 
 impl ElementWriter {
-    /// Appends the next element, until `out` is `end` bytes long. True if the element is complete.
+    /// Appends the next element, stopping when `out` is `end` bytes long. True if the element is complete.
     fn write(&mut self, element: Element<'_>, end: usize, out: &mut Vec<u8>) -> bool {
         let start = out.len();
         let mut window = Window { out, skip: self.offset, end, is_cut: false };

@@ -18,9 +18,9 @@
 //! - `FLUSHDB` hands the whole table to the snapshot, which writes and frees it incrementally. `SWAPDB` just
 //!   swaps the databases: each remembers the number it had when the snapshot began.
 //!
-//! So the budget bounds the cost of a step, only the first write to a key has to encode its old value, and
-//! there is no pause for the whole data set. In exchange, the keys in the file are unordered, and a database
-//! may be selected several times, which the format allows.
+//! So each step stays near its budget, only the first write to a key has to encode the old value, and clients
+//! never wait for the whole data set. In exchange, the keys in the file are unordered, and a database may be
+//! selected several times, which the format allows.
 //!
 //! A large value is never encoded in one go. The snapshot takes a copy-on-write view of it instead
 //! ([`large`]), and writes the view over many steps. Taking the view costs one pointer per chunk, much as
@@ -113,7 +113,7 @@ impl Db {
         }
     }
 
-    /// Takes the `entries` of a flushed table, for the running snapshot or to be freed.
+    /// Passes the `entries` of a flushed table to the running snapshot, or queues them to be freed.
     pub(crate) fn keep_flushed(&mut self, entries: Dense<KeyEntry>) {
         let slots = entries.into_slots();
         match &mut self.capture {
@@ -127,10 +127,10 @@ impl Db {
     }
 }
 
-/// The budget charged for a skipped entry, in bytes. It approximates the time that skipping takes.
+/// The cost of skipping an entry, charged to the budget in bytes. It approximates the time taken.
 const SKIPPED: usize = 16;
 
-/// A step exceeds its budget by at most this many bytes, to keep up with the old values of changed keys.
+/// The maximum extra bytes that a step writes beyond its budget, to keep up with changed keys' old values.
 const CATCH_UP: usize = 1024 * 1024;
 
 /// A snapshot in progress. A [`Keyspace`] has one at a time.
@@ -140,11 +140,11 @@ pub struct Snapshot {
     header: Option<Vec<u8>>,
     sum: Crc64,
     form: Form,
-    /// What comes next in the file, before the walk continues.
+    /// The parts that must be written before the walk continues.
     queue: Queue,
     /// The database that is selected at the end of the queue.
     selected: Option<usize>,
-    /// Each database's number of keys and of expiries when the snapshot began. `None` once written.
+    /// Each database's key count and expiry count when the snapshot began. `None` once written.
     sizes: Vec<Option<(usize, usize)>>,
     keys: u64,
     written: u64,
@@ -239,7 +239,8 @@ impl Snapshot {
             }
         }
         if done {
-            // A mismatch means a different keyspace, and a wrong file that would look valid.
+            // A mismatch means that the caller passed another keyspace. The file would be wrong but look
+            // valid.
             assert_eq!(self.written, self.keys, "a snapshot holds every key of its beginning");
         }
         self.done = done;
@@ -296,7 +297,7 @@ impl Snapshot {
         bytes
     }
 
-    /// Walks the databases, until the budget is used up or a large value is queued. True if nothing is left.
+    /// Walks the databases until the budget is used up or a large value is queued. True if the walk is done.
     fn walk_all(&mut self, keyspace: &mut Keyspace, left: &mut usize, out: &mut Vec<u8>) -> bool {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);

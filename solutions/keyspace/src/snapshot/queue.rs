@@ -11,7 +11,7 @@ use crate::{Entry, Keyspace};
 /// Encoded bytes are kept in buffers of about this size, so that no buffer is expensive to grow.
 const BUFFER: usize = 64 * 1024;
 
-/// The minimum bytes of a large value that a step writes. `rdb-key-save-delay` uses a budget of one byte.
+/// The minimum bytes of a large value per step, even with the one-byte budget of `rdb-key-save-delay`.
 const MIN_PIECE: usize = 4096;
 
 #[derive(Clone, Debug, Default)]
@@ -39,7 +39,7 @@ impl Queue {
         bytes
     }
 
-    /// Adds an entry as it is now: encoded if its value is small, otherwise as a view.
+    /// Queues an entry's current state. A small value is encoded now, and a large one is queued as a view.
     pub(super) fn push(&mut self, form: Form, key: &[u8], entry: &mut Entry) {
         if !is_large(&entry.value) {
             return form.write_entry(key, entry, self.buffer());
@@ -49,7 +49,7 @@ impl Queue {
         form.write_suffix(key, entry, self.buffer());
     }
 
-    /// Moves all of `other` to the end. Returns how many encoded bytes it held.
+    /// Appends everything in `other`. Returns the number of encoded bytes moved.
     pub(super) fn append(&mut self, other: &mut Queue) -> usize {
         let size = |part: &Part| if let Part::Encoded(bytes) = part { bytes.len() } else { 0 };
         let encoded = other.parts.iter().map(size).sum();
@@ -57,7 +57,7 @@ impl Queue {
         encoded
     }
 
-    /// Writes from the front until `left` bytes are used up. True if the queue is then empty.
+    /// Writes from the front of the queue until `left` bytes are used up. True if the queue is now empty.
     pub(super) fn write(&mut self, keyspace: &mut Keyspace, left: &mut usize, out: &mut Vec<u8>) -> bool {
         while let Some(part) = self.parts.front_mut()
             && *left > 0

@@ -30,7 +30,7 @@ fn compare(a: (f64, &[u8]), b: (f64, &[u8])) -> Ordering {
 /// Integer scores up to this magnitude are packed as integers (`double2ll` in Redis's `util.c`).
 const MAX_INT_SCORE: f64 = (i64::MAX / 2) as f64;
 
-/// The prefix of the eight bytes of a non-integer score, so that they are never mistaken for decimal digits.
+/// Precedes the eight bytes of a non-integer score, so that they are never mistaken for decimal digits.
 const FLOAT_PREFIX: u8 = b'f';
 
 /// A score as an element of a [`Packed`]. -0 becomes 0, as in Redis's listpack.
@@ -226,7 +226,6 @@ impl Zset {
         }
     }
 
-    /// The name that `OBJECT ENCODING` reports.
     pub(crate) fn encoding(&self) -> &'static str {
         match self {
             Zset::Small(_) => "listpack",
@@ -240,7 +239,6 @@ fn find(packed: &Packed, member: &[u8]) -> Option<At> {
     packed.find(Item::new(member), packed.first()?, 2)
 }
 
-/// The score of the member at `at`.
 fn score_of(packed: &Packed, at: At) -> f64 {
     unpack(packed.get(packed.next(at).expect("a score behind every member")))
 }

@@ -139,7 +139,7 @@ impl Tree {
         self.nodes.swap_remove(index as usize).score
     }
 
-    /// Redirects the link to node `from` to position `to`, before that node moves there.
+    /// Updates the link that points to node `from`, before that node moves to position `to`.
     fn relink(&mut self, from: u32, to: u32) {
         if self.root == from {
             self.root = to;
@@ -255,7 +255,6 @@ impl Tree {
         if top == NONE { 0 } else { self.node(top).size }
     }
 
-    /// The search key of the node at `index`.
     fn search_key(&self, index: u32) -> SearchKey {
         let node = self.node(index);
         SearchKey { index, score: node.score, priority: node.priority }

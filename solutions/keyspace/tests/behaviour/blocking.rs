@@ -28,7 +28,7 @@ fn a_blocking_command_reports_its_keys_and_deadline() {
 }
 
 #[test]
-fn a_new_list_or_sorted_set_is_ready_for_blocked_clients() {
+fn creating_a_list_or_sorted_set_marks_its_key_as_ready() {
     let mut shell = Shell::new();
     for (command, ready) in [
         ("RPUSH a 1 2 3", Some("a")),

@@ -56,7 +56,7 @@ fn ziplist(elements: &[&[u8]]) -> Vec<u8> {
     for element in elements {
         last = 10 + body.len();
         let start = body.len();
-        // A small size may use the five-byte form, as in Redis after the previous element has shrunk.
+        // A small size may use the five-byte form. Redis writes that after the previous element shrinks.
         match before {
             5..254 => body.push(before as u8),
             _ if body.is_empty() => body.push(0),
@@ -210,9 +210,9 @@ fn newer_payloads_are_rejected_only_for_unsupported_types() {
     assert_eq!(restore(&payload_in(14, 243, b"\x01"), &keyspace), meta);
 }
 
-/// A replica or a reader of the append-only file may be Redis 7.0, which refuses newer payloads.
+/// A replica or a reader of the append-only file may be Redis 7.0, which rejects newer payloads.
 #[test]
-fn a_newer_payload_is_propagated_in_our_own_version() {
+fn a_newer_payload_is_propagated_in_our_rdb_version() {
     for (line, propagated) in [
         ("RESTORE k 0 PAYLOAD", "RESTORE k 0 PAYLOAD"),
         ("RESTORE k 0 PAYLOAD REPLACE", "RESTORE k 0 PAYLOAD REPLACE"),
@@ -259,7 +259,7 @@ fn restore_validates_and_applies_its_options() {
 }
 
 #[test]
-fn restore_is_propagated_with_an_absolute_time() {
+fn restore_is_propagated_with_an_absolute_expiry() {
     let value = payload(0, b"\x01x");
     let mut shell = Shell::new();
     restore_as(&mut shell, "RESTORE k 5000 PAYLOAD REPLACE", &value);
@@ -316,9 +316,8 @@ fn blob() -> impl Strategy<Value = Vec<u8>> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
-    /// Any input gives a valid value or an error, never a panic.
     #[test]
-    fn a_damaged_payload_gives_an_error_or_a_valid_value(kind in 0u8..22, blob in blob(), wrapped in 0..4) {
+    fn a_corrupt_payload_gives_an_error_or_a_valid_value(kind in 0u8..22, blob in blob(), wrapped in 0..4) {
         let value = match wrapped {
             0 => blob,
             1 => string(&blob),

@@ -59,7 +59,7 @@ fn write_commands_record_keyspace_events() {
 }
 
 #[test]
-fn only_events_of_wanted_classes_are_recorded() {
+fn only_enabled_event_classes_are_recorded() {
     check(&mut shell(""), &[("SET k v", &[]), ("GET none", &[])]);
     check(&mut shell("gE"), &[("SET k v", &[]), ("DEL k", &["0 del k"])]);
     // `new` and `keymiss` are not change events, so `A` does not include them.
@@ -88,7 +88,7 @@ fn accessing_an_expired_key_records_an_expired_event() {
 }
 
 #[test]
-fn hits_and_misses_are_counted() {
+fn keyspace_hits_and_misses_are_counted() {
     let mut shell = Shell::new();
     shell.run("SET k v");
     assert_eq!((shell.effects.hits, shell.effects.misses), (0, 0));

@@ -6,7 +6,7 @@ use keyspace::Deleted;
 use crate::support::Shell;
 
 #[test]
-fn relative_times_count_from_now() {
+fn relative_expiries_count_from_the_current_time() {
     let mut shell = Shell::new();
     shell.check(&[("SET k v EX 10", "OK"), ("EXPIRE k 20 GT", "1"), ("PEXPIRETIME k", "1020000")]);
     shell.pass(5000);
@@ -28,7 +28,7 @@ fn ttl_and_object_do_not_reset_the_idle_time() {
 }
 
 #[test]
-fn a_master_deletes_an_expired_key_and_propagates_a_del() {
+fn a_master_propagates_del_for_an_expired_key() {
     let mut shell = Shell::new();
     shell.run("MSET a 1 b 2");
     shell.run("PEXPIRE a 100");
@@ -47,7 +47,7 @@ fn a_master_deletes_an_expired_key_and_propagates_a_del() {
 }
 
 #[test]
-fn a_replica_hides_an_expired_key_and_keeps_it() {
+fn a_replica_hides_an_expired_key_without_deleting_it() {
     let mut shell = Shell::new();
     shell.run("SET a 1 PX 100");
     shell.pass(101);
@@ -82,7 +82,7 @@ fn replicated_commands_still_see_expired_keys() {
 }
 
 #[test]
-fn move_propagates_an_expired_target_in_its_own_database() {
+fn move_propagates_del_for_an_expired_key_in_the_target_database() {
     let mut shell = Shell::new();
     shell.db = 1;
     shell.run("SET k old PX 1");
@@ -122,7 +122,7 @@ fn active_expiry_finds_every_expired_key_in_small_steps() {
 
 /// Keys that were written together expire together, and are adjacent in the table.
 #[test]
-fn one_expiry_round_deletes_most_of_a_block_of_expired_keys() {
+fn one_expiry_round_deletes_most_adjacent_expired_keys() {
     for expired in [0..300, 400..700, 700..1_000] {
         let mut shell = Shell::new();
         for index in 0..1_000 {

@@ -167,7 +167,7 @@ fn draw(rng: &mut Rng) -> String {
 }
 
 #[test]
-fn lists_and_hashes_match_the_model_and_a_replica() {
+fn lists_and_hashes_match_the_model_on_master_and_replica() {
     for seed in 0..100 {
         let mut rng = Rng::new(seed);
         // Use low limits, to test both hash encodings and lists with many nodes.

@@ -3,7 +3,7 @@
 use crate::support::Shell;
 
 #[test]
-fn a_value_of_the_same_size_reuses_its_memory() {
+fn overwriting_a_value_with_one_of_the_same_size_reuses_its_memory() {
     let mut shell = Shell::new();
     shell.run("SET k first-value");
     let address = |shell: &Shell| match &shell.keyspace.db(0).get(b"k").unwrap().value {
@@ -17,7 +17,7 @@ fn a_value_of_the_same_size_reuses_its_memory() {
 }
 
 #[test]
-fn the_string_limit_applies_to_clients_but_not_to_a_master() {
+fn proto_max_bulk_len_applies_to_clients_but_not_to_a_master() {
     const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk-len)";
     let mut shell = Shell::new();
     shell.keyspace.longest_string = 10;
@@ -52,7 +52,7 @@ fn memory_usage_grows_with_the_value() {
 }
 
 #[test]
-fn a_large_list_stays_in_order() {
+fn a_large_list_keeps_its_element_order() {
     let mut shell = Shell::new();
     for number in 0..5000 {
         shell.run(&format!("RPUSH l {number} {}", "x".repeat(number % 40)));
@@ -77,7 +77,7 @@ fn large_values_and_tables_are_freed_incrementally() {
         shell.run(&format!("HSET hash{}", members("f", " v")));
         shell.run(&format!("ZADD zset{}", members("1 m", "")));
         shell.run(&format!("SADD set{}", members("m", "")));
-        // An element of this size has a node of its own.
+        // An element of this size gets its own list node.
         shell.run(&format!("RPUSH list{}", members(&"x".repeat(10_000), "")));
         (0..PARTS).for_each(|number| drop(shell.run(&format!("SET k{number} v"))));
     };
@@ -95,7 +95,7 @@ fn large_values_and_tables_are_freed_incrementally() {
     };
     let mut shell = Shell::new();
     fill(&mut shell);
-    // Overwriting, deleting, renaming over and expiring a value all free it incrementally.
+    // A value is freed incrementally whether it is overwritten, deleted, replaced by `RENAME` or expired.
     for command in ["SET hash v", "DEL zset", "RENAME hash set", "PEXPIRE list 0"] {
         shell.run(command);
         assert_eq!(shell.keyspace.leftovers(), 1, "{command}");

@@ -100,7 +100,7 @@ fn draw(rng: &mut Rng) -> String {
 }
 
 #[test]
-fn strings_match_the_model_and_a_replica() {
+fn strings_match_the_model_on_master_and_replica() {
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let (mut pair, mut model) = (Pair::new(seed, Compact::default()), Model::default());

@@ -39,7 +39,7 @@ fn a_scan_returns_every_element_that_is_not_removed() {
 }
 
 #[test]
-fn a_cursor_counts_the_keys_that_are_left() {
+fn the_scan_cursor_is_the_number_of_unvisited_keys() {
     Shell::new().check(&[
         ("MSET a v b v c v", "OK"),
         ("SCAN 0 COUNT 2", r#"["1" ["c" "b"]]"#),

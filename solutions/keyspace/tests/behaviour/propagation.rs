@@ -1,10 +1,10 @@
-//! What each command propagates to replicas: nothing if it changed nothing, and its result if a replica could
-//! compute a different one.
+//! What each command propagates to replicas. A command that changed nothing is not propagated. If a replica
+//! could compute a different result, the result is propagated in place of the command.
 
 use crate::support::{Shell, strings};
 
 #[test]
-fn strings_are_propagated_with_absolute_times_and_computed_sums() {
+fn string_commands_are_propagated_in_deterministic_form() {
     Shell::new().check_propagated(&[
         ("SET k v", &["SET k v"]),
         ("SET k v NX", &[]),
@@ -51,7 +51,7 @@ fn expiries_are_propagated_as_absolute_times() {
 }
 
 #[test]
-fn hashes_are_propagated_with_computed_sums() {
+fn hincrbyfloat_is_propagated_as_hset() {
     Shell::new().check_propagated(&[
         ("HSET h a 1", &["HSET h a 1"]),
         ("HSETNX h a 1", &[]),
@@ -62,7 +62,7 @@ fn hashes_are_propagated_with_computed_sums() {
 }
 
 #[test]
-fn blocking_list_commands_are_propagated_as_plain_ones() {
+fn blocking_list_commands_are_propagated_in_non_blocking_form() {
     Shell::new().check_propagated(&[
         ("RPUSH l a b c d e f g h", &["RPUSH l a b c d e f g h"]),
         ("LPOP l 0", &[]),
@@ -79,7 +79,7 @@ fn blocking_list_commands_are_propagated_as_plain_ones() {
 }
 
 #[test]
-fn sort_is_propagated_only_if_it_stores() {
+fn sort_is_propagated_only_with_the_store_option() {
     Shell::new().check_propagated(&[
         ("RPUSH l 2 1", &["RPUSH l 2 1"]),
         ("SORT l", &[]),
@@ -89,7 +89,7 @@ fn sort_is_propagated_only_if_it_stores() {
 }
 
 #[test]
-fn sorted_sets_are_propagated_only_if_they_change() {
+fn sorted_set_commands_are_propagated_only_if_they_change_data() {
     Shell::new().check_propagated(&[
         ("ZADD z 1 a", &["ZADD z 1 a"]),
         ("ZADD z 1 a", &[]),

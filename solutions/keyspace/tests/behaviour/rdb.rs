@@ -91,8 +91,8 @@ fn every_opcode_is_parsed_or_skipped() {
         b"\xf7\x81\x01\x02\x03\x04\x05\x06\x07\x08",
         b"\x02\x02\x01\x05\x05\x03\xff\x00\x00",
         b"\x03\x00\x00\x80\x3f\x04\x00\x00\x00\x00\x00\x00\xf0\x3f\x00",
-        // Database 1 and its sizes; a key with its idle time; a key with its expiry in seconds and its
-        // frequency.
+        // Database 1 with its size hints, a key with an idle time, and a key with an expiry in seconds and an
+        // LFU counter.
         b"\xfe\x01\xfb\x02\x01",
         // The size of a slot, as Redis 7.4 writes it in a cluster.
         b"\xf4\x41\x00\x02\x01",
@@ -178,7 +178,7 @@ fn hash_with_expiry(at: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn a_hash_loads_if_its_field_expiries_were_removed() {
+fn a_hash_whose_field_expiries_were_removed_is_loaded() {
     let persistent = [b"REDIS0014", &hash_with_expiry(b"\x00\x01")[..], &[255], &[0; 8]].concat();
     let (keyspace, _) = load(&persistent, 1, 1, Options::default()).unwrap();
     let Value::Hash(hash) = &keyspace.db(0).get(b"h").unwrap().value else { panic!("it is a hash") };
@@ -207,7 +207,7 @@ fn string_length_is_limited_only_if_configured() {
 }
 
 #[test]
-fn files_of_the_first_versions_end_without_a_checksum() {
+fn early_rdb_versions_load_without_a_checksum() {
     for version in 1..=4 {
         let file = format!("REDIS000{version}\u{0}\u{1}k\u{1}v").into_bytes();
         assert_eq!(error(&file), RdbErrorKind::Truncated);
@@ -257,7 +257,7 @@ fn access_statistics_are_saved_under_lru_and_lfu_policies() {
         let touched = keyspace.db(0).get(b"k").unwrap().touched_at();
         assert_eq!(later.as_secs() - touched, idle, "{wrote:?}, {reads:?}");
     }
-    // A new key's counter is 5, and it has decayed for two minutes.
+    // A new key's counter starts at 5, and this one has decayed for two minutes.
     let lfu = Usage::Frequency { log_factor: 10, decay: 1 };
     let options = Options { usage: lfu, now: later, ..Options::default() };
     let (keyspace, _) = load(&used_before(lfu, now), 1, 1, options).unwrap();
@@ -345,7 +345,7 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_fail_the_same_way_whole_or_in_pieces(
+    fn errors_on_random_input_do_not_depend_on_how_it_is_split(
         body in prop::collection::vec(any::<u8>(), 0..200),
         sizes in prop::collection::vec(1usize..50, 1..8),
         version in prop::sample::select(vec![b"REDIS0010", b"REDIS0014", b"VALKEY080"]),

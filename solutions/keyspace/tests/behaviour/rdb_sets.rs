@@ -93,7 +93,7 @@ fn corrupt_sets_are_rejected() {
 }
 
 #[test]
-fn a_huge_member_count_is_not_preallocated() {
+fn a_huge_declared_member_count_causes_no_preallocation() {
     for kind in [2, 3, 5] {
         let head = [b"REDIS0010", &[kind][..], b"\x01k\x81\x7f\xff\xff\xff\xff\xff\xff\xff\x01a"].concat();
         let error = load(&head, 1, 1, Options::default()).unwrap_err();

@@ -31,9 +31,9 @@ fn replies_match_the_redis_transcripts() {
     }
 }
 
-/// The sorted sets of this transcript are trees, unless the limit of the compact form is raised.
+/// Raises the compact encoding's limit, because this transcript's sorted sets are trees by default.
 #[test]
-fn ranges_are_the_same_in_a_compact_sorted_set() {
+fn range_replies_match_redis_in_the_compact_encoding() {
     let path = Path::new(CRATE).join("tests/transcripts/zset_ranges.txt");
     replay(&path, Compact { zset_entries: 1000, ..Compact::default() });
 }

@@ -33,7 +33,7 @@ fn one_database() -> Shell {
 }
 
 #[test]
-fn the_index_stays_correct_through_writes_expiry_and_flushes() {
+fn the_slot_index_stays_correct_through_writes_expiry_and_flushes() {
     for seed in 0..5 {
         let mut rng = Rng::new(seed);
         let mut shell = one_database();
@@ -75,14 +75,14 @@ fn filled() -> Shell {
 }
 
 #[test]
-fn a_new_index_includes_existing_keys() {
+fn a_new_slot_index_includes_existing_keys() {
     let mut shell = filled();
     shell.keyspace.index_slots(slot_of);
     assert_index_matches_scan(&shell.keyspace);
 }
 
 #[test]
-fn a_loaded_file_is_indexed_as_it_is_read() {
+fn the_slot_index_is_built_while_an_rdb_file_loads() {
     let mut shell = filled();
     let mut file = Vec::new();
     let mut snapshot = Snapshot::begin(&mut shell.keyspace, &rdb::Aux::default());
@@ -96,7 +96,7 @@ fn a_loaded_file_is_indexed_as_it_is_read() {
 }
 
 #[test]
-fn without_an_index_no_slot_has_keys() {
+fn slots_report_no_keys_without_a_slot_index() {
     let mut shell = one_database();
     shell.run("SET key value");
     let db = shell.keyspace.db(0);

@@ -174,7 +174,7 @@ fn with_large_values() -> Shell {
     shell
 }
 
-/// A write to part of a large value or, now and then, one that replaces, moves or deletes it.
+/// Changes part of a large value. Occasionally replaces, moves or deletes the whole value instead.
 fn write_to_large_value(shell: &mut Shell, rng: &mut Rng) {
     let number = rng.below(5000);
     let key = rng.pick(&["string", "list", "set", "hash", "zset", "long-element", "long-field"]).unwrap();
@@ -219,7 +219,7 @@ fn write_to_large_value(shell: &mut Shell, rng: &mut Rng) {
 }
 
 #[test]
-fn large_values_are_written_in_bounded_steps_while_they_change() {
+fn snapshot_steps_stay_bounded_while_large_values_change() {
     const BUDGET: usize = 8 * 1024;
     let full = with_large_values().keyspace;
     for seed in 0..40 {
@@ -240,8 +240,8 @@ fn large_values_are_written_in_bounded_steps_while_they_change() {
                 (0..rng.below(6)).for_each(|_| write_to_large_value(&mut shell, &mut rng));
                 let so_far = file.len();
                 done = snapshot.step(&mut shell.keyspace, BUDGET, &mut file);
-                // A value that has shrunk to a small one is written whole, so only the first round has a
-                // bound.
+                // Check the step size only in the first round. Later, a value may have shrunk enough to be
+                // written in one step.
                 let step = file.len() - so_far;
                 assert!(round > 0 || step <= 2 * BUDGET, "seed {seed}: a step of {step} bytes");
             }

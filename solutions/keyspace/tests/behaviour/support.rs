@@ -44,7 +44,7 @@ impl Shell {
         }
     }
 
-    /// Runs a command, and shows its reply as a transcript does. A command that blocks shows nothing.
+    /// Runs a command, and formats its reply as in a transcript. The result is empty if the command blocks.
     pub(crate) fn run(&mut self, line: &str) -> String {
         self.run_args(parse_args(line).as_args())
     }
@@ -53,7 +53,7 @@ impl Shell {
         self.call(args).as_ref().map(show).unwrap_or_default()
     }
 
-    /// Runs a command. It has no reply if it blocks.
+    /// Runs a command. Returns `None` if it blocks.
     pub(crate) fn call(&mut self, args: Args<'_>) -> Option<Frame> {
         let (spec, handler) = lookup(args);
         assert!(spec.accepts(args.len()), "wrong number of arguments: {args:?}");
@@ -126,7 +126,7 @@ pub(crate) struct Pair {
 }
 
 impl Pair {
-    /// The two get different encoding limits and random seeds, which must not affect the data.
+    /// Master and replica get different encoding limits and random seeds, which must not affect the data.
     pub(crate) fn new(seed: u64, compact: Compact) -> Pair {
         let (mut master, mut replica) = (Shell::new(), Shell::new());
         master.keyspace.compact = compact;
@@ -143,7 +143,7 @@ impl Pair {
     pub(crate) fn call(&mut self, args: Args<'_>) -> Frame {
         let (seed, master, replica) = (self.seed, &mut self.master, &mut self.replica);
         let reply = master.call(args).expect("this master does not block");
-        // A replica runs a command later than its master: its clock must not matter.
+        // A replica runs a command later than its master, and the delay must not affect the result.
         replica.now = master.now + Millis(self.lag.below(1000));
         for command in master.effects.propagated(args) {
             let blocks = lookup(command).0.flags.contains(keyspace::Flags::BLOCKING);

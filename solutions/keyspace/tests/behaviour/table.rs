@@ -4,14 +4,14 @@
 use crate::support::{lookup, parse_args};
 
 #[test]
-fn arity_counts_the_name() {
+fn arity_includes_the_command_name() {
     let accepts = |name, count| lookup(parse_args(name).as_args()).0.accepts(count);
     assert!(accepts("get", 2) && !accepts("get", 1) && !accepts("get", 3));
     assert!(accepts("del", 2) && accepts("del", 9) && !accepts("del", 1));
 }
 
 #[test]
-fn keys_are_found_in_a_call() {
+fn key_positions_are_derived_from_the_arguments() {
     for (line, expected) in [
         ("GET a", &[1][..]),
         ("MSET a 1 b 2", &[1, 3]),

@@ -12,9 +12,9 @@
 //! - `sorted:` sorts a reply whose order is unspecified.
 //! - `resp3:` asks for the reply in RESP3.
 //!
-//! To add a case, write its command and let Redis fill in the reply:
-//! `HA_RECORD=1 cargo test -p system --test conformance transcripts`. That test includes this file, too.
-//! A reply must not depend on the clock or on chance, and a command must not block.
+//! To add a case, write its command and let Redis fill in the reply: `HA_RECORD=1 cargo test -p system --test
+//! conformance transcripts`. That test also compiles this module. A reply must not depend on the clock or on
+//! randomness, and a command must not block.
 
 use std::path::PathBuf;
 

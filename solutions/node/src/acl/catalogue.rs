@@ -1,4 +1,4 @@
-//! Every command that a rule can name, and the categories it belongs to.
+//! Every command that an ACL rule can name, with its categories.
 
 use std::sync::OnceLock;
 
@@ -43,7 +43,7 @@ pub(super) fn find(name: &[u8]) -> Option<usize> {
     all().iter().position(|entry| entry.name.as_bytes().eq_ignore_ascii_case(name))
 }
 
-/// Does Redis have a command of this name, whether or not it exists here?
+/// Does Redis have a command of this name? The command need not be supported here.
 pub(crate) fn is_command(name: &[u8]) -> bool {
     !name.contains(&b'|') && find(name).is_some()
 }
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn indexes_match_the_command_table() {
+    fn catalogue_indexes_match_the_command_table() {
         for name in ["get", "client|kill", "sentinel|masters", "zunionstore"] {
             let call = table::Names::default().lookup_full(name.as_bytes()).expect(name);
             assert_eq!(find(name.as_bytes()), Some(call.index));

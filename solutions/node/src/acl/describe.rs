@@ -70,8 +70,8 @@ impl Selector {
         words.collect::<Vec<_>>().join(&b' ')
     }
 
-    /// The command rules: `+@all` or `-@all`, then the categories that mostly match, then the remaining
-    /// single commands. Each rule is applied to `so_far` as it is chosen.
+    /// The command rules: first `+@all` or `-@all`, then the categories that fit best, then single commands
+    /// for the remaining differences. `so_far` tracks the effect of the rules chosen so far.
     pub(crate) fn commands_text(&self) -> Vec<u8> {
         let mut so_far = Selector::new(false);
         let mut text = b"-@all".to_vec();
@@ -85,7 +85,7 @@ impl Selector {
             let _ = write!(text, " {sign}@{}", CATEGORIES[category]);
         }
         let all = catalogue::all();
-        // Sorting puts a command before its subcommands, which its rule also changes.
+        // Sort, so that a command precedes its subcommands: a rule for the command also changes them.
         let mut indexes: Vec<usize> = (0..all.len()).collect();
         indexes.sort_by_key(|index| all[*index].name);
         for index in indexes {
@@ -101,8 +101,8 @@ impl Selector {
         text
     }
 
-    /// Greedily chooses the categories that describe the permissions best. Commands that one category covers
-    /// do not count for the next.
+    /// Greedily chooses the categories that describe the permissions best. Commands that a chosen category
+    /// covers do not count in favour of later categories.
     fn fitting_categories(&self) -> Vec<usize> {
         let mut rest = self.clone();
         let mut found = Vec::new();
@@ -117,7 +117,7 @@ impl Selector {
             let useful = candidates
                 .map(|category| (category, fits(category)))
                 .filter(|(_, (same, other))| same > other);
-            // The fewest differences, then the most in common, then the first.
+            // Prefer the category with the fewest mismatches, then with the most matches, then the first.
             let best = useful.min_by_key(|(_, (same, other))| (*other, usize::MAX - same));
             let Some((category, _)) = best else { return found };
             rest.allow_category(category, self.future);

@@ -42,7 +42,7 @@ impl fmt::Display for FileError {
                         String::from_utf8_lossy(name)
                     )
                 }
-                // Quote only this kind of rule, because any other may contain a password.
+                // Quote only an unknown command or category, because any other rule may contain a password.
                 LineError::User(UserError::Rule(rule, error @ RuleError::Unknown)) => {
                     write!(f, "{at}: Error in applying operation '{}': {error}", show_bytes(rule))
                 }
@@ -80,7 +80,6 @@ pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<
     if lines.is_empty() { Ok(users) } else { Err(FileError { file: file.to_owned(), lines }) }
 }
 
-/// Parses one line.
 fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), LineError> {
     let mut words = line.split(|byte| *byte == b' ');
     let (Some(b"user"), Some(name)) = (words.next(), words.next()) else {
@@ -134,7 +133,7 @@ mod tests {
 
     /// The expected results come from `redis-server` 7.0.
     #[test]
-    fn any_whitespace_and_encoding_is_accepted() {
+    fn an_acl_file_may_use_any_whitespace_and_encoding() {
         let bob = b"user bob on nopass ~a* resetchannels -@all +get".to_vec();
         for text in [
             &b"user bob on nopass ~a* +get"[..],

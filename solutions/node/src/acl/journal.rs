@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use core_types::Millis;
 
-/// What access was denied to.
+/// The kind of thing to which access was denied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
     Command,
@@ -49,7 +49,7 @@ pub(crate) struct Denial {
     /// The command, key or channel.
     pub(crate) object: Vec<u8>,
     pub(crate) user: Vec<u8>,
-    /// When it last happened, and the client's line from `CLIENT LIST`.
+    /// The time of the latest occurrence, and the client's line from `CLIENT LIST`.
     pub(crate) at: Millis,
     pub(crate) client: String,
 }
@@ -62,7 +62,7 @@ pub(crate) struct Journal {
 
 /// Equal denials within this time share an entry (`ACL_LOG_GROUPING_MAX_TIME_DELTA` in Redis's `acl.c`).
 const GROUPING_TIME: Millis = Millis(60_000);
-/// How many of the newest entries are searched for an equal one.
+/// How many of the newest entries are searched for an equal denial.
 const GROUPING_DEPTH: usize = 10;
 
 impl Journal {

@@ -40,7 +40,7 @@ pub(crate) use journal::{Context, Denial, Journal, Reason};
 pub(crate) use selector::{Denied, Selector};
 pub(crate) use user::{User, UserError, is_word, rules_of};
 
-/// Identifies a user for as long as it exists. The first ID is `default`, which is never deleted.
+/// Identifies a user until that user is deleted. The first ID belongs to `default`, which is never deleted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UserId(usize);
 
@@ -49,7 +49,7 @@ pub(crate) struct UserId(usize);
 pub(crate) struct Acl {
     /// Indexed by `UserId`. The slot of a deleted user is reused.
     users: Vec<Option<User>>,
-    /// By name, in the order in which they are listed.
+    /// The user IDs by name, in the order in which users are listed.
     names: BTreeMap<Vec<u8>, UserId>,
     pub(crate) journal: Journal,
 }
@@ -67,7 +67,7 @@ impl Acl {
         all_channels: bool,
     ) -> Acl {
         let mut acl = Acl::with_default(User::default_with(requirepass));
-        // They were validated when the configuration was read.
+        // The lines were validated when the configuration was read.
         for line in lines {
             let _ = User::from_line(line, all_channels).map(|user| acl.put(&line[0], user));
         }

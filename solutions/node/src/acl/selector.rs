@@ -1,4 +1,5 @@
-//! A selector: a set of allowed commands, keys and channels. A command needs all three from one selector.
+//! A selector: a set of allowed commands, keys and channels. One selector must allow a call's command, keys
+//! and channels together.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,7 +19,7 @@ pub(crate) enum Denied {
     Key(usize),
     /// The channel at this argument index.
     Channel(usize),
-    /// A `SORT` option, and the index of its pattern, which can refer to any key.
+    /// A `SORT` option whose pattern can refer to any key, with the pattern's argument index.
     Pattern(&'static str, usize),
 }
 
@@ -67,7 +68,7 @@ pub(super) struct KeyPattern {
 /// The allowed commands, keys and channels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Selector {
-    /// Indexed like the catalogue.
+    /// Whether each command is allowed, by its index in the catalogue.
     pub(super) commands: Vec<bool>,
     /// The rules started with `+@all`, so commands added in later versions are allowed too.
     pub(super) future: bool,
@@ -97,7 +98,6 @@ impl Selector {
         self.all_keys && self.all_channels && self.commands.iter().all(|allowed| *allowed)
     }
 
-    /// Applies one rule.
     pub(super) fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
         match rule.to_ascii_lowercase().as_slice() {
             b"allkeys" | b"~*" => (self.all_keys, self.keys) = (true, Vec::new()),
@@ -106,7 +106,7 @@ impl Selector {
             b"resetchannels" => (self.all_channels, self.channels) = (false, Vec::new()),
             b"allcommands" | b"+@all" => self.allow_all_commands(true),
             b"nocommands" | b"-@all" => self.allow_all_commands(false),
-            // Valkey 9.1 writes this for every user. Its rules that restrict databases stay errors.
+            // Valkey 9.1 writes `alldbs` for every user. Rules that restrict databases are still errors.
             b"alldbs" => {}
             _ => match rule {
                 [b'~', pattern @ ..] => self.add_keys(pattern, true, true)?,
@@ -256,7 +256,7 @@ fn channels_of(spec: &CommandSpec, count: usize) -> std::ops::Range<usize> {
     }
 }
 
-/// The first option of `SORT` that reads keys which the command does not name.
+/// The first `SORT` option with a pattern, which reads keys that are not named in the command.
 fn pattern_of_sort(spec: &CommandSpec, args: Args<'_>) -> Option<(&'static str, usize)> {
     if !matches!(spec.name, "sort" | "sort_ro") {
         return None;

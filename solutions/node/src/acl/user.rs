@@ -36,10 +36,9 @@ impl fmt::Display for UserError {
     }
 }
 
-/// A user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct User {
-    /// The user can log in. Disabling it does not affect existing connections.
+    /// Whether the user can log in. Disabling a user does not affect existing connections.
     pub(crate) enabled: bool,
     /// Any password is accepted.
     pub(crate) no_password: bool,
@@ -48,7 +47,7 @@ pub(crate) struct User {
     pub(super) sanitize: bool,
     /// The SHA-256 of each password, in hexadecimal digits.
     pub(crate) passwords: Vec<String>,
-    /// The root selector, then those given in parentheses. A command needs only one of them to allow it.
+    /// The root selector, followed by those given in parentheses. Any one of them can allow a command.
     pub(crate) selectors: Vec<Selector>,
     /// Some selector allows everything.
     unrestricted: bool,
@@ -86,7 +85,7 @@ impl User {
 
     /// Parses a line `user name rule …`. `line` starts with the name.
     pub(crate) fn from_line(line: &[Vec<u8>], all_channels: bool) -> Result<User, UserError> {
-        // `default` already exists, so Redis resets it, which sets `sanitize-payload`.
+        // In Redis, `default` already exists and is reset here, and a reset sets `sanitize-payload`.
         let mut user = User { sanitize: line[0] == super::DEFAULT, ..User::new(all_channels) };
         let rules = rules_of(line[1..].iter().map(Vec::as_slice))?;
         for rule in rules {

@@ -13,21 +13,21 @@ const EXCERPT: usize = 300;
 pub enum LoadError {
     /// One or more invalid lines. Redis prints the first one on standard error.
     Lines(Vec<WrongLine>),
-    /// A file that cannot be read. Redis logs this one.
+    /// A file that cannot be read. Redis writes this error to the log.
     File {
-        /// Its path as it was given.
+        /// The file's path, as given.
         path: String,
         /// The system's error message.
         why: String,
     },
-    /// An error in the ACL file. Redis logs this one too.
+    /// An error in the ACL file. Redis writes this error to the log.
     Users(String),
 }
 
 /// An invalid line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WrongLine {
-    /// The included file that it is in; empty for the configuration file itself and for the flags.
+    /// The included file that contains the line; empty for the main configuration file and for flags.
     pub file: String,
     /// The line number, from 1. Flags are numbered after the file, one line each.
     pub number: usize,
@@ -70,7 +70,7 @@ pub(crate) enum ValueError {
     },
     NotOneOf(Vec<&'static str>),
     User(UserError),
-    /// It breaks a rule of this one directive, which the message states.
+    /// The value breaks a rule that is specific to this directive. Holds the message.
     Rule(&'static str),
 }
 

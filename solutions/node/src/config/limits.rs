@@ -74,7 +74,7 @@ pub(super) fn set_clients_limit(config: &mut Config, words: &[&str]) -> Result<(
 }
 
 impl Config {
-    /// Applies the directives that concern a data set to it.
+    /// Applies the data-related directives to `keyspace`.
     pub(crate) fn apply_to(&self, keyspace: &mut Keyspace) {
         keyspace.compact = self.compact;
         keyspace.longest_string = self.proto_max_bulk_len;
@@ -123,7 +123,6 @@ pub enum Access {
 }
 
 impl Access {
-    /// May this client use it?
     pub(crate) fn allows(self, local: bool) -> bool {
         self == Access::Yes || (self == Access::Local && local)
     }
@@ -137,11 +136,11 @@ impl Choice for Access {
 /// How a replica loads a snapshot from its master (`repl-diskless-load`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DisklessLoad {
-    /// Redis writes it to disk first.
+    /// In Redis: write the snapshot to disk, then load it.
     Disabled,
-    /// Redis loads it directly into memory if the data set is empty.
+    /// In Redis: load the snapshot directly into memory if the data set is empty.
     OnEmptyDb,
-    /// It is loaded into memory alongside the old data.
+    /// Load the snapshot into memory alongside the old data.
     SwapDb,
 }
 
@@ -164,7 +163,7 @@ pub struct OutputLimit {
 impl OutputLimit {
     const NONE: OutputLimit = OutputLimit { hard: 0, soft: 0, patience: Millis::ZERO };
 
-    /// For normal clients, replicas and subscribers, as in Redis.
+    /// The default limits for normal clients, replicas and subscribers, as in Redis.
     pub const DEFAULT: [OutputLimit; 3] = [
         OutputLimit::NONE,
         OutputLimit { hard: 256 << 20, soft: 64 << 20, patience: Millis(60_000) },

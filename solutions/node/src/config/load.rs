@@ -26,7 +26,7 @@ const MAX_DEPTH: usize = 16;
 /// The maximum total number of includes. Even without a loop, each level can multiply their number.
 const MAX_INCLUDES: usize = 10_000;
 
-/// Reading stops at this many wrong lines: the file is probably not a configuration.
+/// Parsing stops after this many invalid lines, because the file is probably not a configuration.
 const MAX_WRONG_LINES: usize = 20;
 
 impl Config {
@@ -123,7 +123,7 @@ impl Config {
 /// The state of a configuration that is being parsed.
 struct Loader<'r> {
     config: Config,
-    /// Receives the directives that do not apply in this mode, so that they are still validated.
+    /// A scratch configuration for validating the directives that do not apply in this mode.
     unused: Config,
     read: Read<'r>,
     /// The directives that were given.
@@ -207,7 +207,7 @@ impl<'r> Loader<'r> {
         };
         let words = words.as_args();
         if words.is(0, "user") && words.len() > 1 {
-            // Names, patterns and passwords of users are bytes, as in `ACL SETUSER`.
+            // User names, patterns and passwords need not be UTF-8, as in `ACL SETUSER`.
             return Ok(self
                 .config
                 .add_user(words.iter().skip(1).map(<[u8]>::to_vec).collect())
@@ -263,8 +263,7 @@ impl<'r> Loader<'r> {
         let values = split.as_deref().unwrap_or(values);
         let config = if self.config.mode().has(directive) { &mut self.config } else { &mut self.unused };
         match directive.name {
-            // Unlike `CONFIG SET`, each line adds to the earlier ones, and a line without values does
-            // nothing.
+            // Unlike `CONFIG SET`, each `save` line adds save points. Without values it does nothing.
             "save" if values.is_empty() => {}
             "save" => {
                 let so_far = config.save.clone();
@@ -273,7 +272,7 @@ impl<'r> Loader<'r> {
                     config.save.splice(0..0, so_far);
                 }
             }
-            // Redis changes directory immediately, so later paths are relative to this one.
+            // Redis changes directory immediately, so later paths are relative to the new `dir`.
             "dir" => {
                 let so_far = config.dir.clone();
                 directive.set(config, values)?;
@@ -326,7 +325,6 @@ impl Loader<'_> {
     }
 }
 
-/// Resolves `path` relative to `dir`.
 fn join(dir: &str, path: &str) -> String {
     Path::new(dir).join(path).to_string_lossy().into_owned()
 }

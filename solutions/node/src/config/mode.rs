@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sentinel_validates_and_ignores_data_directives() {
+    fn a_sentinel_validates_but_ignores_data_directives() {
         let load = |text: &str| {
             Config::for_server(&["redis.conf", "--sentinel"], &mut |_| Ok(text.to_owned().into_bytes()))
         };

@@ -24,14 +24,14 @@ pub(super) fn name_in_redis_7(name: &str) -> &str {
     RENAMED.iter().find(|(new, _)| new.eq_ignore_ascii_case(name)).map_or(name, |(_, old)| old)
 }
 
-/// Hidden, so that `CONFIG GET *` lists what Redis 7.0 lists.
+/// A newer tuning directive. It is hidden, so that `CONFIG GET *` lists the same names as in Redis 7.0.
 const fn tuning(name: &'static str, default: &'static str) -> Directive {
     hidden(inert(name, Change::AtStart, Shape::Text, default))
 }
 
-/// Accepted without effect. The startup log lists those that differ from their default.
+/// Newer directives that are accepted without effect. The startup log lists those with non-default values.
 pub(super) static NEWER: &[Directive] = &[
-    // `valkey-cli` 9 asks for this, because its servers can have several databases in a cluster.
+    // `valkey-cli` 9 reads this directive, because a Valkey 9 cluster can have several databases.
     hidden(inert("cluster-databases", Change::AtStart, Shape::Number(1, 1), "1")),
     tuning("active-defrag-cycle-us", "500"),
     tuning("aof-load-corrupt-tail-max-size", "0"),

@@ -25,7 +25,7 @@ impl Choice for Supervised {
 /// How the OOM killer score is set (`oom-score-adj`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OomScoreMode {
-    /// It is left unchanged.
+    /// The score is left unchanged.
     No,
     /// The value is added to the initial score.
     Relative,

@@ -38,9 +38,9 @@ impl Config {
 
     fn rename_command(&mut self, old: &str, new: &str) -> Result<(), ValueError> {
         let (old, new) = (old.to_ascii_lowercase(), new.to_ascii_lowercase());
-        // Accept commands that only Redis has, so that its files load. Any other name is a typo.
+        // Accept commands that only Redis has, so that Redis's files load. Any other unknown name is a typo.
         let exists = |name: &str| acl::is_command(name.as_bytes());
-        // A second rename refers to the command by the name that the first one gave it.
+        // A command that is renamed twice is identified by the name from the first rename.
         let own = match self.commands.own_name(&old) {
             Some(own) => own.to_owned(),
             None if exists(&old) && !self.commands.is_renamed(&old) => old,

@@ -18,9 +18,9 @@ impl Config {
         self.rewrite_with(old, &[], false)
     }
 
-    /// Like [`rewrite`](Config::rewrite), with additional `sentinel` and `user` lines. Each replaces the next
-    /// line of its kind (`sentinel monitor`, `user bob`), and the rest are appended. With `everything`,
-    /// directives with default values are written too.
+    /// Like [`rewrite`](Config::rewrite), with additional `sentinel` and `user` lines in `more`. Each
+    /// replaces the next old line of the same kind (`sentinel monitor`, `user bob`), or is appended if there
+    /// is none. With `everything`, directives with default values are written too.
     pub fn rewrite_with(&self, old: &[u8], more: &[Vec<u8>], everything: bool) -> Vec<u8> {
         let mut more: Vec<&Vec<u8>> = more.iter().collect();
         let (mode, defaults) = (self.mode(), self.defaults());
@@ -53,7 +53,7 @@ impl Config {
         }
         // The final newline does not start another line.
         lines.pop_if(|line| line.is_empty());
-        // Redis 7.0 could not read the file with a newer directive added.
+        // Never add a newer directive, because Redis 7.0 could not read the resulting file.
         let is_newer = |name: &str| NEWER.iter().any(|newer| newer.name == name);
         let missing = all().filter(|directive| {
             mode.has(directive) && !done.contains(&directive.name) && !is_newer(directive.name)
@@ -81,7 +81,7 @@ impl Config {
             // In a cluster, `nodes.conf` determines the master.
             "replicaof" if value.is_empty() || self.cluster_enabled => Vec::new(),
             "bind" if value.is_empty() => vec![format!("{name} \"\"")],
-            // Several words, and none of them needs quotes.
+            // These values consist of several words that need no quotes.
             "replicaof" | "bind" | "shutdown-on-sigint" | "shutdown-on-sigterm" | "oom-score-adj-values" => {
                 vec![format!("{name} {value}")]
             }
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sentinel_lines_keep_their_positions() {
+    fn rewrite_keeps_sentinel_lines_in_place() {
         let old = "# first\nsentinel monitor a 1.1.1.1 1 2\n# its times\nsentinel down-after-milliseconds a 5\n\
                    sentinel known-replica a 1.1.1.1 2\nport 26379\n";
         let config = Config { sentinel: Some(Vec::new()), ..Config::for_sentinel() };
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn rewrite_updates_values_and_keeps_comments_and_order() {
+    fn rewrite_keeps_comments_and_the_order_of_directives() {
         let old = "# My server\nmaxclients 100\n\n# limits\nTIMEOUT 5\ntimeout 6\nsave 60 10\nsave 300 1\n\
                    slave-read-only yes\nrequirepass \"a b\"\n";
         let mut config = Config::from_text(old).unwrap();
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_keep_their_encoding() {
+    fn rewrite_keeps_non_utf8_comments() {
         let config = Config { hz: 20, ..Config::default() };
         // "Größe" in Latin-1, and a Chinese word in GBK.
         let old = b"# Gr\xf6\xdfe\nhz 10\n# \xd6\xd0\xce\xc4\n";

@@ -13,11 +13,10 @@ use super::words::{
     set_save, show_replicaof, show_save,
 };
 
-/// The declaration of one directive.
 pub(super) struct Directive {
     pub(super) name: &'static str,
     pub(super) change: Change,
-    /// `CONFIG GET` patterns do not match it, because it is for tests.
+    /// `CONFIG GET` patterns do not match a hidden directive, such as one for tests.
     pub(super) hidden: bool,
     pub(super) kind: Kind,
 }
@@ -29,7 +28,7 @@ pub(super) enum Change {
     Any,
     /// Only at startup.
     AtStart,
-    /// At run time only if `enable-protected-configs` allows it, because it controls where files are written.
+    /// At run time only if `enable-protected-configs` allows it. These directives control file locations.
     Protected,
 }
 
@@ -68,7 +67,7 @@ const ALIASES: &[(&str, &str)] = &[
 ];
 
 impl Directive {
-    /// Its old name, if it has been renamed.
+    /// The directive's old name, if it has been renamed.
     pub(super) fn alias(&self) -> Option<&'static str> {
         ALIASES.iter().find(|(_, current)| *current == self.name).map(|(old, _)| *old)
     }
@@ -84,12 +83,12 @@ impl Directive {
         }
     }
 
-    /// Does it take several words, possibly in one argument?
+    /// Does the directive take several words, possibly in one argument?
     pub(super) fn takes_words(&self) -> bool {
         matches!(self.kind, Kind::Words { .. } | Kind::Inert { shape: Shape::Words(_), .. })
     }
 
-    /// Sets it from the single argument of `CONFIG SET`. After an error nothing has changed.
+    /// Sets the directive from the single argument of `CONFIG SET`. An error leaves `config` unchanged.
     pub(super) fn set_value(&self, config: &mut Config, value: &str) -> Result<(), ValueError> {
         match self.takes_words() {
             true => self.set(config, &value.split(' ').collect::<Vec<_>>()),
@@ -97,7 +96,7 @@ impl Directive {
         }
     }
 
-    /// Sets it from the words after its name. After an error nothing has changed.
+    /// Sets the directive from the words after its name. An error leaves `config` unchanged.
     pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
         match (&self.kind, words) {
             (Kind::Words { set, .. }, _) => set(config, words)?,
@@ -129,7 +128,7 @@ pub(super) fn find(name: &str) -> Option<&'static Directive> {
 /// A C `int`'s largest value: the upper bound of most numbers in Redis's own table.
 pub(super) const INT_MAX: i64 = i32::MAX as i64;
 
-/// Each database takes memory from the start, about 200 bytes.
+/// The limit on `databases`. Even an empty database takes about 200 bytes.
 const MAX_DATABASES: i64 = 1 << 20;
 
 pub(super) const fn directive(name: &'static str, change: Change, kind: Kind) -> Directive {

@@ -11,7 +11,7 @@ macro_rules! failed {
     };
 }
 
-/// No file exists, and standard input is empty.
+/// A reader for which no file exists and standard input is empty.
 fn nothing(source: Source<'_>) -> Result<Vec<u8>, String> {
     match source {
         Source::Stdin => Ok(Vec::new()),
@@ -62,7 +62,7 @@ fn keyspace_event_classes_are_shown_in_canonical_order() {
 }
 
 #[test]
-fn a_fatal_error_shows_the_line_as_redis_does() {
+fn a_fatal_error_quotes_the_invalid_line_as_redis_does() {
     assert_eq!(
         error(&["--hz", "10", "--databases", "x"]),
         format!(
@@ -100,7 +100,7 @@ fn invalid_lines_get_the_same_errors_as_in_redis() {
 }
 
 #[test]
-fn a_file_is_read_with_quotes_old_names_and_any_case() {
+fn a_config_file_may_use_quotes_old_names_and_mixed_case() {
     let config = Config::from_text(
         "# a node\r\nPORT 7001\nslaveof 127.0.0.1 7000\nslave-read-only no\nrequirepass \"a\\x41 b\\n\"\n\
          masterauth 'it\\'s'\nproto-max-bulk-len 2MB\nsave 900 1\nsave 300 10 60 10000\nbind 127.0.0.1 -::1\nhz 0",
@@ -118,7 +118,7 @@ fn a_file_is_read_with_quotes_old_names_and_any_case() {
 }
 
 #[test]
-fn flags_take_several_values_and_the_last_one_wins() {
+fn multi_value_and_repeated_flags_are_parsed() {
     let config =
         from(&["--port", "7001", "--replicaof", "127.0.0.1", "7000", "--port 7002", "--save", "900", "1"]);
     assert_eq!((config.port, config.save), (7002, vec![(900, 1)]));
@@ -151,7 +151,7 @@ fn flags_override_stdin_and_stdin_overrides_the_file() {
 }
 
 #[test]
-fn config_set_answers_as_redis_does() {
+fn config_set_replies_match_redis() {
     let mut config = Config::default();
     let before = config.clone();
     for (words, expected) in [
@@ -280,7 +280,7 @@ fn an_invalid_sentinel_line_is_reported_with_its_line_number() {
 }
 
 #[test]
-fn users_are_checked_when_the_file_is_read() {
+fn user_lines_are_validated_when_the_config_file_is_read() {
     let text = "user default on nopass sanitize-payload ~* &* +@all\nuser bob on >secret ~b:* (+get ~c:*)\n";
     assert_eq!(Config::from_text(text).map(|config| config.users.len()), Ok(2));
     for (wrong, why) in [
@@ -294,7 +294,7 @@ fn users_are_checked_when_the_file_is_read() {
 }
 
 #[test]
-fn inert_directives_are_validated_shown_and_listed_once() {
+fn directives_without_effect_are_still_validated_and_reported() {
     let config = Config::from_text("io-threads 4\nactivedefrag YES\nhz 20\nrdbcompression yes").unwrap();
     let note = "These directives are taken and have no effect here: activedefrag, io-threads";
     assert_eq!(config.notes(), [note]);
@@ -356,7 +356,7 @@ fn every_invalid_line_is_reported() {
 }
 
 #[test]
-fn common_file_encodings_are_accepted_or_explained() {
+fn non_utf8_text_is_accepted_in_comments_but_not_in_values() {
     let read = |text: &'static [u8]| Config::from_args(&["a.conf"], &mut |_| Ok(text.to_vec()));
     // Comments in GBK and Latin-1, a byte order mark, trailing NUL bytes, and Windows line endings.
     let config =
@@ -369,7 +369,7 @@ fn common_file_encodings_are_accepted_or_explained() {
 }
 
 #[test]
-fn paths_after_dir_are_relative_to_it() {
+fn later_paths_are_relative_to_the_dir_directive() {
     let mut asked = Vec::new();
     let mut read = |source: Source<'_>| {
         let Source::File(path) = source else { return Ok(Vec::new()) };

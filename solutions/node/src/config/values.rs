@@ -43,7 +43,7 @@ pub(super) fn memory(text: &str) -> Result<i64, ValueError> {
         return Err(ValueError::NotAMemoryValue);
     }
     let bytes = number.parse::<u64>().ok().and_then(|number| number.checked_mul(factor));
-    // -1 is in no directive's range.
+    // On overflow, return -1, which is out of range for every directive.
     Ok(bytes.and_then(|bytes| i64::try_from(bytes).ok()).unwrap_or(-1))
 }
 
@@ -59,7 +59,7 @@ pub(super) fn index_in(text: &str, words: &[&'static str]) -> Result<usize, Valu
 
 /// A value that is written as one of a few words.
 pub(crate) trait Choice: Copy + PartialEq + 'static {
-    /// The words in Redis's order. A value with two words is shown as the first.
+    /// The words in Redis's order. If two words have the same value, the first is used for output.
     const WORDS: &'static [(&'static str, Self)];
 
     fn word(self) -> &'static str {
@@ -98,7 +98,7 @@ pub(super) fn percentiles(words: &[&str]) -> Result<String, ValueError> {
     Ok(shown.join(" "))
 }
 
-/// `900 1 300 10`: pairs of seconds and changes; a single empty word clears them.
+/// Parses pairs of seconds and changes, such as `900 1 300 10`. A single empty word gives no save points.
 pub(super) fn save_points(words: &[&str]) -> Result<Vec<(u64, u64)>, ValueError> {
     const INVALID: &str = "Invalid save parameters";
     if words == [""] {

@@ -37,7 +37,7 @@ use crate::effect::ConnId;
 pub(crate) use request::Request;
 pub(crate) use transfer::{Ended, Migration};
 
-/// How long an idle connection is cached, and how many are (`MIGRATE_SOCKET_CACHE_TTL` and
+/// How long an idle connection is cached, and the size of the cache (`MIGRATE_SOCKET_CACHE_TTL` and
 /// `MIGRATE_SOCKET_CACHE_ITEMS` in Redis's `cluster.c`).
 const CACHE_TTL: Millis = Millis::from_secs(10);
 const MAX_CACHED: usize = 64;
@@ -66,11 +66,11 @@ struct IdleSocket {
 
 /// A request to the host, which carries out the outputs of an event in order.
 pub(crate) enum Output {
-    /// Connect to the migration's target, and pass both to [`Migrations::connecting`].
+    /// Connect to the target, and pass the connection and the migration to [`Migrations::connecting`].
     Connect(Migration),
     Send(ConnId, BytesMut),
     Close(ConnId),
-    /// Delete the keys that have arrived, call [`Migrations::release_keys`], and answer the client.
+    /// Delete the keys that the target accepted, call [`Migrations::release_keys`], and reply to the client.
     Finished(Migration),
 }
 

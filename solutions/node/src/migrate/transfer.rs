@@ -11,7 +11,7 @@ use crate::effect::ConnId;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ended {
     UnknownHost,
-    /// The target refused or closed it.
+    /// The target refused or closed the connection.
     Closed,
     TimedOut,
 }
@@ -22,13 +22,13 @@ pub(crate) struct Migration {
     /// The local database.
     pub(crate) db: usize,
     request: Request,
-    /// It was started on a writable replica.
+    /// The migration was started on a writable replica.
     pub(crate) on_replica: bool,
     /// The keys that the target has accepted.
     pub(crate) arrived: Vec<Box<[u8]>>,
     /// The first error, which becomes the client's reply.
     pub(crate) failure: Option<ErrorReply>,
-    /// It times out at this time, unless there is progress.
+    /// When the migration times out, unless it makes progress first.
     pub(super) deadline: Millis,
     /// A `RESTORE` for each key.
     commands: Vec<ArgsBuf>,
@@ -36,7 +36,7 @@ pub(crate) struct Migration {
     preludes: usize,
     /// The database that is selected on the target, if it is known.
     pub(super) selected_db: Option<i64>,
-    /// `AUTH` or `SELECT` failed. The keys may have gone to another database, so all of them stay here.
+    /// `AUTH` or `SELECT` failed. The target may have put the keys in the wrong database, so none is deleted.
     prelude_failed: bool,
     /// The number of replies to `RESTORE` so far.
     answered: usize,
@@ -98,7 +98,7 @@ impl Migration {
         &self.request.to
     }
 
-    /// Are the arrived keys deleted here? Not with `COPY`, or if the node has been demoted meanwhile.
+    /// Should the accepted keys be deleted locally? Not with `COPY`, or if this node was demoted meanwhile.
     pub(crate) fn deletes_keys(&self, is_replica: bool) -> bool {
         !self.request.copy && (self.on_replica || !is_replica)
     }
@@ -146,7 +146,7 @@ impl Migration {
         if self.preludes > 0 {
             self.preludes -= 1;
             self.prelude_failed |= failed;
-            // If `SELECT` was sent, it is the last prelude.
+            // `SELECT`, if sent, is the last command before the `RESTORE`s.
             if self.preludes == 0 && self.needs_select() {
                 self.selected_db = (!failed).then_some(self.request.db);
             }
@@ -162,14 +162,14 @@ impl Migration {
         }
     }
 
-    /// Handles the loss of the connection. Returns true if the migration should be retried on a new one.
+    /// Handles a lost connection. Returns true if the migration should be retried on a new connection.
     pub(super) fn retry_or_fail(&mut self, now: Millis, ended: Ended) -> bool {
         if ended == Ended::Closed && self.reused && !self.has_reply {
             (self.reused, self.selected_db) = (false, None);
             self.restart_timeout(now);
             return true;
         }
-        // Redis notices a refused connection only when it writes, so that counts as a write error.
+        // Redis notices a refused connection only when it writes, so report a write error.
         let text = match ended {
             Ended::UnknownHost | Ended::TimedOut if !self.connected => {
                 "IOERR error or timeout connecting to the client"

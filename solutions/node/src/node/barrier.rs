@@ -1,7 +1,7 @@
 //! The durability barrier: output is held until the change that it reveals is durable.
 //!
-//! A crash must not undo what a peer was told, such as `OK` for a write, or the node's only vote in an epoch.
-//! So output that depends on a change waits until the change is durable, and later output on the same
+//! A crash must not undo anything that the node has sent, such as `OK` for a write, or its only vote in an
+//! epoch. So output that depends on a change waits until the change is durable, and later output on the same
 //! connection waits behind it.
 //!
 //! **Invariant: no byte leaves the node before the changes it depends on are durable.** One barrier serves
@@ -36,7 +36,7 @@ pub(crate) enum Record {
     Sentinel,
 }
 
-/// A numbered change to a record. It includes all earlier changes.
+/// A numbered change to a record. When it is durable, so are all earlier changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Change(pub(crate) Record, pub(crate) u64);
 
@@ -119,8 +119,8 @@ impl Holds {
 }
 
 impl Node {
-    /// Holds new output until all data writes so far are durable. It may be the reply to a write, or to a
-    /// read that saw one.
+    /// Holds new output until all data writes so far are durable. That output may be the reply to a write, or
+    /// to a read that saw the write.
     pub(crate) fn hold_output(&mut self, conn: &mut Conn) {
         let end = conn.queued_until();
         let from = std::mem::replace(&mut conn.holds.checked_until, end);
@@ -134,7 +134,7 @@ impl Node {
         }
     }
 
-    /// Is some of this connection's output held for a file? If so, more will follow what is pending now.
+    /// Is some of this connection's output waiting to become durable? If so, more output will follow.
     pub fn holds_back(&self, id: ConnId) -> bool {
         self.conns
             .get(id)
@@ -146,7 +146,7 @@ impl Node {
         let durable = &mut self.barrier.durable[record as usize];
         *durable = number.max(*durable);
         for id in std::mem::take(&mut self.barrier.held) {
-            // Skip closed connections. One that is taken out is checked when it is put back.
+            // Skip closed connections. A connection that `with_conn` has taken out is checked on its return.
             let Some(conn) = self.conns.get_mut(id) else { continue };
             if conn.holds.release(&self.barrier) {
                 self.barrier.held.insert(id);

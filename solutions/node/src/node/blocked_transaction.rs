@@ -76,7 +76,7 @@ impl Node {
     pub(crate) fn resume_transaction(&mut self, answer: impl FnOnce(&mut dyn Reply)) {
         let Some(blocked) = self.blocked_transaction.take() else { return };
         let BlockedTransaction { client, rest, mute, events, arrived } = *blocked;
-        // The connection exists even if its peer has closed it, because that event is deferred too.
+        // The connection still exists even if its peer has closed it, because close events are deferred too.
         self.with_conn(client, |node, conn| {
             node.unblock(conn);
             let begin = conn.out.len();

@@ -64,7 +64,7 @@ enum OnTimeout {
 }
 
 impl Blocked {
-    /// The keys it waits for.
+    /// The keys that the client waits for.
     pub(crate) fn keys(&self) -> impl Iterator<Item = &[u8]> {
         self.keys.iter().map(|(_, key)| &**key)
     }
@@ -127,7 +127,6 @@ impl Blocking {
         self.waiting.get(key)?.range(after + 1..).next().map(|(ticket, id)| (*ticket, *id))
     }
 
-    /// The number of blocked clients.
     pub(super) fn clients(&self) -> usize {
         self.clients.len()
     }
@@ -152,7 +151,7 @@ impl Blocking {
         self.deadlines.first_key_value().map(|((deadline, _), _)| *deadline)
     }
 
-    /// Marks every awaited key that exists as ready, after whole databases were replaced.
+    /// After whole databases were replaced, marks each awaited key as ready if it exists.
     pub(super) fn recheck(&mut self, keyspace: &Keyspace) {
         self.ready
             .extend(self.waiting.keys().filter(|(db, key)| keyspace.db(*db).find(key).is_some()).cloned());
@@ -189,9 +188,8 @@ impl Node {
         }
     }
 
-    /// Retries a blocked command for one ready key only. Its other keys became ready later, if at all, and
-    /// are handled in their own turn.
-    /// Returns true if the client is no longer blocked.
+    /// Retries a blocked command for one ready key. The command's other keys are retried separately, in the
+    /// order in which they become ready. Returns true if the client is no longer blocked.
     fn retry_blocked(&mut self, conn: &mut Conn, key: &Key) -> bool {
         let Some(blocked) = conn.blocked.take() else { return true };
         let args = blocked.command.as_args();
@@ -288,7 +286,7 @@ impl Node {
             .conns
             .iter()
             .filter(|conn| conn.blocked.is_some() && matches!(conn.kind, Kind::Client))
-            // Redis finishes `MIGRATE` before it changes role, so that client gets its reply.
+            // In Redis, `MIGRATE` ends before a role change, so keep that client and let it get its reply.
             .filter(|conn| !self.migrations.has_client(conn.id))
             .map(|conn| conn.id)
             .collect();
@@ -320,7 +318,7 @@ fn attempt(name: &str, command: Args<'_>, key: &[u8]) -> ArgsBuf {
     match name {
         "blpop" | "brpop" | "bzpopmin" | "bzpopmax" => ArgsBuf::from_parts([args[0], key, args[last]]),
         "blmpop" | "bzmpop" => {
-            // The command has run before, so the key count is valid.
+            // The key count was validated when the command first ran.
             let count =
                 std::str::from_utf8(args[2]).ok().and_then(|count| count.parse().ok()).unwrap_or(1usize);
             let options = &args[3 + count.min(last - 2)..];

@@ -21,7 +21,8 @@ pub(crate) enum Kind {
     /// A client that sends commands.
     #[default]
     Client,
-    /// A replica that receives our replication stream. It must get nothing else, so a reply closes it.
+    /// A replica that receives our replication stream. A reply would corrupt the stream, so it closes the
+    /// link.
     Replica,
     /// Our outgoing link to our master.
     MasterLink,
@@ -64,18 +65,17 @@ impl ReplyDecoder {
 /// Which of a client's commands get a reply (`CLIENT REPLY`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Replies {
-    /// All of them.
+    /// Every command gets a reply.
     #[default]
     On,
-    /// None.
+    /// No command gets a reply.
     Off,
-    /// All except the next one.
+    /// The next command gets no reply.
     SkipNext,
-    /// All except the current one.
+    /// The current command gets no reply.
     Skip,
 }
 
-/// One connection.
 #[derive(Debug, Default)]
 pub(crate) struct Conn {
     pub(crate) id: ConnId,
@@ -131,8 +131,8 @@ pub(crate) struct Conn {
     pub(crate) reply_begins: usize,
     /// Whether the output exceeds the soft limit, and since when.
     pub(crate) over_limit: OverLimit,
-    /// The replication offset after the client's last command, which `WAIT` waits for. As in Redis 7.0, reads
-    /// update it too. Since Redis 7.2, only commands that add to the stream do.
+    /// The replication offset after the client's last command. `WAIT` waits for this offset. As in Redis 7.0,
+    /// reads also update it. Since Redis 7.2, only propagated commands do.
     pub(crate) last_write_offset: Offset,
     pub(crate) subscriptions: Subscriptions,
     /// The approximate memory, in bytes, of the names of watched keys and subscribed channels.
@@ -163,7 +163,7 @@ impl Conn {
     }
 
     /// The approximate memory of the buffers, queued commands, watches and subscriptions. An argument counts
-    /// as soon as its length is known, so an oversized one is detected before it arrives.
+    /// as soon as its length is known, so that an oversized argument is detected before its data arrives.
     pub(crate) fn memory(&self) -> usize {
         let queued = self.transaction.as_ref().map_or(0, Transaction::size);
         let input = self.input.pending.len().max(self.input.decoder.arriving().end);
@@ -186,8 +186,8 @@ impl Conn {
         self.out.advance(count);
         self.sent += count as u64;
         if self.out.is_empty() {
-            // Reclaim the space at the front. Otherwise it would stay allocated, and uncounted, when the
-            // buffer grows.
+            // Reclaim the written space at the front of the buffer. If the buffer grew instead, that space
+            // would stay allocated but would not be counted.
             let _ = self.out.try_reclaim(self.out.capacity() + 1);
             if self.out.capacity() > KEEP_OUT {
                 // One large reply must not hold its memory for the rest of the connection's life.
@@ -212,7 +212,7 @@ pub(crate) fn size_of_name(name: &[u8]) -> usize {
 /// The largest capacity that an empty output buffer keeps, in bytes.
 const KEEP_OUT: usize = 64 * 1024;
 
-/// The connection table. Slots are reused, and a generation number distinguishes their occupants.
+/// The connection table. Slots are reused, and a generation number tells old and new connections apart.
 ///
 /// While a command runs, its connection is taken out of the table, so that the command can modify both the
 /// connection and the node: see [`Node::with_conn`].
@@ -284,8 +284,8 @@ impl Conns {
         self.open
     }
 
-    /// Flags a connection that uses more than an equal share of `maxmemory-clients`. If the total is over the
-    /// limit, at least one connection is over its share.
+    /// Sets `crowded` if this connection uses more than an equal share of `maxmemory-clients`. That check is
+    /// enough: the total can only exceed the limit if some connection exceeds its share.
     #[inline]
     pub(crate) fn check_share(&mut self, conn: &Conn, limit: Option<u64>) {
         self.crowded |= limit.is_some_and(|limit| (conn.memory() * self.len()) as u64 > limit);
@@ -313,7 +313,7 @@ impl Node {
         let mut conn = self.conns.slot_mut(id)?.conn.take()?;
         let result = work(self, &mut conn);
         self.finish(&mut conn);
-        // The slot is still ours: a connection that is taken out cannot be removed.
+        // The slot has not been reused, because a connection cannot be removed while it is taken out.
         self.conns.slots[id.slot()].conn = Some(conn);
         Some(result)
     }

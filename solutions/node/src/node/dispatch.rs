@@ -56,8 +56,8 @@ impl Node {
         used
     }
 
-    /// Runs Redis's checks in Redis's order, then the command. Returns false, with nothing changed, if the
-    /// command must wait.
+    /// Runs the same checks as Redis, in the same order, and then the command. If the command must wait,
+    /// returns false and changes nothing.
     fn execute(&mut self, conn: &mut Conn, args: Args<'_>) -> bool {
         let before = conn.out.len();
         conn.reply_begins = before;
@@ -105,7 +105,7 @@ impl Node {
         if conn.is_replica() && conn.out.len() > before {
             self.drop_replying_replica(conn, args, before);
         } else if conn.is_replica() && !self.replication.is_attached(conn.id) {
-            // The command disconnected all replicas, but this one was taken out of the table.
+            // The command disconnected all replicas, but missed its own connection, which is taken out.
             self.close_taken(conn);
         }
         true
@@ -133,7 +133,7 @@ impl Node {
         self.drop_taken(conn);
     }
 
-    /// Rejects a command before it runs. This also aborts the transaction that it belongs to.
+    /// Rejects a command before it runs. An open transaction will then fail at `EXEC`.
     fn refuse(&mut self, conn: &mut Conn, args: Args<'_>, text: &str) {
         let is_sentinel = self.sentinel.is_some();
         let called = self.config.commands.find(args, is_sentinel).ok();
@@ -208,7 +208,7 @@ impl Node {
     /// Runs a data command, then propagates its changes or blocks its client.
     pub(crate) fn run_data(&mut self, conn: &mut Conn, handler: Handler, args: Args<'_>, may_block: bool) {
         let expired = match expired_key(self.replication.role(), Origin::Client) {
-            // The stream must not grow while writes are paused, so the key is deleted later.
+            // The replication offset must not change during a pause, so hide expired keys for now.
             ExpiredKey::Delete if self.is_paused() => ExpiredKey::Hide,
             policy => policy,
         };

@@ -207,9 +207,9 @@ impl Node {
         self.auto_end_turn();
     }
 
-    /// Should the driver read from this connection? False while a client's unread replies pile up, so that
-    /// TCP applies backpressure. Redis keeps reading, and closes the client at its output buffer limit.
-    /// Normal clients have no limit by default, so memory grows.
+    /// Should the driver read from this connection? False while a client has too many unread replies, so that
+    /// TCP applies backpressure. Redis instead keeps reading until the client's output buffer limit. Normal
+    /// clients have no such limit by default, so Redis's memory grows.
     ///
     /// Also false for most connections while a [transaction is blocked](Node::has_blocked_transaction).
     pub fn accepts_input(&self, id: ConnId) -> bool {
@@ -221,7 +221,7 @@ impl Node {
     }
 }
 
-/// A client with this many bytes of unread replies is not served until it has read some.
+/// A client with this many bytes of unread replies is not served until it reads some of them.
 pub(crate) const OUTPUT_HIGH_WATER: usize = 16 * 1024 * 1024;
 
 const PROTECTED: &str = "-DENIED Redis is running in protected mode because protected mode is enabled and no \

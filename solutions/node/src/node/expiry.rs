@@ -35,8 +35,9 @@ impl Node {
         }
     }
 
-    /// Deletes a few expired keys. Returns false if few were found. A replica waits for its master's `DEL`,
-    /// except for keys written by its own clients, which the master may not have.
+    /// Deletes a few expired keys. Returns false if there is little left to delete. A replica expires only
+    /// keys written by its own clients, which the master may not have. Other keys wait for the master's
+    /// `DEL`.
     pub(crate) fn expire_step(&mut self) -> bool {
         // While loading, a later command may still extend a key's TTL.
         if self.expiry.only_on_access || self.is_paused() || self.is_loading() {
@@ -60,7 +61,7 @@ impl Node {
 /// The state of active expiry.
 #[derive(Default)]
 pub(super) struct Expiry {
-    /// `DEBUG SET-ACTIVE-EXPIRE 0`
+    /// Active expiry is disabled by `DEBUG SET-ACTIVE-EXPIRE 0`.
     pub(super) only_on_access: bool,
     own: OwnExpiries,
 }
@@ -109,7 +110,7 @@ impl OwnExpiries {
             let Some((_, db, key)) = self.order.first().filter(|(until, ..)| now > *until).cloned() else {
                 return false;
             };
-            // The master may have extended its TTL.
+            // Check again, because the master may have extended the key's TTL.
             if keyspace.db(db).get(&key).is_some_and(|entry| entry.is_expired(now)) {
                 keyspace.db_mut(db).delete(&key);
                 deleted.push(Deleted { db, key: key.clone() });

@@ -5,7 +5,8 @@ use crate::node::info::fields;
 
 pub(super) struct Gauges {
     pub(super) meters: Box<dyn Meters>,
-    /// When the current command began, in microseconds. One reading ends a command and starts the next.
+    /// When the current command began, in microseconds. One clock reading is both the end of one command and
+    /// the start of the next.
     begun: u64,
     /// The microseconds of `Effect::Stall` that the current command has requested.
     stalled: u64,
@@ -25,7 +26,6 @@ impl Gauges {
         Gauges { startup_memory: meters.used_memory(), meters, begun: 0, stalled: 0, peak_memory: 0 }
     }
 
-    /// Starts timing a batch of commands.
     #[inline]
     pub(super) fn start(&mut self) {
         self.begun = self.meters.micros();

@@ -44,8 +44,8 @@ impl Node {
         self.drop_taken(conn);
     }
 
-    /// Warns if the first bytes on an outgoing connection come from a web server. The protocol errors that
-    /// follow would be hard to understand.
+    /// Warns if the first bytes on an outgoing connection come from a web server. Without the warning, the
+    /// resulting protocol errors would be hard to understand.
     pub(super) fn check_first_bytes(&mut self, id: ConnId, data: &[u8]) {
         let Some(conn) = self.conns.get_mut(id).filter(|conn| !conn.has_received) else { return };
         conn.has_received = true;

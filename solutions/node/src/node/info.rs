@@ -160,7 +160,7 @@ impl Node {
         let resident = self.gauges.meters.resident_memory();
         let peak = self.gauges.peak_memory().max(used);
         let on_connections = self.replica_buffers();
-        // As in Redis, the log counts as backlog up to the configured size, and as replica buffers beyond.
+        // As in Redis, the log counts as backlog up to `repl-backlog-size`, and the rest as replica buffers.
         let log = self.replication.log().map_or(0, |log| log.len());
         let for_replicas = self.replication.replicas().len() > 0;
         let backlog = if for_replicas { log.min(self.config.repl_backlog_size) } else { log };
@@ -222,7 +222,7 @@ impl Node {
         let leaving = leaving.map(|left| ("shutdown_in_milliseconds".to_string(), left));
         let mut list = fields([
             ("redis_version", REDIS_VERSION.into()),
-            // These identify a build of Redis, so we report zeros.
+            // These fields identify a build of Redis, so we report zeros.
             ("redis_git_sha1", "00000000".into()),
             ("redis_git_dirty", "0".into()),
             ("redis_build_id", "0".into()),

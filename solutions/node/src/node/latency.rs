@@ -44,7 +44,7 @@ impl Latency {
         reached.map_or(0, |bucket| end_of(bucket) - 1)
     }
 
-    /// Cumulative counts for each power of two, starting at 1 µs. Limits that add no calls are omitted.
+    /// Cumulative call counts for each power of two, starting at 1 µs. Unchanged counts are omitted.
     fn doublings(&self) -> Vec<(u64, u64)> {
         let mut list = Vec::new();
         let mut shown = 0;
@@ -73,7 +73,7 @@ fn bucket_of(micros: u64) -> usize {
     (doublings * STEPS + (micros >> doublings)) as usize
 }
 
-/// The smallest duration that is above this bucket.
+/// The exclusive upper bound of this bucket, in microseconds.
 fn end_of(bucket: usize) -> u64 {
     let next = bucket as u64 + 1;
     if next <= STEPS {
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buckets_are_contiguous() {
+    fn latency_buckets_are_contiguous() {
         let mut begin = 0;
         for bucket in 0..bucket_of(MAX_MICROS) {
             let end = end_of(bucket);

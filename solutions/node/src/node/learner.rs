@@ -11,7 +11,7 @@ use crate::node::Node;
 /// Whether this node runs the learner's code.
 pub(crate) const HAS_OWN_CODE: bool = cfg!(feature = "mine");
 
-/// Adds the exercise to a log line: `+vote-for-leader … 1, voted by your code (5.1)`.
+/// Appends the learner's exercise number to a log line: `+vote-for-leader … 1, voted by your code (5.1)`.
 pub(crate) fn with_credit(line: String) -> String {
     let add =
         |line: String, exercise: &Exercise| format!("{}, {}", line.trim_end_matches('.'), credit(exercise));

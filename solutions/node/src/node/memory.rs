@@ -21,7 +21,7 @@ use crate::node::upkeep::PARTS;
 
 pub(crate) const OUT_OF_MEMORY: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 
-/// The most keys and microseconds that one command spends on eviction. The time matches Redis's default
+/// The maximum keys and microseconds that one command spends on eviction. The time matches Redis's default
 /// `maxmemory-eviction-tenacity` (`evictionTimeLimitUs` in `evict.c`).
 const EVICT_KEYS: usize = 256;
 const EVICT_MICROS: u64 = 500;
@@ -51,7 +51,7 @@ impl Node {
             return Ok(());
         }
         let refused = match &conn.transaction {
-            // Queued commands take memory, too.
+            // Inside a transaction, even queueing a command takes memory.
             Some(queued) if spec.name == "exec" => queued.any(Flags::DENYOOM),
             Some(_) => !NEVER_QUEUED.contains(&spec.name),
             None => spec.flags.contains(Flags::DENYOOM),
@@ -105,7 +105,7 @@ impl Node {
         if !self.is_over_limit() {
             return Eviction::Enough;
         }
-        // Free deleted values first. That may be enough.
+        // Free deleted values first, which may make eviction unnecessary.
         if self.keyspace.free_some(PARTS) > 0 {
             return Eviction::Freed;
         }
@@ -145,8 +145,7 @@ impl Node {
         self.gauges.meters.used_memory().saturating_sub(self.memory_for_slow_replicas())
     }
 
-    /// The memory that is used only because replicas lag: their output buffers, and the log beyond the
-    /// backlog.
+    /// The memory used by lagging replicas: their output buffers, and the part of the log beyond the backlog.
     pub(crate) fn memory_for_slow_replicas(&self) -> u64 {
         let log = self.replication.log();
         let beyond = log.map_or(0, |log| log.len().saturating_sub(log.size()));
@@ -154,8 +153,8 @@ impl Node {
         (self.replica_buffers() + beyond + beyond / BLOCK * BLOCK_OVERHEAD + list) as u64
     }
 
-    /// Closes a client that exceeds its output buffer limit. The output is discarded, because it would use
-    /// memory for as long as the client does not read.
+    /// Closes a client that exceeds its output buffer limit. The pending output is discarded, because the
+    /// client may never read it.
     #[inline]
     pub(crate) fn check_output(&mut self, conn: &mut Conn) {
         let class = match conn.kind {
@@ -176,7 +175,7 @@ impl Node {
         }
     }
 
-    /// Checks the soft output limits, which a client can exceed just by waiting. Runs once a second.
+    /// Checks the soft output limits once a second. They depend on time, so they can trigger without output.
     pub(crate) fn check_all_outputs(&mut self) {
         let late: Vec<ConnId> = self
             .conns
@@ -190,7 +189,7 @@ impl Node {
         }
     }
 
-    /// Closes a client whose unprocessed input exceeds the query buffer limit, and then returns false.
+    /// Closes a client whose unprocessed input exceeds the query buffer limit. Returns false if it did.
     pub(crate) fn check_input(&mut self, conn: &mut Conn, waiting: usize) -> bool {
         if waiting <= self.config.client_query_buffer_limit || !matches!(conn.kind, Kind::Client) {
             return true;

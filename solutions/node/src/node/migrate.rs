@@ -1,4 +1,4 @@
-//! The host of [`crate::migrate`]: provides its connections, and deletes the keys that have arrived.
+//! The host of [`crate::migrate`]: provides its connections, and deletes the keys that the target accepted.
 
 use core_types::{Args, ArgsBuf, Reply};
 use keyspace::{Classes, Event};
@@ -50,7 +50,7 @@ impl Node {
     pub(super) fn receive_for_migrate(&mut self, id: ConnId, data: &[u8]) {
         let Some(Conn { kind: Kind::Migrate(decoder), .. }) = self.conns.get_mut(id) else { return };
         let (now, (replies, is_malformed)) = (self.now, decoder.receive(data));
-        // On an idle connection, a reply can only announce that the target is closing it.
+        // On an idle connection, a reply can only mean that the target is about to close the connection.
         let is_unexpected = !replies.is_empty() && !self.migrations.is_running(id);
         self.in_migrations(|migrations| migrations.receive(now, id, &replies));
         if is_malformed || is_unexpected {
@@ -75,7 +75,7 @@ impl Node {
         self.close_migrate_sockets(self.migrations.timed_out(self.now), Ended::TimedOut);
     }
 
-    /// Must this command wait until the keys in flight have arrived?
+    /// Must this command wait until the in-flight keys have been transferred?
     #[inline]
     pub(super) fn waits_for_migration(&self, conn: &Conn, call: Call, args: Args<'_>) -> bool {
         self.migrations.has_keys_in_flight() && self.conflicts_with_migration(conn, call, args)

@@ -117,7 +117,7 @@ pub struct Node {
     diagnostics: Diagnostics,
 }
 
-/// The tools with which an operator investigates a problem.
+/// The state of the diagnostic commands.
 #[derive(Default)]
 struct Diagnostics {
     /// The connections that have sent `MONITOR`.
@@ -222,7 +222,7 @@ impl Node {
         self.gauges = gauges::Gauges::new(meters);
     }
 
-    /// Sets the interface through which `CONFIG SET` changes the process. Without it, only `Config` changes.
+    /// Sets the interface through which `CONFIG SET` changes the process. By default only `Config` changes.
     pub fn set_host(&mut self, host: Box<dyn Host>) {
         self.process.host = host;
     }

@@ -83,8 +83,7 @@ impl Node {
         self.replication.history()
     }
 
-    /// The offsets between which the replication log held the stream at the end of the last event. `None` if
-    /// there is no log.
+    /// The start and end offsets of the replication log, as of the last event. `None` if there is no log.
     pub fn log_window(&self) -> Option<(Offset, Offset)> {
         self.replication.log().map(|log| (log.start(), log.end()))
     }
@@ -94,8 +93,8 @@ impl Node {
         self.replication.log().map(|log| log.size())
     }
 
-    /// Does the replication offset track the data? It does on a replica, and on a master with a backlog. A
-    /// master without a backlog does not count its writes.
+    /// Does the replication offset advance with each write? True on a replica, and on a master with a
+    /// backlog.
     pub fn offset_tells(&self) -> bool {
         self.replication.is_replica() || self.replication.log().is_some()
     }

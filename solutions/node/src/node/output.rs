@@ -11,7 +11,7 @@ use crate::node::{Node, learner};
 #[derive(Default)]
 pub(super) struct Outbox {
     effects: VecDeque<Effect>,
-    /// The connections with pending output: exactly those whose `queued` flag is set, each once.
+    /// The connections with pending output. A connection is listed once if its `queued` flag is set.
     writers: VecDeque<ConnId>,
 }
 
@@ -43,7 +43,7 @@ impl Node {
         self.outbox.effects.pop_front()
     }
 
-    /// The next connection that has got pending output since this method last returned it.
+    /// Returns the next connection that has new output to write.
     pub fn wants_write(&mut self) -> Option<ConnId> {
         while let Some(id) = self.outbox.writers.pop_front() {
             if let Some(conn) = self.conns.get_mut(id) {

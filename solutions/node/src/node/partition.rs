@@ -23,10 +23,10 @@
 //!
 //! # What a cut does
 //!
-//! The node decides which connections are cut, and the driver enforces it. Existing connections stay open,
-//! but their sockets are neither read nor written. Data is buffered, and is delivered when the partition
-//! heals. New connections are neither established nor refused. If the node closes a connection that is cut,
-//! the peer notices only after the partition heals.
+//! The node decides which connections are cut, and the driver stops their traffic. Existing connections stay
+//! open, but their sockets are neither read nor written. Data is buffered, and is delivered when the
+//! partition heals. New connections are neither established nor refused. If the node closes a connection that
+//! is cut, the peer notices only after the partition heals.
 
 use core_types::{Args, Endpoint, Reply, show_bytes};
 
@@ -38,7 +38,7 @@ use crate::reply::ReplyExt;
 /// A peer that is cut off.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Peer {
-    /// The node that listens on this port, at this host or at any.
+    /// The node that listens on this port. Without a `host`, every host matches.
     At { host: Option<String>, port: u16 },
     /// The clients whose names start with this prefix.
     Named(Vec<u8>),
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn peers_round_trip_and_invalid_ones_are_rejected() {
+    fn only_valid_partition_peers_are_parsed() {
         for good in ["7001", "127.0.0.1:7001", "::1:7001", "name:sentinel-0123"] {
             assert_eq!(Peer::parse(good.as_bytes()).expect(good).show(), good);
         }

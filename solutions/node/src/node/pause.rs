@@ -84,7 +84,7 @@ impl Node {
         let writes = |spec: &CommandSpec| {
             [Flags::WRITE, Flags::MAY_REPLICATE].iter().any(|flag| spec.flags.contains(*flag))
         };
-        // Newer masters write with commands that are not in the table, and with `CLUSTER FLUSHSLOT`.
+        // Newer masters also propagate writes that are not in our command table, and `CLUSTER FLUSHSLOT`.
         let command = self.config.commands.lookup_propagated(args.name());
         pause.all || command.is_none_or(|command| writes(command.spec) || command.spec.name == "cluster")
     }

@@ -18,7 +18,8 @@ impl Node {
         let file_ids = &mut files.ids;
         let result =
             event(&mut Context { persistence, now: self.now, config, keyspace, rng, file_ids, host });
-        // The outputs form a stack, so that those of a nested event come before the remaining ones.
+        // The outputs form a stack, so that a nested event's outputs run before the outer event's remaining
+        // ones.
         let count = self.persistence.outputs.len() - base;
         if count > 1 {
             self.persistence.outputs[base..].reverse();
@@ -110,9 +111,9 @@ impl Node {
         self.config.repl_diskless_load == DisklessLoad::SwapDb && self.replication.is_receiving_newer()
     }
 
-    /// From now on, the append-only file is written only when the driver calls `flush_files`. A driver that
-    /// calls it after delivering all available input gets one write, and one `fsync`, for the whole batch. By
-    /// default the file is written after each event.
+    /// From now on, the append-only file is written only when the driver calls `flush_files`. By calling that
+    /// after all available input, a driver gets one write and one `fsync` for the whole batch. By default the
+    /// file is written after each event.
     pub fn defer_files(&mut self) {
         self.files.deferred = true;
     }
@@ -136,7 +137,7 @@ impl Node {
     }
 }
 
-/// `SAVE`: a `BGSAVE` whose client waits for its end.
+/// `SAVE`: like `BGSAVE`, but the client is blocked until the save ends.
 pub(super) fn save(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match node.in_persistence(|context| context.save(conn.id)) {
         Ok(()) => node.blocking.block_until_done(conn, args),

@@ -15,7 +15,7 @@ pub(super) struct Process {
     pub(super) started: Millis,
     pub(super) host: Box<dyn Host>,
     pub(super) shutdown: Shutdown,
-    /// The score that was last requested.
+    /// The OOM killer score that was last requested.
     oom_score: Option<OomScore>,
 }
 

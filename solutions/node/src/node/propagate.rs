@@ -1,5 +1,5 @@
-//! The consequences of a write, in order: it is counted, watches on its keys are broken, it is propagated to
-//! replicas and the append-only file, and clients blocked on its keys are served.
+//! What happens after a write, in order: it is counted, transactions that watch its keys are aborted, it is
+//! propagated to replicas and the append-only file, and clients blocked on its keys are served.
 
 use core_types::{Args, ArgsBuf, Origin};
 use keyspace::{Classes, Effects};
@@ -42,8 +42,8 @@ impl Propagation {
 }
 
 impl Node {
-    /// The event classes that a command must record: those that are published, and all changes if any key is
-    /// watched. A replica also tracks all writes by its own clients.
+    /// The event classes that a command must record: the published classes, plus all changes if any key is
+    /// watched. A replica also records all changes by its own clients.
     #[inline]
     pub(super) fn wanted_events(&self, origin: Origin) -> Classes {
         let published = self.config.notify_keyspace_events;
@@ -97,7 +97,7 @@ impl Node {
     /// Propagates a command, or its rewritten form, as one atomic unit.
     fn propagate_effects(&mut self, conn: &Conn, args: Args<'_>, effects: &Effects) {
         let commands = effects.elsewhere.len() + effects.propagated(args).take(2).count();
-        // The expired keys that these two commands happen to find need not be deleted atomically.
+        // The `DEL`s for expired keys that `SCAN` and `RANDOMKEY` find need not be atomic.
         let by_chance = ["scan", "randomkey"].contains(&conn.last_command);
         let alone = self.propagation.in_unit() || commands < 2 || by_chance;
         if !alone {
@@ -133,7 +133,7 @@ impl Node {
         }
     }
 
-    /// On a replica this adds nothing to the stream, because sub-replicas get the master's bytes unchanged.
+    /// A replica adds nothing to its stream here, because sub-replicas get the master's bytes unchanged.
     fn propagate_to(&mut self, target: Target, db: usize, command: Args<'_>) {
         if let Some(unit) = &mut self.propagation.unit {
             return unit.push((db, command.to_buf(), target));

@@ -97,7 +97,7 @@ impl Listeners {
         }
     }
 
-    /// Completes `drop_channels` for the connection whose command caused it.
+    /// Applies the unsubscriptions that `drop_channels` had to defer, because `conn` was running a command.
     pub(crate) fn drop_own_channels(&mut self, conn: &mut Conn) {
         for (id, key) in std::mem::take(&mut self.lost) {
             debug_assert_eq!(id, conn.id, "only one connection is away at a time");
@@ -205,7 +205,7 @@ impl Node {
             .filter(|((_, name), _)| gone(key_slot(name)))
             .flat_map(|(key, ids)| ids.iter().map(|id| (*id, key.clone())))
             .collect();
-        // Slot by slot, as Redis does.
+        // Notify in slot order, as Redis does.
         subscribers.sort_by_key(|(_, (_, name))| key_slot(name));
         for (id, key) in subscribers {
             if self.with_conn(id, |node, conn| node.listeners.drop_channel(conn, &key)).is_none() {

@@ -1,7 +1,7 @@
 //! Shutdown: a signal or `SHUTDOWN`, then the wait for replicas, then the final save.
 //!
-//! Writes are paused so that the replicas can catch up. The wait ends when all of them have, or after
-//! `shutdown-timeout`.
+//! Writes are paused so that the replicas can catch up. The wait ends when all replicas have caught up, or
+//! after `shutdown-timeout`.
 
 use core_types::{Args, Millis, Reply};
 
@@ -55,13 +55,13 @@ impl Node {
         self.end_event();
     }
 
-    /// Is the node shutting down, that is, waiting for replicas or writing its final files? A shutdown is
+    /// Is the node shutting down? True while it waits for replicas or writes its final files. A shutdown is
     /// refused while the first append-only file is incomplete.
     pub fn is_leaving(&self) -> bool {
         self.process.shutdown.for_replicas.is_some() || self.persistence.is_exiting()
     }
 
-    /// `DEBUG PAUSE-CRON` defers signals, which Redis handles in its cron. Other periodic work continues.
+    /// Handles `DEBUG PAUSE-CRON`. It only defers signals, which Redis handles in its cron.
     pub(super) fn pause_cron(&mut self, pause: bool) {
         self.process.shutdown.cron_paused = pause;
         self.handle_signal();
@@ -89,7 +89,7 @@ impl Node {
         client: Option<ConnId>,
     ) {
         if let Some(request) = &mut self.process.shutdown.for_replicas {
-            // A shutdown is already in progress, and this client joins it.
+            // A shutdown is already in progress, so this client waits for the same one.
             return request.clients.extend(client);
         }
         self.warn("User requested shutdown...");

@@ -11,7 +11,7 @@ use crate::node::conn::Conn;
 /// The number of samples kept per event (`LATENCY_TS_LEN` in Redis's `latency.h`).
 const MAX_SAMPLES: usize = 160;
 
-/// An event that the latency monitor measures, in alphabetical order as `LATENCY` lists them.
+/// An event that the latency monitor measures. The variants are in alphabetical order, as in `LATENCY`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LatencyEvent {
     Command,

@@ -122,7 +122,7 @@ pub(crate) struct Rates {
     next: usize,
 }
 
-/// `STATS_METRIC_SAMPLES` of Redis's `server.h`: at ten samples a second, 1.6 seconds.
+/// The samples per rate, covering 1.6 seconds (`STATS_METRIC_SAMPLES` in Redis's `server.h`).
 const SAMPLES: usize = 16;
 
 impl Rates {
@@ -144,7 +144,7 @@ impl Rates {
     }
 
     pub(crate) fn per_second(&self) -> Counts {
-        // Redis divides by the full number from the start, so that a new server's figures begin low.
+        // Like Redis, divide by `SAMPLES` even if there are fewer, so a new server's rates start low.
         [0, 1, 2, 3, 4].map(|at| self.samples.iter().map(|sample| sample[at]).sum::<u64>() / SAMPLES as u64)
     }
 }

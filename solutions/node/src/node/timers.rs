@@ -7,11 +7,11 @@ use crate::migrate::Ended;
 use crate::node::Node;
 use crate::node::conn::Kind;
 
-/// How often expired keys are looked for and snapshots are started: ten times a second, Redis's default `hz`.
+/// The interval for active expiry and for starting snapshots: ten times a second, Redis's default `hz`.
 const CRON: Millis = Millis(100);
 const SECOND: Millis = Millis(1000);
 
-/// When the regular work is due next.
+/// The next deadlines of the periodic timers.
 pub(super) struct Timers {
     cron: Millis,
     second: Millis,
@@ -24,7 +24,7 @@ impl Timers {
 
     /// Returns whether the [`CRON`] timer and the [`SECOND`] timer are due, and restarts those that are.
     fn take_due(&mut self, now: Millis) -> (bool, bool) {
-        // A clock that jumped back must not stop the timers until it has caught up.
+        // If the clock jumped back, reset the timers instead of waiting for the clock to catch up.
         if now + CRON < self.cron {
             *self = Timers { cron: now, second: now };
         }
@@ -130,7 +130,8 @@ impl Node {
             .conns
             .iter()
             .filter(|conn| {
-                // Blocked clients and subscribers are expected to be silent.
+                // Blocked clients and subscribers are exempt from the idle timeout: they are expected to be
+                // silent.
                 let idle = conn.blocked.is_none() && conn.subscriptions.is_empty();
                 matches!(conn.kind, Kind::Client)
                     && idle

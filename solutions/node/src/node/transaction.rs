@@ -25,12 +25,10 @@ pub(crate) struct Transaction {
 }
 
 impl Transaction {
-    /// The queued commands.
     pub(crate) fn commands(&self) -> impl Iterator<Item = Args<'_>> {
         self.commands.iter().map(ArgsBuf::as_args)
     }
 
-    /// How many commands are queued.
     pub(crate) fn len(&self) -> usize {
         self.commands.len()
     }
@@ -131,8 +129,8 @@ impl Node {
     pub(crate) fn run_queue(&mut self, conn: &mut Conn, mut commands: std::vec::IntoIter<ArgsBuf>) {
         while let Some(command) = commands.next() {
             let args = command.as_args();
-            // `EXEC` was admitted for all commands together, so a change of role or limit by one of them does
-            // not affect the others. Only the ACL rules are checked again.
+            // `EXEC` has already admitted all commands together. If one of them changes the role or a limit,
+            // the others still run. Only the ACL rules are checked again.
             let resolved = self.config.commands.resolve(args, self.sentinel.is_some());
             let allowed = resolved.and_then(|call| self.permit_queued(conn, call, args).map(|()| call));
             match allowed {

@@ -6,8 +6,8 @@
 //! - The work is done in *steps*. A step handles a few keys, elements or connections.
 //! - A *slice* is a sequence of steps. It ends when the work is done, or at its limit of time or cost.
 //!   Clients are served between slices.
-//! - While work remains, the next slice follows a millisecond later, with a growing time budget. It starts at
-//!   an eighth of the time since the last slice, and grows to all of that time.
+//! - While work remains, the next slice follows a millisecond later. Its time budget is a share of the time
+//!   since the last slice. That share starts at an eighth, and grows to the whole.
 //!
 //! The node looks for work ten times a second. Code that creates work calls [`Node::schedule_upkeep`].
 //!
@@ -30,7 +30,7 @@ use crate::node::spikes::LatencyEvent;
 
 /// A kind of work.
 struct Kind {
-    /// Its event in the latency monitor, if Redis has one.
+    /// The event under which the latency monitor records this work, if Redis has one.
     event: Option<LatencyEvent>,
     /// Does one step. Returns false if no work of this kind remains.
     step: fn(&mut Node) -> bool,
@@ -118,7 +118,7 @@ impl Node {
         let (mut micros, mut cost) = (begun, 0);
         let (mut left, mut took) = (KINDS.map(|_| true), KINDS.map(|_| 0));
         while left.contains(&true) && cost < SLICE && micros.saturating_sub(begun) < allowance {
-            // Alternate between the kinds, so that none starves.
+            // Alternate between the kinds of work, so that none starves.
             for (at, kind) in KINDS.iter().enumerate() {
                 if left[at] {
                     left[at] = (kind.step)(self);
@@ -139,7 +139,6 @@ impl Node {
         self.upkeep.ended = micros;
     }
 
-    /// Frees part of the deleted values.
     fn free_step(&mut self) -> bool {
         self.keyspace.free_some(PARTS) == PARTS
     }
@@ -158,7 +157,7 @@ impl Node {
 
     fn close_step(&mut self) -> bool {
         if let Some(conn) = self.upkeep.closing.pop_front()
-            // The peer may have closed it already.
+            // The peer may have closed the connection already.
             && self.conns.get(conn).is_some()
         {
             self.outbox.push(Effect::Close { conn });

@@ -18,7 +18,7 @@ type Watchers = BTreeMap<ConnId, bool>;
 pub(super) struct Watches {
     /// Indexed by database and key.
     keys: BTreeMap<(usize, Box<[u8]>), Watchers>,
-    /// The current command has modified a key that its own connection, which is taken out, watches.
+    /// The current command has modified a key that its own connection watches.
     broke_own: bool,
 }
 
@@ -51,7 +51,7 @@ impl Watches {
         self.keys.is_empty()
     }
 
-    /// Applies `broke_own` to the connection after its command has run.
+    /// Applies `broke_own` after a command. The connection was taken out while the command ran.
     #[inline]
     pub(super) fn settle(&mut self, conn: &mut Conn) {
         conn.watch_broken |= std::mem::take(&mut self.broke_own);

@@ -8,7 +8,7 @@
 //! Replaced parts stay in the manifest as history until they are deleted, so a crash leaves no orphans.
 //!
 //! When the AOF starts from scratch (`CONFIG SET appendonly yes`, or a full sync on a replica), the old parts
-//! are obsolete. The new increment is then in no manifest until its base is ready.
+//! are obsolete. In that case no manifest lists the new increment until its base is ready.
 
 use std::collections::VecDeque;
 
@@ -42,7 +42,7 @@ pub(crate) struct Aof {
     /// The open increment.
     pub(super) file: Option<FileId>,
     pub(super) increment: Option<Part>,
-    /// The increment exists on disk.
+    /// The open increment exists on disk.
     pub(super) exists: bool,
     /// The selected database at the end of the buffer, and at its start.
     pub(super) selected: Option<usize>,
@@ -87,12 +87,11 @@ pub(crate) struct Aof {
     tried_at: Millis,
 }
 
-/// An increment that is being closed.
 pub(super) struct Closing {
     pub(super) file: FileId,
-    /// The position at which it ends.
+    /// The AOF position at which this increment ends.
     pub(super) end: u64,
-    /// Its writes that are still in flight.
+    /// This increment's writes that are still in flight.
     pub(super) pieces: VecDeque<Piece>,
 }
 
@@ -112,12 +111,11 @@ impl Aof {
         self.failure.is_none() || self.starting
     }
 
-    /// The current end position, if clients may rely on the file being durable.
+    /// The position that must be durable before clients get replies. `None` if the AOF gives no guarantee.
     pub(crate) fn durability_target(&self) -> Option<u64> {
         self.is_durable().then_some(self.position)
     }
 
-    /// Is a write of the manifest in flight?
     pub(super) fn is_writing_manifest(&self) -> bool {
         self.writing.is_some()
     }
@@ -261,7 +259,7 @@ impl Context<'_> {
         self.write_manifest();
     }
 
-    /// Deletes an increment that is in no manifest because its first base was never finished.
+    /// Deletes an increment that no manifest lists, because the first base was never finished.
     fn remove_orphan(&mut self) {
         let aof = &mut self.persistence.aof;
         let Some(part) = aof.increment.take_if(|part| !aof.manifest.increments.contains(part)) else {
@@ -295,7 +293,7 @@ impl Context<'_> {
     /// Flushes, fsyncs and closes the current increment.
     fn close_increment(&mut self) {
         if self.persistence.aof.failure.as_ref().is_some_and(|failure| failure.is_closed) {
-            // The disk may have free space by now.
+            // Retry a failed write first: the disk may have free space by now.
             self.reopen_increment();
         }
         let aof = &mut self.persistence.aof;
@@ -317,7 +315,7 @@ impl Context<'_> {
 
     /// Starts a rewrite or the first base, or schedules it if it cannot start now.
     pub(super) fn begin_rewrite(&mut self) {
-        // Inside a transaction, the base would hold part of it and the increment all of it.
+        // Never start inside a transaction: its earlier writes would be in both the base and the increment.
         if self.persistence.is_busy() || self.host.in_transaction || !self.persistence.aof.may_rewrite() {
             self.persistence.aof.rewrite_scheduled = true;
             return;
@@ -374,7 +372,7 @@ impl Context<'_> {
             _ => {}
         }
         self.remove_history();
-        // A weaker `appendfsync` may release replies that are being held.
+        // A weaker `appendfsync` policy may release replies that are being held.
         self.report_durable();
     }
 
@@ -388,7 +386,7 @@ impl Context<'_> {
             );
         }
         if self.persistence.writes(Purpose::Base) {
-            // The writes since that rewrite began are in no file.
+            // Restart the running rewrite: the AOF was off, so no file has the writes made since it began.
             self.warn(
                 "AOF was enabled but there is already an AOF rewriting in background. Stopping background AOF and starting \
                  a rewrite now.",
@@ -424,7 +422,7 @@ impl Context<'_> {
 
     pub(super) fn aof_cron(&mut self) {
         self.retry_write();
-        // The writes of the last second may be due for an fsync.
+        // Start the once-a-second fsync, if it is due.
         self.pump_aof();
         let aof = &self.persistence.aof;
         let idle = self.persistence.job.is_none() && !aof.rewrite_scheduled;

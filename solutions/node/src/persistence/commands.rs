@@ -1,4 +1,4 @@
-//! The decisions of `SAVE`, `BGSAVE` and `BGREWRITEAOF`.
+//! Whether `SAVE`, `BGSAVE` and `BGREWRITEAOF` start now, are scheduled, or are rejected.
 
 use keyspace::ErrorReply;
 
@@ -19,7 +19,7 @@ enum Child {
 
 impl Context<'_> {
     fn child(&self) -> Option<Child> {
-        // Redis has no child process for `SAVE`, and serves no other client until it ends.
+        // `SAVE` does not count: Redis runs it without a child process, and blocks all clients meanwhile.
         let job = self.persistence.job.as_ref().filter(|_| self.persistence.savers.is_empty())?;
         Some(if job.purpose() == Some(Purpose::Base) { Child::Aof } else { Child::Rdb })
     }

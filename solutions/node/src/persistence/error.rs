@@ -6,7 +6,7 @@ use crate::propagated::ApplyError;
 
 /// Why a file cannot be loaded.
 pub(super) enum LoadError {
-    /// The system cannot read it, for this reason.
+    /// The file cannot be read. Holds the system's error message.
     Read(String),
     /// A part that the manifest lists does not exist.
     MissingPart,
@@ -63,7 +63,7 @@ impl LoadError {
     }
 }
 
-/// A path without its directory, as Redis's messages about commands show it.
+/// Strips the directory from a path, as Redis does in its messages about AOF commands.
 pub(super) fn file_name(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }

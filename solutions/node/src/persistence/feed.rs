@@ -1,8 +1,8 @@
 //! Appending commands to the append-only file, and deciding when they are durable.
 //!
 //! Commands are collected in a buffer. One write is in flight at a time, and the commands that arrive
-//! meanwhile form the next one. With `appendfsync always` this gives group commit: under load, one `fsync`
-//! serves all clients whose commands arrived during the previous one.
+//! meanwhile form the next write. With `appendfsync always` this gives group commit: under load, one `fsync`
+//! serves all clients whose commands arrived during the previous `fsync`.
 //!
 //! # Durability
 //!
@@ -26,13 +26,13 @@ use crate::effect::{Effect, FileEffect};
 
 /// A write to the file that is in flight.
 pub(super) struct Piece {
-    /// Kept until the write succeeds, so that it can be retried.
+    /// The data, kept so that a failed write can be retried.
     pub(super) bytes: Bytes,
-    /// The position of its end.
+    /// The AOF position at the end of this write.
     pub(super) end: u64,
     /// The write includes an fsync.
     pub(super) sync: bool,
-    /// The database that is selected at its start.
+    /// The database that is selected at the start of this write.
     pub(super) db: Option<usize>,
 }
 
@@ -53,7 +53,6 @@ impl Aof {
         }
     }
 
-    /// Adds one command.
     pub(super) fn append(&mut self, db: Option<usize>, command: Args<'_>) {
         let before = self.buffer.len();
         if let Some(db) = db.filter(|_| self.selected != db) {
@@ -98,8 +97,7 @@ impl Aof {
         self.buffer.capacity()
     }
 
-    /// May the next write start? Not while one is in flight, an increment is closing, or a failure is
-    /// pending.
+    /// May the next write start? Not during another write, while an increment is closing, or after a failure.
     fn may_write(&self) -> bool {
         self.in_flight.is_none() && self.closing.is_empty() && self.failure.is_none()
     }
@@ -152,7 +150,7 @@ impl Context<'_> {
         let piece = aof.take_piece(sync);
         let bytes = piece.bytes.clone();
         aof.in_flight = Some(piece);
-        // A new increment can only be loaded through its manifest, so writes queue behind the manifest's.
+        // A new increment is only loadable once the manifest lists it, so wait for the manifest's write.
         let in_order = sync || aof.is_writing_manifest();
         self.file(match in_order {
             true => FileEffect::Append { file, bytes, sync },

@@ -6,8 +6,8 @@ use super::Persistence;
 use super::job::Purpose;
 
 impl Persistence {
-    /// The fields of the section. `is_receiving` is true while a master's snapshot arrives, and `is_async` if
-    /// Redis would serve the old data meanwhile.
+    /// The fields of `INFO persistence`. `is_receiving` is true while a master's snapshot is arriving.
+    /// `is_async` is true if Redis would serve the old data meanwhile.
     pub(crate) fn info(&self, now: Millis, is_receiving: bool, is_async: bool) -> Vec<(String, String)> {
         let aof = &self.aof;
         let mut list = Vec::new();

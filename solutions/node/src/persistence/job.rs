@@ -14,11 +14,10 @@ const STEP: usize = 64 * 1024;
 /// The snapshot pauses while this many bytes wait for the disk.
 const MAX_UNWRITTEN: usize = 1024 * 1024;
 
-/// A snapshot in progress.
 pub(super) struct Job {
     snapshot: Snapshot,
     pub(super) started: Millis,
-    /// The number of changes to the data set when it began.
+    /// The data set's change count when the snapshot began.
     pub(super) dirty: u64,
     /// The bytes produced so far.
     bytes: u64,
@@ -65,7 +64,7 @@ impl Job {
         (self.snapshot.keys_written(), self.snapshot.keys())
     }
 
-    /// Applies `rdb-key-save-delay`. Keys that were saved early, because a client changed them, count too.
+    /// Is the next step delayed by `rdb-key-save-delay`? Keys saved early by copy-on-write count too.
     fn is_delayed(&self, now: Millis, config: &Config) -> bool {
         let (written, keys) = self.progress();
         let micros = now.since(self.started).0 * 1000;
@@ -80,7 +79,7 @@ impl Job {
 }
 
 impl Persistence {
-    /// Can the snapshot take a step now? Not while the disk is far behind, or the replicas have no room.
+    /// Can the snapshot take a step now? Not while the disk or a replica is far behind.
     pub(crate) fn job_is_ready(
         &self,
         now: Millis,
@@ -151,7 +150,7 @@ impl Context<'_> {
             self.emit(Output::SnapshotCancelled);
             return job.snapshot.cancel(self.keyspace);
         }
-        // With a delay, each step writes one key.
+        // With `rdb-key-save-delay`, each step writes one key.
         self.step_job(if self.config.rdb_key_save_delay > 0 { 1 } else { STEP });
     }
 

@@ -1,16 +1,17 @@
 //! Loading files at startup. They are read in pieces, and clients get `-LOADING` in between.
 //!
-//! The AOF manifest is read first. With `appendonly yes` its parts follow, otherwise the RDB file. Only the
-//! last part may end in the middle of a command: a crash causes that, and the write was never acknowledged.
-//! Any other error exits the process, because an operator must decide which data to give up.
+//! The AOF manifest is read first. With `appendonly yes`, the AOF's parts are read next. With
+//! `appendonly no`, the RDB file is. Only the last part may end in the middle of a command: a crash causes
+//! that, and the write was never acknowledged. Any other error exits the process, because an operator must
+//! decide which data to give up.
 //!
 //! Redis 6 and older kept the AOF as a single file next to `dump.rdb`. If there is no manifest, or only one
 //! from an interrupted upgrade, that file is loaded and then becomes the base: see `aof`.
 //!
 //! A master drops expired keys from an RDB file. If replicas can resume from the file's replication offset,
-//! its backlog starts with a `DEL` for each. In an AOF, expired keys stay until all of it is loaded, because
-//! a later command may extend their TTL. Replayed commands ignore the current time, and find keys as they did
-//! originally.
+//! the backlog starts with a `DEL` for each dropped key. With an AOF, expired keys are kept until loading
+//! ends, because a later command may extend their TTL. Replayed commands ignore the current time, so they see
+//! the same keys as when they first ran.
 
 use core_types::{ArgsBuf, Millis, Position};
 use keyspace::{Keyspace, rdb};
@@ -50,7 +51,7 @@ pub(super) enum Stage {
     /// Waiting until the append-only file is written up to this position.
     Written(u64),
     Manifest(Vec<u8>),
-    /// At the start of a part. Its first byte determines the format.
+    /// At the start of a part, whose first byte determines its format.
     Part,
     Rdb(Box<rdb::Loader>),
     Commands(Box<Commands>),
@@ -94,7 +95,6 @@ impl Loading {
         }
     }
 
-    /// Is the current part the last one?
     pub(super) fn is_last_part(&self) -> bool {
         self.part == self.manifest.increments.len()
     }
@@ -106,7 +106,7 @@ impl Loading {
 }
 
 impl Context<'_> {
-    /// Starts loading the files of an earlier run. Replication starts only after that.
+    /// Starts loading the files of an earlier run. Replication starts when loading is complete.
     pub(crate) fn begin_load(&mut self) {
         let mut loading = Box::new(Loading::new(self.now, Stage::Manifest(Vec::new())));
         loading.aof = self.config.appendonly;
@@ -223,7 +223,7 @@ impl Context<'_> {
         }
     }
 
-    /// Handles the end of a file. Returns `Ok(false)` if it was the last one.
+    /// Handles the end of a file. Returns `Ok(false)` if no more files follow.
     fn load_end(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
         match std::mem::replace(&mut loading.stage, Stage::Part) {
             Stage::Manifest(text) => {
@@ -268,7 +268,7 @@ impl Context<'_> {
         Err(LoadError::MissingPart)
     }
 
-    /// Starts on the first data file, after the manifest was read or found missing.
+    /// Starts reading the first data file, after the manifest was read or found missing.
     fn load_first(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
         loading.bytes = 0;
         if !loading.aof {
@@ -331,7 +331,7 @@ impl Context<'_> {
     fn end_rdb(&mut self, loading: &mut Loading) -> Result<(), LoadError> {
         let Some(loader) = loading.take_loader() else { return Ok(()) };
         let keys = loader.keys_loaded();
-        // The rest of the import follows in an append-only file, and a replica gets it from its master.
+        // An unfinished slot import is an error, unless the AOF's commands or our master supply the rest.
         if loader.is_half_imported() && !loading.aof && !self.host.starts_as_replica {
             let error = rdb::RdbError { position: loader.position(), kind: rdb::RdbErrorKind::HalfImported };
             return Err(error.into());
@@ -366,7 +366,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Warns about contents of a snapshot that are unsupported and were skipped because they hold no keys.
+    /// Warns about unsupported snapshot contents that were safe to skip, because they hold no keys.
     pub(crate) fn log_skipped(&mut self, snapshot: &str, what: &[&str]) {
         if !what.is_empty() {
             let what = what.join(" and ");
@@ -395,8 +395,8 @@ impl Context<'_> {
         if as_replica { 0 } else { self.drop_expired() }
     }
 
-    /// Deletes expired keys on a master. A replica that resumes from the file's offset still has them, so it
-    /// gets a `DEL` for each.
+    /// Deletes expired keys on a master. Each deletion is propagated, because a replica that resumes from the
+    /// file's offset still has the key.
     fn drop_expired(&mut self) -> u64 {
         let now = self.now;
         let volatile = (0..self.keyspace.databases()).any(|db| self.keyspace.db(db).volatile_len() > 0);

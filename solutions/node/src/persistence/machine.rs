@@ -35,7 +35,7 @@ pub(crate) struct HostState {
 /// A request to the host. The host carries out the outputs of an event in order, before it runs a command.
 pub(crate) enum Output {
     Log(LogLevel, String),
-    /// Pass this on to the driver.
+    /// Pass this effect to the driver.
     Effect(Effect),
     /// Replace the small file at this path atomically.
     ReplaceFile(FileId, String, Bytes),
@@ -82,7 +82,7 @@ impl Context<'_> {
         self.ask(Effect::File(effect));
     }
 
-    /// Replaces a small file atomically. Returns the ID under which the result is reported.
+    /// Replaces a small file atomically. Returns the `FileId` of the resulting events.
     pub(super) fn replace_file(&mut self, path: String, bytes: Bytes) -> FileId {
         let file = self.file_ids.allocate();
         self.emit(Output::ReplaceFile(file, path, bytes));

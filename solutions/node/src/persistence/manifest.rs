@@ -7,7 +7,7 @@ use crate::layers::wire::split_inline;
 /// One file of the AOF.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
-    /// Its name inside `appenddirname`.
+    /// The file's name inside `appenddirname`.
     pub(super) name: String,
     pub(super) number: u64,
 }
@@ -81,7 +81,6 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// The text of the file.
     pub(super) fn to_text(&self) -> String {
         let mut text = String::new();
         let mut add = |part: &Part, kind: char| {

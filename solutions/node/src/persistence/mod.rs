@@ -56,7 +56,7 @@ pub(crate) struct Persistence {
     pub(crate) changes: u64,
     /// `BGSAVE SCHEDULE` waits for the snapshot in progress.
     save_scheduled: bool,
-    /// Clients whose `SAVE` waits for the current snapshot, and those that wait for the next one.
+    /// Clients whose `SAVE` waits for the current snapshot, and clients whose `SAVE` waits for the next.
     savers: Vec<ConnId>,
     next_savers: Vec<ConnId>,
     /// The process exits when its final file is durable.
@@ -68,13 +68,13 @@ pub(crate) struct Persistence {
     last_failed: bool,
     last_duration: Option<Millis>,
     saves: u64,
-    /// `FLUSHALL` has run. An empty RDB file is written at the end of the event, after it is propagated.
+    /// `FLUSHALL` has run. An empty RDB file is written at the end of the event, after propagation.
     pub(crate) emptied_now: bool,
-    /// The file that `FLUSHALL` is writing, and `changes` at that moment.
+    /// The empty RDB file that is being written for `FLUSHALL`, and the value of `changes` at the flush.
     emptied: Option<(FileId, u64)>,
     /// The numbers of keys loaded and of keys expired in the last RDB load.
     last_load: (u64, u64),
-    /// The microseconds of `key-load-delay` that have not been spent yet.
+    /// The accumulated `key-load-delay`, in microseconds, that has not been slept yet.
     delayed: u64,
     /// The value of `changes` when the last successful save began.
     dirty_at_save: u64,
@@ -99,7 +99,7 @@ impl Persistence {
         self.loading.is_some() || self.before_load
     }
 
-    /// Is the process about to exit? No new work is started then.
+    /// Is the process about to exit? If so, no new work is started.
     pub(crate) fn is_exiting(&self) -> bool {
         self.exiting.is_some()
     }
@@ -134,9 +134,9 @@ impl Context<'_> {
         }
     }
 
-    /// Retries failed writes, and starts scheduled snapshots and save points. Runs ten times a second.
-    /// Returns true if no snapshot was in progress or scheduled, so that other automatic ones may be
-    /// considered.
+    /// Retries failed writes, starts scheduled snapshots, and checks the save points. Runs ten times a
+    /// second. Returns true if no snapshot was running or scheduled, so the caller may consider starting
+    /// another kind.
     pub(crate) fn cron(&mut self) -> bool {
         if self.persistence.is_loading() || self.persistence.is_exiting() {
             return false;

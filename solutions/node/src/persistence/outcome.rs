@@ -1,8 +1,8 @@
 //! The results of writes to the append-only file, and recovery from failed writes.
 //!
 //! The driver rolls back a failed write, so the file always ends with a complete command. The data is kept,
-//! and retried every second together with newer commands. Until that succeeds, new writes are rejected with
-//! `MISCONF`. As in Redis, writes that were already accepted get their replies.
+//! and retried every second together with newer commands. Until a retry succeeds, new writes are rejected
+//! with `MISCONF`. As in Redis, writes that were already accepted get their replies.
 //!
 //! With `appendfsync always` a reply promises durability, so the process exits instead.
 
@@ -121,12 +121,12 @@ impl Context<'_> {
             failure.is_closed = true;
             let piece = aof.in_flight.take();
             aof.put_back(piece);
-            // After a failed fsync the system may have lost written data. A rewrite restores it.
+            // After a failed fsync, the system may have lost written data. A rewrite stores that data again.
             aof.rewrite_scheduled |= aof.syncing.take().is_some() && !aof.starting;
         } else if let Some(at) = closing {
             let closing = aof.closing.remove(at);
-            // The unwritten data moves to the next increment. A base in progress contains it too, and must be
-            // cancelled so that it is not applied twice.
+            // The unwritten data moves to the next increment. A base in progress contains the same writes, so
+            // cancel that base to avoid applying them twice.
             aof.put_back(closing.pieces);
             aof.select_again();
             aof.rewrite_scheduled = true;
@@ -140,7 +140,7 @@ impl Context<'_> {
         self.report_durable();
     }
 
-    /// Called after a successful write. Accepts writes again once all failed data is written.
+    /// Called after a successful write. Accepts client writes again once all retried data is written.
     fn clear_failure(&mut self) {
         match &self.persistence.aof.failure {
             None | Some(WriteFailure { is_closed: true, .. }) => {}
@@ -153,7 +153,6 @@ impl Context<'_> {
         }
     }
 
-    /// Retries a failed write.
     pub(super) fn retry_write(&mut self) {
         let aof = &mut self.persistence.aof;
         let is_busy = aof.in_flight.is_some() || !aof.closing.is_empty() || aof.writing.is_some();

@@ -15,12 +15,12 @@ const RETRY: Millis = Millis(5000);
 impl Persistence {
     /// The number of changes since the last save.
     pub(super) fn unsaved_changes(&self) -> u64 {
-        // A pending save after `FLUSHALL` counts as done, because Redis finishes it before it replies.
+        // Count a pending save after `FLUSHALL` as done, because Redis finishes that save before replying.
         let saved = self.emptied.map_or(self.dirty_at_save, |(_, dirty)| dirty);
         self.changes.saturating_sub(saved)
     }
 
-    /// The error for writes on a master, if a disk failure forbids them.
+    /// The error reply for writes on a master, if they are refused because of a disk failure.
     pub(crate) fn write_error(&self, config: &Config) -> Option<ErrorReply> {
         if config.stop_writes_on_bgsave_error && self.last_failed && !config.save.is_empty() {
             return Some(MISCONF.into());
@@ -31,7 +31,6 @@ impl Persistence {
 }
 
 impl Context<'_> {
-    /// Starts a background save.
     pub(super) fn begin_save(&mut self) {
         let pid = self.host.pid;
         self.persistence.last_try = self.now;
@@ -73,8 +72,8 @@ impl Context<'_> {
         }
     }
 
-    /// Handles `FLUSHALL`. A save of the old data is now useless. With save points, the deleted keys must not
-    /// return after a restart, so an empty file is written immediately.
+    /// Handles `FLUSHALL`, which makes a running save of the old data useless. With save points, an empty
+    /// file is written immediately, so that the deleted keys do not return after a restart.
     pub(crate) fn save_emptied(&mut self) {
         self.persistence.emptied_now = false;
         if self.persistence.is_exiting() {
@@ -82,7 +81,7 @@ impl Context<'_> {
         }
         let again = !self.config.save.is_empty();
         let saving = self.persistence.writes(Purpose::Save);
-        // In Redis, `SAVE` ends before another client's `FLUSHALL`, so it must succeed here too.
+        // Waiting `SAVE` clients get `OK`, because in Redis their save would end before the `FLUSHALL`.
         if saving && (again || self.persistence.savers.is_empty()) {
             let savers = std::mem::take(&mut self.persistence.savers);
             self.abandon_job();
@@ -119,7 +118,7 @@ impl Context<'_> {
         true
     }
 
-    /// May the process exit without `FORCE`? Not before the first base is complete, because until then no
+    /// May the process exit without `FORCE`? Not before the first AOF base is complete, because until then no
     /// file holds the whole data set.
     pub(crate) fn may_exit(&mut self) -> bool {
         let is_incomplete = self.writes_first_aof();
@@ -129,7 +128,7 @@ impl Context<'_> {
         !is_incomplete
     }
 
-    /// The first step of a shutdown: stops loading and any snapshot. Returns false if it is refused.
+    /// The first step of a shutdown: stops loading and any snapshot. False if the shutdown is refused.
     pub(crate) fn prepare_exit(&mut self, force: bool, clients: &[ConnId]) -> bool {
         if !force && !self.may_exit() {
             self.refuse_exit(clients.to_vec());
@@ -177,7 +176,7 @@ impl Context<'_> {
         self.answer(clients, Err(NO_SHUTDOWN));
     }
 
-    /// Exits after the final save, or refuses to if the save failed.
+    /// Exits after the final save, or cancels the shutdown if the save failed.
     fn exit_after(&mut self, saved: Result<(), ()>) {
         let Some(exit) = self.persistence.exiting.take() else { return };
         if saved.is_err() && !exit.force {

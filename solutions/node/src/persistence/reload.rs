@@ -12,14 +12,13 @@ use super::loading::Loading;
 use super::machine::{Context, Output};
 use crate::effect::{ConnId, FileEvent, FileId};
 
-/// A reload in progress.
 pub(super) struct Reload {
     client: ConnId,
     /// The file that is still being written.
     pub(super) saving: Option<FileId>,
     /// Keep the existing keys.
     merge: bool,
-    /// The reload has failed with this reply. The rest of the file is ignored.
+    /// The error reply, if the reload has failed. The rest of the file is then ignored.
     broken: Option<&'static str>,
 }
 

@@ -1,7 +1,7 @@
 //! Replays the commands of an append-only file.
 //!
-//! Each command is applied, or startup fails with a message that names the command and its position. Skipping
-//! it would lose data.
+//! If a command cannot be applied, startup fails with a message that names the command and its position.
+//! Skipping the command would lose data.
 
 use bytes::BytesMut;
 use core_types::{Args, ArgsBuf, ExpiredKey};
@@ -95,7 +95,7 @@ impl Context<'_> {
         // Validate each command as it is read, even in a transaction that turns out to be truncated.
         let (action, _) = propagated::decode(&self.config.commands, args)?;
         if args.is(0, "multi") {
-            // As in Redis, a nested `MULTI` keeps what is queued.
+            // As in Redis, a nested `MULTI` keeps the commands that are already queued.
             transaction.get_or_insert_default();
         } else if args.is(0, "exec") {
             for (action, command) in transaction.take().into_iter().flatten() {
@@ -132,8 +132,8 @@ impl Context<'_> {
     fn run_loaded_write(&mut self, db: usize, write: &Write, args: Args<'_>) -> Result<(), ApplyError> {
         let (mut effects, target) = (Effects::default(), (db, self.now, ExpiredKey::Keep));
         if write.run(self.keyspace, &mut effects, target, args).is_err() {
-            // A writable replica removes an expired key before a client's write, and records no `DEL` for it.
-            // Then the write succeeds only without that key.
+            // A writable replica deletes an expired key before a client's write, but records no `DEL`. So
+            // delete the expired keys here too, and retry the write.
             let own = write.args(args);
             for key in write.command.spec.key_places(own).map(|index| &own[index]) {
                 if self.keyspace.db(db).get(key).is_some_and(|entry| entry.is_expired(self.now)) {
@@ -156,7 +156,8 @@ impl Context<'_> {
             return Ok(());
         }
 
-        // An incomplete annotation loses no data, but must be removed or it would swallow the next command.
+        // An incomplete annotation loses no data. Remove it, or the next appended command would become part
+        // of it.
         let is_annotation = pending.starts_with(b"#") && commands.transaction.is_none();
         if !is_annotation {
             self.check_truncation(loading, commands)?;

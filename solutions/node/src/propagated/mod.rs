@@ -1,10 +1,10 @@
 //! Commands that have already run on another server, or in an earlier process: those of the replication
 //! stream and of the append-only file.
 //!
-//! Each of them is applied, or the node stops following its source. [`decode`] maps a command to an
-//! [`Action`], and whatever it does not list is an [`ApplyError`]. So is any error reply: servers propagate
-//! only commands that succeeded, so a command that fails here leaves this node with other data than its
-//! source.
+//! The node either applies each command, or stops following the source. [`decode`] maps a command to an
+//! [`Action`], and an unrecognized command is an [`ApplyError`]. An error reply is an `ApplyError` too:
+//! servers propagate only commands that succeeded, so a failure here means that this node's data would differ
+//! from the source's.
 //!
 //! - `newer`: the forms that only servers after Redis 7.0 propagate.
 //! - `run`: running a write without a client.
@@ -50,7 +50,7 @@ pub(crate) struct Write {
 }
 
 impl Write {
-    /// The arguments to run: the translated ones if there are any, otherwise `received`.
+    /// The arguments to run: the translation to Redis 7.0 syntax if there is one, otherwise `received`.
     pub(crate) fn args<'a>(&'a self, received: Args<'a>) -> Args<'a> {
         self.translated.as_ref().map_or(received, ArgsBuf::as_args)
     }
@@ -81,7 +81,7 @@ impl ApplyError {
     }
 }
 
-/// A command for the log: its name in quotes, and the beginning of its first arguments.
+/// Formats a command for the log: its quoted name, and the start of its arguments.
 fn abbreviate(args: Args<'_>) -> String {
     const MAX_ARGS: usize = 10;
     const MAX_BYTES: usize = 48;
@@ -127,14 +127,14 @@ pub(crate) fn decode(
             let translated = newer::without_condition(spec, args);
             Some(Action::Write(Write { command, handler, translated }))
         }
-        // No server propagates reads, and `SRANDMEMBER key -4000000000000000000` would never end.
+        // Skip reads. No server propagates them, and `SRANDMEMBER key -4000000000000000000` never ends.
         Run::Data(_) if spec.flags.contains(Flags::READONLY) => Some(Action::Nothing),
         Run::Data(_) | Run::Node(_) => decode_other(spec.name, args),
     };
     Ok((action.ok_or_else(|| ApplyError::unsupported(args))?, Some(command)))
 }
 
-/// Decodes the propagated commands that do not operate on keys. `None` if servers never propagate it.
+/// Decodes a command that does not operate on keys. `None` if servers never propagate that command.
 fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
     let has_subcommand = |names: &[&str]| names.iter().any(|name| args.is(1, name));
     match name {
@@ -143,8 +143,8 @@ fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
         "spublish" => Some(Action::Publish { sharded: true }),
         // The caller collects the commands between `MULTI` and `EXEC`.
         "multi" | "exec" | "ping" => Some(Action::Nothing),
-        // Redis 6 fills its replicas' script cache. A call of a script is `EVAL` or `EVALSHA`, which are
-        // errors here.
+        // Redis 6 propagates `SCRIPT` to fill the script cache, which changes no data. Running a script
+        // (`EVAL`, `EVALSHA`) is an error here.
         "script" if has_subcommand(&["load", "flush"]) => Some(Action::Nothing),
         "function" if has_subcommand(&["load", "restore", "delete", "flush"]) => Some(Action::Functions),
         "cluster" => newer::cluster_action(args),

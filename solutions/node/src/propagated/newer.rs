@@ -1,4 +1,4 @@
-//! What servers after Redis 7.0 propagate for features that this node has, too.
+//! Newer command forms that servers after Redis 7.0 propagate for features that this node supports.
 //!
 //! - Redis 8 propagates `HINCRBYFLOAT` as `HSETEX key KEEPTTL FIELDS …`. We apply it as `HSET`.
 //! - Redis 8.4 and Valkey 8.1 propagate a successful `SET` with `IFEQ`, `IFNE`, `IFDEQ` or `IFDNE`. We drop
@@ -20,7 +20,7 @@ use keyspace::{CommandSpec, parse_i64};
 use super::{Action, ApplyError, Write};
 use crate::table::{self, Run};
 
-/// A command that is not in the command table.
+/// Decodes a newer command that is not in the command table.
 #[cold]
 pub(super) fn decode(args: Args<'_>) -> Result<Action, ApplyError> {
     let action = if args.is(0, "HSETEX") {
@@ -33,8 +33,8 @@ pub(super) fn decode(args: Args<'_>) -> Result<Action, ApplyError> {
     action.ok_or_else(|| ApplyError::unsupported(args))
 }
 
-/// `HSETEX key [FNX|FXX] [KEEPTTL] FIELDS count field value …`. The condition held on the master, and no
-/// field has a TTL to keep. `None` with an option that sets one.
+/// Translates `HSETEX key [FNX|FXX] [KEEPTTL] FIELDS count field value …` to `HSET`. The condition was true
+/// on the master, and our fields have no TTL to keep. Returns `None` if an option sets a TTL.
 fn hset(args: Args<'_>) -> Option<Write> {
     let fields = (2..args.len()).find(|&index| !is_any(args, index, &["FNX", "FXX", "KEEPTTL"]))?;
     let count = usize::try_from(parse_i64(args.get(fields + 1)?)?).ok().filter(|count| *count > 0)?;
@@ -48,8 +48,7 @@ fn hset(args: Args<'_>) -> Option<Write> {
     Some(Write { command, handler, translated: Some(translated) })
 }
 
-/// A `SET` without its comparison, if it has one. The comparison held on the master, or nothing would be
-/// propagated.
+/// Removes the comparison from a conditional `SET`. A master propagates it only if the comparison was true.
 #[inline]
 pub(super) fn without_condition(spec: &CommandSpec, args: Args<'_>) -> Option<ArgsBuf> {
     if args.len() < 5 || spec.name != "set" {
@@ -67,12 +66,12 @@ fn trimmed_slots(args: Args<'_>) -> Option<Vec<RangeInclusive<u16>>> {
     is_valid.then(|| bounds.chunks_exact(2).map(|pair| pair[0]..=pair[1]).collect())
 }
 
-/// The steps of an atomic slot migration that the replicas of its source and target see: Redis's one, then
-/// Valkey's.
+/// The `CLUSTER SYNCSLOTS` steps that reach replicas during an atomic slot migration. The first is from
+/// Redis, and the others are from Valkey.
 const MIGRATION_STEPS: [&str; 8] =
     ["CONF", "ESTABLISH", "CAPA", "ACK", "SNAPSHOT-EOF", "PAUSED", "FAILOVER-GRANTED", "FINISH"];
 
-/// A subcommand of `CLUSTER`. `None` if it is not one that servers propagate.
+/// Decodes a `CLUSTER` subcommand. `None` if servers never propagate that subcommand.
 pub(super) fn cluster_action(args: Args<'_>) -> Option<Action> {
     if args.is(1, "FLUSHSLOT") {
         let slot = slot(args.get(2)?)?;

@@ -9,8 +9,7 @@ use super::{ApplyError, Write};
 use crate::layers::sharding::key_slot;
 
 impl Write {
-    /// Runs the write in database `db`, and records its changes in `effects`. After an error the data set is
-    /// unchanged.
+    /// Runs the write in database `db`, and records its changes in `effects`. An error changes no data.
     #[inline]
     pub(crate) fn run(
         &self,
@@ -39,8 +38,8 @@ impl Write {
         })
     }
 
-    /// Finds the errors of a write that do not depend on the data, such as an unknown option, by running it
-    /// on `scratch`, an empty data set.
+    /// Runs the write on the empty data set `scratch`. This finds errors that do not depend on the data, such
+    /// as an unknown option.
     pub(crate) fn dry_run(
         &self,
         scratch: &mut Keyspace,
@@ -48,7 +47,8 @@ impl Write {
         now: Millis,
         args: Args<'_>,
     ) -> Result<(), ApplyError> {
-        // These have no options. The first three fail on a missing key, and the others may allocate 512 MB.
+        // Skip these commands, which have no options. `RENAME`, `RENAMENX` and `LSET` fail on a missing key,
+        // and the others may allocate 512 MB.
         if ["rename", "renamenx", "lset", "setbit", "setrange"].contains(&self.command.spec.name) {
             return Ok(());
         }

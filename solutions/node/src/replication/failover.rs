@@ -9,7 +9,7 @@
 //! ```
 //!
 //! Writes are paused during the failover, so the offset is fixed and the target can reach it. The old
-//! master's `PSYNC` both promotes the target and asks for its stream.
+//! master's `PSYNC` both promotes the target and requests the target's stream.
 
 use core_types::{Args, Endpoint, Millis, Offset};
 
@@ -92,7 +92,7 @@ impl Replication {
         }
     }
 
-    /// Whether this node already follows the target, and is waiting for its promotion.
+    /// Whether this node has become a replica of the target, and is waiting for the target's promotion.
     pub(super) fn has_handed_over(&self) -> bool {
         self.failover.as_ref().is_some_and(|failover| failover.stage == Stage::InProgress)
     }
@@ -149,7 +149,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Hands over if the target has caught up, and handles the timeout.
+    /// Swaps roles if the target has caught up, and handles the timeout.
     pub(super) fn advance_failover(&mut self) {
         self.replication.flush_stream();
         let replication = &*self.replication;
@@ -215,7 +215,7 @@ impl Context<'_> {
         if !id.eq_ignore_ascii_case(self.replication.history.id.as_str().as_bytes()) {
             return Err("ERR PSYNC FAILOVER replid must match my replid.");
         }
-        // `PSYNC` names the first byte that its sender lacks.
+        // The offset in `PSYNC` is that of the next byte that the sender needs.
         let offered = parse_integer(&args[2]).and_then(|next| u64::try_from(next).ok()?.checked_sub(1));
         let synced = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.pairing.has_synced);
         if !accepts_handover(synced, self.replication.offset(), Offset(offered.unwrap_or(0))) {

@@ -36,7 +36,7 @@ impl Replication {
             }
         }
         let Some(log) = &self.log else { return };
-        // In the other phases the stream stays in the log until the phase is about to change.
+        // Only online replicas read the log here. For the others, see `hand_over_log`.
         while replica.attachment.phase() == Phase::Online && replica.unsent() < STREAM_AHEAD {
             let before = replica.handed;
             self.fanout.take(id, log, STREAM_AHEAD - replica.unsent(), &mut self.pieces);
@@ -48,8 +48,8 @@ impl Replication {
         }
     }
 
-    /// Passes the stream so far to the replica's attachment. Call this before its phase changes, so that the
-    /// layer can tell earlier writes from later ones.
+    /// Passes the stream so far to the replica's `Attachment`. Call this before the replica's phase changes,
+    /// so that the `Attachment` can tell writes before the change from writes after it.
     pub(super) fn hand_over_log(&mut self, id: ConnId) {
         let replica = self.replicas.iter_mut().find(|replica| replica.conn() == id);
         let (Some(replica), Some(log)) = (replica, &self.log) else { return };
@@ -67,7 +67,7 @@ impl Context<'_> {
         }
     }
 
-    /// Fills a replica's output buffer, and disconnects it if it is over its limit.
+    /// Fills a replica's output buffer, and disconnects the replica if it exceeds its output limit.
     pub(super) fn feed(&mut self, id: ConnId) {
         self.replication.fill(id);
         self.enforce_limit(id);

@@ -30,7 +30,7 @@ impl Replication {
         let id = replica.conn();
         let (state, heard) = match replica.attachment.phase() {
             Phase::WaitSnapshot | Phase::Snapshotting => (PeerState::Waiting, replica.asked_at),
-            // This replica has read everything so far, and a slower one is delaying the snapshot.
+            // Do not time out a replica that has read everything: a slower replica is delaying the snapshot.
             Phase::Sending if replica.has_taken_all() => (PeerState::Sending, now),
             Phase::Sending => (PeerState::Sending, replica.progress_at),
             Phase::AwaitAck | Phase::Online if replica.old_sync => (PeerState::Mute, replica.progress_at),
@@ -52,11 +52,11 @@ impl Context<'_> {
         }
     }
 
-    /// Runs once a second.
+    /// Runs the periodic work. Call this once a second.
     pub fn cron(&mut self) {
         self.beat_as_master();
         self.update_backlog();
-        // A soft limit can expire without any new output.
+        // A replica can exceed its soft output limit just through the passing of time.
         for id in self.replication.replicas().collect::<Vec<_>>() {
             self.enforce_limit(id);
         }

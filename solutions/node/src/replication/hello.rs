@@ -25,7 +25,7 @@ pub struct Hello {
 /// The outcome of a `REPLCONF`.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Replconf {
-    /// Options, which are set now. The reply is `OK`.
+    /// The command set options. The reply is `OK`.
     Options,
     /// `ACK`, with its offset if valid. It gets no reply, since a replica reads only the stream.
     Ack(Option<Offset>),
@@ -50,7 +50,7 @@ impl Hello {
                 b"listening-port" => {
                     self.port = u16::try_from(parse_integer(value).ok_or(NO_INTEGER)?).unwrap_or(0);
                 }
-                // Longer than any name that DNS allows: `replconfCommand` in Redis's replication.c.
+                // The limit is the longest DNS name (`replconfCommand` in Redis's `replication.c`).
                 b"ip-address" if value.len() > 255 => {
                     let length = value.len();
                     return Err(format!(
@@ -91,23 +91,23 @@ impl Hello {
     }
 }
 
-/// A client that asks for the stream.
+/// A client that requests the replication stream.
 #[derive(Debug, Clone)]
 pub struct Client {
-    /// Its connection.
+    /// The client's connection.
     pub conn: ConnId,
     /// What `CLIENT ID` shows.
     pub id: u64,
-    /// The address and port that it comes from.
+    /// The client's source address and port.
     pub addr: String,
-    /// The options that it has set by `REPLCONF`.
+    /// The options that the client has set with `REPLCONF`.
     pub hello: Hello,
-    /// Whether replies to its earlier commands are still unsent.
+    /// Whether replies to the client's earlier commands are still unsent.
     pub has_output: bool,
 }
 
 impl Client {
-    /// The address that it has announced, or the one it comes from.
+    /// The IP address that the client has announced, or else its source address.
     pub(super) fn ip(&self) -> &str {
         self.hello.ip.as_deref().unwrap_or_else(|| ip_of(&self.addr))
     }

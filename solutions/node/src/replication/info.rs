@@ -82,7 +82,7 @@ impl Upstream {
         add("master_last_io_seconds_ago", if online { seconds_since(self.last_io()) } else { "-1".into() });
         let syncing = matches!(state, LinkState::Transfer | LinkState::Loading);
         add("master_sync_in_progress", u8::from(syncing).to_string());
-        // Without a position, Redis shows offset 1 (`genRedisInfoString`).
+        // A replica without a replication position reports offset 1, as in Redis (`genRedisInfoString`).
         let known = self.has_position();
         let shown = |offset: Offset| if known { offset.to_string() } else { "1".into() };
         add("slave_read_repl_offset", shown(self.read_offset()));
@@ -104,7 +104,7 @@ impl Upstream {
             (true, true) => SyncState::NotAccepted,
             (true, false) => SyncState::Plausible,
         };
-        // Sentinels never promote a replica of priority 0.
+        // An incomplete replica reports priority 0, so that sentinels never promote it.
         let priority = if self.incomplete { 0 } else { config.replica_priority };
         add("slave_priority", advertised_priority(priority, sync_state).to_string());
         add("slave_read_only", u8::from(config.replica_read_only).to_string());

@@ -7,7 +7,7 @@ use crate::layers::offsets::{BLOCK, Backlog};
 use crate::layers::one_replica::Phase;
 
 impl Replication {
-    /// Checked by the simulator.
+    /// Checks the replication invariants. The simulator calls this.
     ///
     /// # Errors
     /// The first invariant that does not hold.

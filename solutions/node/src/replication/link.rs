@@ -20,7 +20,7 @@ impl Context<'_> {
         self.drive_link(LinkInput::ConnectFailed(why.to_string()));
     }
 
-    /// The connection has ended, and not by [`Output::Disconnect`].
+    /// The connection to the master has closed, without an [`Output::Disconnect`] from us.
     pub fn link_closed(&mut self) {
         self.forget_connection();
         self.upstream_changed(trees::Upstream::Lost);
@@ -39,7 +39,7 @@ impl Context<'_> {
         self.replication.begin_batch(data)
     }
 
-    /// `REPLCONF GETACK` from a client, not in the stream: answered on the link, as Redis does.
+    /// Handles `REPLCONF GETACK` from a normal client. As in Redis, the ACK is sent to our master.
     pub fn acknowledge_unasked(&mut self) {
         if self.replication.link_is_online() {
             self.acknowledge(self.replication.offset());
@@ -138,9 +138,9 @@ impl Context<'_> {
         }
     }
 
-    /// Valkey 9 sends Redis 7.2's RDB format unless the replica announces a version, and aborts the snapshot
-    /// at any value that this format lacks. So after a truncated snapshot we announce Valkey's version, which
-    /// lets us report the key. Other masters reply with a harmless error.
+    /// Announces Valkey's version to the master if the last snapshot was truncated. Without a version, Valkey
+    /// 9 uses Redis 7.2's RDB format, and aborts at any value that this format lacks. With it, we receive the
+    /// unsupported key and can report it. Other masters reply with a harmless error.
     fn with_version(&self, mut command: ArgsBuf) -> ArgsBuf {
         let is_cut_short = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.cut_short);
         if is_cut_short && command.as_args().is(0, "REPLCONF") && command.as_args().is(1, "capa") {
@@ -156,7 +156,7 @@ impl Context<'_> {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let mut request = psync_request(upstream.held(history).as_ref());
         if has_handed_over {
-            // The target must promote itself first.
+            // Ask the target to promote itself before it answers the `PSYNC`.
             request.push(b"FAILOVER");
         }
         upstream.asked = false;

@@ -16,7 +16,7 @@ use crate::layers::trees::{Own, may_add};
 pub(super) struct Turn {
     /// Feed the replicas and trim the log.
     pub(super) feed: bool,
-    /// Ask the replicas for their offsets.
+    /// Send `REPLCONF GETACK` to the replicas.
     pub(super) ask: bool,
     /// Recheck `WAIT` and `FAILOVER`, because a replica has acknowledged or disconnected.
     pub(super) acked: bool,
@@ -37,7 +37,7 @@ impl Turn {
 const MAX_IDLE_CAPACITY: usize = 1024 * 1024;
 
 impl Replication {
-    /// Whether this node's own writes go into a stream. That is so only on a master with a backlog.
+    /// Whether this node's own writes go into a replication stream. True only on a master with a backlog.
     #[inline]
     pub fn is_feeding(&self) -> bool {
         self.log.is_some() && may_add(&self.role, Own::Write)
@@ -56,7 +56,7 @@ impl Replication {
         self.writer.append(None, ArgsBuf::from_parts(args).as_args(), &mut self.stream);
     }
 
-    /// [`Context::end_turn`] has something to do.
+    /// Whether [`Context::end_turn`] has work to do.
     #[inline]
     pub fn wants_turn(&self) -> bool {
         !self.stream.is_empty() || !self.turn.is_over()
@@ -116,8 +116,8 @@ impl Context<'_> {
         }
     }
 
-    /// Puts `REPLCONF GETACK` into the stream: once, however many clients wait for acknowledgements. Not
-    /// while writes are paused: it would move the offset that a failover waits for.
+    /// Appends one `REPLCONF GETACK` to the stream, for all waiting clients together. Does nothing while
+    /// writes are paused, because the command would advance the offset that a failover waits for.
     fn ask_for_acks(&mut self) {
         let replication = &mut *self.replication;
         let may = may_add(&replication.role, Own::GetAck) && replication.log.is_some();
@@ -126,7 +126,7 @@ impl Context<'_> {
         }
     }
 
-    /// `CONFIG SET` has run. The link uses new passwords, ports and timeouts from its next attempt on.
+    /// Applies a `CONFIG SET`. The link uses new passwords, ports and timeouts from its next connection on.
     pub fn configure(&mut self) {
         let config = self.link_config();
         if let Some(upstream) = &mut self.replication.upstream {
@@ -138,7 +138,7 @@ impl Context<'_> {
         }
     }
 
-    /// Creates, keeps or frees the backlog, as the layer decides.
+    /// Creates, keeps or frees the backlog. The chapter's code makes the decision.
     pub(super) fn update_backlog(&mut self) {
         let replication = &mut *self.replication;
         let holder = Holder {
@@ -148,7 +148,7 @@ impl Context<'_> {
             alone_since: replication.alone_since,
         };
         if replication.is_replica() && !holder.follows {
-            // This replica has not synchronised yet, so its data belong to no history.
+            // This replica has not synchronised yet, so it has no replication history to keep a backlog for.
             return;
         }
         let ttl = self.config.repl_backlog_ttl;

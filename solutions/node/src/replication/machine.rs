@@ -9,13 +9,13 @@ use crate::effect::ConnId;
 
 /// The replication state and the other inputs of one event.
 pub struct Context<'a> {
-    /// The state.
+    /// The replication state.
     pub replication: &'a mut Replication,
     /// The time of the event.
     pub now: Millis,
-    /// The configuration in force.
+    /// The current configuration.
     pub config: &'a Config,
-    /// For replication IDs and EOF delimiters.
+    /// The random generator for replication IDs and EOF delimiters.
     pub rng: &'a mut Rng,
     /// What else the host is doing.
     pub activity: Activity,
@@ -60,14 +60,14 @@ pub enum Output {
     BeginSnapshot,
     /// Hand a snapshot without keys to [`Context::empty_snapshot`].
     EmptySnapshot(ConnId),
-    /// A replica continues from the backlog.
+    /// A replica has started a partial resynchronisation from the backlog.
     ReplicaContinues,
 
-    /// Connect to the master. The answer is [`Context::link_connected`] or [`Context::link_failed`].
+    /// Connect to the master, then call [`Context::link_connected`] or [`Context::link_failed`].
     Connect(Endpoint),
     /// Send these bytes to the master, if there is a connection.
     SendToMaster(BytesMut),
-    /// Close the connection to the master, if there is one, and report nothing more of it.
+    /// Close the connection to the master, if there is one, and report no more events for it.
     Disconnect,
     /// Start loading the master's snapshot, and keep the current data meanwhile.
     BeginLoad,
@@ -79,9 +79,9 @@ pub enum Output {
     DataReplaced,
     /// Discard the incomplete snapshot.
     DiscardLoad,
-    /// Apply these bytes of the stream, by [`Replication::begin_batch`].
+    /// Apply these bytes of the stream, using [`Replication::begin_batch`].
     Apply(Bytes),
-    /// The stream has a `PING` with this argument.
+    /// The master sent a `PING` with this argument in the stream.
     Note(Bytes),
 
     /// Answer this client's `WAIT` with this number of replicas.

@@ -89,9 +89,9 @@ pub struct Replication {
     fanout: Fanout<ConnId>,
     /// The offsets that online replicas have acknowledged.
     acks: Acks<ConnId>,
-    /// Since when there has been no replica.
+    /// The time since which this node has had no replicas, for `repl-backlog-ttl`.
     alone_since: Millis,
-    /// When the stream last got a `PING`.
+    /// When a `PING` was last added to the stream.
     pinged_at: Millis,
     /// The snapshot that is being made for replicas.
     outgoing: Option<Outgoing>,
@@ -100,7 +100,7 @@ pub struct Replication {
     waiting: wait::Waiters,
     /// The `FAILOVER` in progress.
     failover: Option<Failover>,
-    /// On a replica: everything about its master.
+    /// On a replica: the state of the link to its master.
     upstream: Option<Box<Upstream>>,
     /// The replication position stored in the file that was loaded.
     saved: Option<Saved>,
@@ -112,7 +112,7 @@ pub struct Replication {
 }
 
 impl Replication {
-    /// A master without replicas, at the beginning of the history `id`.
+    /// Creates a master without replicas, with the replication ID `id` and offset 0.
     pub fn new(id: ReplId) -> Replication {
         Replication {
             role: Role::Master,
@@ -182,7 +182,7 @@ impl Replication {
         self.link_state() == Some(LinkState::Online)
     }
 
-    /// The database that the stream has selected; `None` if no replica can continue from here.
+    /// The database that the stream has selected; `None` if a partial resync from here is impossible.
     pub fn stream_db(&self) -> Option<usize> {
         match &self.upstream {
             Some(upstream) => upstream.holds_history().then(|| upstream.reader.db()),

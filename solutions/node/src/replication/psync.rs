@@ -10,7 +10,7 @@ use crate::layers::one_replica::Attachment;
 use crate::layers::trees::accepts;
 use crate::layers::wire::parse_integer;
 
-/// How replicas have been synchronised, as `INFO stats` shows it.
+/// The synchronisation counters of `INFO stats`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SyncCounts {
     /// Full resynchronisations.
@@ -55,7 +55,7 @@ impl Context<'_> {
         let name = client.name();
         self.notice(format!("Replica {name} asks for synchronization"));
         if args.len() == 1 {
-            // It is `SYNC`, which names no offset.
+            // The old `SYNC` has no offset, so it always needs a snapshot.
             self.attach_for_snapshot(client, true);
             return Ok(());
         }
@@ -97,7 +97,7 @@ impl Context<'_> {
         self.add_replica(replica);
     }
 
-    /// Attaches a replica that needs a snapshot: the running one, or the next.
+    /// Attaches a replica that needs a snapshot. It joins the running snapshot, or waits for the next.
     fn attach_for_snapshot(&mut self, client: Client, old_sync: bool) {
         self.replication.syncs.full += 1;
         let (id, eof, filtered) = (client.conn, client.hello.eof, client.hello.filtered);
@@ -122,12 +122,12 @@ impl Context<'_> {
     fn add_replica(&mut self, replica: Replica) {
         let replication = &mut *self.replication;
         if replication.replicas.is_empty() {
-            // The first ping is due a period from now.
+            // The first `PING` is due one `repl-ping-replica-period` from now.
             replication.pinged_at = self.now;
         }
         replication.replicas.push(replica);
         replication.turn.feed = true;
-        // The write gate may open, and a failover's target may be back.
+        // The new replica may satisfy `min-replicas-to-write`, or be the target of a `FAILOVER`.
         replication.turn.acked = true;
         self.update_backlog();
     }

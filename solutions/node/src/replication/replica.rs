@@ -13,9 +13,9 @@ use crate::layers::trees::OverLimit;
 pub(super) struct Replica {
     pub(super) client: Client,
     pub(super) attachment: Attachment,
-    /// When it asked for the stream.
+    /// When the replica sent `PSYNC` or `SYNC`.
     pub(super) asked_at: Millis,
-    /// When its transfer last made progress.
+    /// When the replica's transfer last made progress.
     pub(super) progress_at: Millis,
     /// Bytes to send before more is read from the log.
     pub(super) queue: VecDeque<Bytes>,
@@ -61,13 +61,13 @@ impl Replica {
         self.client.conn
     }
 
-    /// Hands bytes to its connection.
+    /// Passes bytes to the replica's connection.
     pub(super) fn send(&mut self, bytes: Bytes, outputs: &mut Vec<Output>) {
         self.handed += bytes.len() as u64;
         outputs.push(Output::Send(self.conn(), bytes));
     }
 
-    /// Queues the bytes that the layer produces for this replica.
+    /// Queues the bytes that `decide` produces with the replica's `Attachment`.
     pub(super) fn enqueue(&mut self, decide: impl FnOnce(&mut Attachment, &mut Vec<Bytes>)) {
         let mut out = Vec::new();
         decide(&mut self.attachment, &mut out);
@@ -113,7 +113,7 @@ impl Replication {
         self.replicas.iter_mut().find(|replica| replica.conn() == id)
     }
 
-    /// True from a client's `PSYNC` until its connection is to be closed.
+    /// Is this connection an attached replica? True from its `PSYNC` until it starts closing.
     pub fn is_attached(&self, id: ConnId) -> bool {
         self.replica(id).is_some()
     }
@@ -133,7 +133,7 @@ impl Replication {
 }
 
 impl Context<'_> {
-    /// A replica's connection has ended, or the host closes it.
+    /// Removes a replica whose connection has ended or is being closed by the host.
     pub fn replica_closed(&mut self, id: ConnId) {
         let replication = &mut *self.replication;
         let Some(at) = replication.replicas().position(|known| known == id) else { return };

@@ -8,12 +8,12 @@ use crate::layers::offsets::Backlog;
 use crate::layers::one_replica::{LinkInput, ReplicaOf, RoleStep, StreamWriter, replicaof};
 use crate::layers::trees::{self, Fate, Past, fate};
 
-/// `repl-id`, `repl-offset` and `repl-stream-db` of a file.
+/// The `repl-id`, `repl-offset` and `repl-stream-db` fields of an RDB file.
 #[derive(Clone, Copy, Debug)]
 pub struct Saved {
     /// The replication ID and offset of the data.
     pub position: Position,
-    /// The database that the stream has selected there.
+    /// The database that the stream had selected at that position.
     pub db: usize,
 }
 
@@ -51,7 +51,8 @@ impl Context<'_> {
         status
     }
 
-    /// Disconnects our replicas if the layer requires it after this event on the link to our master.
+    /// Handles an event on the link to our master, and disconnects our replicas if chapter 3's rule requires
+    /// it.
     pub(super) fn upstream_changed(&mut self, event: trees::Upstream) {
         if fate(event) == Fate::Disconnect {
             for id in self.replication.replicas().collect::<Vec<_>>() {

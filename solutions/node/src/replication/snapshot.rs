@@ -14,11 +14,11 @@ const AHEAD: usize = 1024 * 1024;
 
 type Delimiter = [u8; 40];
 
-/// The snapshot in progress, and its receivers.
+/// The snapshot in progress, and the replicas that receive it.
 pub(super) struct Outgoing {
-    /// Replicas that get it piece by piece, each with its EOF delimiter.
+    /// Replicas that get the snapshot piece by piece, each with its EOF delimiter.
     streamed: Vec<(ConnId, Delimiter)>,
-    /// Replicas that must get its length first.
+    /// Replicas that need the snapshot's length first, and so must wait until it is complete.
     whole: Vec<ConnId>,
     /// The snapshot so far, if a replica needs it whole.
     payload: Option<GrowingBuffer>,
@@ -26,12 +26,12 @@ pub(super) struct Outgoing {
     offset: Offset,
 }
 
-/// One contiguous buffer that grows without a pause. A full `Vec` moves all its bytes at once; here each
-/// append moves a few of them ahead of time.
+/// A contiguous buffer that grows without a long pause. A full `Vec` copies all its bytes at once. Here, each
+/// append copies a few bytes to the next allocation in advance.
 #[derive(Default)]
 struct GrowingBuffer {
     bytes: Vec<u8>,
-    /// Twice the capacity, with the first bytes already copied. Copying begins when `bytes` is half full.
+    /// The next allocation, with twice the capacity. Copying into it begins when `bytes` is half full.
     next: Vec<u8>,
 }
 
@@ -63,7 +63,7 @@ impl Outgoing {
 }
 
 impl Replication {
-    /// A replica still waits for the snapshot that is being made.
+    /// Whether any replica still waits for the snapshot in progress.
     pub fn needs_snapshot(&self) -> bool {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.receivers().next().is_some())
     }
@@ -74,7 +74,7 @@ impl Replication {
         streamed.all(|(id, _)| self.replica(*id).is_none_or(|replica| replica.unsent() < AHEAD))
     }
 
-    /// Starts a replica on the snapshot at `offset`. It also gets the whole stream after that offset.
+    /// Starts a replica's full sync with the snapshot at `offset`. The stream after that offset follows.
     fn announce_snapshot(&mut self, id: ConnId, offset: Offset, eof: bool) {
         let history = self.history.id;
         self.fanout.attach(id, offset);
@@ -115,7 +115,7 @@ impl Context<'_> {
     }
 
     fn start_snapshot(&mut self, streamed: &[ConnId], whole: Vec<ConnId>) {
-        // The buffered stream is only for the other replicas. The new ones get those writes in the snapshot.
+        // Flush buffered writes first. They are only for existing replicas: the snapshot contains them too.
         self.replication.flush_stream();
         self.replication.writer.forget_db();
         let target = if streamed.is_empty() { "disk" } else { "replicas sockets" };
@@ -137,7 +137,8 @@ impl Context<'_> {
     fn send_header(&mut self, id: ConnId) -> Delimiter {
         let delimiter = self.rng.hex40();
         if let Some(replica) = self.replication.replica_mut(id) {
-            // The layer frames an empty snapshot: all but the delimiter at the end is the header.
+            // To get the header, let the chapter's code frame an empty snapshot, and drop the final
+            // delimiter.
             let mut frame = Vec::new();
             replica.attachment.snapshot_ready(&delimiter, Bytes::new(), &mut frame);
             let mut header = frame.concat();
@@ -150,7 +151,7 @@ impl Context<'_> {
         delimiter
     }
 
-    /// Adds a replica to the snapshot in progress, if the layer allows it.
+    /// Adds a replica to the snapshot in progress, if the chapter's rule allows it.
     pub(super) fn join_running_snapshot(&mut self, id: ConnId) -> bool {
         let (Some(log), Some(outgoing)) = (&self.replication.log, &mut self.replication.outgoing) else {
             return false;
@@ -180,7 +181,7 @@ impl Context<'_> {
         let Replication { replicas, outputs, .. } = &mut *self.replication;
         let Some(replica) = replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
         if replica.has_taken_all() {
-            // The replica had nothing to read, so its timeout starts now.
+            // The replica had nothing to read until now, so restart its timeout.
             replica.progress_at = self.now;
         }
         replica.send(piece, outputs);
@@ -216,8 +217,8 @@ impl Context<'_> {
         }
     }
 
-    /// A snapshot without keys, for a client that has filtered them out: `redis-cli --functions-rdb` does
-    /// (there are no functions here), and `redis-cli --replica`, which only shows the stream.
+    /// Sends a snapshot without keys to a client that asked for one. `redis-cli --functions-rdb` wants only
+    /// functions (there are none here), and `redis-cli --replica` only shows the stream.
     pub fn empty_snapshot(&mut self, id: ConnId, snapshot: Bytes) {
         let delimiter = self.rng.hex40();
         self.replication.announce_snapshot(id, self.replication.offset(), true);
@@ -242,7 +243,7 @@ impl Context<'_> {
             ));
             return self.close_replica(id);
         }
-        // The phase changes here, and with it whether the stream is buffered.
+        // The replica's phase is about to change, and the phase decides whether the stream is buffered.
         self.replication.hand_over_log(id);
         self.replication.acks.attach(self.now, id);
         self.replication.turn.acked = true;
@@ -263,7 +264,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_append_moves_only_a_few_bytes_of_a_growing_buffer() {
+    fn a_growing_buffer_copies_only_a_few_bytes_per_append() {
         let mut rng = core_types::Rng::new(1);
         let (mut buffer, mut model) = (GrowingBuffer::default(), Vec::new());
         for number in 0..2000 {

@@ -29,7 +29,7 @@ pub(super) struct Received {
     /// The commands since `MULTI`, with their sizes in bytes. They are applied and counted at `EXEC`, so the
     /// offset never points into a transaction.
     transaction: Option<Vec<(ArgsBuf, usize)>>,
-    /// The sum of those sizes.
+    /// The total size of the commands in `transaction`, in bytes.
     queued: usize,
     /// Forwards the stream to our own replicas.
     relay: Relay,
@@ -51,7 +51,7 @@ impl Received {
 
 /// Bytes of the stream, while the host applies them.
 pub struct Batch<'a> {
-    /// The new bytes. If earlier bytes were left over, `pending` holds both instead.
+    /// The new bytes. If the last batch left bytes over, the new bytes are appended to `pending` instead.
     fresh: &'a [u8],
     pending: BytesMut,
     decoder: CommandDecoder,
@@ -73,11 +73,11 @@ pub struct Batch<'a> {
 /// What the host has to do for a command of the stream.
 #[derive(Debug)]
 pub enum Work {
-    /// Nothing, or nothing yet.
+    /// Nothing to run, or the command is queued until `EXEC`.
     Nothing,
     /// Run [`Batch::command`] in this database.
     Command(usize),
-    /// Run all of these, each in its database, or none of them.
+    /// Run these commands atomically, each in its database.
     Transaction(Vec<(usize, ArgsBuf)>),
 }
 
@@ -95,7 +95,7 @@ impl Batch<'_> {
             return false;
         }
         match self.decoder.decode(rest, &LIMITS) {
-            // A master sends no inline commands, only empty lines. Anything else means that we are out of
+            // A master sends no inline commands except empty lines, so any other means that we are out of
             // sync.
             Ok(Some(_)) if rest[0] != b'*' && !self.decoder.args(rest).is_empty() => {
                 self.error = Some("a line where a command should begin".into());
@@ -141,7 +141,7 @@ impl Replication {
         })
     }
 
-    /// Passes the master's bytes on up to `end`, unchanged, so that offsets agree in the whole tree.
+    /// Relays the master's bytes up to `end` unchanged, so that all sub-replicas have the same offsets.
     fn pass_on(&mut self, batch: &mut Batch<'_>, end: usize) {
         let Some(upstream) = &mut self.upstream else { return };
         let open = upstream.received.transaction.is_some();
@@ -150,8 +150,8 @@ impl Replication {
     }
 }
 
-/// Moves the reader past a command. The reader ignores a malformed `SELECT`, so that goes to the host, which
-/// refuses it.
+/// Moves the reader past a command. A malformed `SELECT`, which the reader ignores, is passed to the host to
+/// be rejected.
 #[inline]
 fn advance(reader: &mut StreamReader, args: Args<'_>, length: usize) -> Apply {
     match reader.apply(args, length) {
@@ -164,7 +164,7 @@ fn advance(reader: &mut StreamReader, args: Args<'_>, length: usize) -> Apply {
 }
 
 impl Context<'_> {
-    /// Counts the current command as applied. An unread command stays for the next batch.
+    /// Counts the current command as applied. If this is not called, the command stays for the next batch.
     #[inline]
     pub fn read_command(&mut self, batch: &mut Batch<'_>) -> Work {
         batch.read = batch.end;
@@ -182,7 +182,7 @@ impl Context<'_> {
         self.queue(batch.command(), batch.end - batch.begin)
     }
 
-    /// Adds a command to the open transaction. `EXEC` ends it, and all its commands count.
+    /// Adds a command to the open transaction. At `EXEC`, the offset advances past all of its commands.
     fn queue(&mut self, args: Args<'_>, length: usize) -> Work {
         let Some(upstream) = &mut self.replication.upstream else { return Work::Nothing };
         let received = &mut upstream.received;
@@ -201,7 +201,7 @@ impl Context<'_> {
         Work::Transaction(commands.into_iter().filter_map(to_run).collect())
     }
 
-    /// Moves the offset past a command. Returns its database if the host has to run it.
+    /// Moves the offset past a command. Returns the command's database if the host has to run it.
     #[inline]
     fn count(&mut self, args: Args<'_>, length: usize) -> Option<usize> {
         match advance(&mut self.replication.upstream.as_mut()?.reader, args, length) {
@@ -243,7 +243,7 @@ impl Context<'_> {
         if let Some(upstream) = &mut self.replication.upstream {
             upstream.reader = batch.before.clone();
         }
-        // A transaction counts as a whole, and none of it is passed on.
+        // A failed transaction is rejected as a whole, so none of its commands is relayed.
         if !batch.in_transaction {
             let begin = batch.begin;
             self.replication.pass_on(&mut batch, begin);

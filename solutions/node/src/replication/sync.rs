@@ -54,8 +54,7 @@ impl Context<'_> {
         }
     }
 
-    /// Should a replica that sentinels watch keep its `own_keys`, and drop the snapshot that has just
-    /// arrived?
+    /// Should a replica that sentinels monitor reject the snapshot that has just arrived, and keep its data?
     pub fn refuses_snapshot(&mut self, snapshot_keys: u64, own_keys: u64) -> bool {
         let own = Dataset {
             history: Some(self.replication.history),
@@ -75,7 +74,7 @@ impl Context<'_> {
     }
 
     /// Handles the result of [`Output::FinishLoad`]: an error, or the database that the stream has selected.
-    /// A replica of a replica joins in the middle of a stream, and has no other way to learn the database.
+    /// A sub-replica joins in the middle of a stream, so only the snapshot can tell it the database.
     pub fn snapshot_loaded(&mut self, result: Result<usize, String>) {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let Some(position) = upstream.incoming.take() else { return };

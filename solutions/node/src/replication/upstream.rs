@@ -14,7 +14,7 @@ pub(super) struct Upstream {
     pub(super) reader: StreamReader,
     /// The part of the stream that is received but not applied.
     pub(super) received: Received,
-    /// The origin of the data. Unused once `synced` is set.
+    /// Where the data came from. Unused once `synced` is set.
     past: Past,
     /// The replica has synchronised with a master, so its data belong to the current history.
     synced: bool,
@@ -24,7 +24,7 @@ pub(super) struct Upstream {
     pub(super) halted: bool,
     /// Some of the master's data are missing, until the next full resynchronisation.
     pub(super) incomplete: bool,
-    /// The received offset when the link broke.
+    /// The offset of the last received byte at the time the link broke.
     arrived: Offset,
     /// The position of the snapshot that is being received.
     pub(super) incoming: Option<Position>,
@@ -41,18 +41,18 @@ pub(super) struct Upstream {
     pub(super) pairing: Pairing,
 }
 
-/// What has happened between a replica and its current master, over all their connections.
+/// A replica's sync history with its current master, across reconnects.
 #[derive(Default)]
 pub(super) struct Pairing {
     /// The replica has sent `PSYNC`.
     pub(super) has_asked: bool,
     /// The replica has synchronised.
     pub(super) has_synced: bool,
-    /// When it first refused a snapshot since then.
+    /// When the replica first rejected a snapshot after it had synchronised.
     pub(super) refused_at: Option<Millis>,
 }
 
-/// A reader that begins in the middle of a stream that has selected a database.
+/// A reader that starts in the middle of a stream, at `offset`, with database `db` selected.
 pub(super) fn reader_at(offset: Offset, db: usize) -> StreamReader {
     let mut reader = StreamReader::new(offset);
     if db > 0 {
@@ -107,7 +107,7 @@ impl Upstream {
         self.since_down = Some(now);
     }
 
-    /// Keeps the link down. The next one needs a snapshot, since the stream would repeat the failing command.
+    /// Keeps the link down. The next link needs a full sync, because the backlog has the failing command.
     pub(super) fn halt(&mut self, link: Link) {
         self.link = link;
         self.in_doubt = true;
@@ -163,7 +163,7 @@ impl Replication {
         self.incoming().is_some()
     }
 
-    /// Whether the snapshot being received is a later state of our own history.
+    /// Whether the snapshot being received is a later state of our own replication history.
     pub fn is_receiving_newer(&self) -> bool {
         self.incoming().is_some_and(|incoming| incoming.id == self.history.id)
     }
@@ -178,7 +178,7 @@ impl Replication {
         self.upstream.as_ref().is_some_and(|upstream| upstream.incomplete)
     }
 
-    /// The state of the link to the master, for judging the age of the data.
+    /// The state of the link to the master, used to estimate how stale the data is.
     pub fn master_link(&self) -> MasterLink {
         let Some(upstream) = &self.upstream else { return MasterLink::Never };
         match upstream.since_down {

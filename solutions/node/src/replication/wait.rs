@@ -1,4 +1,4 @@
-//! Users of acknowledgements: `WAIT`, the write gate, and shutdown.
+//! The features that depend on acknowledgements: `WAIT`, `min-replicas-to-write`, and shutdown.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +14,8 @@ type Rank = (usize, Offset, u64);
 
 /// The clients that are blocked in `WAIT`.
 ///
-/// Among those that ask for the same number of replicas, a lower offset is acknowledged first. So an
-/// acknowledgement needs to look only at the front of each such group.
+/// They are grouped by the number of replicas that they ask for. Within a group, lower offsets are
+/// acknowledged first, so an acknowledgement needs to check only the front of each group.
 #[derive(Debug, Default)]
 pub(super) struct Waiters {
     by_rank: BTreeMap<Rank, (ConnId, Wait)>,
@@ -80,7 +80,7 @@ impl Replication {
 }
 
 impl Context<'_> {
-    /// `WAIT`: the answer, or `None` if the client has to wait for it.
+    /// Handles `WAIT`. Returns the number of replicas to reply with, or `None` if the client must block.
     pub fn wait(&mut self, client: ConnId, wait: Wait) -> Option<usize> {
         // `WAIT` cannot block inside a transaction.
         let moment = Moment::Called { may_block: !self.activity.in_transaction };

@@ -33,7 +33,7 @@ pub(crate) fn categories(spec: &CommandSpec) -> Vec<&'static str> {
         "generic" => "keyspace",
         "sorted-set" => "sortedset",
         "transactions" => "transaction",
-        // The flag decides: `PUBSUB HELP` is in the group and not in the category.
+        // `@pubsub` comes from the flag, not the group: `PUBSUB HELP` is in the group but not in `@pubsub`.
         "pubsub" => "",
         group => group,
     };

@@ -11,7 +11,7 @@ use crate::layers::wire::Encoder;
 use crate::reply::ReplyExt;
 
 /// Writes the key specifications, which clients use for routing. They cover keys at fixed positions, and both
-/// forms of `MIGRATE`. For commands with a key count, clients need `COMMAND GETKEYS`.
+/// forms of `MIGRATE`. For commands with `numkeys`, clients must use `COMMAND GETKEYS`.
 pub(super) fn key_specs(reply: &mut Encoder<'_>, spec: &CommandSpec) {
     if spec.keys.first == 0 {
         return reply.set(0);

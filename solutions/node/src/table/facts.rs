@@ -11,7 +11,7 @@ pub(super) struct Facts {
     pub(super) complexity: Option<&'static str>,
     /// The command is meant for other servers and for tests.
     pub(super) is_internal: bool,
-    /// The version that deprecated it, and its replacement.
+    /// The version that deprecated the command, and the command's replacement.
     pub(super) deprecated: Option<(&'static str, &'static str)>,
     pub(super) arguments: Vec<Argument>,
 }
@@ -23,7 +23,7 @@ pub(super) struct Argument {
     pub(super) kind: &'static str,
     /// The keyword that precedes the value, or the keyword itself for a pure token.
     pub(super) token: Option<&'static str>,
-    /// Which key specification it belongs to.
+    /// The index of the key specification that this argument belongs to.
     pub(super) key_spec: Option<u8>,
     pub(super) since: Option<&'static str>,
     pub(super) deprecated_since: Option<&'static str>,
@@ -47,7 +47,7 @@ pub(super) fn all() -> &'static BTreeMap<&'static str, Facts> {
     })
 }
 
-/// `name since complexity: summary`
+/// Parses a line `name since complexity: summary`.
 fn headline(line: &'static str) -> (&'static str, Facts) {
     let (head, summary) = line.split_once(": ").unwrap_or((line, ""));
     let mut words = head.split(' ');
@@ -138,7 +138,7 @@ fn take(rest: &mut &'static str, count: usize) -> &'static str {
 }
 
 impl Argument {
-    /// The words that a client types for it.
+    /// The keywords of this argument and its parts, with names in place of values that have no keyword.
     pub(super) fn words(&self) -> Vec<&str> {
         match self.token {
             Some(token) => vec![token],
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn the_arguments_of_set_are_parsed() {
+    fn the_documented_arguments_of_set_are_parsed() {
         let arguments = &all()["set"].arguments;
         let names: Vec<&str> = arguments.iter().map(|argument| &*argument.name).collect();
         assert_eq!(names, ["key", "value", "condition", "get", "expiration"]);

@@ -5,7 +5,7 @@ use core_types::Reply;
 
 use crate::layers::wire::Encoder;
 
-/// Answers `… HELP` with the section about this command, whose name is in upper case.
+/// Replies to `… HELP` with the section for the command `family`, which must be in upper case.
 pub(crate) fn answer(reply: &mut Encoder<'_>, family: &str) {
     let section = include_str!("help.txt").lines().skip_while(|line| line.strip_prefix("# ") != Some(family));
     let lines: Vec<&str> = section.skip(1).take_while(|line| !line.is_empty()).collect();

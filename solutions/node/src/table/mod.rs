@@ -24,9 +24,9 @@ use own::SUBCOMMANDS;
 /// How a command is run.
 #[derive(Clone, Copy)]
 pub(crate) enum Run {
-    /// It reads or writes the data set and nothing else.
+    /// The command uses only the data set.
     Data(Handler),
-    /// It needs the node or the connection. Holds its index in [`OWN`].
+    /// The command needs the node or the connection. Holds the index in [`OWN`].
     Node(usize),
 }
 
@@ -34,18 +34,17 @@ pub(crate) enum Run {
 pub(crate) struct Command {
     pub(crate) spec: &'static CommandSpec,
     pub(crate) run: Run,
-    /// Its index in the per-command statistics. Its subcommands have the following indexes.
+    /// The command's index in the per-command statistics. Its subcommands have the following indexes.
     pub(crate) index: usize,
-    /// Its subcommands, if any.
     pub(crate) subs: &'static [CommandSpec],
 }
 
-/// A resolved command. For a subcommand, `command` is the parent's row and `spec` is its own.
+/// A resolved command. For a subcommand, `command` is the parent's row and `spec` is the subcommand's.
 #[derive(Clone, Copy)]
 pub(crate) struct Call {
     pub(crate) command: &'static Command,
     pub(crate) spec: &'static CommandSpec,
-    /// Its index in the per-command statistics.
+    /// The index in the per-command statistics.
     pub(crate) index: usize,
 }
 
@@ -151,8 +150,8 @@ fn find_sub(command: &'static Command, sub: &[u8]) -> Result<Call, ErrorReply> {
 }
 
 pub(crate) fn unknown_command(args: Args<'_>) -> ErrorReply {
-    // As in Redis's `processCommand`: up to 128 bytes of the name, then arguments until their list, with
-    // quotes and spaces, reaches 128 bytes.
+    // As in Redis's `processCommand`, quote up to 128 bytes of the name. Then add arguments until the
+    // argument list, including quotes and spaces, reaches 128 bytes.
     const MAX_BYTES: usize = 128;
     let mut list = String::new();
     for arg in args.iter().skip(1) {
@@ -191,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn every_subcommand_belongs_to_a_command_and_is_found() {
+    fn every_subcommand_is_found_under_its_parent_command() {
         for spec in SUBCOMMANDS {
             let found = Names::default().lookup_full(spec.name.as_bytes()).expect(spec.name);
             assert_eq!(found.spec.name, spec.name);
@@ -200,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn lookup_ignores_case_and_refuses_long_names() {
+    fn lookup_ignores_case_and_rejects_long_names() {
         assert!(lookup(b"GeT").is_some());
         assert!(lookup(b"nosuch").is_none());
         assert!(lookup(&[b'x'; 4000]).is_none());

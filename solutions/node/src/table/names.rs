@@ -2,7 +2,7 @@
 //!
 //! The name that a client typed is kept in the replication stream, the append-only file, `MONITOR` and
 //! `SLOWLOG`. Commands that the server generates (`DEL` for an expired key, `SET … PXAT` for `SET … EX`) use
-//! the original name. So do `INFO`, `ACL` and `COMMAND`.
+//! the original name. `INFO`, `ACL` and `COMMAND` also use the original name.
 
 use std::collections::BTreeMap;
 
@@ -86,7 +86,7 @@ impl Names {
     #[inline]
     pub(crate) fn find(&self, args: Args<'_>, sentinel: bool) -> Result<Call, ErrorReply> {
         let command = self.lookup(args.name()).filter(|command| {
-            // On a data node, only the first condition is normally evaluated.
+            // Fast path: a data node calls `exists` only for commands of the sentinel group.
             !(sentinel || command.spec.group == "sentinel") || exists(command.spec.name, sentinel)
         });
         let Some(command) = command else { return Err(unknown_command(args)) };
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reassigned_name_always_resolves_to_its_new_command() {
+    fn a_name_reused_by_rename_command_resolves_to_the_renamed_command() {
         let mut names = Names::default();
         names.rename("set".into(), "write".into());
         names.rename("del".into(), "set".into());

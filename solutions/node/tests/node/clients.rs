@@ -5,7 +5,7 @@ use node::Peer;
 use crate::harness::Process;
 
 #[test]
-fn commands_split_at_any_byte_are_answered_once_and_in_order() {
+fn commands_split_at_any_byte_get_the_correct_replies() {
     let script = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\nPING\r\n";
     for cut in 0..script.len() {
         let (mut process, conn) = Process::with_client("");
@@ -38,7 +38,7 @@ fn unknown_commands_and_wrong_arity_get_redis_errors() {
 }
 
 #[test]
-fn without_the_password_nothing_but_auth_is_served() {
+fn requirepass_rejects_commands_until_auth_succeeds() {
     let (mut process, conn) = Process::with_client("requirepass secret");
     assert_eq!(process.send(conn, "GET k"), "-NOAUTH Authentication required.\r\n");
     assert!(process.send(conn, "AUTH wrong").starts_with("-WRONGPASS"));
@@ -47,7 +47,7 @@ fn without_the_password_nothing_but_auth_is_served() {
 }
 
 #[test]
-fn a_client_beyond_maxclients_gets_an_error_and_is_closed() {
+fn a_client_beyond_maxclients_is_rejected() {
     let mut process = Process::with("maxclients 1");
     process.client();
     let second = process.client();
@@ -74,7 +74,7 @@ fn input_pauses_while_a_client_does_not_read_its_replies() {
     assert!(waiting < 18 << 20, "{waiting} bytes wait for a client that reads none");
     assert!(!process.node.accepts_input(conn));
 
-    // Once it reads, it gets every answer.
+    // Once the client reads, it gets every reply.
     let reads = std::iter::repeat_with(|| process.take(conn).len());
     let total: usize = reads.take_while(|bytes| *bytes > 0).sum();
     assert_eq!(total, 100 * (value.len() + "$1048576\r\n\r\n".len()));

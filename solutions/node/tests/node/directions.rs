@@ -113,7 +113,7 @@ fn node_modules_have_no_dependency_cycle() {
 }
 
 #[test]
-fn state_machines_use_neither_their_host_nor_each_other() {
+fn state_machines_do_not_depend_on_their_host_or_each_other() {
     let machines = ["replication", "cluster", "sentinel", "persistence", "migrate"];
     let modules = modules();
     for machine in machines {

@@ -44,7 +44,7 @@ fn databases_and_expiry_times_are_replicated() {
 }
 
 #[test]
-fn a_replica_refuses_writes_and_keeps_its_data_when_promoted() {
+fn a_read_only_replica_keeps_its_data_when_promoted() {
     let mut net = Network::default();
     net.start(7000, |_| {});
     net.run(7000, "SET k v");
@@ -58,12 +58,12 @@ fn a_replica_refuses_writes_and_keeps_its_data_when_promoted() {
 }
 
 #[test]
-fn a_chain_passes_the_masters_bytes_on_unchanged() {
+fn a_replica_relays_the_stream_unchanged_to_its_sub_replica() {
     let mut net = synced_pair();
     let conn = net.send(7000, "SELECT 5\r\nSET five 5");
     net.start(7002, follow(7001));
     net.pass(300);
-    // No SELECT goes with this one: the leaf must know from the snapshot that the stream is in database 5.
+    // This write has no `SELECT`, so the sub-replica must learn database 5 from its snapshot.
     net.tell(7000, conn, "SET more 6");
     assert!(net.equal(7000, 7002), "{:#?}", net.log);
     assert_eq!(net.node(7002).keyspace().len(5), 2);
@@ -71,7 +71,7 @@ fn a_chain_passes_the_masters_bytes_on_unchanged() {
 }
 
 #[test]
-fn a_wrong_password_is_tried_again_until_it_is_right() {
+fn a_replica_retries_until_masterauth_is_correct() {
     let mut net = Network::default();
     net.start(7000, |config| config.requirepass = Some("secret".into()));
     net.start(7001, |config| {
@@ -101,7 +101,7 @@ fn loading(net: &mut Network) -> [String; 2] {
 }
 
 #[test]
-fn a_replica_reports_loading_and_serves_its_old_data() {
+fn a_replica_serves_its_old_data_while_loading_a_snapshot() {
     for how in ["disabled", "swapdb"] {
         let mut net = slow_master();
         net.start(7001, |_| {});
@@ -146,7 +146,7 @@ fn async_loading_serves_reads_and_refuses_role_changes() {
 }
 
 #[test]
-fn a_slow_snapshot_does_not_end_early_when_its_keys_are_overwritten() {
+fn overwriting_keys_does_not_end_a_slow_snapshot_early() {
     let mut net = slow_master();
     net.run(7000, "CONFIG SET rdb-key-save-delay 1000000");
     net.start(7001, follow(7000));
@@ -162,7 +162,7 @@ fn a_slow_snapshot_does_not_end_early_when_its_keys_are_overwritten() {
 }
 
 #[test]
-fn a_replica_that_stalls_in_a_snapshot_does_not_disconnect_others() {
+fn a_stalled_full_sync_does_not_disconnect_other_replicas() {
     let mut net = Network::default();
     net.start(7000, |config| {
         config.repl_diskless_sync_max_replicas = 2;
@@ -187,7 +187,7 @@ fn a_replica_that_stalls_in_a_snapshot_does_not_disconnect_others() {
 }
 
 #[test]
-fn a_master_with_an_empty_stream_shuts_down_at_once() {
+fn shutdown_does_not_wait_for_replicas_if_the_stream_is_empty() {
     let mut net = slow_master();
     net.start(7001, follow(7000));
     net.pass(100);
@@ -197,7 +197,7 @@ fn a_master_with_an_empty_stream_shuts_down_at_once() {
 }
 
 #[test]
-fn a_replica_that_reads_a_key_is_disconnected_and_logged() {
+fn a_master_disconnects_a_replica_that_sends_get() {
     let mut net = Network::default();
     net.start(7000, |_| {});
     net.send(7000, "PSYNC ? -1\r\nGET k");
@@ -236,7 +236,7 @@ fn renamed_commands_reach_a_replica_under_either_name() {
 }
 
 #[test]
-fn a_replica_that_has_restarted_behind_its_master_refuses_a_handover() {
+fn a_replica_that_is_behind_refuses_psync_failover() {
     let mut replica = crate::harness::Process::with("replicaof 127.0.0.1 7001");
     let info = replica.run("INFO replication");
     let id = &info.split_once("master_replid:").expect("a replication ID").1[..40];

@@ -1,4 +1,4 @@
-//! Partial resynchronisation, promotion, `WAIT`, the write gate, `FAILOVER` and shutdown.
+//! Partial resynchronisation, promotion, `WAIT`, `min-replicas-to-write`, `FAILOVER` and shutdown.
 
 use crate::harness::{Network, follow};
 use crate::replication::synced_pair;
@@ -39,7 +39,7 @@ fn a_gap_beyond_the_backlog_needs_a_full_resync() {
 }
 
 #[test]
-fn the_sibling_and_the_old_master_resync_partially_from_a_promoted_replica() {
+fn other_nodes_resync_partially_from_a_promoted_replica() {
     let mut net = two();
     net.start(7002, follow(7000));
     net.pass(300);
@@ -63,7 +63,7 @@ fn a_new_replication_id_propagates_down_a_chain() {
     net.start(7003, follow(7000));
     net.pass(500);
     net.run(7000, "SET more 1");
-    // Promote the sibling, and point the middle node, with its own replica, at it.
+    // Promote the sibling (7003), and make the middle node of the chain replicate from it.
     net.run(7003, "REPLICAOF NO ONE");
     net.run(7001, "REPLICAOF 127.0.0.1 7003");
     net.pass(2_000);
@@ -78,7 +78,7 @@ fn a_new_replication_id_propagates_down_a_chain() {
 fn an_interrupted_transaction_is_sent_again_in_full() {
     let mut net = two();
     let before = net.node(7001).replication_offset();
-    // The bytes of the transaction up to the middle of it reach the replica, and then the link breaks.
+    // The link breaks after the replica has received half of the transaction.
     net.cut_after(7000, 7001, 60);
     net.send(7000, "MULTI\r\nSET a 1\r\nSET b 2\r\nEXEC");
     assert_eq!(net.node(7001).replication_offset(), before);
@@ -97,8 +97,8 @@ fn wait_returns_on_enough_acks_or_on_timeout() {
     assert_eq!(net.take(7000, conn), "+OK\r\n");
     net.pass(600);
     assert_eq!(net.take(7000, conn), ":1\r\n+PONG\r\n");
-    // `WAIT` does not block in a transaction. First let the replica acknowledge the `GETACK` of the previous
-    // `WAIT`, which counts in the offset.
+    // `WAIT` does not block in a transaction. First let the replica acknowledge the previous `WAIT`'s
+    // `GETACK`, which advanced the offset.
     net.pass(1_100);
     net.tell(7000, conn, "MULTI\r\nSET a 3\r\nWAIT 1 0\r\nEXEC");
     assert_eq!(net.take(7000, conn), "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:1\r\n");
@@ -106,7 +106,7 @@ fn wait_returns_on_enough_acks_or_on_timeout() {
 }
 
 #[test]
-fn a_wait_for_more_replicas_does_not_hold_up_the_others() {
+fn an_unsatisfied_wait_does_not_delay_other_wait_calls() {
     let mut net = two();
     net.hold(7001, 7000);
     let waits = ["WAIT 2 0", "WAIT 1 0", "WAIT 3 0", "WAIT 1 0"];
@@ -121,7 +121,7 @@ fn a_wait_for_more_replicas_does_not_hold_up_the_others() {
 }
 
 #[test]
-fn writes_are_refused_with_too_few_good_replicas() {
+fn min_replicas_to_write_refuses_writes_with_too_few_good_replicas() {
     let mut net = two();
     net.run(7000, "CONFIG SET min-slaves-to-write 1 min-replicas-max-lag 2");
     assert_eq!(net.info(7000, "min_slaves_good_slaves"), "1");
@@ -132,7 +132,7 @@ fn writes_are_refused_with_too_few_good_replicas() {
 }
 
 #[test]
-fn a_failover_hands_over_and_loses_nothing() {
+fn the_failover_command_swaps_roles_without_losing_writes() {
     let mut net = two();
     let conn = net.process(7000).client();
     net.process(7000).tell(conn, "SET last word\r\nFAILOVER\r\nSET too late");
@@ -147,7 +147,7 @@ fn a_failover_hands_over_and_loses_nothing() {
 }
 
 #[test]
-fn shutdown_waits_for_replicas_and_can_be_aborted() {
+fn a_shutdown_that_waits_for_replicas_can_be_aborted() {
     let mut net = two();
     net.hold(7000, 7001);
     net.run(7000, "SET k w");
@@ -223,9 +223,9 @@ fn a_value_of_an_unsupported_type_halts_the_link() {
     assert_eq!(net.node(7001).replication_offset(), offset);
 }
 
-/// For atomic slot migration, Redis 8 sends `TRIMSLOTS`, which is applied, and functions, which are skipped.
+/// During atomic slot migration, Redis 8 sends `TRIMSLOTS` and functions. The functions are skipped.
 #[test]
-fn commands_that_only_newer_masters_send_are_followed() {
+fn a_replica_accepts_trimslots_and_function_load_from_a_newer_master() {
     let mut net = two();
     for name in ["{06S}a", "{06S}b", "c"] {
         net.run(7000, &format!("SET {name} 1"));
@@ -252,7 +252,7 @@ fn a_write_to_a_missing_database_halts_the_link() {
     net.send(7000, "SELECT 17\r\nSET k v");
     net.pass(300);
     assert!(halts(&net)[0].contains("a write to database 17 ('databases' is 16 here)"), "{:#?}", net.log);
-    // The snapshot also contains database 17.
+    // The full sync fails too, because the snapshot also contains database 17.
     net.run(7001, "REPLICAOF 127.0.0.1 7000");
     net.pass(5_000);
     assert_eq!(halts(&net).len(), 2, "{:#?}", net.log);
@@ -260,8 +260,7 @@ fn a_write_to_a_missing_database_halts_the_link() {
     assert_eq!(net.info(7001, "master_link_status"), "down");
 }
 
-/// Sends these commands down the stream of 7000, and expects 7001 to halt before all of them, with `reason`
-/// in its log.
+/// Propagates these commands from 7000. Asserts that 7001 halts without applying any, and logs `reason`.
 fn assert_halts(mut net: Network, commands: &[&str], reason: &str) {
     let (offset, data) = (net.node(7001).replication_offset(), net.node(7001).keyspace().clone());
     for command in commands {
@@ -305,7 +304,7 @@ fn a_command_that_cannot_be_applied_halts_the_replica() {
 }
 
 #[test]
-fn a_transaction_that_cannot_be_rolled_back_is_checked_before_it_runs() {
+fn a_transaction_that_cannot_be_rolled_back_gets_a_dry_run() {
     for (command, reason) in UNSUPPORTED {
         for first in ["RPOP large", "FLUSHALL"] {
             let mut net = two();
@@ -313,7 +312,7 @@ fn a_transaction_that_cannot_be_rolled_back_is_checked_before_it_runs() {
             assert_halts(net, &["MULTI", first, command, "EXEC"], reason);
         }
     }
-    // These commands depend on existing keys, so the check must not reject them.
+    // These commands depend on existing keys, but the dry run must not reject them.
     let mut net = two();
     net.run(7000, &format!("RPUSH large{}", " x".repeat(200)));
     net.send(
@@ -357,7 +356,7 @@ fn newer_forms_of_supported_commands_are_applied() {
 }
 
 #[test]
-fn replicas_stay_connected_when_their_master_follows_another() {
+fn sub_replicas_stay_connected_when_a_replica_switches_masters() {
     let mut net = two();
     net.start(7002, follow(7001));
     net.start(7003, follow(7000));
@@ -370,7 +369,7 @@ fn replicas_stay_connected_when_their_master_follows_another() {
 }
 
 #[test]
-fn a_paused_replica_delays_its_masters_writes() {
+fn client_pause_on_a_replica_delays_applying_the_stream() {
     let mut net = two();
     let offset = net.node(7001).replication_offset();
     net.run(7001, "CLIENT PAUSE 100000 WRITE");

@@ -8,7 +8,7 @@ use node::{Host, OomScore};
 use crate::harness::Process;
 
 #[test]
-fn a_transaction_runs_as_one_or_not_at_all() {
+fn a_transaction_is_atomic() {
     let (mut process, conn) = Process::with_client("");
     assert_eq!(process.send(conn, "EXEC"), "-ERR EXEC without MULTI\r\n");
     process.send(conn, "MULTI");
@@ -55,7 +55,7 @@ fn blocked_clients_are_served_in_arrival_order() {
 }
 
 #[test]
-fn a_blocking_command_times_out_and_the_pipeline_continues() {
+fn a_pipeline_continues_after_a_blocking_command_times_out() {
     let (mut process, conn) = Process::with_client("");
     assert_eq!(process.send(conn, "BLPOP list 0.5\r\nPING"), "");
     process.pass(400);
@@ -65,7 +65,7 @@ fn a_blocking_command_times_out_and_the_pipeline_continues() {
 }
 
 #[test]
-fn a_served_or_closed_client_leaves_no_deadline_or_queue_entry() {
+fn unblocking_or_closing_a_client_removes_its_blocking_state() {
     let mut process = Process::with("");
     let [served, gone, sorted, late] = [(); 4].map(|()| process.client());
     process.send(sorted, "BZPOPMIN list 0");
@@ -77,7 +77,7 @@ fn a_served_or_closed_client_leaves_no_deadline_or_queue_entry() {
     assert_eq!(process.take(served), "*2\r\n$4\r\nlist\r\n$1\r\na\r\n");
     let info = process.run("INFO clients");
     assert!(info.contains("blocked_clients:2\r") && info.contains("clients_in_timeout_table:1\r"), "{info}");
-    // Its first deadline must not end its second wait, and it is now the last in the queue.
+    // When `served` blocks again, its old deadline must not apply, and it is last in the queue.
     process.send(served, "BLPOP other 0");
     process.pass(400);
     process.run("RPUSH other b");
@@ -87,7 +87,7 @@ fn a_served_or_closed_client_leaves_no_deadline_or_queue_entry() {
 }
 
 #[test]
-fn messages_reach_channels_and_patterns() {
+fn publish_reaches_channel_and_pattern_subscribers() {
     let mut process = Process::with("");
     let (listener, publisher) = (process.client(), process.client());
     assert_eq!(process.send(listener, "SUBSCRIBE news"), "*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n");
@@ -137,7 +137,7 @@ fn a_write_that_changes_nothing_does_not_trigger_watch() {
 }
 
 #[test]
-fn a_transaction_runs_whole_even_if_a_command_of_it_changes_the_role() {
+fn replicaof_inside_a_transaction_does_not_reject_its_later_writes() {
     let (mut process, conn) = Process::with_client("");
     for line in ["MULTI", "REPLICAOF 127.0.0.1 1", "SET k v"] {
         process.send(conn, line);
@@ -198,8 +198,8 @@ fn queued_commands_watches_and_subscriptions_count_as_client_memory() {
         let replies = (0..10_000).map(say).take_while(|reply| !reply.is_empty()).count();
         assert!((500..5_000).contains(&replies), "{command}: closed after {replies}");
     }
-    // Finished transactions, watches and subscriptions no longer count. Only the reply buffer's capacity
-    // remains.
+    // Finished transactions, watches and subscriptions no longer count as client memory. Only the reply
+    // buffer's capacity remains.
     let (mut process, conn) = Process::with_client("");
     let name = "x".repeat(5_000);
     for line in [
@@ -220,7 +220,7 @@ fn queued_commands_watches_and_subscriptions_count_as_client_memory() {
 }
 
 #[test]
-fn the_oom_score_follows_the_role() {
+fn oom_score_adj_is_updated_when_the_role_changes() {
     struct Recorder(Rc<RefCell<Vec<Option<OomScore>>>>);
     impl Host for Recorder {
         fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {

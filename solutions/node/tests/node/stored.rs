@@ -40,7 +40,7 @@ fn digest(process: &mut Process) -> String {
 }
 
 #[test]
-fn a_snapshot_of_every_release_has_all_its_data() {
+fn the_rdb_file_of_every_release_loads_completely() {
     for folder in stored() {
         let mut process = started(&folder, &["dump.rdb".into()], "");
         assert_eq!(digest(&mut process), text(&folder.join("dump.digest")).trim(), "{}", folder.display());
@@ -48,7 +48,7 @@ fn a_snapshot_of_every_release_has_all_its_data() {
 }
 
 #[test]
-fn an_append_only_file_of_every_release_has_all_its_data() {
+fn the_aof_of_every_release_loads_completely() {
     for folder in stored() {
         let files = fs::read_dir(folder.join("appendonlydir")).expect("a folder");
         let name = |entry: std::io::Result<fs::DirEntry>| {

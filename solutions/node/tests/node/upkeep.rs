@@ -8,7 +8,7 @@ use crate::harness::Process;
 /// The most keys that one slice may delete: 2,000, plus a last batch of 20.
 const SLICE: usize = 2_020;
 
-/// Lets time pass while the disk does nothing, and looks at the node after each event.
+/// Advances time without running the disk, and calls `inspect` after each event.
 fn watch(process: &mut Process, millis: u64, mut inspect: impl FnMut(&mut Node)) {
     let end = process.now + Millis(millis);
     while let Some(deadline) = process.node.next_deadline().filter(|deadline| *deadline <= end) {
@@ -35,7 +35,7 @@ fn expire_together(process: &mut Process, keys: usize) {
 }
 
 #[test]
-fn keys_that_expire_together_are_deleted_promptly_in_small_steps() {
+fn mass_expiry_finishes_promptly_in_small_steps() {
     expire_together(&mut Process::with(""), 30_000);
 }
 
@@ -47,10 +47,10 @@ fn a_writable_replica_expires_its_own_keys_in_small_steps() {
 }
 
 #[test]
-fn keys_expire_while_a_snapshot_is_made() {
+fn active_expiry_continues_during_a_snapshot() {
     let (mut process, client) = Process::with_client("");
     process.send(client, "SET stays v");
-    // More data than the disk queue takes. The disk never answers, so the snapshot stays in progress.
+    // Write more data than the disk queue holds. The disk is never run, so the snapshot cannot finish.
     let value = "x".repeat(1_000);
     for number in 0..10_000 {
         process.send(client, &format!("SET key:{number} {value} PX 100"));
@@ -81,7 +81,7 @@ fn flushed_keys_are_freed_in_small_steps() {
 }
 
 #[test]
-fn many_clients_are_closed_a_few_at_a_time() {
+fn many_clients_are_closed_in_small_batches() {
     let (mut process, client) = Process::with_client("");
     for _ in 0..1_000 {
         process.client();

@@ -1,4 +1,4 @@
-//! ACL users: rules, permissions, and disconnecting clients that lose them.
+//! ACL users: rules, permissions, and disconnecting clients whose permissions are revoked.
 
 use crate::harness::Process;
 
@@ -12,7 +12,7 @@ fn denied(command: &str) -> String {
 }
 
 #[test]
-fn no_password_is_generated_without_the_random_source_of_the_system() {
+fn acl_genpass_fails_without_a_secure_random_source() {
     assert_eq!(Process::with("").run("ACL GENPASS"), "-ERR the system has no source of random numbers\r\n");
 }
 
@@ -58,7 +58,7 @@ fn acl_list_prints_rules_that_recreate_the_user() {
 }
 
 #[test]
-fn a_wrong_rule_changes_nothing() {
+fn acl_setuser_with_an_invalid_rule_changes_nothing() {
     let (mut process, admin) = Process::with_client("");
     assert_eq!(
         process.send(admin, "ACL SETUSER bob on +nosuch"),
@@ -68,7 +68,7 @@ fn a_wrong_rule_changes_nothing() {
 }
 
 #[test]
-fn a_client_that_loses_its_user_or_its_channel_is_disconnected() {
+fn deleting_a_user_or_revoking_a_channel_disconnects_the_client() {
     let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob on nopass &news +@all");
     let (listens, other) = (process.client(), process.client());
@@ -85,7 +85,7 @@ fn a_client_that_loses_its_user_or_its_channel_is_disconnected() {
 }
 
 #[test]
-fn a_transaction_is_checked_again_when_it_runs() {
+fn exec_checks_acl_permissions_again() {
     let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob on nopass ~* +@all");
     let bob = process.client();
@@ -116,7 +116,7 @@ fn users_in_the_configuration_file_exist_at_startup() {
     assert!(process.send(conn, "AUTH old").starts_with("-WRONGPASS"));
     assert_eq!(process.send(conn, "AUTH new"), "+OK\r\n");
     assert_eq!(process.send(conn, "FLUSHDB"), denied("flushdb"));
-    // A new `requirepass` is a new password for the default user.
+    // Setting `requirepass` changes the password of the default user.
     assert_eq!(process.send(conn, "CONFIG SET requirepass newer"), "+OK\r\n");
     assert_eq!(process.send(conn, "AUTH newer"), "+OK\r\n");
     assert_eq!(process.send(conn, "AUTH sentinel secret\r\nPING"), "+OK\r\n+PONG\r\n");
@@ -124,7 +124,7 @@ fn users_in_the_configuration_file_exist_at_startup() {
 }
 
 #[test]
-fn reading_and_writing_are_different_permissions() {
+fn read_and_write_key_permissions_are_separate() {
     let (mut process, admin) = Process::with_client("");
     process.send(admin, "ACL SETUSER bob +@all %R~read* %W~write* %RW~rw*");
     let mut may =

@@ -1,4 +1,5 @@
-//! When a node crashes on a Mac, AirPlay answers on its port. A node that connects there logs this.
+//! When a node on macOS crashes, AirPlay's web server answers on its port. Other nodes log a warning about
+//! it.
 
 use node::config::Config;
 
@@ -7,7 +8,7 @@ use crate::harness::{Disk, Process};
 const AIRPLAY: &[u8] =
     b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nServer: AirTunes/595.13.1\r\nCSeq: 1\r\n\r\n";
 
-/// Answers what the node asks first on each connection that it opens, for three seconds. Returns its log.
+/// For three seconds, sends `answer` to the first request on each outgoing connection. Returns the log.
 fn log_of(args: &[&str], command: &str, answer: &[u8]) -> Vec<String> {
     // With an ID in the file, the sentinel has nothing to save before it connects.
     let watched = format!("sentinel myid {}\nsentinel monitor watched 127.0.0.1 7000 2\n", "a".repeat(40));

@@ -40,7 +40,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"flushslots" => act(node, conn, slots::flush),
         b"setslot" => {
             act(node, conn, |context| slots::set(context, args));
-            // Propagate now, so that this client's next `WAIT` covers the change.
+            // Propagate slot migration changes now, so that this client's next `WAIT` covers them.
             node.replicate_migrations();
         }
         b"meet" if args.len() <= 5 => act(node, conn, |context| membership::meet(context, args)),
@@ -79,12 +79,11 @@ pub(super) fn known(node: &mut Node) -> &mut Cluster {
 /// Runs a subcommand, and replies with `+OK` or its error.
 fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> Result<(), ErrorReply>) {
     let done = node.in_cluster(act).unwrap_or(Ok(()));
-    // The client that gives up slots may itself subscribe to their shard channels.
+    // The calling client may be subscribed to shard channels of the slots that it has just removed.
     node.listeners.drop_own_channels(conn);
     conn.encoder().done(done);
 }
 
-/// Replies with a number or an error.
 fn answer(conn: &mut Conn, count: Result<i64, ErrorReply>) {
     match count {
         Ok(number) => conn.encoder().integer(number),

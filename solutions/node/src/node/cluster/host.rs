@@ -17,7 +17,7 @@ use crate::node::conn::{Conn, Conns, Kind};
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
 
-/// A peer that is not a member is disconnected when this much output is pending for it. Redis has no limit.
+/// The pending output at which a peer that is not a cluster member is disconnected. Redis has no limit.
 const NON_MEMBER_OUTPUT_LIMIT: usize = 1 << 20;
 
 /// The bus state of a connection.
@@ -226,8 +226,8 @@ impl Node {
 
     fn receive_packet(&mut self, id: ConnId, link: LinkId, packet: &Packet<'_>) {
         let sender = self.in_cluster(|context| context.sender_of(link, packet)).flatten();
-        // A test partition applies as soon as we know the sender. Close the connection after dropping the
-        // packet, or the sender would wait for our reply forever.
+        // A test partition applies as soon as we know the sender. Drop the packet and close the connection,
+        // so that the sender does not wait for our reply forever.
         if sender.is_some() && self.is_cut(id) {
             return self.close(id);
         }
@@ -291,8 +291,8 @@ impl Node {
         self.in_cluster(|context| context.tick_bus());
     }
 
-    /// The cluster's cron, ten times a second. As in Redis, it does not run while loading: the loaded files
-    /// would overwrite what a replica had received from its master.
+    /// Runs the cluster's cron, ten times a second. As in Redis, it is skipped while files are loading,
+    /// because they would overwrite any data that a replica received from its master meanwhile.
     pub(crate) fn cluster_cron(&mut self) {
         if !self.persistence.is_loading() && self.in_cluster(|context| context.tick()).is_some() {
             self.redirect_waiting();
@@ -300,7 +300,7 @@ impl Node {
         }
     }
 
-    /// At the end of an event: applies the consequences of its changes, and saves them.
+    /// Applies the consequences of an event's cluster changes and saves them, at the end of the event.
     pub(crate) fn settle_cluster(&mut self) {
         self.in_cluster(|context| context.settle());
         self.replicate_migrations();
@@ -309,7 +309,7 @@ impl Node {
         }
     }
 
-    /// Sends the slot migration states to our replicas. Not during a pause, when the offset must not change.
+    /// Sends the slot migration states to our replicas, except during a pause, when the offset is fixed.
     pub(crate) fn replicate_migrations(&mut self) {
         let is_paused = self.is_paused();
         if let Some(cluster) = self.cluster.as_mut().filter(|_| !is_paused) {

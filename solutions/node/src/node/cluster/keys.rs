@@ -34,7 +34,7 @@ pub(super) fn list(keyspace: &Keyspace, reply: &mut Encoder<'_>, args: Args<'_>)
 }
 
 impl Node {
-    /// Deletes the keys of a slot that we no longer own, and propagates that. Returns the number of keys.
+    /// Deletes the keys of a slot that we no longer own, and propagates the deletions. Returns their count.
     pub(crate) fn delete_keys_in_slot(&mut self, slot: Slot) -> usize {
         let keys: Vec<Box<[u8]>> = self.keyspace.db(0).keys_in_slot(slot).map(Box::from).collect();
         for key in &keys {
@@ -44,7 +44,7 @@ impl Node {
         keys.len()
     }
 
-    /// Counts and propagates the deletion of a key whose slot is not ours any more. As in Redis, no event is
+    /// Counts and propagates the deletion of a key in a slot that we lost. As in Redis, no event is
     /// published.
     pub(crate) fn note_dropped_key(&mut self, db: usize, key: &[u8]) {
         self.persistence.changes += 1;

@@ -77,7 +77,7 @@ impl Router<'_> {
             held
         };
         let view = self.view(slot, channels);
-        // Keep the common case cheap: only an error needs the member's address.
+        // Look up the member's address only for an error reply, to keep the common case cheap.
         let decision = route(&asked, &view, held);
         if decision == Route::Serve { None } else { decision.error(slot, |id| self.endpoint_of(id)) }
     }
@@ -169,7 +169,7 @@ impl Node {
         true
     }
 
-    /// Rejects a redirected command. This aborts its transaction, and a redirected `EXEC` discards it.
+    /// Rejects a redirected command, which makes an open transaction fail. A redirected `EXEC` discards it.
     #[cold]
     pub(crate) fn reject_redirected(&mut self, conn: &mut Conn, call: Call, text: &str) {
         self.stats.command(call.index).rejected += 1;
@@ -258,8 +258,8 @@ fn asked_about<'a>(mut keys: impl Iterator<Item = &'a [u8]>) -> Option<Asked> {
 /// The error for cluster commands outside a cluster.
 pub(crate) const DISABLED: &str = "ERR This instance has cluster support disabled";
 
-/// `ASKING`, `READONLY` and `READWRITE`. The flags are set only after the command, because `ASKING` applies
-/// to the next one.
+/// Handles `ASKING`, `READONLY` and `READWRITE`. The flags are set after this command has finished, because
+/// `ASKING` applies to the next command.
 pub(crate) fn set_routing_flag(in_cluster: bool, conn: &mut Conn) {
     match in_cluster {
         true => conn.encoder().simple("OK"),

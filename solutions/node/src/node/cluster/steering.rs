@@ -13,7 +13,7 @@ impl Node {
         Ok(())
     }
 
-    /// Closes the connection `TO` a member, the one `FROM` it, or `ALL`.
+    /// Closes the link `TO` a member, the link `FROM` that member, or both (`ALL`).
     pub(crate) fn kill_bus_links(&mut self, args: Args<'_>) -> Result<(), ErrorReply> {
         let Some(cluster) = &self.cluster else {
             return Err("ERR Debug option only available for cluster mode enabled setup!".into());

@@ -21,10 +21,10 @@
 //!
 //! # What waits for the file
 //!
-//! Only the reply to the command that made the change, that client's later replies, and bus packets. Redis
-//! blocks the whole server. Here, queries ([`QUERIES`]) are answered immediately, so an operator can inspect
-//! a node with a slow disk. What they show may be lost if the node crashes before the write. `FORGET` and
-//! `SET-CONFIG-EPOCH` wait for an fsync, which Redis leaves until later.
+//! Only three things wait: the reply to the command that made the change, that client's later replies, and
+//! bus packets. Redis blocks the whole server. Here, queries ([`QUERIES`]) are answered immediately, so an
+//! operator can inspect a node with a slow disk. A change that a query shows may be lost if the node crashes
+//! before the write. `FORGET` and `SET-CONFIG-EPOCH` wait for an fsync, which Redis defers.
 
 use bytes::Bytes;
 use core_types::{Args, LogLevel, NodeId};
@@ -66,7 +66,7 @@ pub(crate) struct Storage {
     syncing: Option<(FileId, u64)>,
     /// Another fsync is needed.
     to_sync: bool,
-    /// The last change that only `CLUSTER SAVECONFIG` requested. Failing to save it is not fatal.
+    /// The last change that was requested only by `CLUSTER SAVECONFIG`. Failing to save it is not fatal.
     on_request: u64,
 }
 
@@ -208,7 +208,7 @@ impl Node {
     /// Starts an fsync after an in-place write, if a change needs one and none is in flight.
     fn sync_cluster(&mut self) {
         let storage = &mut self.cluster_host.storage;
-        // The write in flight may contain the change. This method is called again when it ends.
+        // Wait for the write in flight, which may contain the change. Its completion calls this again.
         let writing = !matches!(storage.state, State::Idle);
         if !storage.to_sync || storage.syncing.is_some() || writing {
             return;
@@ -251,7 +251,7 @@ impl Node {
         }
         let change = cluster.change();
         if !args.is(1, "saveconfig") || self.propagation.in_unit() {
-            // The client's next commands run meanwhile, so that one write serves many commands.
+            // Hold the reply without blocking the client, so that one write can cover many commands.
             let record = if cluster.todo.sync { Record::NodesOnDisk } else { Record::Nodes };
             return self.barrier.hold_from(conn, conn.sent + begin as u64, Change(record, change));
         }

@@ -1,7 +1,7 @@
 //! `MODULE`, `SCRIPT` and `FUNCTION`, on a server that supports none of them.
 //!
-//! Queries get the reply of a Redis with nothing loaded, because tools send them at startup. Attempts to load
-//! something get a specific error.
+//! Tools query these features at startup, so queries get the same reply as from a Redis with nothing loaded.
+//! Attempts to load something get a specific error.
 
 use core_types::{Args, Reply};
 use keyspace::{ErrorReply, rdb};

@@ -149,8 +149,8 @@ fn make_password(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let digits = (bits as usize).div_ceil(4);
     let mut bytes = vec![0; digits.div_ceil(2)];
     if !node.gauges.meters.fill_with_secrets(&mut bytes) {
-        // Never fall back to the node's seeded generator: values such as the run ID would reveal the
-        // password.
+        // Never fall back to the node's seeded generator. Its other outputs, such as the run ID, would let an
+        // attacker compute the password.
         return conn.encoder().error("ERR the system has no source of random numbers");
     }
     let password: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -194,7 +194,7 @@ fn dry_run(node: &Node, conn: &mut Conn, args: Args<'_>) {
     let (commands, is_sentinel) = (&node.config.commands, node.sentinel.is_some());
     let call = match commands.resolve(called, is_sentinel) {
         Ok(call) => call,
-        // The command exists, so the number of arguments is wrong.
+        // If the command exists, the error must be a wrong number of arguments.
         Err(why) if commands.find(called, is_sentinel).is_ok() => return conn.encoder().error(&why),
         Err(_) => return conn.encoder().error(&format!("ERR Command '{}' not found", text(3))),
     };

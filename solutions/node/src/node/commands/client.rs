@@ -100,7 +100,7 @@ fn list(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     } else {
         return conn.encoder().error(SYNTAX);
     };
-    // The calling connection is taken out of the table, so add it here.
+    // The calling connection is not in the connection table while its command runs, so add it here.
     let others = node.conns.iter().filter(|conn| conn.is_client()).map(|conn| (conn, 0));
     let everybody = others.chain(std::iter::once((&*conn, length_of(args))));
     let everybody = everybody.filter(|(conn, _)| wanted(conn));

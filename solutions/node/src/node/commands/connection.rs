@@ -11,7 +11,7 @@ use crate::reply::ReplyExt;
 
 /// `PING [message]`
 pub(crate) fn ping(conn: &mut Conn, args: Args<'_>) {
-    // A RESP2 subscriber gets the reply in the form of a message, so that it can parse it.
+    // A RESP2 subscriber expects only messages, so its reply has the form of a message.
     if conn.protocol == Protocol::Resp2 && !conn.subscriptions.is_empty() && args.len() <= 2 {
         return conn.encoder().list(&[b"pong".as_slice(), args.get(1).unwrap_or_default()]);
     }

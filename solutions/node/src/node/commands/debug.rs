@@ -26,8 +26,8 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         (b"sleep", 3) => {
             let seconds: f64 = String::from_utf8_lossy(&args[2]).parse().unwrap_or(0.0);
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);
-            // The driver stalls after this event, but the time counts towards this command. The rest of a
-            // transaction, and any clients that it unblocks, already see the later time.
+            // The driver sleeps after this event, but the time is charged to this command. The rest of a
+            // transaction, and any clients that it unblocks, see the time after the sleep.
             node.gauges.stall(time.0 * 1000);
             node.now += time;
             node.ask(Effect::Stall { time });
@@ -53,7 +53,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"object", 3) => object(&node.keyspace, node.now, conn, args),
         (b"populate", 3..=5) => populate(node, conn, args),
-        // A reload would replace the running load, and save a partial data set over the complete file.
+        // A reload would interrupt the current load, and overwrite the complete file with partial data.
         (b"reload" | b"loadaof", _) if node.is_loading() => {
             conn.encoder().error("LOADING Redis is loading the dataset in memory");
         }
@@ -101,7 +101,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.keyspace.checks_sums = &args[2] == b"0";
             conn.encoder().simple("OK");
         }
-        // We have no such threshold and no fixed-size reply buffers, so these do nothing.
+        // We have no packed threshold and no fixed-size reply buffers, so these subcommands do nothing.
         (b"quicklist-packed-threshold", 3) => conn.encoder().simple("OK"),
         (b"replybuffer", 4) if args.is(2, "resizing") => conn.encoder().simple("OK"),
         _ => {
@@ -113,13 +113,13 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
 }
 
-/// `DEBUG OBJECT key`: the fields that tests look at. There is no address to show.
+/// `DEBUG OBJECT key`: the fields that tests check. The value's memory address is not shown.
 fn object(keyspace: &Keyspace, now: Millis, conn: &mut Conn, args: Args<'_>) {
     let Some(entry) = keyspace.db(conn.db).get(&args[2]) else {
         return conn.encoder().error("ERR no such key");
     };
     let idle = now.as_secs().saturating_sub(entry.touched_at());
-    // A dump ends with two bytes of version and eight of checksum, and begins with a byte of type.
+    // Exclude the dump's type (1 byte), version (2 bytes) and checksum (8 bytes).
     let length = rdb::dump(&entry.value).len().saturating_sub(11);
     let text = format!(
         "Value at:0x0 refcount:1 encoding:{} serializedlength:{length} lru:0 lru_seconds_idle:{idle}",

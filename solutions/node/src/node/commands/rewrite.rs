@@ -10,9 +10,9 @@ use crate::reply::ReplyExt;
 
 /// Who requested the rewrite.
 pub(crate) enum RewriteFor {
-    /// A client, which is blocked until the end.
+    /// A client, which is blocked until the rewrite ends.
     Client(ConnId),
-    /// The sentinel, which adds these lines.
+    /// The sentinel, with the `sentinel` lines to add to the file.
     Sentinel(Vec<String>),
 }
 
@@ -35,14 +35,14 @@ pub(crate) struct Rewrite {
 enum Method {
     /// Replace the file atomically with a new one.
     Replace,
-    /// The fallback if the directory is read-only or the file is a bind mount, as in a container. A sentinel
-    /// must not vote without its file, so it overwrites the file in place. It first pads the file with blank
-    /// lines, so that a full disk cannot interrupt the overwrite.
+    /// Overwrite the file in place, if the directory is read-only or the file is a bind mount, as in a
+    /// container. A sentinel needs this fallback, because it must save its votes. The file is first padded
+    /// with blank lines, so that a full disk cannot interrupt the overwrite.
     Lengthen,
     Overwrite,
 }
 
-/// `CONFIG REWRITE`, or `DEBUG CONFIG-REWRITE-FORCE-ALL` with `everything`. Blocks until the file is durable.
+/// `CONFIG REWRITE`; with `everything`, `DEBUG CONFIG-REWRITE-FORCE-ALL`. Blocks until the file is durable.
 pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, everything: bool) {
     if node.config.file.is_empty() {
         return conn.encoder().error("ERR The server is running without a config file");
@@ -94,7 +94,7 @@ impl Node {
                         lines.iter().map(|line| line.as_bytes().to_vec()).collect()
                     }
                 };
-                // With an ACL file, users are written there by `ACL SAVE` instead.
+                // If there is an ACL file, users are not written here: `ACL SAVE` stores them.
                 if self.config.aclfile.is_empty() {
                     lines.extend(self.acl.lines(self.config.requirepass.as_deref()));
                 }

@@ -38,7 +38,7 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 }
 
 fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    /// Directives that loading depends on.
+    /// Directives that must not change during loading.
     const NOT_WHILE_LOADING: [&str; 3] = ["appendonly", "dir", "repl-diskless-load"];
     let names = (2..args.len()).step_by(2);
     let loading = node.is_loading() || node.is_async_loading();

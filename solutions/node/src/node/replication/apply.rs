@@ -28,7 +28,7 @@ impl Node {
         }
     }
 
-    /// Runs the commands of a batch, up to the first that a pause holds back or that cannot be applied.
+    /// Runs the commands of a batch. Stops at the first command that is paused or cannot be applied.
     pub(super) fn apply_batch(&mut self, mut batch: Batch<'_>) {
         self.gauges.start();
         let activity = self.activity();
@@ -59,10 +59,10 @@ impl Node {
         }
     }
 
-    /// Applies all commands or none: after an error the keys get their old values back.
+    /// Applies all commands or none. After an error, the old values of the keys are restored.
     ///
-    /// If saving the old values would cost too much, the commands get a dry run instead. That finds all
-    /// errors except those that depend on the data, and these mean that the replica had already diverged.
+    /// If saving the old values would cost too much, the commands get a dry run instead. A dry run misses
+    /// only errors that depend on the data, and such an error means that the replica had already diverged.
     fn apply_transaction(&mut self, commands: &[(usize, ArgsBuf)]) -> Result<(), ApplyError> {
         let steps = commands.iter().map(|(db, command)| self.admit_step(*db, command.as_args()));
         let mut steps: Vec<Step<'_>> = steps.collect::<Result<_, _>>()?;
@@ -105,7 +105,7 @@ impl Node {
         is_complete.then_some(undo)
     }
 
-    /// Runs one command and counts it. After an error nothing has changed.
+    /// Runs and counts one command. An error leaves the data unchanged.
     #[inline]
     fn apply(&mut self, step: &Step<'_>) -> Result<(), ApplyError> {
         let applied = self.apply_action(step.db, &step.action, step.args);
@@ -145,14 +145,14 @@ impl Node {
         Ok(())
     }
 
-    /// Changes the data as the master did.
+    /// Applies one of the master's writes to the data set.
     #[inline]
     fn apply_write(&mut self, db: usize, write: &Write, args: Args<'_>) -> Result<(), ApplyError> {
         self.propagation.effects.wanted = self.wanted_events(Origin::MasterLink);
         let expired = expired_key(self.replication.role(), Origin::MasterLink);
         write.run(&mut self.keyspace, &mut self.propagation.effects, (db, self.now, expired), args)?;
         self.note_changes(db);
-        // Sub-replicas get the master's original bytes, so this only feeds our append-only file.
+        // Sub-replicas get the master's original bytes, so record the write only in our append-only file.
         if self.persistence.aof.is_recording() {
             let effects = std::mem::take(&mut self.propagation.effects);
             effects.propagated(write.args(args)).for_each(|command| self.propagate(db, command));

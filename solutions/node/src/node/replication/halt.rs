@@ -1,10 +1,11 @@
 //! Halting: what a replica does with a write that it cannot apply.
 //!
-//! That may be an unknown command, subcommand or option, a missing database or type, or a command that fails
-//! here. A replica that skipped it would no longer be a copy, yet `WAIT` would count it, and it might be
-//! promoted. So the link ends before that write, or before its whole transaction, with one line in the log.
-//! It stays down until an operator sends `REPLICAOF` or restarts the node, and a full sync follows. Until
-//! that is complete, the node reports priority 0 to sentinels, and does not run for election in a cluster.
+//! The cause may be an unknown command, subcommand or option, a missing database or type, or a command that
+//! fails here. A replica that skipped the write would diverge, yet `WAIT` would count it, and it might be
+//! promoted. So the replica logs one line and closes the link before that write, or before its whole
+//! transaction. The link stays down until an operator sends `REPLICAOF` or restarts the node, and a full sync
+//! follows. Until that sync is complete, the node reports priority 0 to sentinels, and does not run for
+//! election in a cluster.
 //!
 //! # Differences from Redis
 //!
@@ -25,7 +26,7 @@
 
 use keyspace::rdb::{RdbError, RdbErrorKind};
 
-/// Would the master's next snapshot have this error, too? Any other error may be damage to this one copy.
+/// Would the master's next snapshot cause this error too? Other errors may come from one corrupt transfer.
 pub(super) fn is_permanent(error: &RdbError) -> bool {
     use RdbErrorKind::{Database, UnknownOpcode, Unsupported};
     matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | Database(..))

@@ -58,7 +58,7 @@ impl Node {
         }
         self.in_persistence(|context| {
             context.log_skipped("The snapshot of our master", &passed_over);
-            // A snapshot in progress is of the old data.
+            // Cancel any snapshot in progress, because it reads the old data.
             context.abandon_job();
         });
         self.in_persistence(|context| {

@@ -21,9 +21,9 @@ use crate::replication::{Activity, Context, Output};
 pub(super) struct ReplicationHost {
     /// The connection to our master.
     master: Option<ConnId>,
-    /// The same connection, while the cluster verifies the identity of its peer.
+    /// The connection to our master, while the cluster is still verifying the peer's identity.
     unverified: Option<ConnId>,
-    /// The snapshot that is being received from it.
+    /// The snapshot that is being received from our master.
     load: Option<load::Load>,
     /// The driver decides when a turn ends.
     deferred: bool,
@@ -75,7 +75,7 @@ impl Node {
             Output::Abort(replica) => self.drop_now(replica),
             Output::BeginSnapshot => {
                 self.in_persistence(|context| context.begin_replica_job());
-                // A small data set needs only this one step.
+                // Take the first step now. For a small data set, that completes the snapshot.
                 self.advance_job();
                 self.repeat_migrations();
                 self.replicate_migrations();
@@ -154,8 +154,8 @@ impl Node {
         }
     }
 
-    /// From now on, replicas are fed only when the driver calls `end_turn`. A driver that calls it after
-    /// delivering all available input, and before writing, gets one write per replica for the whole batch. By
+    /// From now on, replicas are fed only when the driver calls `end_turn`. By calling that after all
+    /// available input and before writing, a driver gets one write per replica for the whole batch. By
     /// default replicas are fed after each event.
     pub fn defer_feeding(&mut self) {
         self.replication_host.deferred = true;
@@ -163,7 +163,7 @@ impl Node {
 
     /// Does `end_turn` have work to do?
     pub fn wants_turn(&self) -> bool {
-        // Not in the middle of a transaction: the stream and a snapshot must have all of it or nothing.
+        // Never end a turn inside a transaction: the stream and snapshots must not contain only part of it.
         self.replication.wants_turn() && !self.has_blocked_transaction()
     }
 
@@ -175,7 +175,7 @@ impl Node {
         }
     }
 
-    /// Ends the turn after each event, unless the driver does that.
+    /// Ends the turn after each event, unless the driver has called `defer_feeding`.
     #[inline]
     pub(super) fn auto_end_turn(&mut self) {
         if !self.replication_host.deferred {

@@ -62,15 +62,14 @@ impl SentinelHost {
         SentinelHost { machine, conns: BTreeMap::new(), queue: VecDeque::new(), saves: 0, next_tick: now }
     }
 
-    /// Schedules the next tick at a random rate of 10 to 20 Hz, as in Redis. Sentinels that start together
-    /// then drift apart, which makes split votes rarer.
+    /// Schedules the next tick at a random rate of 10 to 20 Hz, as in Redis. The randomness desynchronises
+    /// sentinels that start together, which makes split votes rarer.
     fn schedule(&mut self, now: Millis) {
         self.next_tick = now + Millis(1000 / (10 + self.machine.draw(10)));
     }
 }
 
 impl Node {
-    /// Starts the sentinel.
     pub(crate) fn start_sentinel(&mut self) {
         let Some(host) = &mut self.sentinel else { return };
         let id = host.machine.id;
@@ -212,7 +211,7 @@ impl Node {
         // Release the outputs even after a failure: a sentinel keeps running without its file.
         let saved = Change(Record::Sentinel, host.saves);
         self.mark_durable(saved);
-        // But replies that depend on the file become errors.
+        // After a failure, the replies that depend on the file become errors.
         self.send_held_answers(saved, failure.map(|_| "ERR Failed to save config file. Check server logs."));
         self.serve_sentinel();
         self.resume_clients();
@@ -233,7 +232,7 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     // A vote that was just cast may not be durable yet, so a repeated request for it must wait too.
     let depends = host.machine.wants_to_save() || args.is(1, "is-master-down-by-addr");
     node.serve_sentinel();
-    // Changes made during a write are covered by the next one.
+    // Changes made while the file is being written are saved by the next write.
     let next = |host: &SentinelHost| host.saves + u64::from(host.queue.contains(&Output::Save));
     let change = Change(Record::Sentinel, node.sentinel.as_deref().map_or(0, next));
     if !depends || node.barrier.is_durable(change) {

@@ -17,19 +17,19 @@ pub struct Watched<'a> {
 /// A sentinel's view of one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WatchedReplica {
-    /// Its address.
+    /// The replica's address.
     pub at: Endpoint,
     /// The run ID in its last `INFO`.
     pub run_id: Option<RunId>,
-    /// Its last `INFO` reported the role master: it is a returning old master, or is being promoted.
+    /// The replica's last `INFO` reported the role master: it is an old master, or is being promoted.
     pub says_master: bool,
-    /// Subjectively down.
+    /// The replica is subjectively down (SDOWN).
     pub down: bool,
     /// The command link is connected.
     pub connected: bool,
-    /// When its last `INFO` arrived, by the sentinel's clock.
+    /// When the replica's last `INFO` arrived, by the sentinel's clock.
     pub info_at: Option<Millis>,
-    /// How long its master link had been down, according to its last `INFO`.
+    /// How long the replica's master link had been down, according to its last `INFO`.
     pub without_master: Millis,
     /// The priority in its last `INFO`.
     pub priority: u32,
@@ -83,28 +83,28 @@ impl Watched<'_> {
         self.master.config_epoch
     }
 
-    /// Subjectively down.
+    /// Is the master subjectively down (SDOWN)?
     pub fn is_down(&self) -> bool {
         self.instance().is_down()
     }
 
-    /// Since when it is subjectively down, by the sentinel's clock.
+    /// Since when the master is subjectively down, by the sentinel's clock.
     pub fn down_since(&self) -> Option<Millis> {
         self.instance().down_since
     }
 
-    /// When its outage began. That is earlier than [`down_since`](Self::down_since) if it has restarted as a
-    /// replica.
+    /// When the master's outage began. This is earlier than [`down_since`](Self::down_since) if the master
+    /// has restarted as a replica.
     pub fn outage_began(&self) -> Option<Millis> {
         self.sentinel.outage_began(self.name)
     }
 
-    /// Objectively down.
+    /// Is the master objectively down (ODOWN)?
     pub fn is_objectively_down(&self) -> bool {
         self.master.odown_since.is_some()
     }
 
-    /// The number of sentinels that must agree that it is down.
+    /// The number of sentinels that must agree that the master is down.
     pub fn quorum(&self) -> usize {
         self.master.settings.quorum
     }
@@ -124,7 +124,7 @@ impl Watched<'_> {
         self.master.handover.is_some()
     }
 
-    /// The replication IDs in the master's last `INFO`, if that reported the role master.
+    /// The replication IDs in the master's last `INFO`, if it reported the role master there.
     pub fn history(&self) -> Option<History> {
         self.instance().data.history.filter(|_| self.instance().role == Role::Master)
     }
@@ -150,7 +150,7 @@ impl Watched<'_> {
         all.filter(|other| other.is_down()).map(|other| &other.at)
     }
 
-    /// Its replicas.
+    /// The master's replicas.
     pub fn replicas(&self) -> impl Iterator<Item = WatchedReplica> {
         self.master.replicas.iter().map(|key| {
             let replica = self.sentinel.instance(*key);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use node::{FileEffect, FileEvent, FileId};
 
-/// What a full disk may refuse.
+/// The operations that can fail on a full disk.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operation {
     Create,
@@ -20,7 +20,7 @@ pub(crate) struct Disk {
     pub(crate) refuses: Option<(Operation, &'static str)>,
     /// All effects so far, in order.
     pub(crate) history: Vec<FileEffect>,
-    /// What a power failure would leave.
+    /// The files that would survive a power failure.
     synced: BTreeMap<String, Vec<u8>>,
     open: BTreeMap<FileId, String>,
     /// Files for which an operation has failed. They can only be discarded.
@@ -37,12 +37,12 @@ impl Disk {
         Disk { synced: files.clone(), files, ..Disk::default() }
     }
 
-    /// What is left when the power fails: only what was synced.
+    /// The disk after a power failure: only synced data remains.
     pub(crate) fn after_crash(&self) -> Disk {
         Disk::holding(self.synced.clone())
     }
 
-    /// What is left when the process is killed: all that it has written.
+    /// The disk after the process is killed: all written data remains.
     pub(crate) fn after_kill(&self) -> Disk {
         Disk::holding(self.files.clone())
     }
@@ -113,7 +113,7 @@ impl Disk {
         }
     }
 
-    /// The file for which this effect fails, if it does.
+    /// The ID of the file, if this effect is set up to fail.
     fn refused(&self, effect: &FileEffect) -> Option<FileId> {
         let (operation, file, name) = match effect {
             FileEffect::Create { file, name } => (Operation::Create, file, name),

@@ -21,7 +21,7 @@ pub(crate) struct Network {
     wires: BTreeMap<End, End>,
     /// Pairs of ports that are partitioned from each other.
     cut: BTreeSet<(u16, u16)>,
-    /// For a direction: how many more bytes are delivered before the link is cut.
+    /// For each direction, how many more bytes are delivered before the link is cut.
     budget: BTreeMap<(u16, u16), usize>,
     /// The directions in which delivery is suspended.
     held: BTreeSet<(u16, u16)>,
@@ -31,7 +31,7 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// Starts a node, with the files that an earlier one of this port has left.
+    /// Starts a node, with any files that an earlier node on this port has left.
     pub(crate) fn start(&mut self, port: u16, change: impl FnOnce(&mut Config)) {
         let mut config = Config {
             port,
@@ -69,14 +69,14 @@ impl Network {
         START + self.elapsed
     }
 
-    /// A new client sends commands, and does not wait for the replies.
+    /// Sends commands from a new client, without waiting for the replies.
     pub(crate) fn send(&mut self, port: u16, commands: &str) -> ConnId {
         let client = self.process(port).client();
         self.tell(port, client, commands);
         client
     }
 
-    /// A client sends more commands.
+    /// Sends more commands from an existing client.
     pub(crate) fn tell(&mut self, port: u16, client: ConnId, commands: &str) {
         self.process(port).tell(client, commands);
         self.settle();
@@ -125,7 +125,7 @@ impl Network {
         }
     }
 
-    /// Breaks the connections between two nodes, until they are joined again.
+    /// Partitions two nodes from each other until `join` is called.
     pub(crate) fn cut(&mut self, a: u16, b: u16) {
         self.cut.insert((a.min(b), a.max(b)));
         self.disconnect(|from, to| (from.0, to.0) == (a, b));
@@ -226,7 +226,7 @@ impl Network {
             *left -= bytes.len();
         }
         self.node(port).sent(now, conn, bytes.len());
-        // In pieces, since a network does not keep messages whole.
+        // Deliver in small pieces, because TCP does not preserve message boundaries.
         for piece in bytes.chunks(7) {
             self.node(to).receive(now, theirs, piece);
         }

@@ -67,7 +67,7 @@ impl Process {
         }
     }
 
-    /// The next effect that needs a network. Effects on files join the queue.
+    /// The next network effect. File effects are added to `queue`.
     pub(super) fn poll(&mut self) -> Option<Effect> {
         loop {
             match self.node.poll_effect()? {
@@ -79,7 +79,7 @@ impl Process {
         }
     }
 
-    /// Takes the node's effects. Each connection that it asks for is made, and the test plays the other end.
+    /// Takes the node's effects. Requested connections succeed, and the test acts as their peer.
     fn collect(&mut self) {
         while let Some(effect) = self.poll() {
             match effect {
@@ -191,7 +191,7 @@ impl Process {
         text
     }
 
-    /// Sends commands, and reads the replies that come before the disk has done anything.
+    /// Sends commands, and returns the replies that are available before any disk operation runs.
     pub(crate) fn send(&mut self, client: ConnId, commands: &str) -> String {
         self.tell(client, commands);
         // Read first: a connection that the node closes loses its output.

@@ -24,7 +24,7 @@ impl Expected {
         self.keys.get_mut(key)
     }
 
-    /// One command drawn at random, and the reply that it must get.
+    /// A random command, and its expected reply.
     fn draw(&mut self, rng: &mut Rng, now: Millis) -> (String, String) {
         let key = format!("k{}", rng.below(6));
         let (number, span) = (rng.below(100) as i64, rng.between(1, 3000));
@@ -69,7 +69,7 @@ impl Expected {
     }
 }
 
-/// Runs the disk only until the reply arrives, so that other operations are lost if the process dies now.
+/// Runs the disk only until the reply arrives, so that killing the process now loses all other operations.
 fn acknowledged(process: &mut Process, client: ConnId, command: &str) -> String {
     let mut reply = process.send(client, command);
     while reply.is_empty() {

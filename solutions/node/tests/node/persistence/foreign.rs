@@ -66,7 +66,7 @@ fn the_aof_upgrade_survives_a_crash_at_any_step() {
 }
 
 #[test]
-fn the_torn_tail_of_a_single_file_aof_is_truncated() {
+fn an_incomplete_last_command_in_a_single_file_aof_is_truncated() {
     let preamble = rdb(9, b"\xfe\x00\x00\x01b\x012");
     let file = [&preamble[..], command(&["SET", "a", "1"]).as_bytes(), b"*3\r\n$3\r\nSE"].concat();
     let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", &file)]));
@@ -137,7 +137,7 @@ fn unsupported_data_is_reported_with_its_location() {
 }
 
 #[test]
-fn scripts_are_skipped_and_newer_forms_are_applied() {
+fn an_aof_with_script_load_and_newer_commands_is_loaded() {
     let commands: [&[&str]; 9] = [
         &["SCRIPT", "LOAD", "return 1"],
         &["FUNCTION", "FLUSH"],
@@ -155,16 +155,16 @@ fn scripts_are_skipped_and_newer_forms_are_applied() {
     assert_eq!(process.run("MGET a b {06S}moved"), values, "{:#?}", process.log);
 }
 
-/// A writable replica records no `DEL` for an expired key that a client's write replaces.
+/// When a client's write replaces an expired key on a writable replica, no `DEL` is recorded.
 #[test]
-fn a_write_over_an_expired_key_of_another_type_is_loaded() {
+fn an_aof_write_can_replace_an_expired_key_of_another_type() {
     let file = command(&["SET", "a", "x", "PXAT", "1"]) + &command(&["RPUSH", "a", "y"]);
     let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", file.as_bytes())]));
     assert_eq!(process.run("LLEN a"), ":1\r\n", "{:#?}", process.log);
 }
 
 #[test]
-fn every_rdb_version_loads_and_trailing_bytes_are_ignored() {
+fn every_rdb_version_loads_even_with_trailing_bytes() {
     for version in 1..=15 {
         let mut file = rdb(version, b"\xfe\x00\x00\x01k\x01v");
         file.extend_from_slice(&[0; 512]);

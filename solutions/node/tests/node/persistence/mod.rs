@@ -38,7 +38,7 @@ fn saved_data_survive_a_restart() {
 }
 
 #[test]
-fn bgsave_saves_the_data_as_of_its_start() {
+fn bgsave_writes_a_point_in_time_snapshot() {
     let (mut process, client) = Process::with_client("");
     for number in 0..5_000 {
         process.send(client, &format!("SET key:{number} {}", "x".repeat(50)));
@@ -118,7 +118,7 @@ fn a_second_sigint_exits_without_finishing_the_save() {
 }
 
 #[test]
-fn a_reply_waits_until_its_write_is_on_the_disk() {
+fn a_reply_waits_until_the_aof_write_is_durable() {
     let mut process = Process::start(append_only(), Disk::default());
     let (writer, reader) = (process.client(), process.client());
     assert_eq!(process.send(reader, "GET a"), "$-1\r\n");
@@ -133,7 +133,7 @@ fn a_reply_waits_until_its_write_is_on_the_disk() {
 }
 
 #[test]
-fn one_fsync_covers_all_writes_that_arrived_during_the_previous_one() {
+fn writes_that_arrive_during_an_fsync_share_one_group_commit() {
     let mut process = Process::start(append_only(), Disk::default());
     let clients: Vec<ConnId> = (0..10).map(|_| process.client()).collect();
     for (number, client) in clients.iter().enumerate() {
@@ -168,15 +168,14 @@ fn aof_files_have_the_names_and_content_that_redis_expects() {
     assert_eq!(process.disk.files.len(), 3, "{:?}", process.disk.files.keys());
 }
 
-/// Simulates a power failure.
 #[test]
-fn a_crash_at_any_moment_loses_nothing_acknowledged() {
+fn a_power_failure_at_any_moment_loses_no_acknowledged_write() {
     end_at_any_moment(Fsync::Always, Disk::after_crash);
 }
 
 /// Simulates a killed process, whose unsynced writes survive.
 #[test]
-fn a_kill_at_any_moment_loses_nothing_acknowledged_whatever_the_policy() {
+fn a_kill_loses_no_acknowledged_write_under_any_appendfsync_policy() {
     for policy in [Fsync::Always, Fsync::EverySec, Fsync::No] {
         end_at_any_moment(policy, Disk::after_kill);
     }
@@ -218,7 +217,7 @@ fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
 }
 
 #[test]
-fn a_torn_tail_is_cut_off_and_a_torn_middle_refused() {
+fn aof_load_truncated_repairs_only_the_end_of_the_file() {
     let mut process = Process::start(append_only(), Disk::default());
     process.run("SET a 1");
     let name = "appendonlydir/appendonly.aof.1.incr.aof";
@@ -312,7 +311,7 @@ fn a_node_without_a_backlog_saves_no_replication_id() {
 }
 
 #[test]
-fn a_restarted_master_writes_del_to_its_backlog_for_expired_keys() {
+fn a_restarted_master_propagates_del_for_expired_keys() {
     let mut process = Process::with("");
     process.run("PSYNC ? -1");
     process.run("SET gone 1 PX 5");
@@ -323,6 +322,6 @@ fn a_restarted_master_writes_del_to_its_backlog_for_expired_keys() {
     let now = process.now;
     let again = Process::start_at(plain(), process.disk.after_crash(), now);
     assert_eq!(again.node.keyspace().len(0), 1);
-    // SELECT 0 and DEL gone.
+    // The backlog holds `SELECT 0` and `DEL gone`, 23 bytes each.
     assert_eq!(again.node.log_window(), Some((offset, offset.plus(23 + 23))));
 }

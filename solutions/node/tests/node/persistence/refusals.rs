@@ -16,7 +16,7 @@ fn counter(process: &mut Process) -> String {
 }
 
 #[test]
-fn a_failed_append_is_retried_and_written_exactly_once() {
+fn a_failed_aof_append_is_retried_without_duplicating_data() {
     let mut process = Process::start(every_second(), Disk::default());
     let client = process.client();
     assert_eq!(process.say(client, "SELECT 3\r\nINCR n"), "+OK\r\n:1\r\n");
@@ -92,7 +92,7 @@ fn a_failed_write_leaves_no_temporary_file() {
 }
 
 #[test]
-fn save_waits_for_a_rewrite_and_does_not_make_other_commands_fail() {
+fn save_can_overlap_with_bgsave_and_bgrewriteaof() {
     let mut process = Process::with("");
     process.run("SET a 1");
     let clients: Vec<_> = (0..4).map(|_| process.client()).collect();
@@ -101,7 +101,7 @@ fn save_waits_for_a_rewrite_and_does_not_make_other_commands_fail() {
     process.work();
     process.pass(100);
     assert_eq!(process.take(clients[1]), "+OK\r\n");
-    // Redis blocks during a SAVE, so there all these commands would run after it.
+    // Redis blocks during a `SAVE`, so in Redis these commands would all run after it and succeed.
     assert_eq!(process.send(clients[1], "SAVE"), "");
     assert_eq!(process.send(clients[2], "SAVE"), "");
     assert_eq!(process.send(clients[3], "BGSAVE"), "+Background saving started\r\n");

@@ -40,7 +40,7 @@ fn no_key_expires_during_loading() {
 }
 
 #[test]
-fn the_base_can_be_commands_with_a_timestamp() {
+fn the_aof_base_can_be_written_as_timestamped_commands() {
     let config = Config { aof_use_rdb_preamble: false, aof_timestamp_enabled: true, ..append_only() };
     let mut process = Process::start(config.clone(), Disk::default());
     for command in ["RPUSH l a b", "HSET h f v", "ZADD z 1.5 m", "SADD s x", "SELECT 1", "SET k v PX 100000"]
@@ -60,7 +60,7 @@ fn the_base_can_be_commands_with_a_timestamp() {
 }
 
 #[test]
-fn replaced_files_are_kept_while_auto_gc_is_disabled() {
+fn aof_disable_auto_gc_keeps_replaced_files() {
     let config = Config { aof_disable_auto_gc: true, ..append_only() };
     let mut process = Process::start(config, Disk::default());
     process.run("BGREWRITEAOF");
@@ -79,7 +79,7 @@ fn replaced_files_are_kept_while_auto_gc_is_disabled() {
 }
 
 #[test]
-fn failing_rewrites_back_off() {
+fn failing_aof_rewrites_back_off() {
     let config = Config { auto_aof_rewrite_min_size: 1, auto_aof_rewrite_percentage: 1, ..append_only() };
     let mut process = Process::start(config, Disk::default());
     process.disk.refuses = Some((Operation::Create, "temp-rewriteaof"));
