@@ -18,8 +18,8 @@ mod suite {
     use solution_9 as lab;
     include!("../../../tests/lab-9/suite.rs");
 
-    /// Whether the replica with the most data wins first, when packets are lost and voters crash. Returns
-    /// `None` if this seed has no faults or no winner.
+    /// Whether the first winner is the replica with the most data, despite lost packets and voter crashes.
+    /// Returns `None` if this seed has no faults or no winner.
     pub(super) fn best_has_won(seed: u64) -> Option<bool> {
         let mut election = Election::new(seed, UnderTest::Candidates);
         let mut trace = Trace::new("an election");
@@ -44,7 +44,7 @@ fn the_best_replica_usually_wins_even_on_a_bad_network() {
     assert!(best * 100 >= ends.len() * 90, "the best won {best} of {}", ends.len());
 }
 
-/// An event in an election. Its numbers select among the existing candidates or packets.
+/// An event in an election. `candidate` and `number` select an existing candidate or packet.
 #[derive(Clone, Debug)]
 enum Event {
     /// Time passes, and a candidate runs one step.
@@ -164,7 +164,7 @@ proptest! {
 
     /// The greater epoch wins, regardless of the order in which claims arrive and of duplicates.
     #[test]
-    fn the_same_claims_in_any_order_give_the_same_owners(
+    fn slot_owners_do_not_depend_on_the_order_of_claims(
         claims in prop::collection::vec((0..5usize, prop::collection::btree_set(0..8u16, 0..8)), 1..6),
         order in prop::collection::vec(any::<usize>(), 0..30),
     ) {
@@ -189,7 +189,7 @@ proptest! {
         prop_assert_eq!(ends.len(), 1);
     }
 
-    /// Exactly one of two masters with equal epochs takes a new one, and that epoch was not in use.
+    /// If two masters have equal epochs, exactly one of them takes a new, unused epoch.
     #[test]
     fn an_epoch_collision_is_resolved(one in 0..50usize, other in 50..100usize, epoch in 0..9u64, current in 0..9u64) {
         let current = Epoch(current.max(epoch));
@@ -217,7 +217,7 @@ proptest! {
         }
     }
 
-    /// A plain failover becomes ready only at exactly the offset of the master's pause, and then stays ready.
+    /// A plain failover becomes ready only at the exact offset where the master paused, and stays ready.
     #[test]
     fn a_manual_failover_is_ready_only_at_the_paused_offset(
         events in prop::collection::vec((any::<bool>(), 0..5u64), 0..20),

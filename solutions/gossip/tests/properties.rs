@@ -27,7 +27,7 @@ fn candidate() -> impl Strategy<Value = Candidate> {
 proptest! {
     /// In any partition, at most one side has a majority, so the two sides never both declare a failure.
     #[test]
-    fn two_sides_never_declare_each_other_failed(voters in 1_usize..100, here in 0_usize..100) {
+    fn at_most_one_side_of_a_partition_declares_fail(voters in 1_usize..100, here in 0_usize..100) {
         let here = here.min(voters);
         let declares = |side: usize| {
             let reports = side.saturating_sub(1);
@@ -52,7 +52,7 @@ proptest! {
 
     /// Also checks that `look` returns whether the state has changed.
     #[test]
-    fn there_is_a_reason_if_and_only_if_a_node_does_not_serve(
+    fn a_down_reason_is_set_only_while_the_node_is_down(
         checks in prop::collection::vec((1_u64..4000, any::<(bool, bool, bool)>(), 1_usize..8, 0_usize..8), 1..40),
     ) {
         let mut node = Serving::starting(Millis(0));
@@ -135,7 +135,7 @@ proptest! {
     /// With ten cron ticks a second, healthy members and no gossip, a node sends at most the planned number
     /// of pings, and pings every member within half the node timeout plus one tick.
     #[test]
-    fn a_node_pings_no_more_than_planned(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
+    fn the_ping_rate_stays_within_the_plan(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
         let timeout = Millis(timeout);
         let mut rng = Rng::new(seed);
         let mut heard: Vec<Millis> = (1..nodes).map(|_| Millis(rng.below(timeout.0 / 2))).collect();

@@ -1,4 +1,4 @@
-//! Consuming a connection's buffer.
+//! Removes consumed bytes from a connection's buffer.
 
 use bytes::{Buf, BytesMut};
 

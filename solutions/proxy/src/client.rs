@@ -34,7 +34,7 @@ pub(crate) struct Client {
     reply_boundary: usize,
     /// Bytes of replies that wait for an earlier reply, or for their other parts.
     held: usize,
-    /// The last server whose full queue this client has added to.
+    /// The last server to which this client sent a command while that server's queue was full.
     pub(crate) full_server: Option<usize>,
     /// True while the client is in `Proxy::writers`.
     pub(crate) queued: bool,
@@ -67,7 +67,7 @@ struct SplitCommand {
     protocol: Protocol,
     parts: Vec<Part>,
     replies: Vec<Option<Frame>>,
-    /// The size of `replies` as they arrived.
+    /// The total size of `replies` in bytes, as received.
     bytes: usize,
 }
 

@@ -106,7 +106,7 @@ impl fmt::Display for ConfigError {
             ErrorKind::NoPool => "there is no pool: begin one with a line like [alpha]".to_owned(),
             ErrorKind::Pool(name, error) => format!("pool {name}: {error}"),
         };
-        // An error quotes the file, whose lines may have any length and content.
+        // An error may quote lines of the file, so shorten and sanitise each line.
         f.write_str(&message.lines().map(excerpt).collect::<Vec<_>>().join("\n"))
     }
 }
@@ -144,7 +144,7 @@ impl Config {
             if from_twemproxy {
                 // Twemproxy defaults to Memcached.
                 raw.redis.get_or_insert(false);
-                // Twemproxy ejects after the first failure with a limit of either 0 or 1.
+                // In Twemproxy, a limit of 0 acts like 1: the first failure ejects the server.
                 raw.server_failure_limit = raw.server_failure_limit.map(|limit| limit.max(1));
             }
             let pool = raw.check(name.clone()).map_err(in_pool)?;

@@ -147,9 +147,9 @@ impl Proxy {
         self.update_client(link);
     }
 
-    /// Closes a client for which more replies have arrived than the proxy may store.
+    /// Closes a client whose unread replies exceed the output buffer limit.
     pub(crate) fn close_over_output_limit(&mut self, link: LinkId) {
-        // A client that waits for no reply has been closed already.
+        // If no reply is pending, the client has already been closed.
         let Some(client) = self.links.client_mut(link).filter(|client| !client.is_idle()) else { return };
         let pool = &self.pools[client.pool].config;
         let limit = pool.client_output_buffer_limit;

@@ -36,10 +36,10 @@ impl fmt::Display for Failure<'_> {
     }
 }
 
-/// True for an error about the server's state, not the command. Twemproxy also counts the first three as
-/// failures.
+/// True for an error about the server's state, not the command. Twemproxy also counts `OOM`, `LOADING` and
+/// `BUSY` as failures.
 pub(crate) fn is_unavailable(reply: &[u8]) -> bool {
-    // With the space, `-BUSYKEY` does not match.
+    // The trailing space keeps `-BUSYKEY` from matching.
     const ERRORS: [&[u8]; 4] = [b"-OOM ", b"-LOADING ", b"-BUSY ", b"-ERR max number of clients"];
     reply.starts_with(b"-") && ERRORS.iter().any(|error| reply.starts_with(error))
 }

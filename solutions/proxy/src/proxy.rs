@@ -41,7 +41,7 @@ pub enum Effect {
     },
 }
 
-/// Pools of servers, and the clients in front of them. See the crate's documentation for how it is driven.
+/// The proxy's server pools and clients. The crate documentation explains how to drive it.
 pub struct Proxy {
     pub(crate) pools: Vec<Pool>,
     pub(crate) servers: Vec<Server>,
@@ -70,7 +70,7 @@ pub(crate) struct Pool {
     pub(crate) rate: Option<Rate>,
     /// The pool's first index in `Proxy::servers`. Its RESP2 links come first, then its RESP3 links.
     first: usize,
-    /// No server has refused RESP3 yet.
+    /// True until a server refuses RESP3.
     pub(crate) speaks_resp3: bool,
     /// The number of clients connected to this pool.
     clients: usize,

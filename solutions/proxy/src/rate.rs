@@ -17,7 +17,6 @@ impl Rate {
         Rate { limit, level: u64::from(limit) * 1000, filled_at: now }
     }
 
-    /// Takes a permit, if there is one.
     pub(crate) fn take(&mut self, now: Millis) -> bool {
         let full = u64::from(self.limit) * 1000;
         let gained = now.since(self.filled_at).0.saturating_mul(u64::from(self.limit));

@@ -13,7 +13,7 @@ const MAX_LINE: usize = 64 * 1024;
 /// The longest bulk string that a server may send (`proto-max-bulk-len` of Redis, 512 MB).
 const MAX_BULK: usize = 512 * 1024 * 1024;
 
-/// The maximum number of elements in a reply. More indicate a bug or an attack.
+/// The maximum number of elements in a reply. A larger count indicates a bug or an attack.
 const MAX_ELEMENTS: u64 = u32::MAX as u64;
 
 /// Finds the end of one reply in input that arrives in pieces.
@@ -80,8 +80,8 @@ impl Scanner {
         Ok(Some(end))
     }
 
-    /// Returns how many bytes of an unfinished reply are scanned. The next call of [`Scanner::end`] gets only
-    /// the rest.
+    /// Returns the number of scanned bytes of an unfinished reply. The caller must drop them before the next
+    /// call of [`Scanner::end`].
     pub(crate) fn discard_scanned(&mut self) -> usize {
         std::mem::take(&mut self.at)
     }

@@ -103,15 +103,14 @@ impl Proxy {
             Requester::Handshake(_) if is_unavailable(reply) => return Err(Failure::Unavailable),
             Requester::Handshake(_) if reply.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
             Requester::Handshake(failure) if reply.starts_with(b"-") => return Err(failure),
-            // A successful handshake does not reset the count of failures: a server that is loading accepts
-            // it, too.
+            // A successful handshake does not reset the failure count, since it also succeeds during loading.
             Requester::Handshake(_) => drop(server.tickets.pop_front()),
         }
         Ok(())
     }
 
-    /// Closes the client of an unfinished reply that is already over the output limit, and keeps the shared
-    /// link usable by skipping the reply. Returns how many bytes of it can be dropped now.
+    /// If an unfinished reply exceeds the output limit, closes its client and skips the reply, so that the
+    /// shared link stays usable. Returns how many bytes of the reply can be dropped now.
     fn discard_oversized(&mut self, index: usize, reply: &[u8]) -> Result<usize, Failure<'static>> {
         let server = &mut self.servers[index];
         if !server.discarding {
@@ -147,7 +146,7 @@ impl Proxy {
             );
             self.log(LogLevel::Warning, text);
             match failure {
-                // The server is healthy. From now on `HELLO 3` is refused.
+                // The server is healthy but lacks RESP3, so the proxy refuses `HELLO 3` from now on.
                 Failure::NoResp3 => self.pools[pool].speaks_resp3 = false,
                 _ => self.count_failure(pool, position),
             }

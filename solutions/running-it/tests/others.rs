@@ -85,7 +85,7 @@ fn a_confirmed_write_is_lost_when_the_sentinels_cannot_reach_its_replica() {
 }
 
 #[test]
-fn any_max_lag_between_the_stall_and_the_bound_is_accepted() {
+fn any_max_lag_in_the_valid_range_is_accepted() {
     accepted(|seed, trace| {
         let shop = suite::shop(seed);
         let settings = Settings::new()

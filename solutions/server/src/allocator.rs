@@ -1,9 +1,9 @@
 //! Keeps the process from holding memory that it does not need.
 //!
-//! - Transparent huge pages are disabled. The kernel would allocate 2 MiB where a few kilobytes are needed:
-//!   with them, a million small keys took 20 % more memory. Redis does the same (`disable-thp yes`).
-//! - Memory freed by a large deletion is returned to the OS. The allocator purges its free memory only while
-//!   it is in use, and a server that has just been flushed may be idle.
+//! - Transparent huge pages are disabled, as in Redis (`disable-thp yes`). They allocate 2 MiB where a few
+//!   kilobytes are needed, which cost 20 % more memory for a million small keys.
+//! - Memory freed by a large deletion is returned to the OS. The allocator purges free memory only when it is
+//!   called, and a server may be idle after a flush.
 
 /// Disables transparent huge pages for this process.
 #[cfg(target_os = "linux")]

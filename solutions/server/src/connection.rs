@@ -65,7 +65,7 @@ impl Connection {
             }
             if self.state.closing.get() {
                 if self.driver.node.borrow().holds_back(self.id) {
-                    // The output is waiting for the disk. The task is woken afterwards.
+                    // The output must wait for a disk write. The task is woken when that write is done.
                     return Poll::Pending;
                 }
                 return self.finish(cx);
@@ -87,7 +87,7 @@ impl Connection {
         }
     }
 
-    /// Reads once. True if the buffer was filled, so that there is probably more.
+    /// Reads once. Returns true if the buffer was filled, which means that more input is likely.
     fn read(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<bool>> {
         let driver = &self.driver;
         let mut scratch = driver.scratch.borrow_mut();
@@ -158,7 +158,7 @@ impl Future for Connection {
     }
 }
 
-/// Connects to `to`, from the source address `from` if that is usable.
+/// Connects to `to`. Uses `from` as the source address if possible.
 async fn connect(from: &str, to: SocketAddr) -> io::Result<TcpStream> {
     let from = from.parse::<IpAddr>().ok().filter(|from| from.is_ipv4() == to.is_ipv4());
     let Some(from) = from else { return TcpStream::connect(to).await };

@@ -7,8 +7,8 @@
 //! the calling thread. One `write(2)` to the page cache is much cheaper than waking a thread. A `Record` is
 //! queued only if an earlier effect on the same file is still in the queue.
 //!
-//! An append is all or nothing: after a partial write, the file is truncated to its old length. If that fails
-//! too, the file must be truncated before it can be opened again.
+//! An append is all or nothing: after a partial write, the file is truncated to its old length. If truncation
+//! fails too, it must succeed before the file can be opened again.
 //!
 //! Files are read in chunks, with only a few in flight. So a large file takes no more memory than a small
 //! one, and the driver serves clients between chunks.
@@ -37,7 +37,7 @@ const CHUNK_SIZE: usize = 64 * 1024;
 /// How many chunks may wait to be loaded.
 const READ_AHEAD: usize = 8;
 
-/// How many names of failed files are kept. This is far more than can be waiting for a `Discard`.
+/// How many names of failed files are remembered. Far fewer files can be waiting for a `Discard`.
 const MAX_FAILED: usize = 64;
 
 /// The driver's handle to the disk thread.
@@ -138,8 +138,8 @@ impl Disk {
     }
 }
 
-/// The file whose later writes must wait for this effect. A write may overtake a sync, which guarantees
-/// nothing about later data.
+/// Returns the file whose later writes must wait for this effect. Writes need not wait for a sync, because a
+/// sync covers only earlier data.
 fn must_precede(effect: &FileEffect) -> Option<FileId> {
     match effect {
         FileEffect::Read { file, .. }
@@ -184,7 +184,7 @@ impl Shared {
         outcome.map(|()| FileEvent::Written(bytes.len()))
     }
 
-    /// Truncates a file now or, if that fails, when it is next opened.
+    /// Truncates a file. On failure, the truncation is retried when the file is next opened.
     fn truncate(&self, file: &File, name: &str, length: u64) {
         if file.set_len(length).and_then(|()| file.sync_data()).is_err() {
             lock(&self.too_long).insert(name.to_owned(), length);

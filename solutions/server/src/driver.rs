@@ -37,7 +37,7 @@ pub(crate) struct Driver {
     held: RefCell<Vec<Rc<ConnState>>>,
     /// True while a test partition is active.
     pub(crate) partitioned: Cell<bool>,
-    /// A blocked transaction has paused most input. The paused tasks must be woken when it ends.
+    /// Whether a blocked transaction has paused most input. The paused tasks must be woken when it ends.
     was_stalled: Cell<bool>,
     writers: Writers<ConnId>,
     timer: Timer,
@@ -183,7 +183,7 @@ impl Driver {
                         PortKind::Nodes => (LogLevel::Verbose, "Error accepting cluster node: accept"),
                     };
                     self.log(level, &format!("{what}: {why}"));
-                    // Most likely we are out of file descriptors: without a pause this would spin.
+                    // Probably out of file descriptors. Pause to avoid a busy loop.
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             }
@@ -237,14 +237,14 @@ impl Driver {
         let seconds = self.node.borrow().config().tcp_keepalive.as_secs();
         if seconds > 0 {
             let time = TcpKeepalive::new().with_time(Duration::from_secs(seconds));
-            // Send three probes within one more period, as in Redis's anet.c.
+            // As in Redis's anet.c, send three probes within the next `tcp-keepalive` period.
             let keepalive = time.with_interval(Duration::from_secs((seconds / 3).max(1)));
             let _ = SockRef::from(stream).set_tcp_keepalive(&keepalive);
         }
     }
 
-    /// Waits briefly for the data files to load. Clients can already connect, and are served after this
-    /// returns, so they see `-LOADING` only if loading takes long.
+    /// Waits briefly for the data files to load. Clients can connect meanwhile, but are served only
+    /// afterwards, so they see `-LOADING` only if loading is slow.
     pub(crate) async fn wait_briefly_for_load(&self) {
         const TIMEOUT: Duration = Duration::from_millis(100);
         let loaded = async {
@@ -256,7 +256,7 @@ impl Driver {
     }
 
     /// Flushes the append-only file after all readable connections have been served. Runs forever. If clients
-    /// wait for the fsync, it yields once more, so that new arrivals can share it.
+    /// wait for the fsync, the task first yields once more, so that new writes can share the fsync.
     pub(crate) async fn flush_files(self: Rc<Self>) {
         loop {
             self.flush.notified().await;
@@ -281,8 +281,8 @@ impl Driver {
     }
 }
 
-/// Resolves an endpoint. An IP address needs no resolver thread. IPv4 is preferred, because nodes listen on
-/// it but not always on IPv6.
+/// Resolves an endpoint. An IP address needs no resolver thread. IPv4 is preferred, because nodes do not
+/// always listen on IPv6.
 pub(crate) async fn resolve(to: &Endpoint) -> std::io::Result<SocketAddr> {
     let found: Vec<SocketAddr> = tokio::net::lookup_host((to.host.as_str(), to.port)).await?.collect();
     let found = found.iter().find(|addr| addr.is_ipv4()).or(found.first()).copied();

@@ -10,7 +10,7 @@ use node::config::{Config, LoadError, Source};
 use crate::meters::may_run;
 use crate::{os_error, reason};
 
-/// The largest configuration file, in bytes. The limit catches a wrong path: a snapshot, a log or a device.
+/// The maximum size of a configuration file. It catches a wrong path, to a snapshot, a log or a device.
 const MAX_CONFIG_SIZE: usize = 64 * 1024 * 1024;
 
 /// Reads the command line and the files it names.
@@ -83,7 +83,7 @@ pub(crate) fn check_programs(config: &Config) -> Result<()> {
         if !may_run(path) {
             let line = format!("sentinel {}", line.join(" "));
             let text = std::fs::read_to_string(&config.file).unwrap_or_default();
-            // The line number is omitted for a line in an included file, or one with quotes.
+            // The error has no line number if the directive is in an included file, or contains quotes.
             let number = text.lines().position(|known| known.trim() == line);
             let location =
                 number.map(|index| format!("Reading the configuration file, at line {}\n", index + 1));

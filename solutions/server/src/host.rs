@@ -1,4 +1,4 @@
-//! What `CONFIG SET` changes in the process.
+//! Applies `CONFIG SET` changes to the process.
 
 use std::rc::Rc;
 
@@ -33,7 +33,7 @@ impl Host for Process {
     }
 
     fn listen(&mut self, old: &Config, new: &Config) -> Result<(), String> {
-        // Close first: our own listener would make the address unavailable.
+        // Close the old listeners first, because they may hold the same address.
         self.listeners.close_ports();
         self.open_ports(new).inspect_err(|_| drop(self.open_ports(old))).map_err(|error| reason(&error))
     }

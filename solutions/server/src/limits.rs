@@ -1,4 +1,4 @@
-//! The system's limit on open files, which is a limit on clients.
+//! The system's open file limit, which also limits the number of clients.
 
 use crate::log::Log;
 
@@ -6,8 +6,8 @@ use crate::log::Log;
 #[cfg(unix)]
 const RESERVED: u64 = 32;
 
-/// Raises the limit for `clients` clients and `others` other sockets. Returns how many clients fit, or `None`
-/// if none does. If fewer fit than requested, logs the reason with the role character `mark`.
+/// Raises the open file limit for `clients` clients and `others` other sockets. Returns how many clients fit,
+/// or `None` for zero. If fewer fit than requested, logs the reason with the role character `mark`.
 #[cfg(unix)]
 pub(crate) fn allowed_clients(clients: usize, others: usize, log: &Log, mark: char) -> Option<usize> {
     use core_types::LogLevel;
@@ -18,7 +18,7 @@ pub(crate) fn allowed_clients(clients: usize, others: usize, log: &Log, mark: ch
     let limit = getrlimit(Resource::Nofile);
     // `None` means unlimited.
     let Some(current) = limit.current.filter(|current| *current < wanted) else { return Some(clients) };
-    // A privileged process can raise the hard limit; otherwise the soft one goes up to it.
+    // Only a privileged process can raise the hard limit. Others raise the soft limit up to the hard one.
     let asked = Rlimit { current: Some(wanted), maximum: limit.maximum.map(|hard| hard.max(wanted)) };
     let Err(why) = setrlimit(Resource::Nofile, asked) else { return Some(clients) };
     let hard = limit.maximum.unwrap_or(wanted).min(wanted);

@@ -151,7 +151,7 @@ fn listen(host: &str, port: u16, config: &Config) -> Result<TcpListener, ListenE
     if address.is_ipv6() {
         socket.set_only_v6(true).map_err(at("setsockopt: "))?;
     }
-    // On Windows the option means something else: two servers on one port.
+    // Unix only: on Windows, `SO_REUSEADDR` would let two servers share one port.
     #[cfg(unix)]
     socket.set_reuse_address(true).map_err(at("setsockopt SO_REUSEADDR: "))?;
     socket.bind(&address.into()).map_err(at("bind: "))?;
@@ -171,16 +171,16 @@ fn resolve(host: &str, port: u16) -> io::Result<SocketAddr> {
 }
 
 fn may_be_missing(error: &io::Error) -> bool {
-    // `Unsupported` is a machine without IPv6 at all.
+    // `Unsupported` means that the machine has no IPv6.
     matches!(error.kind(), io::ErrorKind::AddrNotAvailable | io::ErrorKind::Unsupported)
         || error.raw_os_error().is_some_and(|code| NOT_SUPPORTED.contains(&code))
 }
 
-/// The system lacks this protocol, socket type or address family. Redis skips an optional address for the
-/// same errors.
+/// Error codes for an unsupported protocol, socket type or address family. As in Redis, an optional address
+/// is skipped on these errors.
 #[cfg(unix)]
 const NOT_SUPPORTED: [i32; 5] =
     [libc::ENOPROTOOPT, libc::EPROTONOSUPPORT, libc::ESOCKTNOSUPPORT, libc::EPFNOSUPPORT, libc::EAFNOSUPPORT];
-/// The same errors in Winsock.
+/// The Winsock codes for an unsupported protocol, socket type or address family.
 #[cfg(not(unix))]
 const NOT_SUPPORTED: [i32; 5] = [10042, 10043, 10044, 10046, 10047];

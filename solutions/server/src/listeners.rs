@@ -11,7 +11,7 @@ use crate::listen::Opened;
 use crate::socket::Socket;
 use crate::tasks::TaskWaker;
 
-/// Who connects to a port.
+/// The kind of peer that a port accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PortKind {
     /// Clients, replicas, sentinels.

@@ -145,7 +145,7 @@ impl Meters for ProcessMeters {
 
 /// System and user CPU time in microseconds, from the `stat` file of a process or thread.
 fn cpu_in(path: &str) -> (u64, u64) {
-    // Fields are counted after the name in parentheses, which may contain anything. A tick is always 10 ms.
+    // A clock tick is always 10 ms. Count fields from after the `(name)`, which may contain any character.
     const TICK: u64 = 10_000;
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let fields = text.rsplit_once(") ").map_or("", |(_, fields)| fields);

@@ -18,7 +18,6 @@ pub(crate) struct Programs {
 }
 
 impl Programs {
-    /// Kills a script.
     pub(crate) fn end(&self, id: u64) {
         if let Some(end) = self.running.borrow_mut().remove(&id) {
             let _ = end.send(());

@@ -20,7 +20,7 @@ use crate::meters::ProcessMeters;
 use crate::signals::Signals;
 use crate::{allocator, clock, daemon, files, limits, listen, reason, unwritten};
 
-/// Set to end the process when standard input ends.
+/// If this variable is set, the process exits at the end of standard input.
 const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
 /// Runs `ha-server`. `args` excludes the program name.
@@ -103,7 +103,7 @@ pub fn main(args: &[String]) -> ExitCode {
     let files = [files::write_pid_file(&config), files::socket_path(&config)];
     let remove_files = move || files.iter().flatten().for_each(|path| drop(std::fs::remove_file(path)));
     unwritten::end_process_on_panic(remove_files.clone());
-    // Standard input has been read to its end already if the configuration came from there.
+    // If the configuration came from standard input, that input is already at EOF.
     let from_stdin =
         args.first().is_some_and(|first| first == "-") || args.last().is_some_and(|last| last == "-");
     let watch_stdin = ends_with_parent() && !from_stdin && !in_background;
@@ -184,7 +184,7 @@ async fn stop_on_signal(driver: Rc<Driver>, mut signals: Signals) {
     }
 }
 
-/// Notifies systemd once the data is loaded. It delays dependent services until then.
+/// Notifies systemd once the data is loaded. Until then, systemd delays dependent services.
 async fn notify_when_ready(driver: Rc<Driver>) {
     while driver.node.borrow().is_loading() {
         tokio::time::sleep(Duration::from_millis(100)).await;

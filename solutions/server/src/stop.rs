@@ -16,13 +16,12 @@ const SERVERS: [&str; 6] =
 const TIMEOUT: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// A running server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Server {
     pid: Pid,
     parent: Option<Pid>,
     group: Option<Pid>,
-    /// Its command line, as far as the system knows it.
+    /// The command line, as the system reports it.
     line: String,
 }
 
@@ -79,7 +78,7 @@ impl Server {
     fn is_of_this_terminal(&self) -> bool {
         let parent = getppid();
         // In a container the shell may be process 1, which adopts orphans. An orphan stays in its former
-        // parent's process group, whereas a job of the shell leads its own.
+        // parent's process group, whereas a shell job leads its own group.
         let adopted = parent == Some(Pid::INIT) && self.group != Some(self.pid);
         parent.is_some() && self.parent == parent && !adopted && session(self.pid) == session(getpid())
     }

@@ -53,7 +53,7 @@ pub(crate) struct ConnState {
     pub(crate) closing: Cell<bool>,
     /// The socket was full, so the connection's own task writes the rest.
     pub(crate) blocked: Cell<bool>,
-    /// Input is paused until output has been sent. The task must be woken then.
+    /// Input is paused until the output has been sent, at which point the task must be woken.
     pub(crate) paused: Cell<bool>,
     /// The peer is behind a test partition: the socket is not used, and no new one is opened.
     pub(crate) cut: Cell<bool>,
@@ -177,7 +177,7 @@ impl<N: Id> Connections<N> {
         }
     }
 
-    /// Calls `act` for every connection. It must not add or remove connections.
+    /// Calls `act` for every connection. `act` must not add or remove connections.
     pub(crate) fn each(&self, mut act: impl FnMut(N, &ConnState)) {
         self.0.borrow().iter().flatten().for_each(|(id, state)| act(*id, state));
     }
@@ -188,7 +188,7 @@ impl<N: Id> Connections<N> {
 pub(crate) struct TaskWaker(RefCell<Option<Waker>>);
 
 impl TaskWaker {
-    /// Makes later calls of `wake` poll the task of this waker.
+    /// Stores the waker that later calls of `wake` use.
     pub(crate) fn register(&self, waker: &Waker) {
         let mut known = self.0.borrow_mut();
         if !known.as_ref().is_some_and(|known| known.will_wake(waker)) {
@@ -260,7 +260,7 @@ pub(crate) struct Timer {
     earlier: Notify,
 }
 
-/// The longest sleep. It is limited because the wall clock may jump.
+/// The longest sleep. The limit is needed because the wall clock may jump.
 const MAX_SLEEP: Millis = Millis(1000);
 
 impl Default for Timer {
@@ -277,7 +277,8 @@ impl Timer {
         }
     }
 
-    /// Waits for the deadline. Returns false if an earlier one was requested: the caller must ask again.
+    /// Waits for the deadline. Returns false if an earlier one was requested, which the caller must then
+    /// fetch.
     pub(crate) async fn wait(&self, deadline: Option<Millis>) -> bool {
         let wait = deadline.map_or(MAX_SLEEP, |deadline| deadline.since(clock::now()).min(MAX_SLEEP));
         self.at.set(deadline.unwrap_or(Millis(u64::MAX)));

@@ -49,7 +49,7 @@ mod tests {
 
     #[test]
     #[expect(clippy::todo, reason = "it is what a starter holds")]
-    fn an_unwritten_exercise_becomes_one_line() {
+    fn an_unwritten_exercise_is_explained_in_one_line() {
         for run in
             [|| todo!("lab 1.2: The answer to PSYNC"), || todo!("lab {}.2: The answer to PSYNC", one())]
         {

@@ -23,7 +23,7 @@ fn each_program_prints_its_name_and_version() {
 }
 
 #[test]
-fn an_unknown_directive_aborts_startup_and_is_quoted() {
+fn the_startup_error_quotes_an_unknown_directive() {
     let output = run(env!("CARGO_BIN_EXE_ha-server"), &["--port", "0", "--prot", "7000"]);
     let text = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{text}");

@@ -8,7 +8,7 @@ use node::{ConnId, Effect, Meters, Node};
 #[global_allocator]
 static ALLOCATOR: server::Counting<std::alloc::System> = server::Counting(std::alloc::System);
 
-/// Measures memory but not time, so only the amount of work ends an eviction cycle.
+/// Measures memory but not time, so that an eviction cycle never hits its time limit.
 struct Memory;
 
 impl Meters for Memory {

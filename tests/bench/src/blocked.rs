@@ -26,11 +26,11 @@ struct Case {
 }
 
 enum Wake {
-    /// This command, once for each client.
+    /// Woken by this command, sent once for each client.
     Command(&'static str),
-    /// A second replica.
+    /// Woken when a second replica connects.
     Replica,
-    /// The clients' own timeouts.
+    /// Woken by the clients' own timeouts.
     Timeout,
 }
 
@@ -49,7 +49,6 @@ const CASES: [Case; 8] = [
     Case { block: "WAIT 2 600000", meanwhile: &["SET other #", "WAIT 1 0"], wake: Wake::Replica },
 ];
 
-/// Measures each case, and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     system::allow_open_files(options.clients as u64 + 100);
     let mut rows = Vec::new();

@@ -26,7 +26,6 @@ pub(crate) struct Options {
     slots: u32,
 }
 
-/// Runs both comparisons.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let clusters = KINDS.map(|kind| Cluster::masters(&[kind; 3], &[]));
     let served = serve(options, &clusters)?;

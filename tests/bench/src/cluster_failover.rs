@@ -27,7 +27,6 @@ pub(crate) struct Options {
 /// Masters of a cluster, each with one replica.
 const MASTERS: usize = 3;
 
-/// Runs all rounds, and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let settings =
         format!("{MASTERS} masters with a replica each, cluster-node-timeout {} ms", options.node_timeout);
@@ -57,7 +56,7 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64> {
     Ok(written.as_secs_f64() * 1000.0)
 }
 
-/// True if the node accepts the write, or the node that it redirects to does.
+/// True if the write succeeds on this node, or on the node that it redirects to.
 fn write(port: u16, key: &str, dead: u16) -> bool {
     match set(port, key) {
         Some(Frame::Simple(text)) => text == "OK",

@@ -6,10 +6,10 @@ use system::Server;
 /// Commands in one pipeline.
 const PIPELINE: usize = 1000;
 
-/// Runs commands.
+/// Runs the commands in pipelines.
 ///
 /// # Panics
-/// If one of them is refused.
+/// If a command gets an error reply.
 pub(crate) fn run(server: &Server, mut commands: impl Iterator<Item = Vec<Vec<u8>>>) {
     let mut client = server.client();
     loop {

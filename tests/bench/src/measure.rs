@@ -16,7 +16,7 @@ pub(crate) struct Measurement {
 }
 
 impl Measurement {
-    /// Each value's median.
+    /// The median of each field over all runs.
     pub(crate) fn median(runs: &[Measurement]) -> Measurement {
         let has_cpu = runs.iter().all(|run| run.cpu_micros.is_some());
         Measurement {

@@ -1,8 +1,8 @@
 //! The resident memory of a server with a known data set. It includes fragmentation, spare capacity of hash
 //! tables, and the memory of an empty server.
 //!
-//! It is sampled at once and again after a delay. An allocator returns freed memory (mostly old hash tables)
-//! to the OS only after some time, and only while it is in use.
+//! Memory is sampled right after loading and again after a delay. An allocator returns freed memory (mostly
+//! old hash tables) to the OS only after some time, and only when it is called.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -62,7 +62,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<String> {
     Ok(text + "\nRatios below 1.00 are in favour of ha-server.")
 }
 
-/// Keeps the allocator lightly in use for [`DELAY`].
+/// Sends a light load for [`DELAY`], so that the allocator keeps being called.
 fn idle(server: &Server) {
     let mut client = server.client();
     let never = || {

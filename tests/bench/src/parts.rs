@@ -40,7 +40,6 @@ pub(crate) struct Options {
 /// 4. load: the rest of the snapshot is loaded.
 type Parts = [f64; 4];
 
-/// Measures several full syncs and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let mut rows = Vec::new();
     for &keys in &options.keys {

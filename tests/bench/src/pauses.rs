@@ -1,5 +1,4 @@
-//! The longest pause that a snapshot of one large value causes, for a client that keeps writing to that
-//! value.
+//! The longest pause that a client sees while it writes to one large value during a snapshot.
 //!
 //! As in [`pressure`](crate::pressure), time spent waiting for a CPU is subtracted.
 

@@ -37,7 +37,7 @@ pub(crate) fn prepare(server: &Server, test: &str, requests: u64, keys: u64, siz
     run(server, fill);
 }
 
-/// A `SET` with the key names of `redis-benchmark`. Without `-r`, it uses the placeholder literally.
+/// A `SET` with the key names of `redis-benchmark`, which without `-r` uses its placeholder as the key.
 fn set(number: u64, keys: u64, size: usize) -> Vec<Vec<u8>> {
     let key = if keys == 0 { b"key:__rand_int__".to_vec() } else { numbered("key:", number, 12) };
     vec![b"SET".to_vec(), key, vec![b'x'; size]]

@@ -36,7 +36,6 @@ const PAUSE: Duration = Duration::from_millis(1);
 /// The interval at which the key count or the memory is sampled.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The measurements of one server.
 #[derive(Default)]
 struct Stats {
     /// Samples of the key count, or of the memory in bytes.
@@ -59,7 +58,6 @@ impl Stats {
     }
 }
 
-/// Puts both servers under pressure and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let servers = KINDS.map(|kind| Server::start(kind, &[]));
     let expiring = concurrently(servers.each_ref(), |server| options.expire(server))?;

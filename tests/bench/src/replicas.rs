@@ -69,7 +69,6 @@ impl Star {
     }
 }
 
-/// Measures each number of replicas and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let mut text = format!(
         "{}: {} clients, values of {} bytes, {} keys, medians of {} rounds\n\n",

@@ -28,7 +28,6 @@ pub(crate) struct Options {
     rounds: usize,
 }
 
-/// The measurements of one master.
 struct Stats {
     /// Resident MiB before and after the writes.
     before: f64,

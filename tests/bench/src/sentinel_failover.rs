@@ -31,7 +31,6 @@ pub(crate) struct Options {
 /// The pause between two attempts of the client.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// Runs all rounds, and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let settings = format!("down-after {} ms", options.down_after);
     failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))

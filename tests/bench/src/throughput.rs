@@ -31,7 +31,6 @@ pub(crate) struct Options {
     valkey: bool,
 }
 
-/// Runs every test on both servers and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String> {
     let ours = Server::start(Kind::Ours, &[]);
     let redis = Server::start(if options.valkey { Kind::Valkey } else { Kind::Redis }, &[]);
@@ -68,7 +67,7 @@ impl Options {
         let requests = (requests / elements.map_or(1, |count| (count / 30).max(1))).max(1);
         let keys = if self.keys > 0 { format!("-r {}", self.keys) } else { String::new() };
         let command = match elements {
-            // With `-t`, the test would start with as many LPUSHes, and their CPU time would be counted too.
+            // Avoid `-t`, which first runs one LPUSH per request and so adds to the measured CPU time.
             Some(count) => format!("LRANGE mylist 0 {}", count - 1),
             None => format!("-t {test}"),
         };

@@ -133,7 +133,7 @@ fn older_forms() {
     save_seed("rdb", "opcodes.rdb", &[&file.concat(), &[0; 8][..]].concat());
 }
 
-/// The readable additions of Redis 8.8 and Valkey 9.
+/// Encodings that Redis 8.8 and Valkey 9 have added, and that our loader can read.
 fn newer_forms() {
     let fields = string(b"\x15\0\0\0\x06\0\x81b\x02\x02\x01\x00\x01\x81a\x02\x01\x01\x00\x01\xff");
     let expiry = b"\x79\xe1\x74\xa2\xa2\x01\0\0";
@@ -212,7 +212,7 @@ fn aof(form: &str, flags: &[&str]) {
         &format!("redis-7.0-{form}"),
         &[&manifest, &parts[0], &parts[1]].map(Vec::as_slice).join(SEPARATOR),
     );
-    // Increments hold commands, so they are the same for both encodings.
+    // Incremental files hold commands, so they are the same for both encodings.
     if flags.is_empty() {
         let few = &parts[1][..parts[1].len().min(700)];
         save_seed("aof", &format!("cut-off-{form}"), few);

@@ -13,7 +13,7 @@ use node::{Effect, FileEffect, FileEvent, FileId, Node};
 
 use crate::{Pieces, bounded, in_all_chunkings, rdb};
 
-/// Commands that may legitimately allocate much for a short input. Inputs that contain them are skipped.
+/// Commands that may validly allocate a lot of memory for a short input. Inputs with them are skipped.
 const AMPLIFYING: [&str; 3] = ["setrange", "setbit", "sort"];
 
 /// Reads `data` as the files of an append-only file.

@@ -6,8 +6,8 @@ use solution_0::{CommandDecoder, Limits, ProtocolError};
 
 use crate::{Pieces, bounded, in_all_chunkings};
 
-/// Allowed bytes of memory per input byte: an empty argument (`$0\r\n\r\n`) is six bytes, and becomes a
-/// 16-byte span and an owned argument here.
+/// Allowed bytes of memory per input byte. An empty argument (`$0\r\n\r\n`) is six bytes of input, but needs
+/// a 16-byte span, plus an owned copy in this check.
 const FACTOR: usize = 64;
 
 type Command = Vec<Vec<u8>>;

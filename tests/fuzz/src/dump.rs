@@ -9,7 +9,7 @@ use solution_0::FrameDecoder;
 
 use crate::{bounded, rdb};
 
-/// Commands that read or change a value, one per line. Those for other types reply `WRONGTYPE`.
+/// Commands that read or change a value, one per line. Commands for another type just get `WRONGTYPE`.
 const COMMANDS: &str = include_str!("dump_commands.txt");
 
 /// The RDB version appended to a payload. It is that of Redis 8.8, which includes all older types.

@@ -5,8 +5,8 @@ use solution_0::FrameDecoder;
 
 use crate::{Pieces, bounded, in_all_chunkings};
 
-/// Allowed bytes of memory per input byte: a null (`_\r\n`) is three bytes and becomes a frame of a few
-/// words, in a vector that may just have doubled. It is also formatted here.
+/// Allowed bytes of memory per input byte. A null (`_\r\n`) is three bytes of input, but becomes a frame of a
+/// few words, in a vector that may just have doubled. This check also formats the frame as text.
 const FACTOR: usize = 256;
 
 /// Decodes `data` as a server's output.

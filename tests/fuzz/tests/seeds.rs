@@ -24,7 +24,7 @@ fn seeds(target: &str) -> Vec<(PathBuf, Vec<u8>)> {
     files.into_iter().map(|file| (file.clone(), fs::read(file).expect("a readable file"))).collect()
 }
 
-/// Seeds must be valid, or their mutations would be rejected at once. Findings are exempt.
+/// Seeds must be valid, or their mutations would be rejected at once. Saved fuzzer findings may be invalid.
 fn is_good(target: &str, bytes: &[u8]) -> bool {
     match target {
         "rdb" => load(bytes, 4, 1, Options::default()).is_ok(),

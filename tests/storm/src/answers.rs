@@ -15,7 +15,6 @@ fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
     judge::<W>(launch, Request { seeds: SEEDS, only: None, until: None }, &mut |_| ())
 }
 
-/// Formats the verdict.
 fn verdict(judgement: &Judgement) -> String {
     let figures =
         judgement.figures.iter().map(|(figure, spent)| format!("{}: {spent} {}\n", figure.name, figure.unit));
@@ -29,7 +28,7 @@ fn verdict(judgement: &Judgement) -> String {
 /// Asserts that the answer earns all stars.
 ///
 /// # Panics
-/// If it does not. The message includes the trace.
+/// If a star is missing. The message includes the trace.
 pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
     let judgement = judged::<W>(launch);
     assert!(judgement.lean, "{name} should have all stars\n{}", verdict(&judgement));
@@ -38,10 +37,10 @@ pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
 /// Asserts that `star` is the first star that the answer loses, and that the verdict contains `text`.
 ///
 /// # Panics
-/// If not, or if the verdict is not deterministic. The message includes the trace.
+/// If the assertion fails, or the verdict is not deterministic. The message includes the trace.
 pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
     let judgement = judged_to_lose::<W>(name, launch, star, text);
-    // Measuring costs runs all storms, and `compare` already checks that they are deterministic.
+    // Skip the determinism check for *lean*: it would rerun all storms, and `compare` covers it.
     if star != Star::Lean {
         assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
     }
@@ -50,7 +49,7 @@ pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &s
 /// Asserts that the answer passes the random storms within budget, but loses `star` in a targeted storm.
 ///
 /// # Panics
-/// If not. The message includes the trace.
+/// If the assertion fails. The message includes the trace.
 pub fn loses_when_targeted<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
     let judgement = judged_to_lose::<W>(name, launch, star, text);
     let is_targeted = judgement.shown.as_ref().is_some_and(|shown| shown.seed >= FIRST_TARGETED);

@@ -47,8 +47,8 @@ impl FromIterator<Id> for Members {
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the words above a variant say what its fields are")]
 pub enum Disruption {
-    /// The member crashes in its next call with more than `steps` effects, after that many. It restarts
-    /// `after` that.
+    /// The member crashes in its next call that has more than `steps` effects, once `steps` of them have
+    /// happened. `after` is the delay until it restarts.
     Crash { member: Id, steps: usize, after: Millis },
     /// The member crashes repeatedly, during or right after its calls, and restarts at once each time.
     CrashLoop { member: Id, lasts: Millis },

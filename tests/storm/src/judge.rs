@@ -79,7 +79,7 @@ const CANDIDATES: usize = 6;
 const TRIES: u32 = 150;
 /// A run with more calls than this is a message flood, and takes as long as a hundred normal runs.
 const FLOOD: u64 = 50_000;
-/// The maximum number of such runs during shrinking.
+/// The maximum number of message floods during shrinking.
 const FLOODS: u32 = 10;
 
 /// Runs the storms. `begin` is called with the seed before each run.
@@ -235,7 +235,7 @@ impl<W: World> Bench<W> {
             _ => (None, Vec::new()),
         };
         let names: Vec<String> = (0..W::MEMBERS).map(W::name).collect();
-        // A schedule that was not shrunk contains irrelevant faults, so none are listed.
+        // A schedule that was not shrunk contains irrelevant faults, so list no faults for it.
         let needed = if until.is_some() { &[][..] } else { &schedule[..] };
         let faults = needed.iter().filter_map(|timed| match &timed.act {
             Act::Disruption(disruption) => Some(format!("{}: {}", timed.at, Described(disruption, &names))),

@@ -58,7 +58,7 @@ fn member(members: usize, rng: &mut Rng) -> Id {
 
 fn crash(members: usize, rng: &mut Rng) -> Disruption {
     let steps = if rng.chance(30) { 0 } else { rng.between(1, 3) as usize };
-    // Prefer a quick restart, while the others still remember what the member has lost.
+    // Prefer a quick restart, while the other members still remember the state that this one lost.
     let after = if rng.chance(70) { rng.between(2, 50) } else { rng.between(50, 2000) };
     Disruption::Crash { member: member(members, rng), steps, after: Millis(after) }
 }

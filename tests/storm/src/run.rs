@@ -418,13 +418,13 @@ impl<W: World> Play<'_, W> {
             return Err(End::Panicked(member));
         };
         let mut crash = host.crash.take_if(|(steps, _)| effects.len() > *steps);
-        // Queued messages survive a crash. If a member crashed while sending, restarts alone would flood its
-        // link.
+        // Crash only while the member's link is idle. Queued messages survive a crash, so repeated restarts
+        // would flood a busy link.
         let is_idle = self.context.lines[member].busy <= self.context.now;
         if crash.is_none() && host.loops_until > self.context.now && is_idle && !effects.is_empty() {
             let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
-            // A request is never interrupted here: the world counts it as received, so the member must get to
-            // save it.
+            // Never crash in the middle of a request: the world counts it as received, so the member must be
+            // able to save it.
             let steps = if is_request || rng.chance(50) {
                 effects.len()
             } else {

@@ -10,7 +10,7 @@ pub(crate) struct Waste {
 }
 
 impl Waste {
-    /// Records a message of `bytes` bytes, whose receiver lacked `lacked` bytes of the sender's data.
+    /// Records a message of `bytes` bytes. `lacked` is how many bytes of data the receiver was missing.
     pub(crate) fn sent(&mut self, now: Millis, [from, to]: [&str; 2], bytes: u64, lacked: u64) {
         let wasted = bytes.saturating_sub(lacked);
         if wasted > self.wasted {

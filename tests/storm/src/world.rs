@@ -133,8 +133,8 @@ pub trait World: Default {
         String::new()
     }
 
-    /// Runs the storms. A world that overrides this with the same body has it compiled in this optimised
-    /// crate, not with each change of a design. Its storms then take a third of the time.
+    /// Runs the storms. Override this method with the same body to compile it once in this optimised crate,
+    /// instead of with each change of a design. The storms then run three times as fast.
     fn judge(launch: Launch<Self::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
         play::<Self>(launch, request, begin)
     }

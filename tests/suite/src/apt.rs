@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_formats_of_apt_become_entries_for_source_packages() {
+    fn both_apt_source_formats_are_converted_to_deb_src() {
         let stanzas = "# a comment\nTypes: deb\nURIs: http://deb.debian.org/debian\nSuites: bookworm bookworm-updates\n\
             Components: main\nSigned-By: /usr/share/keyrings/debian.gpg\n\nTypes: deb\nURIs: http://a.example\n\
             Suites: nodistro\nComponents: main\n";

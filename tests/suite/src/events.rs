@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_case_is_counted_once_and_unfinished_cases_fail() {
+    fn events_yield_one_result_per_case() {
         let events = "begins\ta\t\npassed\ta\t\nleft-out\tb\t\nbegins\tc\t\nfailed\tc\t Expected 1 \n\
             outside\t\tERR unknown command\nbegins\td\t\nskipped\td\t\nbegins\te\t\n";
         let results = Results::parse(events);

@@ -51,7 +51,7 @@ impl LeftOut {
         Ok(list)
     }
 
-    /// Why a whole file is left out, if it is.
+    /// The reason for excluding a whole file, or `None` if the file runs.
     pub(crate) fn whole(&self, file: &str) -> Option<&str> {
         let entry = self.entries.iter().find(|entry| entry.file == file && entry.case.is_none())?;
         Some(&entry.why)
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_left_out_as_a_whole_or_by_case() {
+    fn an_entry_excludes_a_whole_file_or_one_case() {
         let text = r#"
             [[left-out]]
             file = "unit/expire"

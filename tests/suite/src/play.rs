@@ -16,8 +16,8 @@ use tempfile::TempDir;
 use crate::events::Results;
 use crate::source::Source;
 
-/// Ports for one file. Each has a cluster bus port 10,000 above it. Both ranges are below the ephemeral
-/// ports.
+/// The number of ports for one file. Each has a cluster bus port 10,000 above it. Both ranges are below the
+/// ephemeral ports.
 const PORTS: usize = 600;
 const FIRST_PORT: usize = 12_000;
 /// The largest number of files that can run concurrently.
@@ -32,7 +32,7 @@ pub(crate) struct Runner {
     pub(crate) source: Source,
     /// The program used as `redis-server`.
     pub(crate) server: PathBuf,
-    /// The program used as `redis-cli`, if that is not installed.
+    /// The program used as `redis-cli` if the real one is not installed.
     pub(crate) cli: PathBuf,
     /// Where the output of each file is kept.
     pub(crate) logs: PathBuf,
@@ -114,7 +114,7 @@ impl Runner {
             Err(RecvTimeoutError::Timeout) => {
                 Some(format!("still running after {} s, and ended", self.timeout.as_secs()))
             }
-            // Another process killed it, so the remaining cases have no result.
+            // Another process killed the command, so the remaining cases have no result.
             Ok(Ok(status)) => status.signal().map(|signal| format!("ended by signal {signal}")),
             Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => None,
         };

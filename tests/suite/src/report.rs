@@ -54,7 +54,7 @@ impl Totals {
         };
         let mut between: Vec<&String> = results.outside.iter().chain(ended).collect();
         // An error between cases matters only if it prevented a case from running. If all remaining cases are
-        // left out, it came from the setup of a feature that we do not support.
+        // left out, the error came from setting up a feature that we do not support.
         if not_played.is_empty() && !unreached.is_empty() {
             between.clear();
         }
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_failure_ends_a_file_whose_cases_build_on_each_other() {
+    fn a_file_of_dependent_cases_ends_at_its_first_failure() {
         let events = "begins\ta\nfailed\ta\tno";
         assert_eq!(add("cluster/x", events, &[]).0.not_played, 2);
         assert_eq!(add("unit/x", events, &[]).0.not_played, 0);

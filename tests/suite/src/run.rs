@@ -44,7 +44,6 @@ struct Args {
     list: bool,
 }
 
-/// Runs the command.
 pub(crate) fn main() -> ExitCode {
     match run_all(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,

@@ -38,7 +38,7 @@ impl Source {
         Ok(Source { root: root.canonicalize()? })
     }
 
-    /// The folder with its tests.
+    /// The `tests` folder of the source tree.
     pub(crate) fn tests(&self) -> PathBuf {
         self.root.join("tests")
     }

@@ -1,4 +1,4 @@
-//! Prints a reminder that `cargo test` skips the system tests, and fails if it does not skip them.
+//! Prints a reminder that `cargo test` skips the system tests. Fails if they are a default member.
 
 fn main() {
     let manifest = include_str!("../../../Cargo.toml");

@@ -64,7 +64,7 @@ impl Cable {
         self.port
     }
 
-    /// How many connections it has carried.
+    /// How many connections the cable has forwarded.
     pub fn forwarded(&self) -> usize {
         self.shared.state().forwarded
     }
@@ -147,7 +147,7 @@ impl Shared {
             if count == 0 {
                 return Ok(());
             }
-            // After a cut both ends are shut down, and this fails.
+            // After a cut, both sockets are shut down and this write fails.
             to.write_all(&chunk[..count])?;
         }
     }

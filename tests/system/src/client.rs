@@ -225,7 +225,7 @@ impl Client {
         }
     }
 
-    /// True if nothing arrives for 200 ms. A late reply therefore counts as silence.
+    /// True if nothing arrives within 200 ms, even if a reply comes later.
     pub fn is_silent(&mut self) -> bool {
         self.stream.set_read_timeout(Some(Duration::from_millis(200))).expect("a timeout can be set");
         let read = self.read_more();

@@ -40,11 +40,10 @@ impl Cluster {
         Cluster { servers: kinds.iter().map(|kind| Server::start_member(*kind, flags)).collect() }
     }
 
-    /// Starts a server of each kind, with `flags`, and makes masters of all of them, with even shares of the
-    /// slots.
+    /// Starts a server of each kind with `flags`, and forms a cluster of masters with equal slot shares.
     ///
     /// # Panics
-    /// If that does not succeed.
+    /// If the cluster does not form.
     pub fn masters(kinds: &[Kind], flags: &[&str]) -> Cluster {
         let cluster = Cluster::apart(kinds, flags);
         manage(&ha_cli(), &format!("create {}", cluster.addresses()));
@@ -56,7 +55,7 @@ impl Cluster {
     /// masters round-robin, and follow them in `servers`.
     ///
     /// # Panics
-    /// If that does not succeed.
+    /// If the cluster does not form.
     pub fn with_replicas(masters: &[Kind], replicas: &[Kind], flags: &[&str]) -> Cluster {
         let mut cluster = Cluster::masters(masters, flags);
         for kind in replicas {
@@ -145,13 +144,13 @@ pub struct NodeLine {
     pub port: u16,
     /// `master`, `slave`, `fail` and so on, without `myself`.
     pub flags: Vec<String>,
-    /// The ID of its master.
+    /// The ID of the node's master.
     pub master: Option<String>,
-    /// Its configuration epoch, or its master's.
+    /// The node's configuration epoch, or its master's.
     pub epoch: u64,
     /// The link to the node is up.
     pub connected: bool,
-    /// Ranges of slots, as they are shown.
+    /// Slot ranges, as `CLUSTER NODES` prints them.
     pub slots: Vec<String>,
 }
 

@@ -35,7 +35,7 @@ pub fn alike<T: PartialEq + Debug + Send>(see: impl Fn(Kind) -> Vec<T> + Sync) -
 /// Compares two lists, item by item.
 ///
 /// # Panics
-/// With the first items that differ.
+/// If the lists differ. The message shows the first differing items.
 pub fn assert_alike<T: PartialEq + Debug>(what: &str, ours: &[T], real: &[T]) {
     let differing = (0..ours.len().max(real.len())).filter(|nth| ours.get(*nth) != real.get(*nth));
     let show = |nth| format!("\n{nth}\n   ours:  {:?}\n   redis: {:?}", ours.get(nth), real.get(nth));
@@ -43,9 +43,9 @@ pub fn assert_alike<T: PartialEq + Debug>(what: &str, ours: &[T], real: &[T]) {
     assert!(differences.is_empty(), "{what}:{differences}");
 }
 
-/// Waits until the server on port `there` has read everything sent from port `here`. Without a reply, only
-/// this orders a command before the next one on another connection: a busy kernel may deliver the later one
-/// first.
+/// Waits until the server on port `there` has read everything sent from port `here`. This orders a command
+/// that has no reply before the next command on another connection, which a busy kernel might otherwise
+/// deliver first.
 ///
 /// Only Linux exposes the socket queues. On other systems this does not wait.
 fn wait_until_read(here: u16, there: u16) {

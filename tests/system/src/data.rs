@@ -18,9 +18,9 @@ pub type Contents = BTreeMap<(usize, String), Content>;
 pub struct Content {
     /// The reply to `TYPE`.
     pub kind: String,
-    /// When it expires, in milliseconds since 1970; -1: never.
+    /// The expiry time in Unix milliseconds, or -1 without a TTL.
     pub expires: i64,
-    /// Its elements, sorted where they have no order.
+    /// The value's elements, sorted if the type is unordered.
     parts: Vec<String>,
 }
 
@@ -151,7 +151,7 @@ fn scan(client: &mut Client) -> Vec<Vec<u8>> {
 /// Compares two servers' contents.
 ///
 /// # Panics
-/// With the first few differences.
+/// If they differ. The message shows the first few differences.
 pub fn assert_equal(left: &Contents, right: &Contents) {
     let keys: std::collections::BTreeSet<_> = left.keys().chain(right.keys()).collect();
     let differing: Vec<_> = keys.into_iter().filter(|key| left.get(*key) != right.get(*key)).collect();
@@ -176,8 +176,7 @@ pub fn write_around(master: &Server, count: usize, attach: impl FnOnce() -> Serv
     })
 }
 
-/// Waits until a replica has caught up, and checks that it equals its master, which must have at least `keys`
-/// keys.
+/// Waits until a replica has caught up, and checks that it has its master's data: at least `keys` keys.
 pub fn assert_copy(master: &Server, replica: &Server, keys: usize) {
     replica.wait_for_offset_of(master);
     let contents = read(master);

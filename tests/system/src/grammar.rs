@@ -90,7 +90,7 @@ fn draw(word: &str, rng: &mut Rng) -> Vec<u8> {
         "{sc}" => (rng.below(20) as i64 - 5).to_string(),
         "{min}" => pick(rng, &["-inf", "+inf", "0", "(0", "3", "(3", "7.5", "10", "x", "(inf"]),
         "{lex}" => pick(rng, &["-", "+", "[m1", "(m1", "[m5", "(m5", "[", "x", "[3"]),
-        // These are so large, in any unit, that no key expires during the test.
+        // These TTLs are so large, in any unit, that no key expires during the test.
         "{ttl}" => pick(rng, &["9999999999999", "8888888888888", "7777777777777"]),
         other => other.to_owned(),
     };

@@ -27,7 +27,7 @@ impl Server {
         port.and_then(|port| port.parse().ok()).expect("a port of the bus")
     }
 
-    /// Makes it meet another node.
+    /// Sends `CLUSTER MEET` with the address of `other`.
     pub fn meet(&self, other: &Server) {
         self.ok(&format!("CLUSTER MEET 127.0.0.1 {} {}", other.port(), other.bus_port()));
     }
@@ -48,7 +48,7 @@ impl Server {
         info_field(&self.run("CLUSTER INFO"), field)
     }
 
-    /// Waits until its `cluster_state` is `ok`, or `fail`.
+    /// Waits until `cluster_state` equals `state` (`ok` or `fail`).
     pub fn wait_for_state(&self, state: &str) {
         wait::until(&format!("cluster_state:{state}"), || self.cluster_info("cluster_state") == state);
     }

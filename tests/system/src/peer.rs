@@ -12,7 +12,7 @@ use crate::{Server, wait};
 /// An empty slot bitmap.
 pub const NO_SLOTS: Bitmap = [0; 2048];
 
-/// One of a node's peers, played by the test.
+/// A cluster peer that the test controls.
 #[derive(Debug)]
 pub struct FakePeer {
     /// The node ID.
@@ -85,7 +85,7 @@ impl FakePeer {
         }
     }
 
-    /// Builds a packet with that header.
+    /// Builds a packet with the header from [`FakePeer::header`].
     pub fn packet(&self, build: impl FnOnce(&Header<'_>, &mut BytesMut)) -> Vec<u8> {
         let mut out = BytesMut::new();
         build(&self.header(&NO_SLOTS), &mut out);

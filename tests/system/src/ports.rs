@@ -39,13 +39,14 @@ impl Reserved {
 
     fn reserve_block(&mut self) {
         let mut blocks: Vec<u16> = PORTS.step_by(BLOCK.into()).collect();
-        // Each process starts at a different block, because connections of an earlier one may linger.
+        // Each process starts at a different block, because an earlier process may have left connections.
         let start = std::process::id() as usize % blocks.len();
         blocks.rotate_left(start);
         let lock = |first| Some((first, UdpSocket::bind(("127.0.0.1", first)).ok()?));
         let (first, lock) = blocks.into_iter().find_map(lock).expect("a block of ports is free");
         self.locks.push(lock);
-        // Skip round numbers: tests mask ports in replies, where such numbers also have other meanings.
+        // Skip round numbers: tests mask ports in replies, and would also mask equal values that are not
+        // ports.
         self.unused = first + 1..first + BLOCK;
     }
 }

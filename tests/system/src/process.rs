@@ -15,7 +15,7 @@ pub(crate) struct Process {
     pub(crate) port: u16,
     pub(crate) child: Child,
     pub(crate) dir: TempDir,
-    /// The test has killed it, and not started it again.
+    /// True if the test has killed the process and not restarted it.
     pub(crate) killed: bool,
 }
 

@@ -5,12 +5,12 @@ use std::sync::OnceLock;
 
 use crate::Kind;
 
-/// The path of `ha-cli`, up to date.
+/// The path of `ha-cli`, which is rebuilt first if needed.
 pub fn ha_cli() -> PathBuf {
     ours("ha-cli")
 }
 
-/// The path of one of our programs, up to date.
+/// The path of one of our programs, which is rebuilt first if needed.
 pub(crate) fn ours(name: &str) -> PathBuf {
     static DIR: OnceLock<PathBuf> = OnceLock::new();
     let dir = DIR.get_or_init(|| match std::env::var_os("HA_BIN_DIR") {

@@ -22,7 +22,7 @@ impl Proxy {
     /// `settings` are keys and values of the pool; each server has weight 1 and its address as its name.
     ///
     /// # Panics
-    /// If it does not answer; with its log.
+    /// If the proxy does not reply. The message includes its log.
     pub fn start(kind: ProxyKind, settings: &[(&str, &str)], servers: &[u16]) -> Proxy {
         Proxy::start_with(kind, settings, servers, |command| command)
     }
@@ -52,22 +52,22 @@ impl Proxy {
         Proxy(process)
     }
 
-    /// Its port.
+    /// The proxy's port.
     pub fn port(&self) -> u16 {
         self.0.port
     }
 
-    /// Its process id.
+    /// The proxy's process ID.
     pub fn pid(&self) -> u32 {
         self.0.child.id()
     }
 
-    /// A new connection to it.
+    /// Opens a new connection to the proxy.
     pub fn client(&self) -> Client {
         Client::connect(self.0.port).expect("the proxy takes connections")
     }
 
-    /// Everything it has logged so far.
+    /// The proxy's log so far.
     pub fn log(&self) -> String {
         self.0.log()
     }

@@ -43,12 +43,12 @@ impl ScriptedMaster {
         ScriptedMaster { port, attempts }
     }
 
-    /// Where it listens.
+    /// The port that the master listens on.
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// How many connections it has had.
+    /// How many connections the master has accepted.
     pub fn attempts(&self) -> usize {
         self.attempts.load(Ordering::SeqCst)
     }

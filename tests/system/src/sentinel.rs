@@ -34,12 +34,11 @@ impl Sentinel {
     /// faster.
     ///
     /// The periods cannot be much shorter. A replica is not promoted if its `INFO` is older than five ping
-    /// periods, and during a failover `INFO` arrives once a second. Other sentinels tolerate a replica that
-    /// reports itself as master for only four hello periods, and the leader may need that second to see the
-    /// promotion.
+    /// periods, and during a failover `INFO` arrives once a second. The leader may therefore need a second to
+    /// see the promotion, while other sentinels demote the new master again after four hello periods.
     ///
     /// # Panics
-    /// If it does not answer.
+    /// If the sentinel does not reply.
     pub fn start(kind: Kind, master: u16, quorum: usize) -> Sentinel {
         let sentinel = Sentinel::with_lines(kind, &watching(master, quorum));
         sentinel.shorten_periods();
@@ -72,12 +71,12 @@ impl Sentinel {
     /// Shortens the sentinel's periods: see [`Sentinel::start`].
     ///
     /// # Panics
-    /// If it refuses.
+    /// If the sentinel replies with an error.
     pub fn shorten_periods(&self) {
         self.ok("SENTINEL DEBUG ping-period 300 info-period 300 ask-period 100 publish-period 600");
     }
 
-    /// Its port.
+    /// The sentinel's port.
     pub fn port(&self) -> u16 {
         self.process.port
     }
@@ -87,17 +86,17 @@ impl Sentinel {
         self.kind
     }
 
-    /// A new connection to it.
+    /// Opens a new connection to the sentinel.
     pub fn client(&self) -> Client {
         Client::connect(self.port()).expect("the sentinel takes connections")
     }
 
-    /// [`Client::run`] on a connection of its own.
+    /// Calls [`Client::run`] on a new connection.
     pub fn run(&self, command: &str) -> Frame {
         self.client().run(command)
     }
 
-    /// [`Client::ok`] on a connection of its own.
+    /// Calls [`Client::ok`] on a new connection.
     pub fn ok(&self, command: &str) {
         self.client().ok(command);
     }
@@ -140,12 +139,12 @@ impl Sentinel {
         wait::until(&format!("a sentinel to name {master}"), || self.master_port() == Some(master));
     }
 
-    /// Everything it has logged so far.
+    /// The sentinel's log so far.
     pub fn log(&self) -> String {
         self.process.log()
     }
 
-    /// The contents of its configuration file.
+    /// The contents of the sentinel's configuration file.
     pub fn file(&self) -> String {
         std::fs::read_to_string(self.process.dir.path().join(FILE)).unwrap_or_default()
     }

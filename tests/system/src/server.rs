@@ -16,12 +16,12 @@ pub enum Kind {
     Redis,
     /// A `redis-server` newer than 7.0.
     NewRedis,
-    /// `valkey-server`, which is newer, too.
+    /// `valkey-server`, which also counts as newer than Redis 7.0.
     Valkey,
 }
 
 impl Kind {
-    /// The path of its program.
+    /// The path of the server program.
     ///
     /// # Panics
     /// If it is not installed. See [`redis_tool_or_skip`](crate::redis_tool_or_skip) and
@@ -51,7 +51,7 @@ impl Server {
     /// directory, no persistence, no diskless sync delay, and `DEBUG` enabled.
     ///
     /// # Panics
-    /// If it does not answer; with its log.
+    /// If the server does not reply. The message includes its log.
     pub fn start(kind: Kind, flags: &[&str]) -> Server {
         Server::launch(kind, None, flags).started()
     }
@@ -99,8 +99,8 @@ impl Server {
             if self.process.wait_for_answer().is_err() {
                 return Some(false);
             }
-            // Check the PID, in case another server took this port first. A server with a password does not
-            // reveal it.
+            // Check the PID, in case another server took this port first. A server that requires a password
+            // does not report its PID.
             let pid = info_field(&ask(self.port(), "INFO server")?, "process_id");
             (pid.is_empty() || pid == self.pid().to_string()).then_some(true)
         })
@@ -111,47 +111,47 @@ impl Server {
         self.kind
     }
 
-    /// Its port.
+    /// The server's port.
     pub fn port(&self) -> u16 {
         self.process.port
     }
 
-    /// Its port as a string.
+    /// The server's port as a string.
     pub fn port_text(&self) -> String {
         self.port().to_string()
     }
 
-    /// Its process id.
+    /// The server's process ID.
     pub fn pid(&self) -> u32 {
         self.process.child.id()
     }
 
-    /// Its directory.
+    /// The server's working directory.
     pub fn dir(&self) -> &Path {
         self.process.dir.path()
     }
 
-    /// A new connection to it.
+    /// Opens a new connection to the server.
     pub fn client(&self) -> Client {
         Client::connect(self.port()).expect("the server takes connections")
     }
 
-    /// [`Client::run`] on a connection of its own.
+    /// Calls [`Client::run`] on a new connection.
     pub fn run(&self, command: &str) -> Frame {
         self.client().run(command)
     }
 
-    /// [`Client::ok`] on a connection of its own.
+    /// Calls [`Client::ok`] on a new connection.
     pub fn ok(&self, command: &str) {
         self.client().ok(command);
     }
 
-    /// [`Client::text`] on a connection of its own.
+    /// Calls [`Client::text`] on a new connection.
     pub fn text(&self, command: &str) -> String {
         self.client().text(command)
     }
 
-    /// [`Client::info`] on a connection of its own.
+    /// Calls [`Client::info`] on a new connection.
     pub fn info(&self, field: &str) -> String {
         self.client().info(field)
     }
@@ -161,17 +161,17 @@ impl Server {
         assert_eq!(self.client().call(&["CONFIG", "SET", name, value]), crate::reply::ok(), "{name}");
     }
 
-    /// How many keys it has in database 0.
+    /// The number of keys in database 0.
     pub fn size(&self) -> i64 {
         self.client().integer("DBSIZE")
     }
 
-    /// Everything it has logged so far.
+    /// The server's log so far.
     pub fn log(&self) -> String {
         self.process.log()
     }
 
-    /// Waits until a text is in its log.
+    /// Waits until the server's log contains `text`.
     pub fn wait_for_log(&self, text: &str) {
         wait::until(&format!("`{text}` in the log"), || self.log().contains(text));
     }
@@ -184,12 +184,12 @@ impl Server {
         });
     }
 
-    /// Waits until it is a replica whose link is up.
+    /// Waits until the server is a replica whose link is up.
     pub fn wait_for_link(&self) {
         self.wait_for_info("master_link_status", "up");
     }
 
-    /// Waits until it is a replica of `master`, and its link is up.
+    /// Waits until the server is a replica of `master`, and the link is up.
     pub fn wait_until_it_follows(&self, master: &Server) {
         self.wait_for_info("master_port", &master.port_text());
         self.wait_for_link();
@@ -222,12 +222,12 @@ impl Server {
         self.wait_for_exit();
     }
 
-    /// Kills it without warning, as a crash would.
+    /// Kills the server, to simulate a crash.
     pub fn kill(&mut self) {
         self.process.kill();
     }
 
-    /// True from [`kill`](Server::kill) until its next start.
+    /// True from [`kill`](Server::kill) until the server is restarted.
     pub(crate) fn was_killed(&self) -> bool {
         self.process.killed
     }
@@ -241,7 +241,7 @@ impl Server {
         prlimit(Some(pid), Resource::Fsize, limit).expect("limits of a child can be set");
     }
 
-    /// Starts it again with a file of these bytes in its directory.
+    /// Writes `bytes` to the file `name` in the server's directory, and restarts the server.
     pub fn restart_with_file(&mut self, name: &str, bytes: &[u8]) {
         self.kill();
         std::fs::write(self.dir().join(name), bytes).expect("its directory takes a file");
@@ -255,7 +255,7 @@ impl Server {
         self.restart();
     }
 
-    /// Kills it and starts it again on the same port, with the same flags.
+    /// Kills the server and restarts it on the same port, with the same flags.
     pub fn restart(&mut self) {
         self.relaunch();
         assert!(self.answers(), "the server does not start again");

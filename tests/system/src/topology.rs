@@ -85,7 +85,7 @@ pub fn settle(servers: &[&Server]) {
     let settled = wait::poll(wait::TIMEOUT, wait::LONG_PAUSE, || {
         last = clients.iter_mut().map(repl_state).collect();
         let equal = last.iter().all(|repl_state| *repl_state == last[0]);
-        // The states may also be equal while a link is down.
+        // Equal states are not enough, because a link may still be down.
         let linked = clients.iter_mut().all(|client| client.info("master_link_status") != "down");
         (equal && linked && clients.iter_mut().all(all_online)).then_some(())
     });

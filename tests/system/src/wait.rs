@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-/// How long a condition may take before the test fails. It is generous, since only a failing test uses it up.
+/// How long to wait for a condition. The timeout can be generous, since only a failing test reaches it.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The initial pause between two polls.
@@ -14,7 +14,7 @@ pub(crate) const LONG_PAUSE: Duration = Duration::from_millis(50);
 /// Polls until `probe` returns a value.
 ///
 /// # Panics
-/// After [`TIMEOUT`], with `what`.
+/// After [`TIMEOUT`]. The message includes `what`.
 pub fn find<T>(what: &str, probe: impl FnMut() -> Option<T>) -> T {
     poll(TIMEOUT, LONG_PAUSE, probe).unwrap_or_else(|| panic!("waited {TIMEOUT:?} in vain for: {what}"))
 }
@@ -22,7 +22,7 @@ pub fn find<T>(what: &str, probe: impl FnMut() -> Option<T>) -> T {
 /// Tries until `attempt` succeeds.
 ///
 /// # Panics
-/// After [`TIMEOUT`], with `what` and the last error.
+/// After [`TIMEOUT`]. The message includes `what` and the last error.
 pub fn for_success<E: ToString>(what: &str, mut attempt: impl FnMut() -> Result<(), E>) {
     let mut last = String::new();
     let succeeded = poll(TIMEOUT, LONG_PAUSE, || attempt().map_err(|error| last = error.to_string()).ok());
@@ -68,7 +68,7 @@ impl Deadline {
     }
 
     /// # Panics
-    /// If the deadline has passed, with `what`.
+    /// If the deadline has passed. The message includes `what`.
     pub fn check(self, what: &str) {
         assert!(now() < self.0, "this goes on and on: {what}");
     }
@@ -77,7 +77,7 @@ impl Deadline {
 /// Waits until `holds` returns true.
 ///
 /// # Panics
-/// After [`TIMEOUT`], with `what`.
+/// After [`TIMEOUT`]. The message includes `what`.
 pub fn until(what: &str, mut holds: impl FnMut() -> bool) {
     find(what, || holds().then_some(()));
 }

@@ -89,8 +89,8 @@ pub struct Writers {
 }
 
 impl Writers {
-    /// Runs `act` while the clients write. Each call of a client makes one write. It gets the number, and the
-    /// connection generation.
+    /// Runs `act` while the clients write. A client is a function that makes one write per call. Its
+    /// arguments are the number to write and the connection generation.
     pub fn during<C: FnMut(u64, u64) -> Outcome + Send>(
         clients: Vec<C>,
         act: impl FnOnce(&Writers),

@@ -14,12 +14,12 @@ use std::process::Command;
 use system::{ask, bounded, free_port, skipped, wait};
 
 #[test]
-fn an_unwritten_exercise_ends_the_node_with_one_line_that_names_it() {
+fn the_node_names_an_unwritten_exercise_when_it_exits() {
     let Some(dir) = named("HA_UNWRITTEN_DIR") else { return };
     let port = free_port();
     let program = dir.join(format!("ha-server{}", std::env::consts::EXE_SUFFIX));
     let child = bounded::spawn(Command::new(program).args(["--port", &port.to_string()]));
-    // Startup needs no exercise. The first data command does, to handle expired keys.
+    // Startup reaches no exercise. The first data command reaches the one that handles expired keys.
     wait::for_answer(port);
     ask(port, "SET k v");
 
@@ -32,7 +32,7 @@ fn an_unwritten_exercise_ends_the_node_with_one_line_that_names_it() {
 }
 
 #[test]
-fn the_reference_fills_in_and_the_log_credits_the_learners_code() {
+fn the_log_credits_only_the_exercises_that_the_learner_wrote() {
     let (Some(tree), Some(workbook)) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK")) else { return };
     let bench = Bench { tree: &tree, workbook: &workbook };
     let output = bench.run("cluster up --shape sentinel --mine 5");

@@ -136,8 +136,8 @@ fn slots_move_between_nodes_that_require_a_password() {
             assert_eq!(size(&mut clients[from]), Frame::Integer(0));
         }
     }
-    // Try `MIGRATE` directly, with right and wrong credentials. (Without any it would succeed, because the
-    // cached connection is already authenticated.)
+    // Try `MIGRATE` directly, with right and wrong credentials. Without credentials it would succeed, because
+    // the cached connection is already authenticated.
     let port = cluster.servers[1].port_text();
     let key = keys[0].as_str();
     let importing = format!("CLUSTER SETSLOT {} IMPORTING {}", key_slot(key.as_bytes()).number(), first_id);

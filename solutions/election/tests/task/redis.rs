@@ -1,6 +1,6 @@
 //! Models Redis Cluster with `cluster-node-timeout 600`: the owner sells at once and replicates afterwards.
-//! When it fails, a replica waits 0.5 to 1 s, plus 1 s per replica with more data, and then requests votes.
-//! Voters do not compare data. An owner that has lost the majority stops.
+//! When the owner fails, a replica waits 0.5 to 1 s, plus 1 s per replica with more data, and requests votes.
+//! Voters do not compare data. An owner that cannot reach a majority stops selling.
 
 use core_types::Millis;
 use design::better_copy::{Answer, BetterCopy, Incr};
@@ -17,7 +17,7 @@ pub struct Process {
     votes: Vec<Id>,
     /// For each node, the time of its last message and its ticket count.
     peers: Vec<(Millis, u64)>,
-    /// If the owner has failed: when to request votes, and whether that has been done.
+    /// If the owner has failed: when to request votes, and whether they have been requested.
     election: Option<(Millis, bool)>,
 }
 

@@ -1,5 +1,4 @@
-//! Answers with an election in which a node with more tickets refuses its vote, each with at most one
-//! mistake.
+//! Election answers, each with at most one mistake. A voter refuses a candidate that has fewer tickets.
 
 use core_types::Millis;
 use design::better_copy::{Answer, BetterCopy, Client, Incr};

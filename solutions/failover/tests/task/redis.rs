@@ -1,5 +1,5 @@
 //! Voting as in Redis Sentinel, with `failover-timeout 1000`: after an attempt or a vote, a member waits
-//! twice that long, plus up to a second, before its next attempt.
+//! twice that timeout, plus up to a second, before its next attempt.
 
 use core_types::Millis;
 use design::one_leader::{Leader, OneLeader};

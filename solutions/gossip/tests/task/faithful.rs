@@ -1,5 +1,5 @@
-//! An answer with reliable broadcast: the node that notices a death notifies every other node until it
-//! acknowledges. No other node forwards the news.
+//! An answer with reliable broadcast: the node that notices a death notifies each other node repeatedly,
+//! until that node acknowledges. Receivers do not forward the notification.
 
 use core_types::Millis;
 use design::everybody_knows::{Dead, EverybodyKnows};

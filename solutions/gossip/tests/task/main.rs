@@ -17,7 +17,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Hundred;
 
 #[test]
-fn forgetting_a_death_loses_the_safe_star() {
+fn forgetting_a_dead_node_loses_the_safe_star() {
     loses::<Hundred>("the starter", launch::<starter::Process>, Safe, "does not say that");
     loses::<Hundred>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
     loses::<Hundred>("nobody compares", launch::<Wrong<NEVER_COMPARES>>, Safe, "had noticed");

@@ -14,7 +14,7 @@ const ENTRIES: usize = 10 * 104;
 /// The ping interval, and also the retransmission timeout.
 const INTERVAL: Millis = Millis(200);
 
-/// This state is saved to disk. Redis would relearn it after a crash, but not within five seconds.
+/// Saved to disk, because relearning this state after a crash, as Redis does, takes over five seconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     dead: Vec<Id>,

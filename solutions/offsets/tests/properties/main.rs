@@ -11,7 +11,7 @@ use solution_2::*;
 #[derive(Clone, Debug)]
 enum Event {
     Append(usize),
-    /// Trims. The reader, if any, is at this fraction of the way from start to end.
+    /// Trims the backlog. If there is a reader, its position is this fraction of the backlog's length.
     Trim(Option<f64>),
     Resize(usize),
 }
@@ -98,7 +98,7 @@ proptest! {
     }
 
     #[test]
-    fn pieces_stay_valid_after_trimming(appends in prop::collection::vec(1..2 * BLOCK, 2..8)) {
+    fn bytes_read_from_the_backlog_stay_valid_after_trimming(appends in prop::collection::vec(1..2 * BLOCK, 2..8)) {
         let mut backlog = Backlog::new(1, Offset(0));
         let mut held = Vec::new();
         for (number, length) in appends.into_iter().enumerate() {
@@ -190,7 +190,7 @@ proptest! {
     /// For any sequence of ACKs, `WAIT` counts only replicas that have acknowledged the offset, and the count
     /// never decreases while no replica disconnects.
     #[test]
-    fn ack_count_is_exact_and_never_decreases(acks in prop::collection::vec((0u8..4, any::<u64>()), 0..40), offset in any::<u64>()) {
+    fn wait_counts_exactly_the_replicas_that_acknowledged(acks in prop::collection::vec((0u8..4, any::<u64>()), 0..40), offset in any::<u64>()) {
         let mut table = Acks::new();
         for replica in 0..3u8 {
             table.attach(Millis(0), replica);

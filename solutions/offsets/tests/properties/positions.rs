@@ -18,13 +18,13 @@ struct Node {
     data: Vec<u64>,
     /// How many writes are not counted in the offset.
     uncounted: usize,
-    /// How many of the last counted writes the backlog holds; `None`: it has none.
+    /// How many of the last counted writes the backlog holds. `None` if there is no backlog.
     backlog: Option<usize>,
-    /// It is a replica: it does not write, even without a link.
+    /// True for a replica. A replica does not write, even while its link is down.
     follows: bool,
-    /// Its current or last master.
+    /// The node's current or last master.
     of: usize,
-    /// The master that it is linked to.
+    /// The master that the node is connected to.
     link: Option<usize>,
 }
 
@@ -55,7 +55,7 @@ struct World {
     nodes: Vec<Node>,
     writes: u64,
     decide: Decide,
-    /// A master that frees its backlog takes a new replication ID.
+    /// Whether a master takes a new replication ID when it frees its backlog.
     renames: bool,
     continued: u64,
 }
@@ -128,7 +128,8 @@ impl World {
         self.nodes[node].history = History { id, earlier: Some(past) };
     }
 
-    /// A master crashes, and restarts from a file that lacks its last writes. Its secondary ID ends there.
+    /// Crashes a master, which restarts from a file without its last writes. The secondary ID ends with the
+    /// file.
     fn crash(&mut self, node: usize) {
         let lost = self.rng.below(4).min(self.nodes[node].offset().0) as usize;
         let here = &mut self.nodes[node];

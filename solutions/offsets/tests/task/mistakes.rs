@@ -21,7 +21,7 @@ pub const COUNTER_NOT_SAVED: u8 = 12;
 pub struct Process<const MISTAKE: u8> {
     master: Id,
     disk: Disk,
-    /// How often it was promoted since it started.
+    /// How many times this member has been promoted since it started.
     promotions: u32,
 }
 

@@ -26,7 +26,7 @@ type Prefix = (usize, [u8; 4]);
 pub enum Message {
     /// The replica's whole list, followed by some shorter prefixes.
     Have(Vec<Prefix>),
-    /// If the replica's list is still this prefix, it keeps this many writes and appends the given ones.
+    /// If the replica's list equals the prefix, the replica keeps this many writes and appends the new ones.
     Next(Prefix, usize, Vec<Write>),
 }
 

@@ -25,8 +25,7 @@ pub struct Disk {
 /// A replication ID and an offset, in writes.
 type Position = (u32, usize);
 
-/// The simulator has no connections. So each ACK carries a position, as `PSYNC` does, and so does each part
-/// of the stream.
+/// The simulator has no connections, so each ACK and each part of the stream has a position, like `PSYNC`.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Psync(Position),
@@ -48,7 +47,7 @@ impl Member for Process {
         io.report(disk.writes.clone());
         let mut process = Process { backlog: disk.writes.len(), disk };
         if process.disk.master == io.me() && !is_new {
-            // After a restart, its replicas may have writes that its file lacks.
+            // A restarted master needs a new ID: its replicas may have writes that its file lacks.
             process.begin(io);
         }
         process

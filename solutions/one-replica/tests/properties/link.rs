@@ -33,7 +33,7 @@ impl Run {
         self.feed(LinkInput::Received(Bytes::copy_from_slice(text.as_bytes())));
     }
 
-    /// The last line of the log at warning level or, without one, the last line.
+    /// The last warning in the log, or the last line if there is no warning.
     fn last_warning(&self) -> &str {
         let lines = || {
             self.out.iter().rev().filter_map(|output| match output {
@@ -52,7 +52,7 @@ impl Run {
 }
 
 #[test]
-fn invalid_reply_ends_the_attempt_and_is_logged_as_in_redis() {
+fn invalid_handshake_replies_are_logged_as_in_redis() {
     let reply_to_psync = |line: &str| format!("{HELLO}{line}\r\n");
     let in_place_of_a_snapshot = |line: &str| format!("{HELLO}{FULL}{line}\r\n");
     for (input, last_warning) in [
@@ -110,7 +110,7 @@ fn wrong_password_is_logged_and_retried() {
 }
 
 #[test]
-fn overlong_line_ends_the_attempt() {
+fn overlong_line_aborts_the_sync() {
     let mut run = Run::connected(LinkConfig::default());
     for _ in 0..10_000 {
         run.receive(&"x".repeat(100));
@@ -174,7 +174,7 @@ fn stream_is_buffered_until_the_snapshot_is_loaded() {
 }
 
 #[test]
-fn link_starts_over_if_the_snapshot_cannot_be_loaded() {
+fn link_reconnects_if_the_snapshot_cannot_be_loaded() {
     let mut run = Run::connected(LinkConfig::default());
     run.receive(&format!("{HELLO}{FULL}$3\r\nabc"));
     let mut out = Vec::new();
@@ -188,7 +188,7 @@ fn link_starts_over_if_the_snapshot_cannot_be_loaded() {
 }
 
 #[test]
-fn lost_link_reconnects_at_once_but_failed_attempts_are_delayed() {
+fn reconnect_is_delayed_only_after_a_failed_attempt() {
     let mut run = Run::connected(LinkConfig::default());
     run.receive(&format!("{HELLO}{FULL}$0\r\n"));
     let mut out = Vec::new();

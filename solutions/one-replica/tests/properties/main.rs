@@ -153,7 +153,7 @@ proptest! {
     }
 
     #[test]
-    fn lines_of_the_handshake_are_read_without_a_panic(line in prop::collection::vec(any::<u8>(), 0..120)) {
+    fn parsing_handshake_replies_never_panics(line in prop::collection::vec(any::<u8>(), 0..120)) {
         parse_psync_reply(&line);
         parse_psync_reply(&[b"+FULLRESYNC ", &line[..]].concat());
         for step in [Step::Ping, Step::Auth, Step::Port, Step::Ip, Step::Capa, Step::Psync] {
@@ -162,7 +162,7 @@ proptest! {
     }
 
     #[test]
-    fn any_command_of_the_stream_is_counted(
+    fn every_streamed_command_is_counted_in_the_offset(
         parts in prop::collection::vec(prop_oneof![
             Just(b"SELECT".to_vec()), Just(b"select".to_vec()), Just(b"REPLCONF".to_vec()), Just(b"GETACK".to_vec()),
             Just(b"99999999999999999999".to_vec()), Just(b"-1".to_vec()), prop::collection::vec(any::<u8>(), 0..9)

@@ -85,7 +85,7 @@ struct World {
     now: Millis,
     master: Master,
     link: Link,
-    /// `None`: no connection. Else whether it is established.
+    /// Whether the connection is established. `None` if there is no connection.
     connection: Option<bool>,
     to_master: VecDeque<ArgsBuf>,
     to_replica: BytesMut,

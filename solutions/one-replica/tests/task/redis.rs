@@ -15,8 +15,7 @@ pub struct Process {
     backlog: Vec<Request>,
 }
 
-/// The simulator has no connections. So each ACK acts as a `PSYNC`, and each part of the stream has an
-/// offset.
+/// The simulator has no connections, so each ACK acts as a `PSYNC`, and each stream part has an offset.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Psync(Option<usize>),

@@ -5,7 +5,7 @@ use core_types::Millis;
 use crate::setup::{Setup, get};
 
 #[test]
-fn a_lost_link_fails_its_requests_and_is_reopened() {
+fn a_lost_server_link_fails_its_in_flight_requests() {
     let mut setup = Setup::new("", 2);
     let (one, two) = (setup.key_at(1), setup.key_at(2));
     let client = setup.client();

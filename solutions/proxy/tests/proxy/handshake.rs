@@ -3,7 +3,7 @@
 use crate::setup::{Setup, get};
 
 #[test]
-fn the_password_is_required_from_clients_and_sent_to_servers() {
+fn redis_auth_applies_to_both_clients_and_servers() {
     let mut setup = Setup::new("redis_auth = \"secret\"", 1);
     let client = setup.client();
     setup.send(client, "GET a\r\nAUTH wrong\r\nAUTH secret\r\nGET a\r\n");
@@ -46,7 +46,7 @@ fn hello_3_selects_the_newer_protocol_for_client_and_server() {
 }
 
 #[test]
-fn a_noauth_error_is_not_mistaken_for_missing_resp3() {
+fn a_noauth_error_does_not_disable_resp3() {
     let mut setup = Setup::new("", 1);
     let client = setup.client();
     setup.send(client, "HELLO 3\r\nGET a\r\n");
@@ -88,7 +88,7 @@ fn an_http_request_closes_the_connection() {
 }
 
 #[test]
-fn a_full_server_is_not_mistaken_for_one_without_resp3() {
+fn a_maxclients_error_does_not_disable_resp3() {
     let mut setup = Setup::new("", 1);
     let client = setup.client();
     setup.send(client, "HELLO 3\r\nGET a\r\n");

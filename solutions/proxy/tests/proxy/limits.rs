@@ -21,7 +21,7 @@ fn commands_over_the_rate_limit_are_refused() {
 }
 
 #[test]
-fn a_client_is_paused_while_its_output_or_its_server_is_full() {
+fn a_full_client_or_server_buffer_pauses_the_client() {
     let mut setup = Setup::new("", 1);
     let client = setup.client();
     assert!(setup.proxy.accepts_input(client));
@@ -66,7 +66,7 @@ const OUTPUT_LIMIT: &str = "client_output_buffer_limit = 1048576";
 const OVER_OUTPUT_LIMIT: &str = "-ERR unread replies exceed client_output_buffer_limit (1048576 bytes)\r\n";
 
 #[test]
-fn unread_replies_close_only_their_client_and_no_reply_is_cut() {
+fn a_client_over_the_output_limit_is_closed_between_replies() {
     let mut setup = Setup::new(OUTPUT_LIMIT, 1);
     let (client, other) = (setup.client(), setup.client());
     setup.send(client, &get("a").repeat(10));
@@ -79,7 +79,7 @@ fn unread_replies_close_only_their_client_and_no_reply_is_cut() {
 }
 
 #[test]
-fn replies_behind_a_slow_server_count_as_unread() {
+fn replies_held_for_ordering_count_towards_the_output_limit() {
     let mut setup = Setup::new(OUTPUT_LIMIT, 2);
     let (one, two) = (setup.key_at(1), setup.key_at(2));
     for command in [get(&two), format!("MGET {one} {two}\r\n")] {
@@ -91,7 +91,7 @@ fn replies_behind_a_slow_server_count_as_unread() {
 }
 
 #[test]
-fn an_oversized_reply_is_skipped_on_the_shared_link() {
+fn an_oversized_reply_does_not_break_the_server_link() {
     let mut setup = Setup::new(OUTPUT_LIMIT, 1);
     let (client, other) = (setup.client(), setup.client());
     setup.send(client, "LRANGE a 0 -1\r\n");

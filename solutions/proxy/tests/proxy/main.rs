@@ -1,4 +1,4 @@
-//! Tests of the proxy without I/O. The tests play the clients, the servers and the clock.
+//! Tests of the proxy without I/O. They simulate the clients, the servers and the clock.
 
 mod failures;
 mod handshake;

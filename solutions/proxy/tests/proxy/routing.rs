@@ -97,7 +97,7 @@ fn random_distribution_uses_all_servers() {
 
 /// The servers echo each key, so that every reply can be matched to its command.
 #[test]
-fn many_clients_and_servers_never_mix_up_their_replies() {
+fn concurrent_clients_each_get_their_own_replies() {
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let servers = 1 + rng.below(4) as u16;

@@ -60,7 +60,7 @@ impl Setup {
         }
     }
 
-    /// Takes all that is pending for a connection.
+    /// Takes a connection's pending output.
     pub(crate) fn take(&mut self, link: LinkId) -> String {
         let bytes = self.proxy.pending(link).to_vec();
         if !bytes.is_empty() {

@@ -1,5 +1,5 @@
 //! An answer that hands over the whole slot at once. It copies the slot while clients use it, and then copies
-//! the changes, until the rest is small enough to block the clients for.
+//! the changes. When only a few changes remain, it blocks the clients and completes the handover.
 
 use core_types::Millis;
 use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request, Value};

@@ -17,7 +17,7 @@ const fn at(seconds: u64) -> Millis {
 }
 
 #[test]
-fn a_read_is_stale_behind_a_cut_in_one_direction() {
+fn a_one_way_partition_causes_a_stale_read() {
     let schedule = Schedule::new()
         .at(at(3), cut_one_way(&["master"], &["replica-1"]))
         .at(at(15), mend_all())
@@ -27,7 +27,7 @@ fn a_read_is_stale_behind_a_cut_in_one_direction() {
 }
 
 #[test]
-fn a_read_is_stale_on_a_slow_link() {
+fn a_slow_link_causes_a_stale_read() {
     let schedule = Schedule::new()
         .at(at(1), slow(&["replica-1"], &["master"], at(12)))
         .at(at(40), fast(&["replica-1"], &["master"]));
@@ -36,7 +36,7 @@ fn a_read_is_stale_on_a_slow_link() {
 }
 
 #[test]
-fn a_read_is_stale_on_a_link_that_gets_slower_and_slower() {
+fn growing_link_latency_causes_a_stale_read() {
     let link = |latency| slow(&["master"], &["replica-1"], at(latency));
     let schedule = Schedule::new()
         .at(at(2), link(5))
@@ -63,7 +63,7 @@ fn a_cluster_stops_when_half_of_the_masters_are_isolated() {
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[1, 1, 1, 1, 2]), partition, seed, trace));
 }
 
-/// With an even number of masters, one split is enough, because neither half is a majority.
+/// With an even number of masters, one partition is enough, because neither half is a majority.
 #[test]
 fn a_cluster_stops_when_its_masters_are_split_in_half() {
     let partition = |map: &Map| {

@@ -53,7 +53,7 @@ impl Login {
     }
 }
 
-/// The other results of [`Login::resolve`].
+/// The results of [`Login::resolve`] that are not login options.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Resolved {
     /// The database in the URI.
@@ -147,7 +147,7 @@ pub(super) struct ClientArgs {
     pub(super) command: Vec<OsString>,
 }
 
-/// `yes` or `no`; the first letter decides.
+/// `yes` or `no`. Only the first letter is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Choice(pub(super) bool);
 

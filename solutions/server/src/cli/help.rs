@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commands_and_groups_are_found() {
+    fn help_finds_commands_and_groups() {
         let docs = some();
         assert!(
             about(Some(&docs), "config get")

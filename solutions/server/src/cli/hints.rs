@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_completed_in_the_case_they_are_typed() {
+    fn completion_preserves_the_typed_letter_case() {
         let hints = Hints::new(some());
         let history = DefaultHistory::new();
         let complete = |line: &str| hints.complete(line, line.len(), &Context::new(&history)).unwrap();

@@ -14,7 +14,7 @@ use super::reply_mode::take_repetition;
 use super::session::Session;
 use crate::clock::instant;
 
-/// The duration of a command is printed if it is at least this long.
+/// A command's duration is printed if it takes at least this long.
 const SLOW: Duration = Duration::from_millis(500);
 
 type Prompt = Editor<Hints, FileHistory>;
@@ -67,7 +67,7 @@ fn prompt(session: &Session) -> String {
     format!("{}{db}{transaction}> ", settings.show(&session.here))
 }
 
-/// Passwords stay out of the history file.
+/// True if the line may contain a password. Such lines are not saved in the history.
 fn holds_a_password(line: &str) -> bool {
     let line = line.to_ascii_lowercase();
     let is_auth = line.trim_start().starts_with("auth");

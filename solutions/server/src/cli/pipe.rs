@@ -24,15 +24,15 @@ struct Count {
     replies: u64,
 }
 
-/// Sends all of standard input, and returns true if there was no error. `timeout` limits the silence after
-/// the last byte, in seconds (0: no limit).
+/// Sends all of standard input, and returns true if there was no error. `timeout` is how many seconds to wait
+/// for a reply after the last byte is sent (0: no limit).
 pub(super) fn run(mut client: Client, timeout: u64) -> bool {
     let marker = RunId::random(&mut Rng::new(RandomState::new().build_hasher().finish())).to_string();
     let mut writing = match client.stream().try_clone() {
         Ok(stream) => stream,
         Err(error) => return failed("Error", &error),
     };
-    // Check for silence once a second.
+    // Check the timeout once a second.
     if let Err(error) = writing.set_read_timeout(Some(Duration::from_secs(1))) {
         return failed("Error", &error);
     }

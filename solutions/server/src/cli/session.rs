@@ -18,8 +18,7 @@ use crate::reason;
 /// A client session that survives reconnects. In cluster mode it spans several servers.
 pub(super) struct Session {
     pub(super) settings: Settings,
-    /// The server that got the last command. The next one goes there too, unless the slot table names
-    /// another.
+    /// The server that got the last command. It also gets the next one, unless the slot table says otherwise.
     pub(super) here: Endpoint,
     /// True between `MULTI` and `EXEC` or `DISCARD`. The prompt shows it.
     pub(super) in_transaction: bool,

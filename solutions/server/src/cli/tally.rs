@@ -138,7 +138,7 @@ fn require_absent(router: &mut Router, lists: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// A list name that hashes into this sixteenth of the slots.
+/// A list name that hashes into range `part` of the sixteen slot ranges.
 fn list(part: u16) -> String {
     let here = |name: &String| key_slot(name.as_bytes()).number() / (Slot::COUNT / LISTS) == part;
     (0..).map(|number: u32| format!("tally:{number}")).find(here).unwrap_or_default()
@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_is_a_list_in_each_sixteenth_of_the_slots() {
+    fn the_lists_cover_all_sixteen_slot_ranges() {
         let parts: Vec<u16> =
             (0..LISTS).map(|part| key_slot(list(part).as_bytes()).number() / 1024).collect();
         assert_eq!(parts, (0..16).collect::<Vec<_>>());

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_part_may_be_missing() {
+    fn every_uri_part_is_optional() {
         let uri = |host: &str, port, user: &str, password: &str, db| {
             let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
             Ok(Uri { host: host.to_owned(), port, user: some(user), password: some(password), db })

@@ -88,7 +88,7 @@ impl Driver {
                 }
                 Err(error) => {
                     self.log.line('P', LogLevel::Warning, &format!("cannot accept: {}", reason(&error)));
-                    // Most likely we are out of file descriptors: without a pause this would spin.
+                    // Probably out of file descriptors. Pause to avoid a busy loop.
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             }
@@ -126,6 +126,6 @@ impl Driver {
 
 /// Disables Nagle's algorithm, so that small commands are sent at once.
 pub(super) fn prepare(stream: &TcpStream) {
-    // A failure costs speed, not correctness.
+    // Ignore an error: it only makes the connection slower.
     let _ = stream.set_nodelay(true);
 }

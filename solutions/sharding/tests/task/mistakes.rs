@@ -27,7 +27,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     }
 
     fn request(&mut self, mut servers: Vec<Server>, io: &mut Io<Self>) {
-        // The mistake: it assumes that so many servers cannot have left at once.
+        // Wrongly assumes that a short list is an error, since few servers leave at once.
         if MISTAKE == SHORT_LIST_IGNORED && servers.len() < 3 {
             return;
         }

@@ -59,7 +59,7 @@ fn byte_at(offset: u64) -> u8 {
 #[derive(Clone, Debug)]
 enum Act {
     Append(usize),
-    /// The share of the log, in percent, at which the replica begins.
+    /// Attaches a replica, which starts at this percentage of the log.
     Attach(u8, u64),
     Detach(u8),
     Take(u8, usize),
@@ -129,7 +129,7 @@ proptest! {
 
 /// The pending output of a thousand replicas is in memory only once.
 #[test]
-fn pieces_are_shared() {
+fn replicas_share_one_copy_of_pending_output() {
     let mut log = Log::default();
     log.append(1 << 20);
     let (mut fanout, mut waiting) = (Fanout::new(), Vec::new());

@@ -12,7 +12,7 @@ struct Node {
     history: History,
     data: Vec<u64>,
     master: bool,
-    /// Its RDB file: what it held when it was last saved.
+    /// The RDB file: the node's replication ID and data at its last save.
     file: Option<(ReplId, Vec<u64>)>,
 }
 

@@ -14,7 +14,7 @@ const TILT_PERIOD: Millis = Millis(30_000);
 pub struct Process {
     /// For each other member, the time of its oldest unanswered ping.
     unanswered: Vec<Option<Millis>>,
-    /// When each other sentinel agreed last that the master is down.
+    /// When each other sentinel last agreed that the master is down.
     agreed: Vec<Option<Millis>>,
     last_tick: Millis,
     tilt: Option<Millis>,

@@ -82,7 +82,7 @@ proptest! {
     }
 
     #[test]
-    fn integers_have_one_spelling(value in any::<i64>(), text in "[-+ 0-9]{0,21}") {
+    fn parse_integer_accepts_only_the_canonical_form(value in any::<i64>(), text in "[-+ 0-9]{0,21}") {
         prop_assert_eq!(parse_integer(value.to_string().as_bytes()), Some(value));
         if let Some(value) = parse_integer(text.as_bytes()) {
             prop_assert_eq!(value.to_string(), text);
@@ -97,7 +97,7 @@ proptest! {
     }
 
     #[test]
-    fn splitting_never_panics(line in prop::collection::vec(prop::sample::select(b" \"'\\xn41\r\n\x0b\x00z".to_vec()), 0..30)) {
+    fn splitting_an_inline_command_never_panics(line in prop::collection::vec(prop::sample::select(b" \"'\\xn41\r\n\x0b\x00z".to_vec()), 0..30)) {
         let _ = split_inline(&line);
     }
 }
@@ -125,7 +125,7 @@ fn arriving_returns_the_span_of_the_pending_argument() {
 }
 
 #[test]
-fn a_command_with_a_million_arguments_does_not_keep_its_memory() {
+fn memory_is_freed_after_a_command_with_a_million_arguments() {
     let mut bytes = b"*1000000\r\n".to_vec();
     bytes.extend_from_slice(&b"$0\r\n\r\n".repeat(1_000_000));
     let mut decoder = CommandDecoder::new();

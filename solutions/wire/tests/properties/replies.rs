@@ -138,7 +138,7 @@ proptest! {
 }
 
 #[test]
-fn a_reply_nested_too_deeply_is_an_error_and_not_a_stack_overflow() {
+fn a_deeply_nested_reply_is_rejected() {
     let deepest = b"*1\r\n".repeat(FrameDecoder::MAX_DEPTH);
     assert_eq!(read(&[&deepest[..], b":1\r\n"].concat(), &[]).1, None);
     for kind in ["*1\r\n", "~1\r\n", ">1\r\n", "%1\r\n", "|1\r\n"] {
@@ -151,13 +151,13 @@ fn a_reply_nested_too_deeply_is_an_error_and_not_a_stack_overflow() {
 }
 
 #[test]
-fn a_line_without_an_end_is_an_error() {
+fn an_overlong_unterminated_line_is_rejected() {
     let endless = [&b"+"[..], &vec![b'x'; FrameDecoder::MAX_LINE]].concat();
     assert_eq!(read(&endless, &[]), (vec![], Some(FrameError::LineTooLong)));
 }
 
 #[test]
-fn announced_lengths_are_validated_and_allocate_nothing() {
+fn announced_lengths_do_not_cause_large_allocations() {
     for claim in ["*2147483647\r\n", "%2147483647\r\n", "$2147483647\r\n", "=2147483647\r\n"] {
         let mut buffer = BytesMut::from(claim);
         assert_eq!(FrameDecoder::new().decode(&mut buffer), Ok(None));
@@ -169,7 +169,7 @@ fn announced_lengths_are_validated_and_allocate_nothing() {
 }
 
 #[test]
-fn attributes_are_read_and_dropped() {
+fn resp3_attributes_are_skipped() {
     let bytes = b"|1\r\n+ttl\r\n:5\r\n$1\r\nx\r\n*2\r\n:1\r\n|1\r\n+a\r\n*1\r\n:9\r\n:2\r\n";
     let list = Frame::Array(vec![Frame::Integer(1), Frame::Integer(2)]);
     assert_eq!(read(bytes, &[]), (vec![Frame::Bulk(Bytes::from_static(b"x")), list], None));

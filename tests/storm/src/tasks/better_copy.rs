@@ -56,7 +56,7 @@ const PARTIAL_CUTS: u64 = 3;
 /// The time between two bursts of clients, in a targeted storm.
 const BURST: Millis = Millis(400);
 
-/// Wake-up tokens. A smaller token is the ID of a node to which a client should now send a request.
+/// Wake-up tokens. Tokens below these are node IDs: a client should now send a request to that node.
 const ALL_HAVE_TICKETS: u64 = Copies::MEMBERS as u64;
 const TRY_AGAIN: u64 = ALL_HAVE_TICKETS + 1;
 
@@ -171,7 +171,7 @@ impl World for Copies {
         if rng.chance(50) {
             return harden(schedule, 0..Self::MEMBERS, Self::STORM, rng);
         }
-        // Two nodes compete for the third from the start, and the third keeps crashing.
+        // From the start, two nodes are partitioned from each other, and the third node keeps crashing.
         schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
         let (member, lasts) = (rng.below(Self::MEMBERS as u64) as Id, Self::STORM);
         let faults = [partial_cut(member, lasts), Disruption::CrashLoop { member, lasts }];

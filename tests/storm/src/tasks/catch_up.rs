@@ -33,7 +33,7 @@ pub struct Promotions {
 /// The writes after the storm.
 #[derive(Default)]
 struct Quiet {
-    /// The number of writes before them.
+    /// The number of writes before the storm ended.
     base: usize,
     /// When each write was requested.
     asked: Vec<Millis>,
@@ -50,7 +50,7 @@ const QUIET_WRITES: u32 = 4;
 /// The interval between writes after the storm. Each write must reach all members within it.
 const INTERVAL: Millis = Millis(1000);
 
-/// The wake-up token for a write. A smaller token is the ID of a member that the operator must reconfigure.
+/// The wake-up token for a write. Smaller tokens are IDs of members that the operator must reconfigure.
 const WRITE: u64 = Promotions::MEMBERS as u64;
 
 impl World for Promotions {
@@ -88,8 +88,8 @@ impl World for Promotions {
         let first = rng.below(Self::MEMBERS as u64) as Id;
         let second = other(first, rng);
         let third = (0..Self::MEMBERS).sum::<Id>() - first - second;
-        // `first` is master twice. In between, `second` discards its first term, of which `third` keeps a
-        // part.
+        // `first` is master twice. In between, `second` discards the writes of that first term, while `third`
+        // keeps some of them.
         let mut planned =
             if rng.chance(60) { vec![(first, third), (second, third), (first, second)] } else { Vec::new() };
         // A term without writes is invisible in the data.
@@ -281,8 +281,8 @@ impl Promotions {
         Err(Lost::live("Once the network is whole, all members soon have what the master has.", seen))
     }
 
-    /// Records replication latency. After the storm all lists grow in the same order, so their lengths
-    /// suffice.
+    /// Records replication latency. After the storm all lists get the same writes, so only lengths are
+    /// compared.
     fn measure(&mut self, now: Millis) {
         let everywhere =
             self.shown.iter().map(Vec::len).min().unwrap_or_default().saturating_sub(self.quiet.base);

@@ -20,7 +20,7 @@ pub struct Watchers {
     false_alarms: u64,
     /// A description of the last false alarm.
     false_alarm: String,
-    /// The messages sent in the quiet period. Until that period ends, the messages sent before it.
+    /// The number of messages sent in the quiet period. Until the period ends, holds the count at its start.
     messages: u64,
     killed_at: Option<Millis>,
     /// When the last sentinel detected the master's death, and which one it was.

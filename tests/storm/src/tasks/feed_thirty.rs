@@ -17,7 +17,7 @@ pub struct Replicas {
     copies: [usize; Replicas::MEMBERS],
     /// Writes since the storm.
     calm_writes: u32,
-    /// The time of the last such write, or the end of the storm.
+    /// The time of the last write after the storm, or else the end of the storm.
     since: Millis,
     /// The bytes that each member had sent by the end of the storm.
     carried: Vec<u64>,
@@ -28,7 +28,7 @@ struct Written {
     at: Millis,
     /// When the write last reached a member.
     last: Millis,
-    /// The member that it reached last.
+    /// The last member that received the write.
     by: Id,
     /// How many writes there were since the storm, this one included.
     calm: u32,

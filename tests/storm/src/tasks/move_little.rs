@@ -47,7 +47,7 @@ impl World for Clients {
     const MEMBERS: usize = 2;
     const STORM: Millis = Millis(2000);
     const CALM: Millis = Millis(QUIET.0 * (CHANGES as u64 + 1) + 1);
-    // The second figure depends on the hash values. For a good design, it is between 5 and 15.
+    // The second figure varies with the hash values, between 5 and 15 for a good design.
     const FIGURES: &'static [Figure] = &[
         Figure {
             name: "keys moved without need, for 100 that had to move",

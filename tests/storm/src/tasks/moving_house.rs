@@ -63,7 +63,7 @@ const CLIENTS: u64 = 300;
 /// The interval between new clients during the second migration.
 const PACE: Millis = Millis(20);
 
-/// Wake-up tokens. A greater token is the number of a client that should retry.
+/// Wake-up tokens. Tokens above these are client numbers: that client should retry.
 const ORDER: u64 = 0;
 const ASK_FOR_ALL: u64 = 1;
 const NEXT_CLIENT: u64 = 2;
@@ -232,7 +232,7 @@ impl World for Houses {
                 let key = context.rng.below(KEYS as u64) as Key;
                 let client = self.visit(key, context);
                 context.wake(RETRY, client);
-                // Stop adding clients once the source has redirected fifty in a row.
+                // Stop adding clients once the source has redirected fifty clients in a row.
                 let last = self.empty_at.max(self.left_at.unwrap_or_default()) + Millis(50 * PACE.0);
                 if context.now < last && self.asked_for == 0 {
                     context.wake(PACE, NEXT_CLIENT);

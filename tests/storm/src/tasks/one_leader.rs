@@ -31,7 +31,7 @@ pub struct Sentinels {
 
 const SETTLES: Millis = Millis(3000);
 const NEW_LEADER: Millis = Millis(5000);
-/// Only three members are left, and an election may need all of them, so they get more time.
+/// The time allowed to elect a third leader. It is long because all three remaining members may have to vote.
 const THIRD_LEADER: Millis = Millis(15_000);
 
 /// Wake-up tokens.
@@ -75,8 +75,8 @@ impl World for Sentinels {
         if rng.chance(40) {
             return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
         }
-        // A minority often misses an election and holds its own in the same epoch. Meanwhile the majority
-        // keeps crashing.
+        // A minority often misses an election, and holds another one in the same epoch. Meanwhile the members
+        // of the majority keep crashing.
         let first = rng.below(Self::MEMBERS as u64) as Id;
         let members = [0, 1, 2].map(|next| (first + next) % Self::MEMBERS);
         let (majority, lasts) = (Members::from_iter(members), Self::STORM);

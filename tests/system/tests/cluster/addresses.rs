@@ -49,7 +49,7 @@ fn all_nodes_show_an_announced_address() {
         wait_for_address(&cluster, &id, &format!("127.0.0.2:{port}@{bus_port}"));
         assert_eq!(cluster.servers[1].run("GET {b}1"), Frame::Error(format!("MOVED 3300 127.0.0.2:{port}")));
         cluster.wait_until_up();
-        // Without an announced IP, peers use the source address of its packets.
+        // Without an announced IP, peers use the source address of the node's packets.
         first.configure("cluster-announce-ip", "");
         wait::until("its own address again", || {
             cluster.servers[1..]
@@ -59,8 +59,7 @@ fn all_nodes_show_an_announced_address() {
     }
 }
 
-/// A node restarts on other ports with the same `nodes.conf`. The other nodes and its replica reconnect to
-/// it.
+/// A node restarts on other ports with the same `nodes.conf`. The other masters and its replica reconnect.
 #[test]
 fn a_node_that_restarts_on_another_port_rejoins() {
     for kinds in mixtures() {
@@ -117,7 +116,7 @@ fn a_node_shows_its_own_announced_address_as_redis_does() {
 }
 
 #[test]
-fn each_endpoint_type_is_shown_as_redis_does() {
+fn each_preferred_endpoint_type_matches_redis() {
     alike(|kind| {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let (owner, asked) = (&cluster.servers[0], &cluster.servers[1]);

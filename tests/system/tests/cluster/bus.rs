@@ -76,7 +76,7 @@ fn six_of_ours_become_a_cluster() {
 }
 
 #[test]
-fn masters_and_replicas_of_different_kinds_form_a_cluster() {
+fn our_masters_form_a_cluster_with_redis_replicas_and_vice_versa() {
     if has_redis() {
         form_cluster([Ours, Ours, Ours, Redis, Redis, Redis]);
         form_cluster([Redis, Redis, Redis, Ours, Ours, Ours]);
@@ -84,7 +84,7 @@ fn masters_and_replicas_of_different_kinds_form_a_cluster() {
 }
 
 #[test]
-fn alternating_kinds_of_node_form_a_cluster() {
+fn our_masters_and_redis_masters_form_one_cluster() {
     if has_redis() {
         form_cluster([Ours, Redis, Ours, Redis, Ours, Redis]);
         form_cluster([Redis, Ours, Redis, Ours, Redis, Ours]);

@@ -17,9 +17,9 @@ use system::{FakePeer, Kind, Server, has_redis};
 
 use crate::bus::gossip_about;
 
-/// The liar has the greatest ID, so a real node always bumps its own epoch in a collision with it.
+/// The liar has the greatest ID, so in an epoch collision with the liar, the real node bumps its epoch.
 const LIAR: &str = "ffffffffffffffffffffffffffffffffffffffff";
-/// The bystander has the smallest ID, so a real node never does.
+/// The bystander has the smallest ID, so in a collision with the bystander, the real node keeps its epoch.
 const BYSTANDER: &str = "0000000000000000000000000000000000000001";
 const THIRD: &str = "00000000000000000000000000000000000000aa";
 const UNKNOWN: &str = "00000000000000000000000000000000000000bb";
@@ -263,7 +263,7 @@ fn false_claims_of_a_member_have_the_same_effect_as_in_redis() {
 /// A description, and the action.
 type Action = (&'static str, fn(&mut Setup));
 
-/// These also run in order.
+/// Like `LIES`, these actions run in order.
 const FORGERIES: &[Action] = &[
     ("a name that nobody has", |s| {
         s.deliver_on_new_link(&s.beat(|header| header.sender = id(UNKNOWN), 300..310, 9));
@@ -273,7 +273,7 @@ const FORGERIES: &[Action] = &[
         s.deliver_on_new_link(&s.forged(200..250, 7));
     }),
     ("the bystander itself, from where it always spoke", |s| {
-        // The node has closed this link: an ID belongs to the link that used it last.
+        // The node has closed the bystander's link, because an ID belongs to the link that used it last.
         s.bystander.settle();
     }),
     ("the liar is the bystander's replica", |s| {

@@ -4,7 +4,7 @@ use system::cluster::as_seen_by;
 use system::{Cluster, both, wait};
 
 /// The owner stops claiming a slot, and a master with a smaller epoch claims it. A third node must accept
-/// that claim. If only the greater epoch counted, it would keep the wrong owner forever.
+/// that claim. If the third node only compared epochs, it would keep the wrong owner forever.
 #[test]
 fn a_released_slot_can_be_claimed_with_a_smaller_epoch() {
     for kind in both() {

@@ -61,7 +61,7 @@ fn mixed_nodes_agree_on_each_failure_and_recovery() {
 }
 
 #[test]
-fn masters_of_one_kind_and_replicas_of_the_other_agree() {
+fn replicas_agree_on_failures_with_masters_of_the_other_kind() {
     if has_redis() {
         kill_and_restart([Ours; 3], [Redis; 3], &[0]);
         kill_and_restart([Redis; 3], [Ours; 3], &[0]);
@@ -93,11 +93,11 @@ fn fail_messages_are_accepted_across_implementations() {
 
 /// One of three masters survives. It flags both others as PFAIL, but has no majority for FAIL.
 #[test]
-fn a_lone_master_stops_serving_and_flags_no_node_as_fail() {
+fn a_master_without_a_majority_never_flags_fail() {
     for kind in both() {
         let mut cluster = Cluster::masters(&[kind; 3], &FLAGS[..2]);
         let ids = [0, 1, 2].map(|index| cluster.id(index));
-        // Kill both at once, or the two survivors would agree on the first.
+        // Kill both at once. Otherwise two masters would remain, and flag the first dead one as FAIL.
         cluster.servers[1..].iter_mut().for_each(Server::kill);
         for dead in [1, 2] {
             cluster.wait_until_all_report(dead, |node| node.flags == ["master", "fail?"]);
@@ -110,7 +110,7 @@ fn a_lone_master_stops_serving_and_flags_no_node_as_fail() {
             let reports = cluster.servers[0].run(&format!("CLUSTER COUNT-FAILURE-REPORTS {id}"));
             assert_eq!(reports, Frame::Integer(0));
         }
-        // After they return, the master waits before it serves again.
+        // After the other two return, the master waits before it serves again.
         for index in [1, 2] {
             cluster.servers[index].restart();
         }
@@ -121,7 +121,7 @@ fn a_lone_master_stops_serving_and_flags_no_node_as_fail() {
 
 /// A running replica answers on the bus while it loads its master's snapshot, however long that takes.
 #[test]
-fn a_replica_that_loads_a_snapshot_is_not_suspected() {
+fn a_replica_that_loads_a_snapshot_is_not_flagged_pfail() {
     if !has_redis() {
         return;
     }

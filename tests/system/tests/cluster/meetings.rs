@@ -20,7 +20,7 @@ fn handshakes(server: &Server) -> usize {
 }
 
 #[test]
-fn meeting_itself_a_dead_host_or_a_client_port_adds_no_node() {
+fn a_failed_cluster_meet_adds_no_node() {
     for kind in both() {
         let node = Server::start_member(kind, &["--cluster-node-timeout", "1000"]);
         // A server of another protocol, which sends a greeting first.
@@ -59,8 +59,8 @@ fn meeting_itself_a_dead_host_or_a_client_port_adds_no_node() {
     }
 }
 
-/// A copy of a node starts with the same `nodes.conf`. The ID moves to the address that used it last. Once
-/// the copy is gone, the cluster recovers.
+/// A copy of a node starts with the same `nodes.conf`. The cluster maps the ID to whichever address used it
+/// last, and recovers once the copy is gone.
 #[test]
 fn a_cluster_recovers_once_a_duplicate_node_id_is_gone() {
     for kinds in mixtures() {
@@ -119,7 +119,7 @@ fn a_forgotten_node_cannot_rejoin_by_pinging() {
         assert_eq!(node.cluster_view().len(), 2);
         node.ok(&format!("CLUSTER FORGET {name}"));
         assert_eq!(node.cluster_view().len(), 1);
-        // Its links are closed, and a new link does not make it a member again.
+        // The forgotten node's links are closed, and a new link does not make it a member again.
         wait::until("an answer on a new connection", || peer.settle());
         assert_eq!(node.cluster_view().len(), 1, "{:?}", node.cluster_view());
         peer.end();

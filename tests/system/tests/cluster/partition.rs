@@ -15,7 +15,7 @@ fn wait_for_flags(server: &Server, member: &Server, flags: &str) {
 /// One of three masters is isolated. Redis has no `PARTITION` command, so the isolated node cuts both
 /// directions, including the new connections that Redis keeps opening.
 #[test]
-fn both_sides_of_a_partition_flag_each_other_and_recover() {
+fn a_partition_is_detected_on_both_sides_until_it_heals() {
     for kind in both() {
         let servers: Vec<Server> = [Kind::Ours, Kind::Ours, kind].map(start).into();
         let cluster = Cluster { servers };

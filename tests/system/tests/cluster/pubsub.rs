@@ -73,12 +73,12 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
 }
 
 #[test]
-fn messages_reach_all_our_nodes() {
+fn published_messages_reach_all_our_nodes() {
     messages_through([Ours; 3], [Ours; 3]);
 }
 
 #[test]
-fn messages_reach_all_nodes_of_a_mixed_cluster() {
+fn published_messages_reach_all_nodes_of_a_mixed_cluster() {
     if has_redis() {
         messages_through([Ours, Redis, Redis], [Redis, Ours, Ours]);
         messages_through([Redis, Ours, Ours], [Ours, Redis, Redis]);
@@ -87,7 +87,7 @@ fn messages_reach_all_nodes_of_a_mixed_cluster() {
 
 /// Valkey nodes use light headers among themselves, but not with our nodes.
 #[test]
-fn messages_reach_our_nodes_and_newer_servers() {
+fn published_messages_reach_our_nodes_and_newer_servers() {
     each_newer(|newer| messages_through([Ours, newer, newer], [newer, Ours, Ours]));
 }
 

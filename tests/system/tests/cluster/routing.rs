@@ -113,7 +113,7 @@ fn every_command_is_routed_as_redis_routes_it() {
             (KEYS.low[0], KEYS.low_elsewhere),
             (KEYS.low[0], KEYS.high[0]),
         ];
-        // Each call, and whether it may block on local keys. For those, only the keys are compared.
+        // Each call, and whether it may block on local keys. For blocking calls, only the keys are compared.
         let mut calls: Vec<(String, bool)> = Vec::new();
         for (count, (one, two)) in counts.flat_map(|count| pairs.map(|pair| (count, pair))) {
             let waits = name.starts_with(['b', 'x']) && [one, two] == KEYS.low;

@@ -9,8 +9,8 @@ use system::{Client, Kind, Sentinel, Server, bounded, cases, redis_or_skip};
 const END: &[u8] = b"$8\r\nthe end.\r\n";
 const ASK_FOR_END: &[u8] = b"*2\r\n$4\r\nECHO\r\n$8\r\nthe end.\r\n*1\r\n$4\r\nQUIT\r\n";
 
-/// Sends `bytes` on a new connection, and returns the output up to EOF or the end marker. The final `QUIT` is
-/// for clients that may not use `ECHO`.
+/// Sends `bytes` on a new connection, and returns the output up to EOF or the end marker. The final `QUIT`
+/// ends the output if the client is not allowed to run `ECHO`.
 fn answer(server: &Server, bytes: &[u8]) -> String {
     let mut client = server.client();
     // The server may close the connection during the write. Its earlier output still counts.
@@ -135,7 +135,7 @@ fn a_slow_reader_and_a_flood_do_not_block_other_clients() {
     let ours = Server::start(Kind::Ours, &[]);
     ours.client().set("big", &vec![b'x'; 1 << 20]);
     let mut slow = ours.client();
-    // This requests 300 MB of replies that are not read. The server must stop reading instead of growing.
+    // Request 300 MB of replies without reading them. The server must pause this client, not buffer them.
     slow.send(&b"GET big\r\n".repeat(300)).expect("the requests are small");
     std::thread::scope(|scope| {
         let flood = scope.spawn(|| {

@@ -50,7 +50,7 @@ fn formula(complexity: &str) -> Option<String> {
     complexity.starts_with("O(").then(|| complexity[..=end].replace(' ', ""))
 }
 
-/// The versions in a history.
+/// The versions in a command's `history` field.
 fn versions(history: &Frame) -> BTreeSet<String> {
     let Frame::Set(entries) = history else { panic!("no set: {history:?}") };
     let version = |entry: &Frame| match entry {
@@ -93,13 +93,13 @@ fn compare(ours: Docs, mut real: Docs) {
 }
 
 #[test]
-fn a_node_documents_commands_as_redis_does() {
+fn command_docs_of_a_node_match_redis() {
     let Some(real) = redis_or_skip(&[]) else { return };
     compare(docs(Server::start(Kind::Ours, &[]).client()), docs(real.client()));
 }
 
 #[test]
-fn a_sentinel_documents_commands_as_redis_does() {
+fn command_docs_of_a_sentinel_match_redis() {
     let Some(master) = redis_or_skip(&[]) else { return };
     let [ours, real] =
         [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &watching(master.port(), 1)));

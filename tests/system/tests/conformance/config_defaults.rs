@@ -21,7 +21,7 @@ fn directives(server: &Server) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn defaults_are_those_of_redis() {
+fn config_defaults_match_redis() {
     let Some(real) = redis_or_skip(&[]) else { return };
     let theirs = directives(&real);
     let ours = directives(&Server::start(Kind::Ours, &[]));

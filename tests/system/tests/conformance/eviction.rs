@@ -8,8 +8,8 @@ use system::{Client, Kind, Server, both, wait};
 
 const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 
-/// The number of keys in a group, and the size of their values. They are large enough to dwarf a few hundred
-/// KiB of overhead.
+/// The number of keys in a group, and the size of their values. A group is much larger than the server's
+/// overhead of a few hundred KiB.
 const KEYS: usize = 200;
 const VALUE: usize = 10_000;
 
@@ -100,7 +100,7 @@ fn noeviction_refuses_writes_but_allows_reads_and_deletes() {
 }
 
 #[test]
-fn allkeys_lru_keeps_recent_keys_and_replicates_evictions() {
+fn allkeys_lru_evicts_idle_keys_on_master_and_replica() {
     for kind in both() {
         let master = start(kind);
         let replicas: Vec<Server> =
@@ -118,7 +118,8 @@ fn allkeys_lru_keeps_recent_keys_and_replicates_evictions() {
         let evicted = client.number("evicted_keys");
         assert!(evicted >= KEYS as u64 / 2, "{kind:?}: {evicted}");
         replicas.iter().for_each(|replica| replica.wait_for_offset_of(&master));
-        // Check only now: pending output for replicas is used memory, but does not count against the limit.
+        // Check after the replica has caught up: its pending output is in `used_memory`, but exempt from the
+        // limit.
         let used = client.number("used_memory");
         assert!(used <= limit + 20 * VALUE as u64, "{kind:?}: {used} of {limit}");
         // Lift the limit, or even `DEBUG DIGEST` could evict another key.
@@ -128,7 +129,7 @@ fn allkeys_lru_keeps_recent_keys_and_replicates_evictions() {
 }
 
 #[test]
-fn volatile_lru_evicts_only_volatile_keys_and_then_refuses_writes() {
+fn volatile_lru_evicts_only_keys_with_a_ttl() {
     for kind in both() {
         let server = start(kind);
         let mut client = server.client();
@@ -157,11 +158,11 @@ fn lfu_policies_keep_frequently_used_keys() {
             let server = start(kind);
             let mut client = server.client();
             client.ok(&format!("CONFIG SET maxmemory-policy {policy}"));
-            // Disable the decay, which happens at each full minute.
+            // Disable the LFU counter decay, which happens at each full minute.
             client.ok("CONFIG SET lfu-decay-time 0");
             fill(&mut client, "hot", expire);
             fill(&mut client, "stays", None);
-            // The counter increments are probabilistic, but fifty accesses always raise it.
+            // The LFU counter grows probabilistically, but fifty accesses always raise it.
             (0..50).for_each(|_| touch(&mut client, "hot"));
             if expire.is_none() {
                 (0..50).for_each(|_| touch(&mut client, "stays"));

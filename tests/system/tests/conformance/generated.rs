@@ -127,18 +127,18 @@ fn sorted(reply: &[u8]) -> Vec<String> {
 }
 
 #[test]
-fn generated_commands_are_answered_as_by_redis() {
+fn random_commands_match_redis_in_resp2() {
     run(setting("HA_SEED", 1), "2");
 }
 
 #[test]
-fn generated_commands_are_answered_as_by_redis_in_resp3() {
+fn random_commands_match_redis_in_resp3() {
     run(setting("HA_SEED", 2), "3");
 }
 
-/// A new command must get a pattern, too.
+/// Fails if a new command has no pattern in the grammar.
 #[test]
-fn every_command_on_data_is_generated() {
+fn the_grammar_covers_every_data_command() {
     let ours = Server::start(Kind::Ours, &[]);
     let mut client = ours.client();
     for category in ["string", "list", "hash", "set", "sortedset", "bitmap", "keyspace"] {
@@ -148,8 +148,8 @@ fn every_command_on_data_is_generated() {
         for name in names.iter().filter_map(Frame::as_bytes) {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
             let family = name.split('|').next().expect("a name");
-            // The flush commands would delete all data, and are in the scripts. The other two are in
-            // `cluster/commands.rs`.
+            // The flush commands would delete all data, so the scripts test them. `MIGRATE` and
+            // `RESTORE-ASKING` are tested in `cluster/commands.rs`.
             let elsewhere = ["FLUSHALL", "FLUSHDB", "MIGRATE", "RESTORE-ASKING"].contains(&family);
             let made = PATTERNS.iter().any(|(_, pattern)| {
                 let first = pattern.split(' ').next().expect("a word");

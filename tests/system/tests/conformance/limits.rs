@@ -38,7 +38,7 @@ fn a_normal_client_over_the_hard_limit_is_closed_at_once() {
 }
 
 #[test]
-fn a_subscriber_over_the_hard_limit_is_closed_and_the_others_are_not() {
+fn only_the_subscriber_over_the_hard_limit_is_closed() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         server.configure("client-output-buffer-limit", "pubsub 1mb 0 0");

@@ -70,7 +70,7 @@ fn command_table(server: &Server) -> BTreeMap<String, Vec<Frame>> {
 }
 
 #[test]
-fn every_command_is_declared_as_redis_declares_it() {
+fn command_info_matches_redis_for_every_command() {
     let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     let (ours, real) = (command_table(&ours), command_table(&real));

@@ -9,7 +9,7 @@ use system::redis_or_skip;
 mod transcript;
 
 #[test]
-fn transcripts_hold_the_replies_of_redis() {
+fn recorded_transcripts_match_redis() {
     let Some(redis) = redis_or_skip(&[]) else { return };
     let (mut resp2, mut resp3) = (redis.client(), redis.client());
     resp3.run("HELLO 3");

@@ -19,7 +19,7 @@ const FLAGS: [&str; 2] = ["--cluster-node-timeout", "3000"];
 /// The number of masters.
 const SHARDS: usize = 3;
 
-/// Servers 0 to 5 are ours, 6 to 11 the other engine's. Of each six the first three are, or will be, masters.
+/// Servers 0 to 5 are ours, and 6 to 11 are Redis or Valkey. The first three of each set are its masters.
 const OURS: usize = 2 * SHARDS;
 
 /// A cluster client with these seed nodes and its default number of retries.
@@ -76,7 +76,7 @@ fn take_over(cluster: &Cluster, shard: usize) {
     }
 }
 
-/// All others forget the first server, which is then stopped.
+/// Makes all other servers forget the first one, and stops it.
 fn leave(cluster: &mut Cluster) {
     let id = cluster.id(0);
     let mut leaving = cluster.servers.remove(0);
@@ -141,7 +141,7 @@ fn graduate(engine: Kind) -> String {
     figures(&accounts)
 }
 
-/// Checks that the new cluster works without us: a real replica replaces a killed real master.
+/// Checks that the cluster works without our nodes: a real replica replaces a killed real master.
 fn survives(cluster: &mut Cluster) {
     for (replica, master) in cluster.servers[SHARDS..].iter().zip(&cluster.servers[..SHARDS]) {
         replica.wait_for_offset_of(master);

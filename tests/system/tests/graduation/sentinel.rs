@@ -1,8 +1,9 @@
 //! Migrates a master, two replicas and three sentinels from our servers to Redis or a newer server.
 //!
 //! `SENTINEL FAILOVER` alone does not stop the old master. It acknowledges writes until a sentinel demotes
-//! it, and these are lost (see the last test). So the master first runs `FAILOVER`, which loses nothing, and
-//! `SENTINEL FAILOVER` then updates the sentinels. In between, the old master refuses writes with `READONLY`.
+//! it, and those writes are lost (see the last test). So the master first runs `FAILOVER`, which loses
+//! nothing, and `SENTINEL FAILOVER` then updates the sentinels. In between, the old master replies `READONLY`
+//! to writes.
 
 use std::sync::{Arc, Mutex};
 
@@ -162,7 +163,7 @@ fn reset_all(setup: &Setup, replicas: usize) {
 fn replace_a_sentinel(setup: &mut Setup) {
     setup.sentinels.push(Sentinel::start(setup.engine, setup.theirs[0].port(), QUORUM));
     setup.until_all_see(5);
-    // Update the clients before the sentinel goes.
+    // Update the clients' sentinel list before our sentinel is removed.
     setup.sentinel_ports.set(&setup.sentinels[1..]);
     drop(setup.sentinels.remove(0));
     reset_all(setup, 5);
@@ -180,7 +181,7 @@ fn settle(accounts: &[Account], setup: &Setup) {
     }
 }
 
-/// Runs something that changes the setup while clients use it.
+/// Runs `act`, which changes the setup, while clients write.
 fn during(setup: &mut Setup, act: impl FnOnce(&mut Setup, &Writers)) -> Vec<Account> {
     let writers = (0..WRITERS).map(|index| setup.sentinel_ports.clone().writer(index)).collect();
     Writers::during(writers, |load| act(setup, load))
@@ -215,7 +216,7 @@ fn graduate(engine: Kind) -> String {
     figures(&accounts)
 }
 
-/// Checks that the new group works without us: real sentinels replace a killed real master.
+/// Checks that the group works without our servers: real sentinels replace a killed real master.
 fn survives(setup: &mut Setup) {
     for replica in &setup.theirs[1..] {
         replica.wait_for_offset_of(&setup.theirs[0]);

@@ -22,7 +22,7 @@ fn figure(text: &str, name: &str) -> u64 {
 }
 
 #[test]
-fn a_tally_on_a_healthy_cluster_loses_nothing_and_cleans_up() {
+fn a_tally_reports_no_lost_writes_on_a_healthy_cluster() {
     for kind in both() {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let port = cluster.servers[1].port_text();

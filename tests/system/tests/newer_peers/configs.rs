@@ -18,7 +18,7 @@ fn is_local(name: &str) -> bool {
 fn our_server_reads_config_files_rewritten_by_newer_servers() {
     let changed = [("masterauth", "sesame"), ("masteruser", "bob"), ("slowlog-log-slower-than", "7")];
     let Frame::Array(fields) = Server::start(Kind::Ours, &[]).run("CONFIG GET *") else { panic!("a list") };
-    // A server rewrites each directive that its file has, under the name that it prefers.
+    // `CONFIG REWRITE` writes each directive of the file under the name that the server prefers.
     let pairs = fields.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1])));
     let mut text: String = pairs
         .filter(|(name, _)| !is_local(name))
@@ -49,7 +49,7 @@ fn our_server_reads_config_files_rewritten_by_newer_servers() {
 }
 
 #[test]
-fn our_sentinel_reads_the_file_of_a_newer_sentinel() {
+fn our_sentinel_reads_the_config_file_of_a_newer_sentinel() {
     each_newer(|newer| {
         let master = Server::start(Kind::Ours, &[]);
         let lines = watching(master.port(), 2)

@@ -61,8 +61,8 @@ fn a_cluster_with_newer_servers_converges() {
     });
 }
 
-/// Newer nodes send extensions only to peers that announce support. Their hostnames must reach our nodes even
-/// while ours have none.
+/// Newer nodes send extensions only to peers that announce support for them. Their hostnames must reach our
+/// nodes even if our nodes have no hostnames.
 #[test]
 fn hostnames_are_gossiped_to_and_from_newer_servers() {
     each_newer(|newer| {
@@ -105,7 +105,7 @@ fn cluster_forget_spreads_from_newer_servers_to_ours() {
         for server in &cluster.servers {
             server.ok(&format!("CLUSTER FORGET {id}"));
         }
-        // No node adds it again, although it keeps sending PINGs.
+        // No node adds the forgotten node again, although it keeps sending PINGs.
         let received = || -> u64 {
             let count = cluster.servers[0].cluster_info("cluster_stats_messages_ping_received");
             count.parse().unwrap_or_default()
@@ -119,7 +119,7 @@ fn cluster_forget_spreads_from_newer_servers_to_ours() {
     });
 }
 
-/// A replica ignores gossip that forgets its own master, just as it would refuse the command.
+/// A replica ignores a gossiped `CLUSTER FORGET` of its own master, just as it refuses the command.
 #[test]
 fn our_replica_keeps_its_master_when_newer_servers_forget_it() {
     each_newer(|newer| {

@@ -57,7 +57,7 @@ fn assert_aof_loads(source: &Server) {
 }
 
 #[test]
-fn generated_writes_of_newer_masters_reach_our_replica_and_load_from_the_aof() {
+fn random_writes_of_newer_masters_apply_from_stream_and_aof() {
     each_newer(|newer| {
         let flags = ["--appendonly", "yes", "--appendfsync", "no", "--hz", "100"];
         let master = Server::start(newer, &flags);

@@ -5,7 +5,7 @@ use system::{Kind, Server, wait};
 
 use Kind::Ours;
 
-/// Commands that create such a value, and our replica's log message about it.
+/// Commands that create a value of an unsupported type, and the message that our replica logs for it.
 const VALUES: [(&[&str], &str); 3] = [
     (&["XADD odd * f v"], "key \"odd\" in database 3 is a stream"),
     (
@@ -18,7 +18,7 @@ const VALUES: [(&[&str], &str); 3] = [
 /// The replica keeps its old data, logs the key and its type, and does not retry. Once the key is deleted,
 /// `REPLICAOF` starts a new full sync.
 #[test]
-fn a_value_of_a_newer_type_stops_the_sync_and_is_logged() {
+fn a_value_of_a_newer_type_aborts_the_full_sync() {
     each_newer(|newer| {
         for (commands, named) in VALUES {
             let master = Server::start(newer, &[]);
@@ -77,7 +77,7 @@ fn migrate_of_a_newer_type_names_the_key_and_the_type() {
 
 /// After its last field TTL is removed, a hash is an ordinary hash again, in whatever encoding it is sent.
 #[test]
-fn a_hash_with_persisted_fields_is_accepted_from_newer_servers() {
+fn a_hash_from_newer_servers_is_accepted_after_hpersist() {
     each_newer(|newer| {
         let master = Server::start(newer, &[]);
         for line in ["HSET h f v g w", "HEXPIRE h 10000 FIELDS 1 f", "HPERSIST h FIELDS 1 f"] {

@@ -22,7 +22,7 @@ fn help_bigkeys_and_backup_work_with_newer_clis() {
     each_newer(|newer| check_help_bigkeys_and_backup(&cli_of(newer), newer));
 }
 
-/// A server of the tool's own `kind` restores the backups.
+/// The backups are restored on a server of `kind`, the server that `cli` comes with.
 fn check_help_bigkeys_and_backup(cli: &Path, kind: Kind) {
     let ours = Server::start(Kind::Ours, &[]);
     data::write(&mut ours.client(), 1, 300);

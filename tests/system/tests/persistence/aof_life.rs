@@ -79,7 +79,7 @@ fn a_replica_restores_its_data_from_its_own_aof() {
 }
 
 #[test]
-fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
+fn an_automatic_aof_rewrite_waits_for_the_minimum_size() {
     for kind in both() {
         let growth = ["--auto-aof-rewrite-percentage", "100", "--auto-aof-rewrite-min-size", "64kb"];
         let mut server = Server::start(kind, &[&AOF[..], &growth].concat());
@@ -160,7 +160,7 @@ fn warnings(log: &str) -> Vec<String> {
 }
 
 #[test]
-fn corruption_in_the_middle_is_refused_as_in_redis() {
+fn an_aof_corrupted_in_the_middle_is_refused_as_in_redis() {
     let mut logs = Vec::new();
     for kind in both() {
         let mut server = Server::start(kind, &AOF);
@@ -222,7 +222,7 @@ fn a_full_disk_blocks_writes_without_losing_any() {
 }
 
 #[test]
-fn with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost() {
+fn a_full_disk_stops_the_server_with_appendfsync_always() {
     for kind in both() {
         let mut server = Server::start_in_shell(kind, "", &[&AOF[..], &["--appendfsync", "always"]].concat());
         server.limit_files(Some(FULL));

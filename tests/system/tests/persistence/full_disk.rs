@@ -23,7 +23,7 @@ fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
 }
 
 #[test]
-fn a_file_is_replaced_whole_or_not_at_all() {
+fn files_are_replaced_atomically_on_a_full_disk() {
     let commands = ["SAVE", "ACL SAVE", "CONFIG REWRITE"];
     alike(|kind| {
         let mut server = Server::start_in_shell(kind, FILES, &["--aclfile", "users.acl"]);

@@ -9,7 +9,7 @@ use system::reply::error;
 use system::{Client, Server, ask, both, wait};
 
 #[test]
-fn a_save_point_needs_both_its_changes_and_its_time() {
+fn a_save_point_needs_enough_changes_and_enough_seconds() {
     for kind in both() {
         let mut server = Server::start(kind, &["--save", "1", "3"]);
         let mut client = server.client();
@@ -50,7 +50,7 @@ fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
 }
 
 #[test]
-fn a_snapshot_under_load_is_consistent_and_loads_in_both_servers() {
+fn a_snapshot_taken_during_writes_is_consistent() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         server.run("DEBUG POPULATE 30000 filler 100");
@@ -110,7 +110,7 @@ fn clients_get_a_loading_error_during_loading() {
 }
 
 #[test]
-fn debug_reload_goes_through_the_file() {
+fn debug_reload_uses_the_rdb_file() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         let mut client = server.client();

@@ -27,7 +27,7 @@ const FILES: [&[u8]; 18] = [
 ];
 
 #[test]
-fn generated_passwords_have_the_requested_length_and_differ() {
+fn acl_genpass_returns_random_passwords_of_the_requested_length() {
     alike(|kind| {
         let server = Server::start(kind, &[]);
         let [one, other, short] =

@@ -1,8 +1,7 @@
-//! Each file that a node writes, under the rules of Windows for syncing, truncating, locking, renaming and
+//! Tests each file that a node writes against Windows rules for syncing, truncating, locking, renaming and
 //! deleting.
 //!
-//! `windows_rules.c` has the rules. It is preloaded into the node, and aborts it at the first call that
-//! breaks one.
+//! `windows_rules.c` is preloaded into the node, and aborts the process at the first call that breaks a rule.
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 
 use std::path::PathBuf;
@@ -48,7 +47,7 @@ fn wait_for_rewrite(server: &Server) {
 }
 
 #[test]
-fn the_library_stops_a_program_that_syncs_a_read_only_file() {
+fn the_preloaded_library_rejects_fsync_on_a_read_only_file() {
     let rules = Rules::build();
     let mut sync = Command::new("sync");
     sync.arg(rules.library()).env("LD_PRELOAD", rules.library()).current_dir(rules.0.path());
@@ -57,7 +56,7 @@ fn the_library_stops_a_program_that_syncs_a_read_only_file() {
 }
 
 #[test]
-fn a_cluster_node_locks_and_stores_its_state() {
+fn saving_nodes_conf_follows_windows_rules() {
     let rules = Rules::build();
     let mut node = rules.server(&["--cluster-enabled", "yes"]);
     node.ok("CLUSTER SET-CONFIG-EPOCH 7");
@@ -68,7 +67,7 @@ fn a_cluster_node_locks_and_stores_its_state() {
 }
 
 #[test]
-fn a_sentinel_stores_its_state() {
+fn saving_sentinel_conf_follows_windows_rules() {
     let rules = Rules::build();
     let master = Server::start(Kind::Ours, &[]);
     let sentinel = Server::launch(Kind::Ours, Some(&rules.prelude()), &["--sentinel"]);
@@ -79,7 +78,7 @@ fn a_sentinel_stores_its_state() {
 }
 
 #[test]
-fn snapshots_users_and_the_configuration_are_replaced() {
+fn saving_rdb_acl_and_config_files_follows_windows_rules() {
     let rules = Rules::build();
     let flags = ["--aclfile", "users.acl", "--repl-diskless-sync", "no", "--appendonly", "yes"];
     let master = rules.server(&flags);
@@ -94,7 +93,7 @@ fn snapshots_users_and_the_configuration_are_replaced() {
 }
 
 #[test]
-fn the_append_only_file_is_rewritten_and_truncated() {
+fn aof_rewrite_and_truncation_follow_windows_rules() {
     let rules = Rules::build();
     let mut server = rules.server(&[]);
     server.ok("CONFIG SET appendonly yes");

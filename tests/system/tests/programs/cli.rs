@@ -38,7 +38,7 @@ fn assert_same(server: &Server, real: &Path, setup: &[&str], cases: &[(&[&str], 
 }
 
 #[test]
-fn output_is_that_of_redis_cli() {
+fn output_matches_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &["--databases", "16"]);
     let setup = ["FLUSHALL", "SET k v", "SET n 1", "MSET a 1 b 2 c 3"];
@@ -54,9 +54,9 @@ fn output_is_that_of_redis_cli() {
     }
 }
 
-/// The program `script` provides a terminal. All keys arrive at once, as in a paste.
+/// The program `script` provides a terminal. All keystrokes arrive at once, as in a paste.
 #[test]
-fn pasted_lines_are_commands() {
+fn each_pasted_line_runs_as_a_command() {
     let server = Server::start(Kind::Ours, &[]);
     let command = format!("{} -p {}", ha_cli().display(), server.port_text());
     let mut terminal = Command::new("script");
@@ -115,7 +115,7 @@ fn uris_and_unix_sockets_work_as_in_redis_cli() {
 }
 
 #[test]
-fn mass_insertion_counts_replies() {
+fn pipe_mode_counts_replies() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     let many: String = (0..20_000).map(|number| format!("SET key:{number} {number}\r\n")).collect();
@@ -136,7 +136,7 @@ fn mass_insertion_counts_replies() {
 }
 
 #[test]
-fn messages_are_shown_as_they_come() {
+fn pubsub_messages_are_printed_as_they_arrive() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     let port = server.port_text();
@@ -161,7 +161,7 @@ fn messages_are_shown_as_they_come() {
 }
 
 #[test]
-fn redirections_are_followed_and_learnt() {
+fn cluster_mode_follows_moved_and_ask_redirections() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let [low, high] = [0, 1].map(|_| Server::start_member(Kind::Redis, &[]));
     low.ok("CLUSTER ADDSLOTSRANGE 0 8191");

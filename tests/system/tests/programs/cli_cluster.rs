@@ -25,7 +25,7 @@ fn run(program: &Path, line: &str) -> (String, bool) {
     (without_colours(&text), succeeded)
 }
 
-/// Waits until both programs' checks pass and all nodes serve. A briefly isolated node serves a little later.
+/// Waits until both programs' checks pass and all nodes serve. A node that was briefly isolated takes longer.
 fn wait_until_healthy(nodes: &Cluster) {
     nodes.check();
     nodes.servers.iter().for_each(|server| server.wait_for_state("ok"));
@@ -87,7 +87,7 @@ fn each_kind(scenario: impl Fn(Kind, &Path) + Sync) {
 }
 
 #[test]
-fn create_reshard_rebalance_add_and_remove_keep_all_keys() {
+fn cluster_management_commands_lose_no_keys() {
     each_kind(|kind, real| {
         let mut nodes = Cluster::apart(&[kind; 6], &[]);
         let first = nodes.address(0);
@@ -167,7 +167,7 @@ fn a_reshard_right_after_add_node_waits_for_the_new_node() {
 }
 
 #[test]
-fn plans_are_those_of_redis_cli() {
+fn reshard_and_rebalance_plans_match_redis_cli() {
     each_kind(|kind, real| {
         let nodes = Cluster::masters(&[kind; 5], &[]);
         let first = nodes.address(0);
@@ -275,7 +275,7 @@ fn fix_assigns_uncovered_slots_after_confirmation() {
         let empty: Vec<i64> = (0..).filter(|slot| count(&nodes, *slot) == 0).take(2).collect();
         for server in &nodes.servers {
             for slot in [slot, empty[0], empty[1]] {
-                // Ignore errors: the node may already know through gossip.
+                // Ignore errors: gossip may already have unassigned the slot on this node.
                 server.run(&format!("CLUSTER DELSLOTS {slot}"));
             }
         }
@@ -303,7 +303,7 @@ fn checked(program: &Path, address: &str) -> (Vec<String>, bool) {
     (lines, succeeded)
 }
 
-/// `check` reports unreachable nodes, and replicas of unreachable masters. Its result depends only on the
+/// `check` reports unreachable nodes, and replicas of unreachable masters. Its exit code depends only on the
 /// slots.
 #[test]
 fn check_reports_unreachable_nodes_as_redis_cli_does() {

@@ -12,7 +12,7 @@ use system::reply::{elements, ok, text_of};
 use system::{Kind, Server, cases, free_port, has_redis, redis_or_skip, redis_tool_or_skip, wait};
 
 #[test]
-fn every_key_has_the_slot_that_redis_gives_it() {
+fn key_slots_match_redis() {
     if !has_redis() {
         return;
     }

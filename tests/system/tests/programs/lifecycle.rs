@@ -77,7 +77,7 @@ fn the_server_exits_with_its_parent_if_configured() {
 }
 
 #[test]
-fn by_default_the_server_outlives_its_standard_input() {
+fn by_default_closing_stdin_does_not_stop_the_server() {
     let port = free_port();
     let mut child = start(&["--port", &port.to_string()]);
     drop(child.stdin.take());

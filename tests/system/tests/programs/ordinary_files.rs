@@ -46,7 +46,7 @@ impl Drop for Daemon {
 }
 
 #[test]
-fn the_files_of_debian_start_a_server_and_a_sentinel() {
+fn debian_config_files_start_a_server_and_a_sentinel() {
     for (file, sentinel) in [("redis.conf", false), ("sentinel.conf", true)] {
         let Ok(text) = std::fs::read(Path::new("/etc/redis").join(file)) else {
             skipped(&format!("/etc/redis/{file}"));
@@ -69,7 +69,7 @@ fn the_files_of_debian_start_a_server_and_a_sentinel() {
 }
 
 #[test]
-fn the_sentinel_file_of_tutorials_starts_in_the_background() {
+fn a_tutorial_sentinel_conf_starts_a_daemon() {
     let dir = tempfile::tempdir().expect("a directory");
     let port = free_port();
     let text = format!(
@@ -85,7 +85,7 @@ fn the_sentinel_file_of_tutorials_starts_in_the_background() {
 }
 
 #[test]
-fn a_unix_socket_serves_and_is_removed_at_shutdown() {
+fn the_unix_socket_exists_only_while_the_server_runs() {
     let dir = tempfile::tempdir().expect("a directory");
     let socket = dir.path().join("socket");
     let mut command = ha_server();

@@ -16,7 +16,7 @@ fn ports(servers: &[Server]) -> Vec<u16> {
 }
 
 #[test]
-fn three_servers_look_like_one() {
+fn the_proxy_presents_three_servers_as_one() {
     let servers = servers(3);
     // Avoid fnv1a_64, which puts keys that differ only in their last character close together on the ring.
     let settings = [("hash", "md5"), ("hash_tag", "{}")];
@@ -51,7 +51,7 @@ fn three_servers_look_like_one() {
 }
 
 #[test]
-fn a_server_that_dies_is_ejected_and_taken_back() {
+fn a_killed_server_is_ejected_until_it_restarts() {
     let mut servers = servers(2);
     let settings =
         [("auto_eject_hosts", "true"), ("server_failure_limit", "1"), ("server_retry_timeout", "300")];
@@ -79,7 +79,7 @@ fn a_server_that_dies_is_ejected_and_taken_back() {
 }
 
 #[test]
-fn a_large_value_passes_in_both_directions() {
+fn a_large_value_round_trips_through_the_proxy() {
     let servers = servers(1);
     let proxy = Proxy::start(ProxyKind::Ours, &[], &ports(&servers));
     let mut client = proxy.client();
@@ -121,7 +121,7 @@ fn twemproxy_logging_signals_do_not_stop_the_proxy() {
 
 #[test]
 #[cfg(unix)]
-fn clients_beyond_the_file_limit_are_refused_and_the_others_are_served() {
+fn only_clients_beyond_the_open_file_limit_are_refused() {
     let servers = servers(1);
     let proxy = Proxy::start_with_file_limit(64, &ports(&servers));
     let mut clients: Vec<_> = (0..120).map(|_| proxy.client()).collect();
@@ -132,7 +132,7 @@ fn clients_beyond_the_file_limit_are_refused_and_the_others_are_served() {
 }
 
 #[test]
-fn a_client_that_does_not_read_is_closed_and_the_others_are_served() {
+fn only_the_client_that_does_not_read_is_closed() {
     let servers = servers(1);
     let proxy = Proxy::start(ProxyKind::Ours, &[("client_output_buffer_limit", "4000000")], &ports(&servers));
     let (mut idle, mut other) = (proxy.client(), proxy.client());

@@ -76,7 +76,7 @@ fn hotkeys_without_an_lfu_policy_fails_as_in_redis_cli() {
 }
 
 #[test]
-fn latency_into_a_pipe_prints_one_line_of_numbers() {
+fn latency_mode_prints_one_line_when_piped() {
     let server = Server::start(Kind::Ours, &[]);
     let (line, succeeded) = run(&ha_cli(), &server, &["--latency", "-i", "0.2"]);
     let numbers: Vec<f64> = line.split_whitespace().map(|word| word.parse().expect("a number")).collect();

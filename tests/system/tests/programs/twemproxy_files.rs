@@ -82,7 +82,7 @@ const FILES: [&str; 14] = [
 ];
 
 #[test]
-fn the_same_config_files_are_accepted_as_by_twemproxy() {
+fn config_validation_matches_twemproxy() {
     let Some(nutcracker) = redis_tool_or_skip("nutcracker") else { return };
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("nutcracker.yml");

@@ -44,7 +44,7 @@ fn wait_counts_the_replicas_that_have_the_write() {
 
 /// Since Redis 7.2, `WAIT` does not cover what a client has only read (see chapter 2).
 #[test]
-fn wait_after_a_read_covers_it_in_redis_7_0_but_not_in_newer_servers() {
+fn wait_covers_reads_in_redis_7_0_but_not_in_newer_servers() {
     together(both().into_iter().chain(newer_or_skip()), |&kind| {
         let (master, replica) = (Server::start(kind, &QUIET), Server::start(kind, &QUIET));
         let cable = follow_by_cable(&replica, &master);
@@ -68,7 +68,7 @@ fn wait_after_a_read_covers_it_in_redis_7_0_but_not_in_newer_servers() {
 }
 
 #[test]
-fn wait_is_answered_when_a_replica_that_was_gone_is_back() {
+fn wait_returns_when_a_replica_reconnects() {
     each_quiet_pair(|master, replica| {
         let cable = follow_by_cable(&replica, &master);
         settle(&[&master, &replica]);
@@ -105,7 +105,7 @@ fn wait_ends_when_the_master_becomes_a_replica() {
 }
 
 #[test]
-fn writes_are_refused_while_too_few_replicas_are_good() {
+fn writes_are_refused_below_min_replicas_to_write() {
     each_pair(|master, replica| {
         let gate = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "2"];
         let master = Server::start(master, &[&QUIET[..], &gate].concat());

@@ -1,6 +1,6 @@
-//! A replica equals its master after a random write load over all types, real Redis on either side.
+//! A replica equals its master after random writes of all types. Real Redis is tested in both roles.
 //!
-//! Two connections write concurrently, and the full sync happens in the middle of that. Both servers are then
+//! Two connections write concurrently, and the full sync happens during the writes. Both servers are then
 //! read key by key and compared.
 //!
 //! - `HA_LOAD_OPS`: the minimum number of commands and transactions (a few seconds' worth by default).

@@ -9,7 +9,7 @@ use system::{Kind, Server, snapshot_of, wait};
 /// The prefix of the loader's error messages.
 const NOT_LOADED: &str = "Failed trying to load the MASTER synchronization DB from socket";
 
-/// Points a replica with one key at `master`. It must log this message, retry, and keep serving its key.
+/// Points a replica with one key at `master`. The replica must log `message`, retry, and keep its key.
 fn keeps_its_data(master: &ScriptedMaster, message: &str) {
     let mut replica = Server::start(Kind::Ours, &[]);
     replica.run("SET precious data");

@@ -50,7 +50,7 @@ fn ask(master: &Server, lines: &[&str], marker: &str) -> String {
 }
 
 #[test]
-fn psync_is_answered_as_by_redis() {
+fn psync_replies_match_redis() {
     alike(|kind| {
         let master = master_with_a_history(kind);
         let end = master.client().number("master_repl_offset");
@@ -81,7 +81,7 @@ fn psync_is_answered_as_by_redis() {
 }
 
 #[test]
-fn a_failover_by_psync_is_answered_as_by_redis() {
+fn psync_failover_replies_match_redis() {
     alike(|kind| {
         let (master, replica) = (Server::start(kind, &QUIET), Server::start(kind, &QUIET));
         follow(&replica, master.port());
@@ -104,7 +104,7 @@ fn a_failover_by_psync_is_answered_as_by_redis() {
 }
 
 #[test]
-fn acknowledgements_go_forward_only_as_in_redis() {
+fn the_replconf_ack_offset_never_decreases() {
     alike(|kind| {
         let master = Server::start(kind, &QUIET);
         let mut replica = raw_replica(&master, 7777);
@@ -138,7 +138,7 @@ fn acknowledgements_go_forward_only_as_in_redis() {
 }
 
 #[test]
-fn a_replica_that_sends_commands_is_answered_as_by_redis() {
+fn commands_sent_by_a_replica_are_handled_as_in_redis() {
     alike(|kind| {
         let master = Server::start(kind, &QUIET);
         let mut seen = Vec::new();
@@ -202,7 +202,7 @@ fn asks_after(kind: Kind, snapshot: &[u8], answer: &[u8]) -> Vec<String> {
 }
 
 #[test]
-fn odd_replies_to_a_partial_sync_are_handled_as_in_redis() {
+fn unusual_psync_replies_are_handled_as_in_redis() {
     // Both kinds of server load this snapshot of an empty data set.
     let snapshot = snapshot_of(&Server::start(Ours, &[]));
     let b = "b".repeat(40);
@@ -233,7 +233,7 @@ fn odd_replies_to_a_partial_sync_are_handled_as_in_redis() {
     });
 }
 
-/// Redis crashes on a `+CONTINUE` that it has no cached master for. Our replica retries.
+/// Redis crashes on a `+CONTINUE` if it has no cached master. Our replica retries.
 #[test]
 fn an_unrequested_continue_causes_a_retry() {
     let (master, asked) = scripted_master(vec![b"+CONTINUE\r\n".to_vec(), b"+CONTINUE\r\n".to_vec()]);
@@ -250,7 +250,7 @@ fn an_unrequested_continue_causes_a_retry() {
 fn two_replicas_of_each_other_cannot_sync_until_one_is_promoted() {
     each_quiet_pair(|a, b| {
         a.run("SET k v");
-        // Hold back the first link, so that neither is connected when the other asks.
+        // Delay the first link, so that neither server is synced when the other sends `PSYNC`.
         let cable = Cable::to(b.port());
         cable.cut();
         follow(&a, cable.port());
@@ -267,7 +267,7 @@ fn two_replicas_of_each_other_cannot_sync_until_one_is_promoted() {
 }
 
 #[test]
-fn a_master_that_follows_its_own_replica_forms_a_loop_that_heals() {
+fn a_replication_loop_heals_after_a_promotion() {
     each_quiet_pair(|a, b| {
         a.run("SET k v");
         follow(&b, a.port());

@@ -22,7 +22,7 @@ fn wait_until_swapped(old: &Server, new: &Server) {
 }
 
 #[test]
-fn the_replica_takes_over_and_the_old_master_continues() {
+fn failover_swaps_the_roles_of_master_and_replica() {
     each_pair(|first, second| {
         let (old, new) = pair(first, second);
         let third = Server::start(second, &QUIET);
@@ -65,7 +65,7 @@ fn no_write_is_lost_by_a_failover() {
         });
         wait::until("some writes", || new.run("EXISTS counter") == Frame::Integer(1));
         old.ok("FAILOVER TIMEOUT 60000");
-        // Wait for the swap before joining: if the failover fails, the writer never ends.
+        // Wait for the role swap before joining the writer, which would never end after a failed failover.
         wait_until_swapped(&old, &new);
         let written = writer.join().expect("it ends with an error of the replica that its master is now");
         assert_eq!(new.run("GET counter"), Frame::Bulk(written.to_string().into()));
@@ -91,7 +91,7 @@ fn held_back_write(master: &Server) -> Client {
 }
 
 #[test]
-fn a_failover_that_takes_too_long_is_given_up() {
+fn a_failover_is_aborted_at_its_timeout() {
     each_pair(|master, replica| {
         let (master, replica, cable) = with_a_stalled_replica(master, replica);
         // Pipeline the commands, so that the timeout cannot pass between them. The last reply shows that the
@@ -130,7 +130,7 @@ fn failover_abort_resumes_writes() {
 }
 
 #[test]
-fn a_failover_waits_until_the_replica_has_everything() {
+fn a_failover_waits_for_the_replica_to_catch_up() {
     each_pair(|master, replica| {
         let (master, replica, cable) = with_a_stalled_replica(master, replica);
         master.ok("FAILOVER");
@@ -160,7 +160,7 @@ fn a_forced_failover_loses_unreplicated_writes() {
 }
 
 #[test]
-fn the_target_must_be_a_connected_replica() {
+fn the_failover_target_must_be_a_connected_replica() {
     each_pair(|master, replica| {
         let (master, replica) = pair(master, replica);
         let port = replica.port();

@@ -5,7 +5,7 @@ use system::topology::{QUIET, Syncs, follow, settle, together};
 use system::{Client, Kind, Server, both, data, raw_replica, wait, words};
 
 #[test]
-fn replicas_that_come_together_share_one_snapshot() {
+fn replicas_that_connect_together_share_one_snapshot() {
     let masters = both();
     let kinds = [Kind::Ours, *masters.last().expect("at least ours"), Kind::Ours];
     together(masters, |master| {
@@ -99,7 +99,7 @@ fn a_replica_that_does_not_read_is_dropped_at_the_soft_limit() {
     });
 }
 
-/// This applies only to the hard limit. A soft limit below the backlog size is used as it is.
+/// Only the hard limit is raised. A soft limit below the backlog size stays unchanged.
 #[test]
 fn a_hard_limit_is_raised_to_the_backlog_size() {
     together(both(), |master| {

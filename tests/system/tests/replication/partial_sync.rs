@@ -1,5 +1,4 @@
-//! When a reconnecting replica gets a partial sync and when a full one, with our server and Redis on either
-//! side.
+//! Whether a reconnecting replica gets a partial or a full sync, with our server and Redis in both roles.
 
 use core_types::Frame;
 use system::compare::alike;
@@ -193,7 +192,7 @@ fn forgets_its_backlog(kind: Kind) -> Vec<String> {
 }
 
 #[test]
-fn a_master_without_replicas_forgets_its_backlog_as_redis_does() {
+fn repl_backlog_ttl_frees_the_backlog_as_in_redis() {
     alike(forgets_its_backlog);
 }
 

@@ -13,11 +13,11 @@ fn link(server: &Server) -> String {
 }
 
 #[test]
-fn without_the_directive_there_is_no_such_command() {
+fn the_partition_command_requires_enable_test_partition() {
     let [plain, allowed] = [&[][..], &ALLOWED].map(|flags| Server::start(Kind::Ours, flags));
     let Frame::Error(text) = plain.run("PARTITION CUT 1") else { panic!("it is refused") };
     assert_eq!(text, "ERR unknown command 'PARTITION', with args beginning with: 'CUT' '1' ");
-    // Even with the directive, the command and the directive are hidden.
+    // Even with `enable-test-partition yes`, `COMMAND` and `CONFIG GET` do not list the feature.
     for question in ["COMMAND COUNT", "COMMAND INFO partition", "CONFIG GET *partition*"] {
         assert_eq!(plain.run(question), allowed.run(question), "{question}");
     }
@@ -84,7 +84,7 @@ fn a_master_can_cut_off_a_replica_that_has_announced_its_port() {
 }
 
 #[test]
-fn new_connections_hang_and_old_ones_time_out() {
+fn a_partition_stalls_both_new_and_existing_connections() {
     let master = Server::start(Kind::Ours, &["--repl-timeout", "2", "--repl-ping-replica-period", "1"]);
     let port = master.port_text();
     let flags = [&ALLOWED[..], &["--replicaof", "127.0.0.1", &port, "--repl-timeout", "2"]].concat();
@@ -104,7 +104,7 @@ fn new_connections_hang_and_old_ones_time_out() {
     replica.wait_for_offset_of(&master);
 }
 
-/// Input from a client with a partitioned name is not even read.
+/// The server does not even read input from a client whose name is partitioned.
 #[test]
 fn a_client_can_be_partitioned_by_name() {
     let node = Server::start(Kind::Ours, &ALLOWED);

@@ -16,22 +16,22 @@ fn follows(master: Kind, diskless: &str, replica: Kind, replica_flags: &[&str]) 
 }
 
 #[test]
-fn a_real_master_sends_either_kind_of_payload() {
+fn our_replica_loads_disk_and_diskless_snapshots_from_redis() {
     with_redis(|| ["yes", "no"].into_iter().for_each(|diskless| follows(Redis, diskless, Ours, &[])));
 }
 
 #[test]
-fn a_real_replica_gets_either_kind_of_payload() {
+fn redis_loads_our_disk_and_diskless_snapshots() {
     with_redis(|| ["yes", "no"].into_iter().for_each(|diskless| follows(Ours, diskless, Redis, &[])));
 }
 
 #[test]
-fn a_real_replica_loads_from_the_socket() {
+fn redis_loads_our_snapshot_with_repl_diskless_load() {
     with_redis(|| follows(Ours, "yes", Redis, &["--repl-diskless-load", "swapdb"]));
 }
 
 #[test]
-fn wrong_masterauth_is_logged_and_heals() {
+fn a_replica_syncs_once_a_wrong_masterauth_is_fixed() {
     each_pair(|master, replica| {
         let master = Server::start(master, &["--requirepass", "secret"]);
         let mut client = master.client();

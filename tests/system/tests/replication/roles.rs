@@ -81,7 +81,7 @@ fn a_replica_resyncs_after_its_master_is_killed_and_restarted() {
 }
 
 #[test]
-fn a_replica_is_read_only_until_told_otherwise() {
+fn a_replica_is_read_only_by_default() {
     let master = Server::start(Kind::Ours, &[]);
     let replica = Server::start_replica(Kind::Ours, &master, &[]);
     let refused = error("READONLY You can't write against a read only replica.");
@@ -94,7 +94,7 @@ fn a_replica_is_read_only_until_told_otherwise() {
 }
 
 #[test]
-fn expired_keys_leave_a_replica_by_its_masters_del() {
+fn expired_keys_leave_a_replica_when_the_master_sends_del() {
     each_pair(|master, replica| {
         let master = Server::start(master, &[]);
         let replica = Server::start_replica(replica, &master, &[]);

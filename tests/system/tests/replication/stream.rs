@@ -7,11 +7,12 @@ use system::{Client, Kind, Server, raw_replica, redis_or_skip, wait};
 const SCRIPT: &str = include_str!("../../scripts/replicated.txt");
 
 #[test]
-fn replicas_are_sent_the_same_stream() {
+fn the_replication_stream_matches_redis() {
     compare(&[], SCRIPT);
 }
 
-/// A client's command is propagated under the name that it used, and a generated one under its original name.
+/// A client's command is propagated under the name that the client used. A command that the server generates
+/// has its original name.
 #[test]
 fn renamed_commands_are_propagated_as_by_redis() {
     let names = [

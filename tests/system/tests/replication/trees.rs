@@ -98,7 +98,7 @@ fn run_faults(kinds: &[Kind; 5]) -> History {
     middle.kill();
     load.wait_for_more();
     tree.attach("left", "top");
-    // Right may have received more from middle than left has, and would then need a full sync.
+    // `right` may have received more from `middle` than `left` did, and would then need a full sync.
     catch_up(&tree.servers["left"], &tree.servers["right"]);
     tree.attach("right", "left");
     tree.note("the middle was killed, its subtree has new parents");
@@ -119,7 +119,7 @@ fn run_faults(kinds: &[Kind; 5]) -> History {
     load.stop();
     tree.rest();
 
-    // This outage outlasts the backlog.
+    // During this outage, more is written than the backlog holds.
     let right = &tree.servers["right"];
     cut_off(&tree.servers["top"], &tree.cables["top"]);
     right.run("CONFIG SET repl-backlog-size 16384");
@@ -156,7 +156,7 @@ fn a_mixed_tree_needs_the_same_syncs_as_a_redis_tree() {
 }
 
 #[test]
-fn a_chain_passes_the_bytes_on_unchanged() {
+fn chained_replicas_forward_the_stream_unchanged() {
     if !has_redis() {
         return;
     }

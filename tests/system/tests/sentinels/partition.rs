@@ -8,7 +8,7 @@ use crate::Group;
 
 /// The master and one of three sentinels on one side, two replicas and two sentinels on the other.
 #[test]
-fn the_majority_fails_over_and_the_minority_loses_its_writes() {
+fn writes_on_the_minority_side_are_lost_after_a_failover() {
     let (flags, line) = (["--enable-test-partition", "yes"], "enable-test-partition yes\n");
     let Group { master, preferred, other, sentinels } =
         Group::start([Kind::Ours; 3], [Kind::Ours; 3], &flags, line);
@@ -25,7 +25,7 @@ fn the_majority_fails_over_and_the_minority_loses_its_writes() {
         order(side, &format!("PARTITION CUT {}", others.join(" ")));
     }
     sentinels[1..].iter().for_each(|sentinel| sentinel.wait_until_it_names(preferred.port()));
-    // The old master is unaware of the failover. So is its sentinel, which has no quorum anyway.
+    // The old master and its sentinel are unaware of the failover. That sentinel has no quorum.
     assert_eq!(master.info("role"), "master");
     master.ok("SET lost 1");
     assert_eq!(sentinels[0].master_port(), Some(master.port()));

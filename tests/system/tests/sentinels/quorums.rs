@@ -77,7 +77,7 @@ fn all_of_ours_agree_on_one_failover() {
 
 /// The replica's last `INFO` is too old, so the sentinel must refresh it before it selects a replica.
 #[test]
-fn a_sentinel_without_others_succeeds_at_its_first_attempt() {
+fn a_single_sentinel_fails_over_at_its_first_attempt() {
     for kind in both() {
         let mut master = Server::start(Ours, &[]);
         let replica = Server::start_replica(Ours, &master, &[]);
@@ -93,7 +93,7 @@ fn a_sentinel_without_others_succeeds_at_its_first_attempt() {
 
 /// Sentinels and replicas have only the ACL permissions that Redis's documentation lists.
 #[test]
-fn users_with_the_documented_rights_are_enough() {
+fn the_documented_acl_permissions_are_sufficient() {
     if !has_redis() {
         return;
     }

@@ -71,7 +71,7 @@ impl Side {
 }
 
 #[test]
-fn wrong_and_forged_hellos_leave_the_same_state() {
+fn invalid_and_forged_hellos_are_handled_as_in_redis() {
     if !has_redis() {
         return;
     }
@@ -86,7 +86,7 @@ fn wrong_and_forged_hellos_leave_the_same_state() {
         ("127.0.0.1,1,{first},9,Watched,127.0.0.1,{master},9", false),
         // A valid hello from a new sentinel.
         ("127.0.0.1,1,{first},0,watched,127.0.0.1,{master},0", true),
-        // The same again.
+        // The same hello again.
         ("127.0.0.1,1,{first},0,watched,127.0.0.1,{master},0", false),
         // A newer epoch, then a stale one with an old configuration.
         ("127.0.0.1,1,{first},5,watched,127.0.0.1,{master},0", true),
@@ -175,7 +175,7 @@ fn loading_and_masterdown_replies_count_as_alive() {
 }
 
 #[test]
-fn other_errors_and_silence_count_as_down() {
+fn ping_errors_and_timeouts_count_as_down() {
     if !has_redis() {
         return;
     }
@@ -206,7 +206,7 @@ fn other_errors_and_silence_count_as_down() {
 /// Sentinels with the same ID ignore each other's hellos, so they never reach a quorum. An operator who has
 /// copied a file can see that in `num-other-sentinels`.
 #[test]
-fn two_sentinels_with_one_id_do_not_see_each_other() {
+fn sentinels_with_the_same_id_ignore_each_other() {
     if !has_redis() {
         return;
     }

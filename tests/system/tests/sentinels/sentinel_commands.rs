@@ -107,13 +107,13 @@ fn mask_ages(text: &str) -> String {
 }
 
 #[test]
-fn queries_get_the_same_replies_as_in_redis() {
+fn sentinel_queries_get_the_same_replies_as_in_redis() {
     let Some(group) = group() else { return };
     compare(&group, include_str!("../../scripts/sentinel.txt"));
 }
 
 #[test]
-fn changes_have_the_same_effect_as_in_redis() {
+fn sentinel_reconfiguration_commands_match_redis() {
     let Some(group) = group() else { return };
     compare(&group, include_str!("../../scripts/sentinel_changes.txt"));
     // After a reset, everything is rediscovered.
@@ -132,8 +132,8 @@ fn changes_have_the_same_effect_as_in_redis() {
     assert_eq!(ours, real);
 }
 
-/// The kinds of the file's original lines in order, and all `sentinel` lines. Those are sorted, because the
-/// order of two masters differs.
+/// Returns the kinds of the file's original lines, in order, and all `sentinel` lines. The latter are sorted,
+/// because the two sentinels may list the masters in a different order.
 fn lines_of(group: &Group, sentinel: &Sentinel) -> (Vec<String>, Vec<String>) {
     let [ours, real] = group.sentinels.each_ref();
     let peer = if sentinel.port() == ours.port() { real } else { ours };

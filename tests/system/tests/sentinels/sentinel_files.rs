@@ -71,17 +71,17 @@ fn with_master(section: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_wrong_line_about_the_sentinel_itself_is_refused_alike() {
+fn invalid_global_directives_are_refused_as_in_redis() {
     compare(true, &texts("refused"));
 }
 
 #[test]
-fn a_wrong_line_about_a_master_is_refused_alike() {
+fn invalid_per_master_directives_are_refused_as_in_redis() {
     compare(true, &with_master("refused with a master"));
 }
 
 #[test]
-fn unusual_lines_are_accepted_alike() {
+fn unusual_directives_are_accepted_as_in_redis() {
     let mut files = texts("accepted");
     files.extend(with_master("accepted with a master"));
     compare(false, &files);
@@ -103,7 +103,7 @@ fn sentinel_conf_is_interchangeable_with_redis() {
         first.run("SENTINEL FLUSHCONFIG");
         let (file, id) = (first.file(), first.run("SENTINEL MYID"));
         let port = format!("port {}\n", first.port());
-        // Kill it without dropping it: the file refers to its directory.
+        // Kill the sentinel without dropping it, because the file refers to its directory.
         first.kill();
         let second = Sentinel::with_lines(to, &file.replace(&port, ""));
         assert_eq!(second.run("SENTINEL MYID"), id);
@@ -130,9 +130,10 @@ fn files_below(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-/// Packages give nodes and sentinels the same folder, and templates give them the same directives.
+/// Distribution packages give nodes and sentinels the same folder, and templates give both the same
+/// directives.
 #[test]
-fn a_sentinel_leaves_the_data_of_the_nodes_in_its_folder_alone() {
+fn a_sentinel_does_not_modify_data_files_in_a_shared_folder() {
     let other = if has_redis() { Kind::Redis } else { Kind::Ours };
     for end in ["SHUTDOWN", "SHUTDOWN SAVE", "-TERM", "-INT"] {
         let shared = tempfile::tempdir().expect("a temporary directory");

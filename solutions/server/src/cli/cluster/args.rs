@@ -170,7 +170,7 @@ impl FromStr for Address {
 
     fn from_str(text: &str) -> Result<Address, &'static str> {
         let wrong = "expected host:port, as in 127.0.0.1:7000";
-        // redis-cli takes the bus port that CLUSTER NODES shows, too, and so people paste it.
+        // Like redis-cli, accept an `@bus-port` suffix, which users paste from CLUSTER NODES.
         let (text, _) = text.split_once('@').unwrap_or((text, ""));
         let (host, port) = text.rsplit_once(':').ok_or(wrong)?;
         let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);

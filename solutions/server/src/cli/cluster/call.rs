@@ -7,7 +7,7 @@ use super::console::{self, Failure};
 use super::links::{Argv, Links, argv};
 use super::view::View;
 
-/// Which nodes a command is for.
+/// The nodes on which to run a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Which {
     All,

@@ -25,7 +25,6 @@ pub(super) fn step(text: impl Display) {
     outln!("{}", format!(">>> {text}").bold());
 }
 
-/// Reports a check that passed.
 pub(super) fn ok(text: impl Display) {
     outln!("{}", format!("[OK] {text}").green().bold());
 }

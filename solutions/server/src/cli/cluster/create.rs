@@ -219,7 +219,7 @@ fn missing_links(links: &mut Links, nodes: &[Endpoint]) -> Vec<(Endpoint, Vec<St
     lists.filter(|(_, missing)| !missing.is_empty()).collect()
 }
 
-/// True if every node reports `cluster_state:ok`. A node delays that by two seconds.
+/// True if every node reports `cluster_state:ok`. A node waits two seconds before it reports this state.
 fn is_up(links: &mut Links, nodes: &[Endpoint]) -> bool {
     let state = |links: &mut Links, node| links.text(node, "CLUSTER INFO");
     nodes.iter().all(|node| state(links, node).is_ok_and(|info| field(&info, "cluster_state") == Some("ok")))

@@ -82,7 +82,7 @@ fn require_reachable(view: &View, options: &Options, what: &str) -> Result<(), F
     Err(Failure::Reported)
 }
 
-/// Collects every master's state of these slots.
+/// Collects the state of these slots on every master.
 fn inspect(
     links: &mut Links,
     view: &View,
@@ -105,9 +105,9 @@ fn inspect(
     Ok(found)
 }
 
-/// Closes one slot.
+/// Repairs one open slot.
 fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failure> {
-    // Reload the view: the repairs of other slots may have changed this one.
+    // Reload the view: repairing other slots may have changed this slot's state.
     let view = View::load(links, entry)?;
     console::step(format!("Fixing open slot {slot}"));
     let findings = inspect(links, &view, &[slot])?.remove(&slot).unwrap_or_default();

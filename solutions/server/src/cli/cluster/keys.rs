@@ -55,8 +55,8 @@ pub(super) fn check_target(
     Ok(())
 }
 
-/// Fails if `to` lacks the database. `MIGRATE` sends its keys even if the target rejects the preceding
-/// `SELECT`, and they would end up in database 0.
+/// Fails if `to` lacks the database. `MIGRATE` sends the keys even if the target rejects the preceding
+/// `SELECT`, so the keys would end up in database 0.
 fn require_database(links: &mut Links, from: &Endpoint, to: &Endpoint, db: u32) -> Result<(), Failure> {
     links.call_in(to, db, Vec::new()).map(drop).map_err(|failure| match failure {
         Failure::Because(why) => format!("The keys in database {db} of {from} cannot be moved: {why}").into(),
@@ -107,8 +107,8 @@ impl KeyMove<'_> {
         }
     }
 
-    /// True if every key that exists on both nodes has the same value on both. The importing node needs
-    /// `ASKING`, which is harmless on the owner.
+    /// True if every key that exists on both nodes has the same value on both. Sends `ASKING`, which the
+    /// importing node needs and the owner ignores.
     fn are_equal(self, links: &mut Links, keys: &[Bytes]) -> Result<bool, Failure> {
         let mut dump = |at: &Endpoint| {
             let commands = keys.iter().flat_map(|key| [argv("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);

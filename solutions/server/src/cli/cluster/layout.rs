@@ -90,7 +90,6 @@ impl Layout {
         self.replicas[other].1 = master;
     }
 
-    /// Scores this layout.
     pub(super) fn affinity(&self, nodes: &[Endpoint]) -> Affinity {
         let host = |node: usize| nodes[node].host.as_str();
         let with_master = self.replicas.iter().filter(|(node, master)| host(*node) == host(*master)).count();

@@ -6,10 +6,10 @@ use node::layers::sharding::ranges;
 pub(super) struct Member {
     pub(super) id: NodeId,
     pub(super) at: Endpoint,
-    /// The port of its cluster bus.
+    /// The cluster bus port.
     pub(super) bus: Option<u16>,
     pub(super) flags: Vec<String>,
-    /// Its master, if it is a replica.
+    /// The node's master, if it is a replica.
     pub(super) master: Option<NodeId>,
     pub(super) slots: SlotSet,
     /// Migrating slots with their targets. Only a node's own line lists them.
@@ -21,8 +21,8 @@ pub(super) struct Member {
 }
 
 impl Member {
-    /// Parses `id ip:port@bus[,hostname] flags master ping pong epoch link slot …`. `asked` is the address of
-    /// the queried node. It stands in for a host that the line leaves empty.
+    /// Parses `id ip:port@bus[,hostname] flags master ping pong epoch link slot …`. If the host is empty,
+    /// uses the host of `asked`, the queried node.
     pub(super) fn parse(line: &str, asked: &Endpoint) -> Option<Member> {
         let mut fields = line.split(' ');
         let id = fields.next()?.parse().ok()?;

@@ -104,7 +104,7 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
             replicate(links, &other.at, new.id)?;
         }
         match links.call(&other.at, format!("CLUSTER FORGET {id}"))? {
-            // This node has already forgotten it, through gossip.
+            // Gossip has already made this node forget the removed node.
             Frame::Error(why) if why.contains("Unknown node") => {}
             Frame::Error(why) => return Err(format!("{} refused CLUSTER FORGET: {why}", other.at).into()),
             _ => {}
@@ -115,7 +115,7 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
     Ok(())
 }
 
-/// Fails if a master without slots still has keys or open slots from an unfinished migration: they would be
+/// Fails if a master without slots still has keys or open slots from an unfinished migration, which would be
 /// lost. Other cluster problems are allowed, because removing a node may be part of the repair.
 fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<(), Failure> {
     let is_target = view.members.iter().flat_map(|member| &member.migrating).any(|(_, to)| *to == leaving.id);
@@ -126,12 +126,12 @@ fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<()
     if !databases(links, at)?.is_empty() {
         return Err(format!("Node {at} is not empty! It has no slots, but still holds keys.").into());
     }
-    // A node that still assigns slots to it would be left with uncovered slots.
+    // A node that still assigns slots to the leaving node would end up with uncovered slots.
     view.wait_for_agreement(links, ready::TIMEOUT);
     Ok(())
 }
 
-/// All nodes but this one and its replicas.
+/// All nodes except `id` and its replicas.
 fn others(view: &View, id: NodeId) -> Vec<Member> {
     view.members.iter().filter(|member| member.id != id && member.master != Some(id)).cloned().collect()
 }

@@ -21,7 +21,7 @@ use super::links::{Argv, Links, argv, unreachable_text};
 use super::view::View;
 use crate::clock::pause;
 
-/// Concurrent transfers. A higher number is hardly faster, and delays the source's other clients longer.
+/// The limit on concurrent transfers. More are hardly faster, and block the source's clients for longer.
 const MAX_CONCURRENT: usize = 16;
 
 /// How many consecutive attempts a node may leave unanswered.
@@ -141,9 +141,9 @@ impl Mover<'_> {
         replies.into_iter().zip(&addresses).map(outcome).collect()
     }
 
-    /// A transfer reassigns its slot once database 0 has no keys left in it, so the keys of other databases
-    /// must move now. If that fails, the transfer gets an error. No new keys can appear, because the source
-    /// already redirects to the target.
+    /// Moves the keys of the other databases. A transfer reassigns its slot as soon as database 0 has no keys
+    /// in it, so they must move now. If moving them fails, the transfer gets an error. No new keys can
+    /// appear, because the source already redirects to the target.
     fn move_other_databases(&mut self, running: &[Running], replies: &mut [(Told, String)]) {
         let mut databases = BTreeMap::new();
         for (one, reply) in running.iter().zip(replies) {

@@ -89,7 +89,7 @@ fn arrange(
     let mut positional = positional.into_iter();
     let mut sorted = Sorted { args: positional.next().into_iter().collect(), ignored: Vec::new() };
     let Some(task) = sorted.args.first().and_then(|name| cluster.find_subcommand(name)) else {
-        // This is `help`, or an unknown subcommand that clap will report.
+        // The subcommand is `help`, or an unknown one that clap will report.
         sorted.args.extend(positional.chain(others));
         return sorted;
     };

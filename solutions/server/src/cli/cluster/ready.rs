@@ -1,8 +1,8 @@
 //! Checks that a cluster is ready to be changed.
 //!
-//! Shortly after an earlier command it may not be: gossip takes time, and a master that has just joined
-//! replies `CLUSTERDOWN` for about two seconds. A migration started then would fail halfway and leave slots
-//! open.
+//! A cluster may not be ready shortly after an earlier command: gossip takes time, and a master that has just
+//! joined replies `CLUSTERDOWN` for about two seconds. A migration started in that period would fail halfway
+//! and leave slots open.
 
 use std::time::Duration;
 

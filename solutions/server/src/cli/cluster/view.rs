@@ -8,7 +8,7 @@ use super::links::{Links, argv};
 use super::member::Member;
 use crate::clock::pause;
 
-/// The cluster as its nodes describe themselves.
+/// The cluster's state, built from each node's own line of `CLUSTER NODES`.
 pub(super) struct View {
     /// The node that the user named.
     pub(super) entry: Endpoint,
@@ -53,7 +53,7 @@ impl View {
         ask(links, node).map(|(own, _)| own)
     }
 
-    /// All nodes as one of them sees them.
+    /// All cluster members, as `node` reports them.
     pub(super) fn as_seen_by(links: &mut Links, node: &Endpoint) -> Result<Vec<Member>, Failure> {
         let (own, mut others) = ask(links, node)?;
         others.push(own);

@@ -10,7 +10,6 @@ use core_types::Frame;
 pub(super) use people::{for_people, quote};
 pub(super) use plain::raw;
 
-/// How replies are shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Style {
     /// With types, quotes and indices.

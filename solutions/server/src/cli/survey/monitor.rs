@@ -29,7 +29,7 @@ struct KeyPositions {
     first: i64,
     last: i64,
     step: i64,
-    /// There may be more keys than these.
+    /// The command may have more keys, at variable positions.
     movable: bool,
 }
 

@@ -34,7 +34,6 @@ const TYPES: [Type; 6] = [
     Type { name: "zset", command: "ZCARD", unit: "members" },
 ];
 
-/// Statistics of one type.
 #[derive(Default)]
 struct Tally {
     keys: u64,

@@ -49,11 +49,10 @@ enum Discovery {
 pub(super) struct Router {
     settings: Settings,
     discovery: Discovery,
-    /// Where the last command went.
     here: Endpoint,
     clients: BTreeMap<Endpoint, Client>,
     redirections: u64,
-    /// How many times a request had to wait. It rotates the node that is asked first for the slot table,
+    /// How many times a request had to wait. Used to rotate the node that is asked first for the slot table,
     /// because a partitioned node would return its stale table forever.
     waits: usize,
 }
@@ -73,7 +72,7 @@ impl Router {
         self.redirections
     }
 
-    /// Where the last command went.
+    /// The server that got the last command.
     pub(super) fn last_server(&self) -> &Endpoint {
         &self.here
     }

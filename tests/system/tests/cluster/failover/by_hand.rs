@@ -62,8 +62,7 @@ fn take_over(cluster: &Cluster, replica: usize, mode: &str) {
     wait::until(&format!("server {replica} to take over by {mode}"), || {
         let server = &cluster.servers[replica];
         server.ok(format!("CLUSTER FAILOVER {mode}").trim_end());
-        // Check the cluster role, not `INFO`: a replica that has just started reports itself as a master
-        // there.
+        // Check the role in `CLUSTER NODES`, because a replica that has just started says `master` in `INFO`.
         let done = || as_seen_by(server, server).filter(|node| node.is("master"));
         wait::find_within(Duration::from_secs(6), done).is_some()
     });
@@ -121,7 +120,7 @@ fn refusals(kind: Kind) -> Vec<Frame> {
     let mut answers = Vec::new();
     for server in [0, 3] {
         for options in ["", "please", "FORCE now", "TAKEOVER FORCE", "takeovers"] {
-            // Skip the plain form on the replica, where it is valid.
+            // Skip `CLUSTER FAILOVER` without options on the replica, where it is valid.
             if server == 0 || !options.is_empty() {
                 answers.push(cluster.servers[server].run(&format!("CLUSTER FAILOVER {options}")));
             }

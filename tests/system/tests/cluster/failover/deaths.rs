@@ -11,7 +11,7 @@ use Kind::{Ours, Redis};
 
 /// The state at the moment a master was killed.
 struct Death {
-    /// The numbers that its replica had.
+    /// The numbers that the killed master's replica had.
     replicated: Vec<u64>,
     /// How many writes were acknowledged.
     acknowledged: usize,

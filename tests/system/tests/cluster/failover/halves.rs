@@ -5,8 +5,8 @@ use system::{Cluster, Server, both, wait};
 
 use super::FLAGS;
 
-/// Only one half knows of the last failover, so each half has a majority of the masters that it knows. The
-/// halves run one after the other, which keeps them apart.
+/// Only one half knows of the last failover, so each half has a majority of the masters that it knows. To
+/// simulate the partition, the halves run one after the other.
 #[test]
 fn both_halves_elect_in_the_same_epoch_if_one_missed_a_failover() {
     for kind in both() {
@@ -19,7 +19,7 @@ fn both_halves_elect_in_the_same_epoch_if_one_missed_a_failover() {
         let file = |server: &Server| {
             std::fs::read_to_string(server.dir().join("nodes.conf")).expect("it keeps its cluster in a file")
         };
-        // The old master, another one, and a replica of the third.
+        // The old master, the second master, and the replica of the third master.
         let left = [0, 1, 5];
         let before = left.map(|index| file(&servers[index]));
         servers[0].kill();
@@ -34,7 +34,8 @@ fn both_halves_elect_in_the_same_epoch_if_one_missed_a_failover() {
         let right = wait::find("the half that knows of it to elect", || master_epoch(&servers[4]));
         [2, 3, 4].iter().for_each(|index| servers[*index].kill());
 
-        // Both masters on this side know the epoch, since they may have voted in it, but not the winner.
+        // Both masters on this side may have voted in the failover, so they know its epoch but not its
+        // winner.
         for (index, text) in left.iter().zip(before) {
             let members = text.split("vars ").next().expect("the members come first");
             let text = format!("{members}vars currentEpoch {first} lastVoteEpoch {first}\n");

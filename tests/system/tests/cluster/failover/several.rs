@@ -70,7 +70,7 @@ fn a_spare_replica_migrates_to_an_orphaned_master() {
 }
 
 #[test]
-fn mixed_spare_replicas_agree_on_which_one_migrates() {
+fn only_one_spare_replica_migrates_in_a_mixed_cluster() {
     if has_redis() {
         a_spare_replica_moves([Ours, Redis, Ours], [Ours, Redis]);
         a_spare_replica_moves([Redis, Ours, Ours], [Redis, Ours]);

@@ -15,13 +15,12 @@ const DATABASES: [usize; 4] = [0, 1, 3, 9];
 /// Keys of one type in one database.
 const KEYS: u64 = 40;
 
-/// The forms of the writes, by section. Their file explains the placeholders.
+/// The write command templates, by section. The included file explains the placeholders.
 static FORMS: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
     let file = include_str!("../../../scripts/all_types.txt");
     ["string", "list", "hash", "set", "zset", "any type"].map(|name| (name, cases(file, name))).into()
 });
 
-/// A source of commands.
 pub(crate) struct Load {
     rng: Rng,
 }

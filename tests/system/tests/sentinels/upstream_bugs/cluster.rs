@@ -112,9 +112,9 @@ pub(super) fn new_id_is_never_replaced(kind: Kind) -> bool {
     !within(20, || is_master(&nodes[3]))
 }
 
-/// Two nodes share two links. Node 4 is suspended while node 3, still a replica, answers its `PING` on one
-/// link, and then announces its promotion on the other. The second link gets bytes first, so node 4 reads it
-/// first.
+/// Nodes 3 and 4 share two links. While node 4 is suspended, node 3 answers its `PING` as a replica on one
+/// link, and then announces its own promotion on the other. The second link got bytes earlier, so node 4
+/// reads the promotion before the stale `PONG`.
 pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
     let mut nodes = form(kind, &THIRDS, &[0, 0], &NO_FAILOVER);
     write_order(&nodes[0], "{b}", &nodes[4]);
@@ -151,7 +151,7 @@ pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
 }
 
 pub(super) fn old_epoch_is_never_elected(kind: Kind) -> bool {
-    // With this factor, a restarted replica may run for election.
+    // With validity factor 0, a restarted replica may start an election.
     let mut nodes = form(kind, &THIRDS, &[0], &["--cluster-replica-validity-factor", "0"]);
     write_order(&nodes[0], "{b}", &nodes[3]);
     nodes[3].ok("SAVE");

@@ -62,12 +62,12 @@ fn winner_lacks(candidates: &[&Server], key: &str) -> bool {
     wait::find("the new master to serve", answer).as_bytes().is_none()
 }
 
-/// Moves a master's offset far beyond that of any other.
+/// Advances a master's offset far beyond that of any other master.
 fn inflate_offset(master: &Server, key: &str) {
     master.client().set(key, &[b'x'; 20_000]);
 }
 
-/// From now on, a full synchronisation with this master outlasts the scenario.
+/// Delays this master's snapshots, so that no full synchronisation finishes during the scenario.
 fn delay_snapshots(master: &Server) {
     master.ok("CONFIG SET repl-diskless-sync-delay 100");
 }

@@ -17,7 +17,7 @@ fn pair(kind: Kind) -> (Server, Server) {
     (master, replica)
 }
 
-/// Starts a sentinel, and waits until it has the `INFO` of so many replicas.
+/// Starts a sentinel, and waits until it has the `INFO` of `replicas` replicas.
 fn watch(kind: Kind, master: &Server, replicas: usize) -> Sentinel {
     let sentinel = Sentinel::with_lines(kind, &watching(master.port(), 1));
     wait::until("all replicas to be known", || {
@@ -26,8 +26,8 @@ fn watch(kind: Kind, master: &Server, replicas: usize) -> Sentinel {
     sentinel
 }
 
-/// Points a replica of another master at this one. It has a greater offset, and will not get a snapshot in
-/// time.
+/// Moves a replica from another master to `master`. The replica has a greater offset, and will not get a
+/// snapshot in time.
 fn move_in_replica(master: &Server) -> Server {
     let other = Server::start(master.kind(), &[]);
     let moved = Server::start_replica(master.kind(), &other, &[]);
@@ -53,7 +53,7 @@ pub(super) fn promotes_empty_replica(sentinel: Kind, nodes: Kind) -> bool {
     let mut preferred = Server::start_replica(nodes, &master, &["--replica-priority", "10"]);
     let _sentinel = watch(sentinel, &master, 2);
     master.kill();
-    // Ignore the RDB file that its sync has left behind, so that it restarts empty.
+    // Ignore the RDB file from the replica's sync, so that the replica restarts empty.
     preferred.restart_at(preferred.port(), &["--dbfilename", "missing.rdb"]);
     winner_lacks(&[&preferred, &replica], "order")
 }
@@ -120,7 +120,7 @@ fn mixed() -> Vec<(Kind, Kind)> {
 }
 
 #[test]
-fn a_replica_without_the_data_is_not_preferred_if_the_sentinel_or_the_nodes_are_ours() {
+fn an_unsynced_replica_is_not_preferred_in_a_failover() {
     together(mixed(), |(sentinel, nodes)| {
         assert!(!promotes_moved_replica(*sentinel, *nodes), "the moved replica was promoted");
         assert!(!promotes_empty_replica(*sentinel, *nodes), "the empty replica was promoted");
@@ -139,7 +139,7 @@ fn a_redis_master_that_restarts_empty_is_replaced() {
 }
 
 #[test]
-fn an_ineligible_replica_is_named_in_the_log_and_can_be_forced() {
+fn promoting_an_ineligible_replica_must_be_forced() {
     let mut master = Server::start(Kind::Ours, &[]);
     master.ok("SET order paid");
     let moved = move_in_replica(&master);
@@ -175,7 +175,7 @@ fn a_coordinated_failover_loses_no_write() {
 }
 
 #[test]
-fn a_coordinated_failover_works_beside_newer_servers() {
+fn a_coordinated_failover_works_with_newer_servers() {
     each_newer(|newer| {
         hands_over([Kind::Ours, newer, newer], newer);
         if newer == Kind::Valkey {
