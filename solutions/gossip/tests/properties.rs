@@ -135,7 +135,7 @@ proptest! {
     /// With ten cron ticks a second, healthy members and no gossip, a node sends at most the planned number
     /// of pings, and pings every member within half the node timeout plus one tick.
     #[test]
-    fn the_ping_rate_stays_within_the_plan(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
+    fn ping_rate_stays_within_plan(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
         let timeout = Millis(timeout);
         let mut rng = Rng::new(seed);
         let mut heard: Vec<Millis> = (1..nodes).map(|_| Millis(rng.below(timeout.0 / 2))).collect();

@@ -98,7 +98,7 @@ proptest! {
     }
 
     #[test]
-    fn bytes_read_from_the_backlog_stay_valid_after_trimming(appends in prop::collection::vec(1..2 * BLOCK, 2..8)) {
+    fn backlog_reads_stay_valid_after_trimming(appends in prop::collection::vec(1..2 * BLOCK, 2..8)) {
         let mut backlog = Backlog::new(1, Offset(0));
         let mut held = Vec::new();
         for (number, length) in appends.into_iter().enumerate() {
