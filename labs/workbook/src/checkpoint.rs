@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn undo_with_missing_markers_only_points_to_the_backup() {
+    fn undo_fails_and_names_the_backup_if_markers_are_missing() {
         let (_folder, repo) = small_workbook();
         checkpoint(&repo, NAME).unwrap();
         repo::write(&repo.path(FILE), "fn mine() {}\n").unwrap();

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rustc_wrapper_replaces_only_labs_that_have_a_copy() {
+    fn the_rustc_wrapper_compiles_a_labs_copy_if_one_exists() {
         let copy = tempfile::tempdir().expect("a temporary folder");
         let call = ["--edition=2024", "labs/x/src/lib.rs"].map(str::to_owned);
         assert_eq!(with_copy(copy.path(), &call), call);

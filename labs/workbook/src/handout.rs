@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn giving_up_in_a_handout_requires_its_key() {
+    fn revealing_an_answer_in_a_handout_requires_the_key() {
         let none = Handout::with_key(None);
         assert!(none.may_give_up(Some("x")).is_err_and(|error| error.to_string().contains("and not before")));
         let some = Handout::with_key(Some("open sesame"));

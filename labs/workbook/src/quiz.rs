@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missed_question_only_counts_after_a_later_retry() {
+    fn a_wrongly_answered_question_must_be_retried_later() {
         let (_folder, repo) = small_workbook();
         let screen = play(&repo, "0.1", b"a\nB)\n", 0).unwrap();
         for part in [

@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn packages_in_tests_are_only_dev_dependencies() {
+    fn test_packages_are_never_regular_dependencies() {
         let output =
             crate::scoring::cargo().args(["metadata", "--no-deps", "--format-version=1"]).output().unwrap();
         let metadata: Value = serde_json::from_slice(&output.stdout).expect("cargo prints JSON");

@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn the_core_of_the_next_lab_comes_before_designs_and_detours() {
+    fn core_exercises_are_suggested_before_optional_ones() {
         let lab = |exercise: Exercise| exercises::number(&exercise.id).0;
         assert_eq!(lab(after(None, [])), 1, "lab 0 is a detour");
         assert_eq!(lab(after(Some(0), [])), 0, "for those who take it");
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn naming_a_whole_lab_overrides_its_named_exercises() {
+    fn selecting_a_whole_lab_overrides_a_selection_of_its_exercises() {
         let names = ["5.1", "2.3", "5.4", "2"].map(|name| name.parse().unwrap());
         assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"]);
         assert!(named_exercises(&names, 2).is_empty());

@@ -83,7 +83,7 @@ fn passing_core_exercises_is_enough_for_the_next_chapter() {
 }
 
 #[test]
-fn a_design_task_scored_alone_sets_the_exit_code() {
+fn scoring_a_single_design_task_sets_the_exit_code() {
     let copy = untouched_copy();
     for (state, code) in [(State::Failed, 1), (State::Passed, 0)] {
         let report =

@@ -63,7 +63,7 @@ impl Drop for Terminal {
 
 #[test]
 #[ignore = "builds nodes"]
-fn quick_only_the_chosen_node_breaks_the_promise_even_after_a_restart() {
+fn quick_a_disabled_promise_stays_limited_to_the_chosen_node_after_a_restart() {
     for (node, answer) in [("replica", "OK"), ("master", "READONLY")] {
         let terminal = Terminal::new();
         let port = terminal.port;
@@ -79,7 +79,7 @@ fn quick_only_the_chosen_node_breaks_the_promise_even_after_a_restart() {
 
 #[test]
 #[ignore = "builds nodes"]
-fn quick_only_the_nodes_behaviour_reveals_a_riddles_answer() {
+fn quick_a_riddles_answer_is_hidden_from_the_user() {
     let terminal = Terminal::new();
     terminal.expect("cargo workbook riddle 1 --guess a", "start a riddle first");
     let mut seen = [false; 2];
@@ -108,7 +108,7 @@ fn quick_only_the_nodes_behaviour_reveals_a_riddles_answer() {
 /// Runs each experiment of a chapter against each of its riddles. `CHAPTERS=4,5` selects the chapters.
 #[test]
 #[ignore = "a tool for authors: the experiments wait for real timeouts, for minutes in all"]
-fn each_experiment_detects_only_its_own_missing_promise() {
+fn each_experiment_detects_its_own_broken_promise_and_no_other() {
     let chapters = env::var("CHAPTERS").unwrap_or_else(|_| "1,2,3,4,5,6,7,8,9".into());
     let mut good = true;
     for chapter in chapters.split(',').map(|chapter| chapter.parse().expect("a chapter")) {
@@ -145,7 +145,7 @@ fn play(chapter: u32, experiment: &Experiment, missing: &str) {
 /// overwritten.
 #[test]
 #[ignore = "builds the nodes four times, and waits for real failovers"]
-fn capstone_passes_with_right_answers_and_names_a_wrong_one() {
+fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
     let tree = PathBuf::from(env::var_os("HA_SCRATCH_TREE").expect("HA_SCRATCH_TREE names a copy"));
     let drill = |expected: &[&str]| {
         let terminal = Terminal::new();

@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_loses_all_its_slots_replicates_the_claimant() {
+    fn a_node_that_loses_all_its_slots_replicates_their_new_owner() {
         let loss = Loss { lost: 10, left: 0, claimed: 10 };
         assert!(follows(&loss, true) && follows(&loss, false));
         let merged = Loss { claimed: 30, ..loss };

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exactly_one_of_two_masters_with_equal_epochs_takes_a_new_one() {
+    fn exactly_one_master_takes_a_new_epoch_in_an_epoch_collision() {
         let mut rng = Rng::new(5);
         for _ in 0..100 {
             let (one, other) = (NodeId::random(&mut rng), NodeId::random(&mut rng));

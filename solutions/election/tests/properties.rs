@@ -219,7 +219,7 @@ proptest! {
 
     /// A plain failover becomes ready only at the exact offset where the master paused, and stays ready.
     #[test]
-    fn a_manual_failover_is_ready_only_at_the_paused_offset(
+    fn a_manual_failover_waits_for_the_offset_of_the_paused_master(
         events in prop::collection::vec((any::<bool>(), 0..5u64), 0..20),
     ) {
         let mut manual = Manual::new(Millis(0), Way::Plain);

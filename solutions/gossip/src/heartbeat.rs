@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn the_extra_ping_goes_to_the_drawn_member_with_the_oldest_pong() {
+    fn the_extra_ping_goes_to_the_sampled_member_with_the_oldest_pong() {
         let mut rng = Rng::new(4);
         let mut counts = [0; 20];
         for _ in 0..2000 {

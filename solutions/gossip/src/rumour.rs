@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn draws_are_uniform_and_without_repetition() {
+    fn gossip_entries_are_sampled_uniformly_without_repetition() {
         let mut rng = Rng::new(9);
         let mut counts = [0; 10];
         for _ in 0..3000 {
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_pong_time_is_accepted_only_for_an_unsuspected_member() {
+    fn a_newer_pong_time_is_ignored_for_a_suspected_member() {
         let heard = |rumour: &GossipEntry, known: &Known| merge(Millis(4800), rumour, known, false).heard;
         assert_eq!(heard(&rumour(), &known()), Some(Millis(5000)));
         assert_eq!(heard(&GossipEntry { pong_received: Millis(5301), ..rumour() }, &known()), None);
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_address_is_accepted_only_for_an_unreachable_member() {
+    fn a_gossiped_address_is_ignored_while_the_member_is_reachable() {
         let moved = GossipEntry { same_address: false, ..rumour() };
         let lost = Known { failing: true, ..known() };
         assert!(merge(Millis(0), &moved, &lost, false).take_address);

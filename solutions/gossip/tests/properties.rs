@@ -39,7 +39,7 @@ proptest! {
 
     /// Once both sides have detected a partition, at most one of them serves.
     #[test]
-    fn at_most_one_side_of_a_partition_serves(voters in 1_usize..100, here in 0_usize..100, at in 0_u64..1_000_000) {
+    fn at_most_one_side_of_a_partition_serves_clients(voters in 1_usize..100, here in 0_usize..100, at in 0_u64..1_000_000) {
         let here = here.min(voters);
         let serves = |reachable: usize| {
             let mut node = Serving::starting(Millis(0));
@@ -112,7 +112,7 @@ proptest! {
     /// A gossip entry never moves the last pong time backwards, nor further ahead than the allowed clock
     /// skew.
     #[test]
-    fn a_gossip_entry_only_advances_the_last_pong_time(
+    fn gossip_never_moves_the_last_pong_time_backwards(
         now in 0_u64..10_000, their_pong in 0_u64..12_000, ours in 0_u64..10_000, flags in any::<[bool; 8]>(),
     ) {
         let [failing, no_address, same_address, myself, flagged, waiting, reported, votes] = flags;
@@ -135,7 +135,7 @@ proptest! {
     /// With ten cron ticks a second, healthy members and no gossip, a node sends at most the planned number
     /// of pings, and pings every member within half the node timeout plus one tick.
     #[test]
-    fn ping_rate_stays_within_plan(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
+    fn the_ping_rate_stays_within_the_predicted_bounds(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
         let timeout = Millis(timeout);
         let mut rng = Rng::new(seed);
         let mut heard: Vec<Millis> = (1..nodes).map(|_| Millis(rng.below(timeout.0 / 2))).collect();

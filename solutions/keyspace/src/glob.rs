@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn many_stars_do_not_take_exponential_time() {
+    fn a_glob_with_many_wildcards_does_not_take_exponential_time() {
         let pattern = "a*".repeat(200) + "b";
         assert!(!matches(pattern.as_bytes(), "a".repeat(5000).as_bytes()));
     }

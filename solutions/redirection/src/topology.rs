@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn moved_ask_tryagain_and_clusterdown_are_the_only_errors_parsed() {
+    fn errors_other_than_moved_ask_tryagain_and_clusterdown_are_ignored() {
         let slot = Slot::new(9252).unwrap();
         let read = |text| read_error(text, &asked());
         assert_eq!(read("MOVED 9252 ::1:7001"), Answer::Moved(slot, Endpoint::new("::1", 7001)));

@@ -96,7 +96,7 @@ fn any_max_lag_in_the_valid_range_is_accepted() {
 }
 
 #[test]
-fn requiring_all_replicas_but_one_is_accepted() {
+fn an_answer_that_requires_all_but_one_replica_is_accepted() {
     accepted(|seed, trace| {
         let shop = suite::shop(seed);
         let settings = Settings::new()
@@ -160,7 +160,7 @@ fn buffer_sizes_in_kilobytes_are_accepted() {
 }
 
 #[test]
-fn a_max_lag_equal_to_the_bound_refuses_writes_too_late() {
+fn writes_are_refused_too_late_if_max_lag_equals_the_loss_limit() {
     let late = (0..8).filter(|seed| {
         let shop = suite::shop(*seed);
         let settings = Settings::new()

@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_large_drop_in_usage_triggers_one_release() {
+    fn memory_is_released_once_after_a_large_drop_in_usage() {
         const MIB: u64 = 1 << 20;
         let mut watch = MemoryReleaser::default();
         let mut due = |mebibytes: u64| watch.is_due(mebibytes * MIB);

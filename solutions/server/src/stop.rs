@@ -163,12 +163,12 @@ mod tests {
     /// macOS has only `ps`. On Linux, its result can be compared with `/proc`.
     #[test]
     #[cfg(target_os = "linux")]
-    fn ps_and_proc_agree() {
+    fn ps_and_procfs_give_the_same_process_information() {
         use std::io::{Read, Write};
         use std::process::Stdio;
 
         if Command::new("ps").output().is_err() {
-            eprintln!("SKIPPED ps_and_proc_agree: ps not found");
+            eprintln!("SKIPPED ps_and_procfs_give_the_same_process_information: ps not found");
             return;
         }
         let folder = std::env::temp_dir().join(format!("Ann O'Hara's {}", std::process::id()));

@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn other_panics_are_not_rewritten() {
+    fn ordinary_panic_messages_stay_unchanged() {
         for text in ["", "index out of bounds", "not yet implemented", "not yet implemented: lab x.1: y"] {
             assert_eq!(explain(text), None, "{text}");
         }

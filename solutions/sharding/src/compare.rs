@@ -211,7 +211,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_modulo_moves_keys_between_old_servers() {
+    fn only_modulo_hashing_moves_keys_between_existing_servers() {
         let keys = Keys::new(20_000);
         for count in [2, 3, 5, 16] {
             for scheme in Scheme::ALL {

@@ -40,7 +40,7 @@ fn is_good(target: &str, bytes: &[u8]) -> bool {
 
 /// One test covers all targets, because memory is counted for the whole process.
 #[test]
-fn seeds_and_their_mutations_pass_every_check() {
+fn fuzz_seeds_and_their_mutations_pass_every_check() {
     let mutations = std::env::var("FUZZ_MUTATIONS").ok().and_then(|count| count.parse().ok());
     for (name, check) in TARGETS {
         for (file, bytes) in seeds(name) {

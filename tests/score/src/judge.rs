@@ -282,7 +282,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn runs_judged_by_outcome_are_not_compared_with_the_reference() {
+    fn runs_judged_by_outcome_are_not_compared_with_the_reference_solution() {
         fn yours(trace: &mut Trace) -> Result<(), Broken> {
             trace.call("my way", "done");
             Ok(())

@@ -9,7 +9,7 @@ use crate::error::Error;
 pub struct Lab {
     /// The chapter's number.
     pub id: u32,
-    /// The package under test: `lab-3`, or `solution-3`, whose snapshots authors may rewrite.
+    /// The package under test, such as `lab-3`. Only a `solution-N` package may rewrite test snapshots.
     pub package: &'static str,
     /// `tests/lab-N/catalog.json`: titles, points, rules, chapters, known mistakes.
     pub catalog: &'static str,

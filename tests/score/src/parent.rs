@@ -312,7 +312,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_shows_how_far_the_child_got() {
+    fn a_report_shows_the_progress_of_the_child_process() {
         let report = Report::parse("run fixed\nevent\nevent\nrun 7\nevent\n");
         assert_eq!((report.run, report.events), (Some(Some(7)), 1));
         assert_eq!(Report::parse("run fixed\n").run, Some(None));

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_last_lines_after_the_last_marker_are_kept() {
+    fn captured_output_is_limited_to_the_last_lines_after_the_last_marker() {
         let read = |text: String| Printed::read(text.as_bytes(), None);
         assert_eq!(read(format!("{MARKER}seed 1\n")), Printed::default());
         let quiet = read(format!("no line end{MARKER}seed 2\n"));

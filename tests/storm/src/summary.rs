@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_message_before_a_report_is_kept() {
+    fn a_summary_keeps_the_last_message_before_a_reported_event() {
         let mut run = Trace::default();
         for at in 0..4 {
             let id = run.send(Millis(at), "a", "b", "ping");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn lost_messages_are_kept_only_on_a_lossy_network() {
+    fn a_summary_shows_lost_messages_if_the_network_is_lossy() {
         assert_eq!(pings_shown(false), [0]);
         assert_eq!(pings_shown(true), [0, 2, 3, 4]);
     }

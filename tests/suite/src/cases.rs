@@ -102,14 +102,14 @@ mod tests {
     }
 
     #[test]
-    fn names_in_braces_are_literal() {
+    fn tcl_test_names_in_braces_are_literal() {
         assert!(only("    test {EXPIRE - {a} $x [y]} {").matches("EXPIRE - {a} $x [y]"));
         assert!(only("test {}  {").matches(""));
         assert_eq!(named_in("# test {a} {\nproc test_b {} {\n  tests {c}"), []);
     }
 
     #[test]
-    fn substitutions_match_any_text() {
+    fn substitutions_in_tcl_test_names_match_any_text() {
         let name = only(r#"test "SORT $cmd: by ${how} [lindex $x [y]] \$a \[b\]!" {"#);
         assert!(name.matches("SORT BY: by hash 12 $a [b]!"));
         assert!(!name.matches("SORT BY: by hash 12 $a [b]"));

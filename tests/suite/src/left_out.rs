@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn the_checked_in_list_is_valid() {
+    fn the_committed_list_of_excluded_tests_is_valid() {
         LeftOut::load().unwrap();
     }
 

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn an_excluded_case_that_is_never_reached_is_a_failure() {
+    fn an_exclusion_that_matches_no_test_case_is_an_error() {
         let (totals, text) = add("unit/x", "begins\ta\npassed\ta", &["b"]);
         assert!(!totals.is_green());
         assert!(text.contains("never came up: b"), "{text}");

@@ -17,7 +17,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// Uses the `named` tree, or one fetched earlier into `cache`, or else fetches Debian's.
+    /// Finds the Redis source tree: at `named` if given, else in `cache`, else by downloading it from Debian.
     pub(crate) fn find(named: Option<&Path>, cache: &Path) -> anyhow::Result<Source> {
         let root = match (named, unpacked_in(cache)) {
             (Some(root), _) => root.to_owned(),

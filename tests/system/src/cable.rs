@@ -159,7 +159,7 @@ mod tests {
     use crate::{Client, Kind, Server};
 
     #[test]
-    fn a_cable_can_be_stalled_cut_and_repaired() {
+    fn a_relayed_connection_can_be_stalled_cut_and_repaired() {
         let server = Server::start(Kind::Ours, &[]);
         let cable = Cable::to(server.port());
         let mut client = Client::connect(cable.port()).expect("it listens");

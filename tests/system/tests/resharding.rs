@@ -95,12 +95,12 @@ fn slots_move_between_our_nodes() {
 }
 
 #[test]
-fn slots_move_from_ours_to_redis_and_back() {
+fn slots_move_from_our_nodes_to_redis_and_back() {
     with_redis(|| slots_move_away_and_back([Ours, Redis, Ours]));
 }
 
 #[test]
-fn slots_move_from_redis_to_ours_and_back() {
+fn slots_move_from_redis_to_our_nodes_and_back() {
     with_redis(|| slots_move_away_and_back([Redis, Ours, Redis]));
 }
 

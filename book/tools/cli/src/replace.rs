@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replace_leaves_only_the_new_files() {
+    fn replacing_a_folder_removes_its_old_files() {
         let folder = tempfile::tempdir().unwrap();
         let output = folder.path();
         let write = |path: &str, text: &str| {

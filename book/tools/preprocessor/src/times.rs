@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_computed_from_content_and_exercises() {
+    fn time_estimates_are_computed_from_content_and_exercises() {
         // The main path has 20 minutes of words, 3 of lines, 2 of drawings, 20 for an exercise and 2 for
         // commands. The extras have 5 minutes of words and 40 for an exercise.
         let contents = Contents { pages: vec![page()] };
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_rounded_to_at_least_five_minutes() {
+    fn time_estimates_are_rounded_to_at_least_five_minutes() {
         for (minutes, shown) in [
             (0, "5 min"),
             (2, "5 min"),

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_sentence_with_a_directive_is_left_out() {
+    fn the_preview_omits_a_sentence_that_contains_a_directive() {
         let text = "One. It takes\n{{#way a.md}}, or {{#way all}}.\nTwo.\n\n| a | {{#way a.md}}, detour |";
         assert_eq!(without_directives(text), "One. Two.\n\n| a | …, detour |");
     }

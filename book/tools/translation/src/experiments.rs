@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_sentence_of_the_recorded_experiments_has_a_message() {
+    fn each_sentence_of_the_recorded_experiments_is_translatable() {
         let workspace = Workspace::find().unwrap();
         let messages = crate::messages::all(&workspace).unwrap().into_iter();
         let catalog = messages.map(|message| (message.english.clone(), format!("译{}", message.english)));

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn wrapping_and_nesting_do_not_change_a_message() {
+    fn wrapping_and_nesting_do_not_change_the_extracted_text() {
         let message = "**Predict.** Is _it_ `so`?";
         assert_eq!(messages("> [!TIP]\n> **Predict.** Is\n> *it* `so`?\n"), [message]);
         assert_eq!(messages("- **Predict.**\n  Is *it* `so`?\n"), [message]);

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_retry_counts_only_an_hour_after_the_wrong_answer() {
+    fn a_retry_within_an_hour_of_a_wrong_answer_is_ignored() {
         assert!(Record::default().answered(true, 0).is_understood());
         let missed = Record::default().answered(true, 0).answered(false, 10);
         assert!(!missed.is_understood());

@@ -30,7 +30,7 @@ pub struct Step {
     pub act: Map<String, Value>,
     /// Repeats the act.
     pub repeat: Option<Repeat>,
-    /// Waits until the act's command gets a reply that matches this pattern.
+    /// Waits until this step's command gets a reply that matches this pattern.
     pub reply: Option<String>,
     /// The text for the reader. In a `play` block, it is the label of the step's button.
     pub say: Option<String>,

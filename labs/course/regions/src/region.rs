@@ -229,7 +229,7 @@ impl X {
     }
 
     #[test]
-    fn replace_changes_only_the_bodies() {
+    fn replacing_region_bodies_preserves_the_surrounding_text() {
         let regions = parse_text(SOURCE).unwrap();
         let out = replace(SOURCE, &regions, |region| {
             (region.id == "0.1").then(|| format!("{}todo!()\n", region.indent))

@@ -75,7 +75,7 @@ mod tests {
     static HELLO: Exercise = Exercise { id: (4, 3), phrase: "a hello read", log: &[] };
 
     #[test]
-    fn each_decision_is_credited_once_on_its_log_line() {
+    fn the_log_credits_each_decision_to_its_exercise_once() {
         assert!(told_by("+vote-for-leader x 1").is_empty(), "nothing has run");
         ran(&VOTE);
         assert!(told_by("+new-epoch 1").is_empty());
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn exercise_without_log_lines_is_reported_only_on_its_first_run() {
+    fn an_exercise_without_log_lines_is_reported_once() {
         // Two functions of the same exercise share one counter.
         static OTHER: Exercise = Exercise { id: (4, 3), phrase: "a hello read", log: &[] };
         ran(&HELLO);

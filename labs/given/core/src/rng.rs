@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn rng_below_can_return_every_value_under_its_bound() {
+    fn bounded_random_numbers_cover_the_whole_range() {
         let mut rng = Rng::new(7);
         let mut seen = [0u32; 5];
         for _ in 0..5000 {

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_stuck_cluster_kills_a_master_that_has_replicas() {
+    fn every_stuck_cluster_scenario_kills_a_master_that_has_replicas() {
         for stuck in ward() {
             assert!(stuck.death() >= Millis::from_secs(10), "{}", stuck.name);
             assert!(stuck.map.shards[0].master == "A" && !stuck.map.shards[0].replicas.is_empty());

@@ -111,7 +111,7 @@ fn cargo_runs_only_after_a_change() {
 }
 
 #[test]
-fn start_shows_the_preview_before_building_workbook_and_book() {
+fn the_start_command_shows_the_preview_before_it_builds() {
     let sandbox = Sandbox::new();
     sandbox.run(&["start", "--pair"], "");
     let calls = sandbox.calls();

@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_seal_is_an_error() {
+    fn damaged_sealed_code_is_an_error() {
         let whole = encode("let answer = 42;").concat();
         for end in 0..whole.len() {
             assert!(decode(&whole[..end]).is_err(), "cut off at {end}");

@@ -86,7 +86,7 @@ impl Reader {
 }
 
 #[test]
-fn sealed_bodies_behave_like_plain_ones() {
+fn sealed_function_bodies_behave_like_plain_code() {
     assert_eq!((early(""), early("a"), early("ca")), (None, Some(0), Some(2)));
     assert_eq!(nested(6), [0, 4, 16]);
     assert_eq!(named("Redis", 7), "Redis \u{d7}   7\n");

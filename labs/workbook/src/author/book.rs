@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_exercise_box_must_match_the_declaration() {
+    fn an_exercise_in_the_book_must_match_its_declaration() {
         let (id, display_title) = ("2.1".into(), "What is kept".into());
         let exercise = Exercise { id, display_title, points: 14, core: true, ..Exercise::default() };
         let right = "\n> **Exercise 2.1 · What is kept** (core, 14 points) — `append`\n";

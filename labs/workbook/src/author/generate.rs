@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_starter_omits_only_answers_and_tests() {
+    fn a_starter_is_the_solution_without_answers_and_tests() {
         let solution = "\
 //! Chapter 0: reference answers
 

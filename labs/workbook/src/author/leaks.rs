@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_line_is_found_despite_indentation_and_prefixes() {
+    fn a_leaked_long_line_is_found_despite_indentation_and_prefixes() {
         let line = "let last = items.iter().rposition(|item| item.is_some()).unwrap_or(first);";
         for (before, after) in
             [("", ""), ("        ", "  "), ("// ", ""), ("> ", ""), ("+   ", ""), ("a\\n  ", "\\nb")]
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn short_lines_are_found_only_as_a_consecutive_pair() {
+    fn short_lines_count_as_a_leak_when_two_are_consecutive() {
         assert_eq!(leak_lines("if last > limit {\n\n    return None;\n"), [0; 0], "too short to tell");
         let mut answers = Answers::default();
         answers.take("0.2", "self.queue.push_back(first);\nself.bytes += first.len();\n");

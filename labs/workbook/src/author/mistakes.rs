@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mistake_must_fail_only_its_own_exercise() {
+    fn a_known_mistake_must_fail_its_own_exercise_and_no_other() {
         let score = |id: &str, state| {
             let diagnosis = Some(Diagnosis { fingerprint: format!("of {id}"), mistake: None });
             Score { id: id.into(), state, diagnosis, ..Score::default() }

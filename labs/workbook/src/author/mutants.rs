@@ -2,7 +2,7 @@
 //!
 //! `cargo mutants` lists small changes to a solution: `<` for `<=`, a missing field, a constant result.
 //! Inside the marked regions, a learner could make the same errors, so the lab's suite should detect them.
-//! All mutants are built into one crate, as the [choices](crate::author::choices) of their regions.
+//! All mutants share one build: each is an [alternative body](crate::author::choices) of a marked region.
 
 use anyhow::{Context, Result, bail, ensure};
 use regions::copy::{self, Choice, Source};

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_exercise_counts_are_parsed_from_info() {
+    fn exercise_counts_are_picked_out_of_the_info_reply() {
         let info = "# Exercises\r\nexercise_5.1:2\r\nexercise_5.10:1204\r\nexercise_x:1\r\nrole:master\r\n";
         assert_eq!(parse(info), [((5, 1), 2), ((5, 10), 1204)]);
         assert!(parse("").is_empty());

@@ -281,7 +281,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn the_reference_replaces_unwritten_bodies_without_moving_lines() {
+    fn filling_in_unwritten_exercises_preserves_line_numbers() {
         let sandbox = Sandbox::new([
             "    // This was todo!(\"lab 5.1: T\") once.\n    9",
             "    // Later.\n    todo!(\n        \"lab 5.2: T\"\n    )",
@@ -309,7 +309,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn the_summary_lists_the_learners_bodies() {
+    fn the_summary_lists_the_functions_that_the_learner_wrote() {
         let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
         for (bodies, expected) in [
             ([one, two, two], "Lab 5: nothing is written yet; the reference is used for all of it"),
@@ -323,7 +323,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn a_lab_counts_as_started_once_one_body_is_written() {
+    fn a_lab_counts_as_started_once_one_function_is_written() {
         let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
         for (bodies, expected, labs) in [
             ([one, two, two], [Author::Reference, Author::Reference], vec![]),
@@ -339,7 +339,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn a_sealed_reference_also_replaces_unwritten_bodies() {
+    fn a_sealed_reference_solution_fills_in_unwritten_exercises() {
         let sandbox = Sandbox::new(["    todo!(\"lab 5.1: T\")", "2", "3"]);
         repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &sealed_solution()).expect("a file");
         sandbox.copy().expect("a copy");
@@ -348,7 +348,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn an_unselected_lab_is_built_from_the_reference() {
+    fn an_unselected_lab_is_built_from_the_reference_solution() {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         repo::write(&sandbox.lab(), "does not compile").expect("a file");
         repo::write(&copy_folder(&sandbox.repo).join("src/removed.rs"), "").expect("a file");
@@ -375,7 +375,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn a_todo_in_a_comment_does_not_count_as_unwritten() {
+    fn a_todo_inside_a_comment_is_ignored() {
         let todo = "todo!(\"lab 0.3: Lengths\")";
         for body in
             [todo, "let a = b'\"'; // \"\n todo! ( \"lab 0.3: x\" )", "/* /* a */ */ todo!(\"lab 0.3: x\")"]
@@ -395,7 +395,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn each_credit_log_prefix_exists_in_the_source_code() {
+    fn each_log_prefix_credited_to_an_exercise_exists_in_the_source() {
         let repo = Repo::find().expect("a repository");
         let node = repo.path("solutions/node/src");
         let files = repo::rust_files(&node).expect("sources");

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn links_between_real_redis_servers_are_reported_as_not_cut() {
+    fn a_partition_reports_that_real_redis_servers_stay_connected() {
         let sides = [vec![0, 3], vec![1, 2, 4, 5]];
         let notes = uncut_links(&nodes(true), &sides);
         assert_eq!(notes.len(), 2, "sentinel-1 with replica-1 and with sentinel-3: {notes:?}");

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn zombies_and_other_programs_are_not_nodes() {
+    fn zombies_and_other_programs_are_not_mistaken_for_nodes() {
         assert!(is_node(b"/x/target/debug/ha-server --port 7000\n"));
         assert!(is_node(b"redis-server 127.0.0.1:7001 [cluster]\n"));
         assert!(!is_node(b"[ha-server] <defunct>\n"));

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mine_rejects_a_lab_without_node_code() {
+    fn the_mine_option_rejects_a_lab_without_node_code() {
         let repo = Repo::find().expect("the repository");
         assert!(require_layers(&repo, &[]).is_ok() && require_layers(&repo, &[3]).is_ok());
         let error = require_layers(&repo, &[3, 10]).expect_err("no layer").to_string();

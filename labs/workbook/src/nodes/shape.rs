@@ -491,7 +491,7 @@ mod tests {
     }
 
     #[test]
-    fn the_default_shape_depends_on_the_highest_lab() {
+    fn the_default_topology_depends_on_the_highest_lab() {
         let repo = Repo::find().expect("the repository");
         let shape = |line: &str, preferred| {
             let matches = UpOptions::augment_args(Command::new("up")).get_matches_from(line.split(' '));
@@ -533,7 +533,7 @@ mod tests {
     }
 
     #[test]
-    fn changing_the_shape_of_running_nodes_is_refused() {
+    fn changing_the_topology_of_running_nodes_is_refused() {
         let tree = plan(Shape::Tree, false);
         assert_eq!(Plan::beside(&options(None, false), tree.clone()).unwrap(), tree.clone());
         assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), tree.clone()).unwrap(), tree.clone());

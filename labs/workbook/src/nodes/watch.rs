@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn watch_reports_only_changes() {
+    fn the_watch_command_reports_changes_and_nothing_else() {
         let sees = |name: &str| Aspect::Sees(name.into());
         let facts = |rows: &[(&str, Aspect, &str)]| -> Facts {
             rows.iter()

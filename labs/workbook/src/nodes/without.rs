@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shape_or_lab_selects_among_promises_with_the_same_name() {
+    fn an_ambiguous_promise_name_is_resolved_by_topology_or_lab() {
         assert_eq!(chapter("A majority of all", None, &[]).unwrap(), 5);
         assert_eq!(chapter("a-majority-of-all", Some(Shape::Cluster), &[5]).unwrap(), 9);
         assert_eq!(chapter("a majority of all", None, &[9]).unwrap(), 9);

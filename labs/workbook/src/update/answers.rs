@@ -282,7 +282,7 @@ impl Y {
     }
 
     #[test]
-    fn folding_and_unfolding_round_trips() {
+    fn removing_and_reinserting_answers_restores_the_file() {
         let good = parts(&solved());
         let regions = region::parse(Path::new("a.rs"), STARTER).unwrap();
         assert_eq!(

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_or_unterminated_imports_give_no_block() {
+    fn no_import_block_is_found_if_imports_are_missing_or_unterminated() {
         assert_eq!(block("fn a() {}\n"), None);
         assert_eq!(block("use a::{\n"), None);
     }

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn imports_of_both_sides_are_kept_without_duplicates() {
+    fn a_merge_keeps_the_imports_of_both_sides_without_duplicates() {
         let learners = BASE.replace("use a::B;\n", "use std::mem;\n\nuse a::{B, C, D};\n");
         let release = BASE.replace("use a::B;\n", "use a::{B, C, E};\nuse b::D;\n");
         let merged = merged(&learners, &release);
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn helpers_added_by_both_sides_are_kept() {
+    fn a_merge_keeps_helper_functions_added_by_both_sides() {
         let learners = format!("{BASE}\nfn mine() {{}}\n");
         let release = format!("{BASE}\nfn given() {{}}\n");
         let text = merged(&learners, &release).text;

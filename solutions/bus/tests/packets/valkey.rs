@@ -87,7 +87,7 @@ fn id(text: &str) -> NodeId {
 }
 
 #[test]
-fn only_extensions_newer_than_redis_7_2_are_skipped() {
+fn extensions_up_to_redis_7_2_are_parsed_and_newer_ones_skipped() {
     let shard = Extension::ShardId(id("d9a74bddb76d873981628975c5a21135cd673f69"));
     // The client IPv4 and IPv6 addresses, and the node's availability zone.
     let newer = [Extension::Other(4), Extension::Other(5), Extension::Other(8)];

@@ -89,7 +89,7 @@ fn runs(suite: &[score::Check], id: &str) -> Vec<Trace> {
 }
 
 #[test]
-fn answers_that_check_in_reverse_order_are_accepted() {
+fn answers_that_check_conditions_in_reverse_order_are_accepted() {
     for id in ["9.3", "9.7"] {
         for (other, reference) in runs(&reversed::suite(), id).iter().zip(runs(&super::suite::suite(), id)) {
             assert_eq!(*other, reference, "exercise {id}");

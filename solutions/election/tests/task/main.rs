@@ -18,7 +18,7 @@ use storm::{End, Lost, World, run};
 use votes::{Process as Votes, *};
 
 #[test]
-fn each_mistake_loses_its_star() {
+fn each_faulty_design_fails_the_expected_criterion() {
     let twice = "No ticket is sold twice.";
     loses::<Copies>("the starter", launch::<starter::Process>, Safe, twice);
     loses::<Copies>("sold before it is written", launch::<Votes<AT_ONCE>>, Safe, twice);
@@ -32,12 +32,12 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Copies>("votes are not saved", launch::<Votes<VOTE_NOT_SAVED>>, Safe, "sold twice");
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     let redis =
         format!("as Redis Cluster does it: in {} of 200 storms a ticket is sold twice", unsafe_storms());
     compare::<Copies>(

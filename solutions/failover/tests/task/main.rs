@@ -16,7 +16,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Sentinels;
 
 #[test]
-fn each_mistake_loses_its_star() {
+fn each_faulty_design_fails_the_expected_criterion() {
     let two = "Never two leaders in one epoch.";
     loses::<Sentinels>("the starter", launch::<starter::Process>, Safe, two);
     loses::<Sentinels>("votes are not saved", launch::<Wrong<NOT_SAVED>>, Safe, two);
@@ -29,7 +29,7 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Sentinels>(
         "a candidate does not save its own vote",
         launch::<Wrong<CANDIDACY_NOT_SAVED>>,
@@ -45,7 +45,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Sentinels>(
         "one-leader",
         "One leader, three ways",

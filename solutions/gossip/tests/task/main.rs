@@ -17,7 +17,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Hundred;
 
 #[test]
-fn forgetting_a_dead_node_loses_the_safe_star() {
+fn forgetting_a_dead_node_fails_the_safety_criterion() {
     loses::<Hundred>("the starter", launch::<starter::Process>, Safe, "does not say that");
     loses::<Hundred>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
     loses::<Hundred>("nobody compares", launch::<Wrong<NEVER_COMPARES>>, Safe, "had noticed");
@@ -25,7 +25,7 @@ fn forgetting_a_dead_node_loses_the_safe_star() {
 }
 
 #[test]
-fn slow_or_costly_answers_lose_a_star() {
+fn slow_or_costly_designs_fail_the_liveness_or_cost_criterion() {
     loses::<Hundred>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
     loses::<Hundred>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
     loses::<Hundred>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
@@ -33,7 +33,7 @@ fn slow_or_costly_answers_lose_a_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Hundred>(
         "a message holds at most four deaths",
         launch::<Wrong<FOUR_AT_MOST>>,
@@ -43,7 +43,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Hundred>(
         "everybody-knows",
         "Everybody knows, four ways",

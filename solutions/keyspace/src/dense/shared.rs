@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn copy_on_write_preserves_the_view_with_at_most_two_copies_per_write() {
+    fn copy_on_write_preserves_a_snapshot_with_at_most_two_copies_per_write() {
         let copies = Cell::new(0);
         let mut rng = Rng::new(1);
         let (mut chunks, mut model) = (Chunks::new(), Vec::new());

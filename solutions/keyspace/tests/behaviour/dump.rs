@@ -196,7 +196,7 @@ fn a_payload_with_a_bad_footer_is_rejected() {
 }
 
 #[test]
-fn newer_payloads_are_rejected_only_for_unsupported_types() {
+fn newer_payloads_are_accepted_if_their_type_is_supported() {
     let keyspace = Keyspace::new(1, 1);
     let expiring = Err(BadDump::Unsupported("hash with fields that expire"));
     // The RDB versions of Redis 7.2, 7.4, 8.6, 8.8 and Valkey 9.

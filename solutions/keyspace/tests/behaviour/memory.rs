@@ -3,7 +3,7 @@
 use crate::support::Shell;
 
 #[test]
-fn overwriting_a_value_with_one_of_the_same_size_reuses_its_memory() {
+fn overwriting_a_value_reuses_its_memory_if_the_size_is_equal() {
     let mut shell = Shell::new();
     shell.run("SET k first-value");
     let address = |shell: &Shell| match &shell.keyspace.db(0).get(b"k").unwrap().value {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::support::{Shell, strings};
 
 #[test]
-fn a_scan_returns_every_element_that_is_not_removed() {
+fn a_scan_returns_every_element_that_stays_in_the_collection() {
     for (scan, add, remove) in [
         ("SCAN", "SET $ v", "DEL $"),
         ("HSCAN h", "HSET h $ v", "HDEL h $"),
@@ -49,7 +49,7 @@ fn the_scan_cursor_is_the_number_of_unvisited_keys() {
 }
 
 #[test]
-fn random_members_repeat_only_with_a_negative_count() {
+fn random_members_are_distinct_unless_the_count_is_negative() {
     let mut shell = Shell::new();
     for n in 1..=9 {
         shell.run(&format!("SADD numbers {n}"));

@@ -139,7 +139,7 @@ proptest! {
 }
 
 #[test]
-fn find_with_step_two_matches_fields_but_not_values() {
+fn searching_packed_pairs_matches_fields_and_skips_values() {
     let packed: Packed = ["a", "b", "b", "c"].iter().map(|text| Item::new(text.as_bytes())).collect();
     let first = packed.first().unwrap();
     assert_eq!(packed.find(Item::new(b"b"), first, 2), packed.nth(2));

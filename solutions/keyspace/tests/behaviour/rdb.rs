@@ -199,7 +199,7 @@ fn an_error_includes_the_file_offset() {
 }
 
 #[test]
-fn string_length_is_limited_only_if_configured() {
+fn string_length_is_unlimited_by_default() {
     let bytes = b"REDIS0010\x00\x80\xff\xff\xff\xff";
     assert_eq!(error(bytes), RdbErrorKind::Truncated, "as long as it likes");
     let options = Options { longest_string: 1000, ..Options::default() };
@@ -345,7 +345,7 @@ proptest! {
     }
 
     #[test]
-    fn errors_on_random_input_do_not_depend_on_how_it_is_split(
+    fn random_input_gives_the_same_error_however_it_is_split(
         body in prop::collection::vec(any::<u8>(), 0..200),
         sizes in prop::collection::vec(1usize..50, 1..8),
         version in prop::sample::select(vec![b"REDIS0010", b"REDIS0014", b"VALKEY080"]),

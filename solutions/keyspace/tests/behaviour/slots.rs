@@ -96,7 +96,7 @@ fn the_slot_index_is_built_while_an_rdb_file_loads() {
 }
 
 #[test]
-fn slots_report_no_keys_without_a_slot_index() {
+fn slots_appear_empty_when_the_slot_index_is_disabled() {
     let mut shell = one_database();
     shell.run("SET key value");
     let db = shell.keyspace.db(0);

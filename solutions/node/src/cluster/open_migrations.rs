@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_complete_setslot_note_is_parsed() {
+    fn an_incomplete_setslot_note_is_ignored() {
         let mut rng = Rng::new(1);
         for _ in 0..100 {
             let slot = Slot::new(rng.below(Slot::COUNT.into()) as u16).unwrap();

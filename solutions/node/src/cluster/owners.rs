@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn owners_match_a_plain_table_after_random_changes() {
+    fn slot_owners_match_a_plain_table_after_random_changes() {
         let mut rng = Rng::new(7);
         let names: Vec<NodeId> = (0..9).map(|_| NodeId::random(&mut rng)).collect();
         let mut owners = Owners::default();

@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_valid_partition_peers_are_parsed() {
+    fn invalid_partition_peers_are_rejected() {
         for good in ["7001", "127.0.0.1:7001", "::1:7001", "name:sentinel-0123"] {
             assert_eq!(Peer::parse(good.as_bytes()).expect(good).show(), good);
         }

@@ -160,7 +160,7 @@ impl Bench {
 }
 
 #[test]
-fn a_killed_master_is_sdown_only_after_the_full_timeout() {
+fn sdown_of_a_killed_master_waits_for_the_full_timeout() {
     let mut rng = Rng::new(1);
     for seed in 0..20 {
         let mut bench = Bench::new(seed);
@@ -228,7 +228,7 @@ fn failover_with_a_stubborn_replica(parallel: usize) -> (Millis, Vec<&'static st
 }
 
 #[test]
-fn an_unresponsive_replica_stalls_a_failover_only_with_parallel_syncs_1() {
+fn an_unresponsive_replica_stalls_a_failover_if_parallel_syncs_is_1() {
     let (took, reported) = failover_with_a_stubborn_replica(2);
     assert!((Millis(10_000)..Millis(12_000)).contains(&took), "{took:?}");
     assert_eq!(reported, ["-slave-reconf-sent-timeout"], "it counts as done, once");

@@ -81,7 +81,7 @@ fn input_pauses_while_a_client_does_not_read_its_replies() {
 }
 
 #[test]
-fn hello_changes_the_protocol_of_this_connection_only() {
+fn hello_changes_the_protocol_per_connection() {
     let mut process = Process::with("");
     let (first, second) = (process.client(), process.client());
     assert!(process.send(first, "HELLO 3").starts_with("%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n"));

@@ -106,7 +106,7 @@ fn wait_returns_on_enough_acks_or_on_timeout() {
 }
 
 #[test]
-fn an_unsatisfied_wait_does_not_delay_other_wait_calls() {
+fn a_blocked_wait_command_does_not_delay_other_wait_commands() {
     let mut net = two();
     net.hold(7001, 7000);
     let waits = ["WAIT 2 0", "WAIT 1 0", "WAIT 3 0", "WAIT 1 0"];
@@ -304,7 +304,7 @@ fn a_command_that_cannot_be_applied_halts_the_replica() {
 }
 
 #[test]
-fn a_transaction_that_cannot_be_rolled_back_gets_a_dry_run() {
+fn an_irreversible_transaction_is_checked_by_a_dry_run() {
     for (command, reason) in UNSUPPORTED {
         for first in ["RPOP large", "FLUSHALL"] {
             let mut net = two();

@@ -147,7 +147,7 @@ fn a_vote_cast_during_a_save_waits_for_the_next_save() {
 }
 
 #[test]
-fn an_unsaved_vote_is_not_sent_until_a_save_succeeds() {
+fn a_vote_is_withheld_until_a_save_succeeds() {
     let mut process = sentinel(MONITOR);
     let (one, other) = (process.client(), process.client());
     process.disk.refuses = Some((Operation::Commit, ""));
@@ -162,7 +162,7 @@ fn an_unsaved_vote_is_not_sent_until_a_save_succeeds() {
 
 /// This happens with a file that is bind-mounted into a container, or in a directory of another user.
 #[test]
-fn a_vote_is_saved_in_place_if_no_file_can_be_created() {
+fn a_vote_is_saved_in_place_if_creating_a_temporary_file_fails() {
     let mut process = sentinel(MONITOR);
     process.disk.refuses = Some((Operation::Create, ""));
     let client = process.client();

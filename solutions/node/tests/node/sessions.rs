@@ -104,7 +104,7 @@ fn publish_reaches_channel_and_pattern_subscribers() {
 }
 
 #[test]
-fn a_write_that_changes_nothing_does_not_trigger_watch() {
+fn watch_ignores_a_write_that_changes_nothing() {
     let mut process = Process::with("");
     let (one, other) = (process.client(), process.client());
     process.send(other, "SADD from a b");
@@ -137,7 +137,7 @@ fn a_write_that_changes_nothing_does_not_trigger_watch() {
 }
 
 #[test]
-fn replicaof_inside_a_transaction_does_not_reject_its_later_writes() {
+fn writes_after_replicaof_in_the_same_transaction_succeed() {
     let (mut process, conn) = Process::with_client("");
     for line in ["MULTI", "REPLICAOF 127.0.0.1 1", "SET k v"] {
         process.send(conn, line);

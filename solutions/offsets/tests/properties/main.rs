@@ -171,7 +171,7 @@ proptest! {
     }
 
     #[test]
-    fn psync_never_continues_outside_the_backlog(
+    fn psync_refuses_a_partial_resync_outside_the_backlog(
         asked in prop::collection::vec(any::<u8>(), 0..60),
         wanted in any::<i64>(),
         start in any::<u64>(),

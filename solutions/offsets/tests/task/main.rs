@@ -16,7 +16,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Promotions;
 
 #[test]
-fn mixing_two_histories_loses_the_safe_star() {
+fn mixing_two_histories_fails_the_safety_criterion() {
     let mix = "No member ever mixes two histories.";
     loses::<Promotions>("the starter", launch::<starter::Process>, Safe, mix);
     loses::<Promotions>("a new master keeps the old name", launch::<Wrong<NO_NEW_NAME>>, Safe, mix);
@@ -26,27 +26,27 @@ fn mixing_two_histories_loses_the_safe_star() {
 }
 
 #[test]
-fn losing_reported_writes_loses_the_safe_star() {
+fn losing_reported_writes_fails_the_safety_criterion() {
     let lost = "A master never loses what it has reported.";
     loses::<Promotions>("the role is not saved", launch::<Wrong<ROLE_FORGOTTEN>>, Safe, lost);
     loses::<Promotions>("writes are taken from anybody", launch::<Wrong<FROM_ANYBODY>>, Safe, lost);
 }
 
 #[test]
-fn replica_that_never_catches_up_loses_the_live_star() {
+fn a_replica_that_never_catches_up_fails_the_liveness_criterion() {
     let soon = "all members soon have what the master has";
     loses::<Promotions>("more data win", launch::<Wrong<LONGER_WINS>>, Live, soon);
     loses::<Promotions>("a replica asks only once", launch::<Wrong<ASKS_ONCE>>, Live, soon);
 }
 
 #[test]
-fn excess_traffic_loses_the_lean_star() {
+fn excess_traffic_fails_the_cost_criterion() {
     loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next`");
     loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have`");
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Promotions>(
         "a reign is named after its node",
         launch::<Wrong<NAMED_AFTER_NODE>>,
@@ -62,7 +62,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Promotions>(
         "catch-up",
         "Catching up, three ways",

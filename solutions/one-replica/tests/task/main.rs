@@ -16,7 +16,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Pair;
 
 #[test]
-fn data_that_the_master_never_had_loses_the_safe_star() {
+fn data_that_the_master_never_had_fails_the_safety_criterion() {
     let never = "The replica never has data that its master never had.";
     loses::<Pair>("the starter", launch::<starter::Process>, Safe, never);
     loses::<Pair>("old messages count", launch::<Wrong<UNNUMBERED>>, Safe, never);
@@ -26,7 +26,7 @@ fn data_that_the_master_never_had_loses_the_safe_star() {
 }
 
 #[test]
-fn replica_that_never_catches_up_loses_the_live_star() {
+fn a_replica_that_never_catches_up_fails_the_liveness_criterion() {
     let soon = "the replica soon has what its master has";
     loses::<Pair>("nothing is sent again", launch::<Wrong<NEVER_AGAIN>>, Live, soon);
     loses::<Pair>(
@@ -38,13 +38,13 @@ fn replica_that_never_catches_up_loses_the_live_star() {
 }
 
 #[test]
-fn excess_traffic_loses_the_lean_star() {
+fn excess_traffic_fails_the_cost_criterion() {
     loses::<Pair>("everything each time", launch::<Wrong<ALL_EACH_TIME>>, Lean, "`Copy`");
     loses::<Pair>("a question every 40 ms", launch::<Wrong<RESTLESS>>, Lean, "`Confirm`");
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Pair>(
         "deletions are forgotten after a few seconds",
         launch::<Wrong<DELETIONS_EXPIRE>>,
@@ -60,7 +60,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Pair>(
         "true-copy",
         "A copy that is a copy, three ways",

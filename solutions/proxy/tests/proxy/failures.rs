@@ -86,7 +86,7 @@ fn an_invalid_reply_closes_the_server_link() {
 }
 
 #[test]
-fn hello_3_is_refused_after_a_server_rejects_the_newer_protocol() {
+fn hello_3_is_refused_after_a_server_rejects_the_newer_resp3_protocol() {
     let mut setup = Setup::new("auto_eject_hosts = true\nserver_failure_limit = 1", 1);
     let client = setup.client();
     setup.send(client, "HELLO 3\r\nGET a\r\n");

@@ -16,7 +16,7 @@ fn redis_auth_applies_to_both_clients_and_servers() {
 
 /// The handshake commands of redis-py, node-redis, ioredis, redis-rs and Lettuce, combined.
 #[test]
-fn hello_3_selects_the_newer_protocol_for_client_and_server() {
+fn hello_3_switches_client_and_server_to_the_newer_resp3_protocol() {
     let mut setup = Setup::new("", 2);
     let client = setup.client();
     setup.send(client, "HELLO 3 SETNAME me\r\n");

@@ -46,7 +46,7 @@ fn a_full_client_or_server_buffer_pauses_the_client() {
 }
 
 #[test]
-fn an_oversized_command_closes_only_its_client() {
+fn an_oversized_command_disconnects_its_sender_and_no_other_client() {
     let mut setup = Setup::new("client_query_buffer_limit = 1048576", 1);
     let (client, other) = (setup.client(), setup.client());
     setup.send(client, "GET a\r\n*100000\r\n");

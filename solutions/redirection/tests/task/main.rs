@@ -16,7 +16,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Houses;
 
 #[test]
-fn each_mistake_loses_its_star() {
+fn each_faulty_design_fails_the_expected_criterion() {
     let once = "No key is lost or duplicated.";
     let at_last = "Once all is quiet, all keys are soon at node 1.";
     loses::<Houses>("the starter", launch::<starter::Process>, Safe, once);
@@ -30,7 +30,7 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Houses>(
         "recovery needs the former node",
         launch::<Wrong<NEEDS_FORMER_NODE>>,
@@ -40,7 +40,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Houses>(
         "moving-house",
         "Moving house, four ways",

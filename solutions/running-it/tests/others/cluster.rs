@@ -226,7 +226,7 @@ fn smallest_first(masters: usize, slots: &BTreeMap<Slot, Weight>) -> Vec<Move> {
 }
 
 #[test]
-fn an_alternative_survey_is_accepted() {
+fn an_alternative_answer_to_the_survey_exercise_is_accepted() {
     accepted(|seed, trace| suite::judge_survey(frugal, seed, seed == 0, trace));
 }
 

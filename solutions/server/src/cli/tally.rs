@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_lists_cover_all_sixteen_slot_ranges() {
+    fn the_list_keys_are_spread_over_all_sixteen_slot_ranges() {
         let parts: Vec<u16> =
             (0..LISTS).map(|part| key_slot(list(part).as_bytes()).number() / 1024).collect();
         assert_eq!(parts, (0..16).collect::<Vec<_>>());

@@ -17,7 +17,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Clients;
 
 #[test]
-fn each_mistake_loses_its_star() {
+fn each_faulty_design_fails_the_expected_criterion() {
     let two = "keys have two places";
     loses::<Clients>("the starter", launch::<starter::Process>, Safe, two);
     loses::<Clients>("each client goes on from what it remembers", launch::<Wrong<REMEMBERS>>, Safe, two);
@@ -37,7 +37,7 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Clients>(
         "a very short list is ignored",
         launch::<Wrong<SHORT_LIST_IGNORED>>,
@@ -47,7 +47,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Clients>(
         "move-little",
         "Where a key belongs, four ways",

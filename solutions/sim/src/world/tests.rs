@@ -297,7 +297,7 @@ fn a_slow_link_delays_bytes_until_it_is_repaired() {
 }
 
 #[test]
-fn lag_delays_one_connection_and_not_the_other() {
+fn lag_affects_a_single_connection() {
     let mut world = World::new(1, Profile::calm(), None);
     let source = world.add("source", &[PORT], Source::new);
     let sink = world.add("sink", &[PORT], |_| Sink::default());

@@ -67,7 +67,7 @@ fn replicas_that_share_a_rank_are_caught() {
 }
 
 #[test]
-fn sending_meet_only_once_is_caught() {
+fn a_node_that_never_retries_meet_is_caught() {
     check_caught(&["11.3/meets-only-once"], 150..20000, &[MUTUAL], meeting::play);
 }
 

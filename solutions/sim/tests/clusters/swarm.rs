@@ -36,7 +36,7 @@ const SEEDS: u64 = 40;
 const POLL: Millis = Millis(50);
 
 #[test]
-fn shards_survive_faults_and_operators() {
+fn shards_survive_faults_and_operator_commands() {
     let report = family::check_share("swarm", SEEDS, (10, "SIM_CLUSTER_SEEDS"), play);
     for (what, in_a_hundred_runs) in [
         ("promotions", 40),

@@ -114,7 +114,7 @@ fn a_replica_recovers_from_its_own_aof() {
 }
 
 #[test]
-fn promoting_the_replica_before_an_empty_master_restarts_keeps_the_data() {
+fn data_survives_if_the_replica_is_promoted_before_its_master_restarts_empty() {
     play("appendonly yes\nappendfsync always", |group| {
         write(group, "SET a 1");
         group.inflict(Fault::Kill(MASTER));

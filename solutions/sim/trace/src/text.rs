@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_do_not_depend_on_later_events() {
+    fn transcript_lines_do_not_depend_on_later_events() {
         let whole = sample();
         let mut part = whole.clone();
         part.events.truncate(6);

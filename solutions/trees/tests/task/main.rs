@@ -15,7 +15,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Replicas;
 
 #[test]
-fn each_mistake_loses_its_star() {
+fn each_faulty_design_fails_the_expected_criterion() {
     let twice = "for the second time";
     loses::<Replicas>("the starter", launch::<starter::Process>, Safe, twice);
     loses::<Replicas>("what is known is added again", launch::<Wrong<TWICE>>, Safe, twice);
@@ -44,7 +44,7 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Replicas>(
         "a restarted replica asks only other replicas",
         launch::<Wrong<RECOVERS_FROM_PEERS>>,
@@ -54,7 +54,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Replicas>(
         "feed-thirty",
         "Thirty replicas, three ways",

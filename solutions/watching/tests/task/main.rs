@@ -16,12 +16,12 @@ use storm::answers::{compare, earns, loses, loses_when_targeted};
 use storm::tasks::Watchers;
 
 #[test]
-fn base_design_earns_all_stars_when_no_mistake_is_enabled() {
+fn the_correct_base_design_meets_all_criteria() {
     earns::<Watchers>("no mistake", launch::<Wrong<0>>);
 }
 
 #[test]
-fn each_mistake_loses_its_star() {
+fn each_faulty_design_fails_the_expected_criterion() {
     let at_work = "but it is at work";
     loses::<Watchers>("the starter", launch::<starter::Process>, Safe, at_work);
     loses::<Watchers>("nobody else is asked", launch::<Wrong<ALONE>>, Safe, at_work);
@@ -38,7 +38,7 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn targeted_storms_catch_what_random_ones_miss() {
+fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Watchers>(
         "the timeout grows with each false alarm",
         launch::<Wrong<TIMEOUT_GROWS>>,
@@ -48,7 +48,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
+fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Watchers>(
         "dead-or-slow",
         "Dead or slow, three ways",

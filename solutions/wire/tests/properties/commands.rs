@@ -110,7 +110,7 @@ fn announced_length_allocates_no_memory() {
 }
 
 #[test]
-fn arriving_returns_the_span_of_the_pending_argument() {
+fn the_parser_reports_the_span_of_a_partly_received_argument() {
     let mut decoder = CommandDecoder::new();
     for (bytes, arriving) in
         [(&b"*2\r\n$4"[..], 4..4), (b"*2\r\n$4\r\nEC", 8..14), (b"*2\r\n$4\r\nECHO\r\n$1000\r\nx", 21..1023)]

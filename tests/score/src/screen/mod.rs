@@ -53,7 +53,7 @@ const NARROW: usize = 90;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Layout {
     Full,
-    /// All exercises share one line, and a verdict has at most this many lines of context and of output.
+    /// Lists all exercises on one line. The number limits a verdict's context lines and its output lines.
     Compact(usize),
 }
 

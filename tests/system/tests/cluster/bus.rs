@@ -71,7 +71,7 @@ fn form_cluster(kinds: [Kind; 6]) {
 }
 
 #[test]
-fn six_of_ours_become_a_cluster() {
+fn six_of_our_nodes_form_a_cluster() {
     form_cluster([Ours; 6]);
 }
 

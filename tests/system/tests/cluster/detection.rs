@@ -61,7 +61,7 @@ fn mixed_nodes_agree_on_each_failure_and_recovery() {
 }
 
 #[test]
-fn replicas_agree_on_failures_with_masters_of_the_other_kind() {
+fn our_nodes_and_redis_agree_on_failures_as_masters_and_replicas() {
     if has_redis() {
         kill_and_restart([Ours; 3], [Redis; 3], &[0]);
         kill_and_restart([Redis; 3], [Ours; 3], &[0]);
@@ -93,7 +93,7 @@ fn fail_messages_are_accepted_across_implementations() {
 
 /// One of three masters survives. It flags both others as PFAIL, but has no majority for FAIL.
 #[test]
-fn a_master_without_a_majority_never_flags_fail() {
+fn a_master_needs_a_majority_to_flag_fail() {
     for kind in both() {
         let mut cluster = Cluster::masters(&[kind; 3], &FLAGS[..2]);
         let ids = [0, 1, 2].map(|index| cluster.id(index));

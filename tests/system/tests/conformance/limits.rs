@@ -38,7 +38,7 @@ fn a_normal_client_over_the_hard_limit_is_closed_at_once() {
 }
 
 #[test]
-fn only_the_subscriber_over_the_hard_limit_is_closed() {
+fn a_subscriber_over_the_hard_limit_is_closed_while_others_stay_connected() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         server.configure("client-output-buffer-limit", "pubsub 1mb 0 0");
@@ -62,7 +62,7 @@ fn only_the_subscriber_over_the_hard_limit_is_closed() {
 const ASKED: usize = 256;
 
 #[test]
-fn the_soft_limit_closes_only_clients_that_stay_above_it() {
+fn a_client_must_stay_above_the_soft_limit_to_be_closed() {
     for kind in both() {
         let server = Server::start(kind, &[]);
         store(&server, "big", MIB / 4);

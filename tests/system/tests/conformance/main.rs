@@ -41,15 +41,25 @@ fn run_script(script: &str) {
 }
 
 macro_rules! scripts {
-    ($($name:ident)*) => {
+    ($($name:ident: $script:literal,)*) => {
         $(#[test]
         fn $name() {
-            run_script( include_str!(concat!("../../scripts/", stringify!($name), ".txt")));
+            run_script(include_str!(concat!("../../scripts/", $script, ".txt")));
         })*
     };
 }
 
-scripts! { transactions pubsub blocking connection client server limits replication users }
+scripts! {
+    transactions_match_redis: "transactions",
+    pubsub_commands_match_redis: "pubsub",
+    blocking_commands_match_redis: "blocking",
+    connection_commands_match_redis: "connection",
+    client_commands_match_redis: "client",
+    server_commands_match_redis: "server",
+    limits_match_redis: "limits",
+    replication_commands_match_redis: "replication",
+    acl_users_match_redis: "users",
+}
 
 /// The `COMMAND` entry of each command and subcommand: arity, flags, key positions, ACL categories and tips.
 fn command_table(server: &Server) -> BTreeMap<String, Vec<Frame>> {

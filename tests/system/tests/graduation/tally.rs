@@ -22,7 +22,7 @@ fn figure(text: &str, name: &str) -> u64 {
 }
 
 #[test]
-fn a_tally_reports_no_lost_writes_on_a_healthy_cluster() {
+fn the_tally_command_finds_all_writes_on_a_healthy_cluster() {
     for kind in both() {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let port = cluster.servers[1].port_text();
@@ -40,7 +40,7 @@ fn a_tally_reports_no_lost_writes_on_a_healthy_cluster() {
 }
 
 #[test]
-fn a_tally_reports_writes_lost_by_a_restart_without_persistence() {
+fn the_tally_command_reports_writes_lost_by_a_restart_without_persistence() {
     let mut server = Server::start(Kind::Ours, &[]);
     let tally = start(&["-p", &server.port_text()]);
     wait::until("all lists", || server.size() == 16);

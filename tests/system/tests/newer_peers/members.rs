@@ -89,7 +89,7 @@ fn hostnames_are_gossiped_to_and_from_newer_servers() {
 /// Since Redis 7.2, `CLUSTER FORGET` spreads by gossip. Our nodes honour it, and still reply OK if the
 /// operator repeats the command on them.
 #[test]
-fn cluster_forget_spreads_from_newer_servers_to_ours() {
+fn cluster_forget_spreads_from_newer_servers_to_our_nodes() {
     each_newer(|newer| {
         let mut cluster = mixed(newer);
         let gone = Server::start_member(Ours, &[]);
@@ -121,7 +121,7 @@ fn cluster_forget_spreads_from_newer_servers_to_ours() {
 
 /// A replica ignores a gossiped `CLUSTER FORGET` of its own master, just as it refuses the command.
 #[test]
-fn our_replica_keeps_its_master_when_newer_servers_forget_it() {
+fn our_replica_ignores_a_cluster_forget_of_its_master_from_newer_servers() {
     each_newer(|newer| {
         // Server 4 is ours, and follows server 1, which is newer; server 2 is ours.
         let cluster = mixed(newer);

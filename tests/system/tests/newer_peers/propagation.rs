@@ -57,7 +57,7 @@ fn assert_aof_loads(source: &Server) {
 }
 
 #[test]
-fn random_writes_of_newer_masters_apply_from_stream_and_aof() {
+fn random_writes_of_newer_masters_are_applied_from_stream_and_aof() {
     each_newer(|newer| {
         let flags = ["--appendonly", "yes", "--appendfsync", "no", "--hz", "100"];
         let master = Server::start(newer, &flags);

@@ -59,7 +59,7 @@ fn a_value_of_a_newer_type_aborts_the_full_sync() {
 }
 
 #[test]
-fn migrate_of_a_newer_type_names_the_key_and_the_type() {
+fn the_error_for_migrating_a_newer_type_names_the_key_and_the_type() {
     each_newer(|newer| {
         let (source, target) = (Server::start(newer, &[]), Server::start(Ours, &[]));
         for (commands, named) in VALUES {

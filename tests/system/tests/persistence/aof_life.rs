@@ -117,7 +117,7 @@ fn an_automatic_aof_rewrite_waits_for_the_minimum_size() {
 }
 
 #[test]
-fn a_torn_tail_is_truncated_or_refused_as_in_redis() {
+fn an_aof_with_an_incomplete_end_is_truncated_or_refused_as_in_redis() {
     // A partial command, and an unfinished transaction.
     let tails = [
         "*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$9\r\nhalf",
@@ -194,7 +194,7 @@ fn incompressible(rng: &mut Rng) -> Vec<u8> {
 const FULL: u64 = 300_000;
 
 #[test]
-fn a_full_disk_blocks_writes_without_losing_any() {
+fn a_full_disk_blocks_writes_but_loses_no_data() {
     for kind in both() {
         let mut server = Server::start_in_shell(kind, "", &AOF);
         server.limit_files(Some(FULL));

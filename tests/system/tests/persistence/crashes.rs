@@ -32,18 +32,18 @@ fn write_until_killed(
 }
 
 #[test]
-fn no_acknowledged_write_is_lost_with_appendfsync_always() {
+fn acknowledged_writes_survive_with_appendfsync_always() {
     kill_again_and_again("always", KILLS);
 }
 
 /// The data may not be on disk, but it is in the page cache: `write(2)` precedes the reply.
 #[test]
-fn no_acknowledged_write_is_lost_to_a_kill_with_appendfsync_everysec() {
+fn acknowledged_writes_survive_a_kill_with_appendfsync_everysec() {
     kill_again_and_again("everysec", KILLS);
 }
 
 #[test]
-fn no_acknowledged_write_is_lost_to_a_kill_without_fsync() {
+fn acknowledged_writes_survive_a_kill_with_appendfsync_no() {
     kill_again_and_again("no", KILLS / 5);
 }
 

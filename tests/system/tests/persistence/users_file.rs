@@ -37,7 +37,7 @@ fn acl_genpass_returns_random_passwords_of_the_requested_length() {
 }
 
 #[test]
-fn startup_and_acl_load_parse_a_file_alike() {
+fn an_acl_file_is_parsed_the_same_way_at_startup_and_by_acl_load() {
     alike(|kind| {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let path = folder.path().join("users.acl");

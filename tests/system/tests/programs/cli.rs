@@ -72,7 +72,7 @@ fn each_pasted_line_runs_as_a_command() {
 }
 
 #[test]
-fn replies_of_all_types_are_printed_as_by_redis_cli() {
+fn the_output_for_every_reply_type_matches_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let Some(server) = redis_or_skip(&[]) else { return };
     let mut cases: Vec<(Vec<&str>, &str)> = Vec::new();
@@ -215,7 +215,7 @@ fn authentication_works_as_in_redis_cli() {
 }
 
 #[test]
-fn a_refused_connection_is_reported_as_by_redis_cli() {
+fn the_error_for_a_refused_connection_matches_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let port = free_port().to_string();
     let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &["-p", &port, "PING"], ""));
@@ -224,7 +224,7 @@ fn a_refused_connection_is_reported_as_by_redis_cli() {
 
 /// A successful `SHUTDOWN` closes the connection, which is not an error. A refusal is an ordinary reply.
 #[test]
-fn shutdown_is_handled_as_by_redis_cli() {
+fn shutdown_handling_matches_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let cases: [(&[&str], &str); 4] = [
         (&["SHUTDOWN", "NOSAVE"], ""),

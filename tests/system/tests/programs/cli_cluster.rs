@@ -220,7 +220,7 @@ fn resharding(nodes: &Cluster) -> Child {
 }
 
 #[test]
-fn fix_repairs_a_killed_reshard() {
+fn cluster_fix_repairs_a_killed_reshard() {
     each_kind(|kind, _| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let first = nodes.address(0);
@@ -238,7 +238,7 @@ fn fix_repairs_a_killed_reshard() {
 }
 
 #[test]
-fn fix_repairs_a_reshard_interrupted_by_a_node_crash() {
+fn cluster_fix_repairs_a_reshard_interrupted_by_a_node_crash() {
     each_kind(|kind, _| {
         together([0, 1], |&victim| {
             // With `appendfsync always`, a killed node loses no key that it has acknowledged.
@@ -265,7 +265,7 @@ fn fix_repairs_a_reshard_interrupted_by_a_node_crash() {
 }
 
 #[test]
-fn fix_assigns_uncovered_slots_after_confirmation() {
+fn cluster_fix_assigns_uncovered_slots_after_confirmation() {
     each_kind(|kind, _| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let first = nodes.address(0);
@@ -306,7 +306,7 @@ fn checked(program: &Path, address: &str) -> (Vec<String>, bool) {
 /// `check` reports unreachable nodes, and replicas of unreachable masters. Its exit code depends only on the
 /// slots.
 #[test]
-fn check_reports_unreachable_nodes_as_redis_cli_does() {
+fn cluster_check_reports_unreachable_nodes_as_redis_cli_does() {
     each_kind(|kind, real| {
         let flags = ["--cluster-node-timeout", "2000", "--cluster-replica-no-failover", "yes"];
         let mut nodes = Cluster::with_replicas(&[kind; 3], &[kind; 2], &flags);

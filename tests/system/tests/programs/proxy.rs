@@ -95,7 +95,7 @@ fn both_kinds() -> Vec<ProxyKind> {
 }
 
 #[test]
-fn a_server_that_is_out_of_memory_is_ejected_as_by_twemproxy() {
+fn our_proxy_and_twemproxy_both_eject_a_server_that_is_out_of_memory() {
     for kind in both_kinds() {
         let servers = servers(2);
         servers[1].configure("maxmemory", "1");
@@ -121,7 +121,7 @@ fn twemproxy_logging_signals_do_not_stop_the_proxy() {
 
 #[test]
 #[cfg(unix)]
-fn only_clients_beyond_the_open_file_limit_are_refused() {
+fn the_proxy_serves_clients_up_to_the_open_file_limit_and_refuses_the_rest() {
     let servers = servers(1);
     let proxy = Proxy::start_with_file_limit(64, &ports(&servers));
     let mut clients: Vec<_> = (0..120).map(|_| proxy.client()).collect();
@@ -132,7 +132,7 @@ fn only_clients_beyond_the_open_file_limit_are_refused() {
 }
 
 #[test]
-fn only_the_client_that_does_not_read_is_closed() {
+fn a_client_that_stops_reading_is_closed_while_others_stay_connected() {
     let servers = servers(1);
     let proxy = Proxy::start(ProxyKind::Ours, &[("client_output_buffer_limit", "4000000")], &ports(&servers));
     let (mut idle, mut other) = (proxy.client(), proxy.client());

@@ -19,7 +19,7 @@ kill -STOP $paused
 "#;
 
 #[test]
-fn stop_affects_only_the_servers_of_its_own_shell() {
+fn the_stop_command_leaves_servers_of_other_shells_running() {
     let mut neighbour = Server::start(Kind::Ours, &[]);
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path().join("Ann O'Hara's \"labs\"");

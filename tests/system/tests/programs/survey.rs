@@ -66,7 +66,7 @@ fn key_scans_match_redis_cli() {
 }
 
 #[test]
-fn hotkeys_without_an_lfu_policy_fails_as_in_redis_cli() {
+fn the_hotkeys_option_requires_an_lfu_policy_as_in_redis_cli() {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     server.run("SET k v");

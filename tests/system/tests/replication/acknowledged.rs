@@ -44,7 +44,7 @@ fn wait_counts_the_replicas_that_have_the_write() {
 
 /// Since Redis 7.2, `WAIT` does not cover what a client has only read (see chapter 2).
 #[test]
-fn wait_covers_reads_in_redis_7_0_but_not_in_newer_servers() {
+fn wait_after_a_read_differs_between_redis_7_0_and_newer_servers() {
     together(both().into_iter().chain(newer_or_skip()), |&kind| {
         let (master, replica) = (Server::start(kind, &QUIET), Server::start(kind, &QUIET));
         let cable = follow_by_cable(&replica, &master);

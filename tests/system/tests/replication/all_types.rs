@@ -85,6 +85,6 @@ fn assert_varied(contents: &data::Contents) {
 }
 
 #[test]
-fn a_replica_equals_its_master_after_a_load_of_all_types() {
+fn a_replica_equals_its_master_after_writes_of_all_data_types() {
     each_pair(equal_after_load);
 }

@@ -235,7 +235,7 @@ fn unusual_psync_replies_are_handled_as_in_redis() {
 
 /// Redis crashes on a `+CONTINUE` if it has no cached master. Our replica retries.
 #[test]
-fn an_unrequested_continue_causes_a_retry() {
+fn an_unexpected_continue_reply_to_psync_causes_a_retry() {
     let (master, asked) = scripted_master(vec![b"+CONTINUE\r\n".to_vec(), b"+CONTINUE\r\n".to_vec()]);
     let mut replica = Server::start(Ours, &["--replicaof", "127.0.0.1", &master.port().to_string()]);
     wait::until("a third attempt", || asked.lock().expect("nobody panics with it").len() >= 3);
@@ -247,7 +247,7 @@ fn an_unrequested_continue_causes_a_retry() {
 }
 
 #[test]
-fn two_replicas_of_each_other_cannot_sync_until_one_is_promoted() {
+fn two_nodes_that_replicate_each_other_need_a_promotion_to_sync() {
     each_quiet_pair(|a, b| {
         a.run("SET k v");
         // Delay the first link, so that neither server is synced when the other sends `PSYNC`.

@@ -48,7 +48,7 @@ fn failover_swaps_the_roles_of_master_and_replica() {
 }
 
 #[test]
-fn no_write_is_lost_by_a_failover() {
+fn a_failover_preserves_all_writes() {
     each_pair(|first, second| {
         let (old, new) = pair(first, second);
         // This client writes until its master is demoted.

@@ -11,7 +11,7 @@ use system::{Cable, Client, Kind, Server, data, wait};
 const FIRST_OFFER: u64 = 1;
 
 #[test]
-fn a_short_cut_of_the_link_needs_only_a_partial_sync() {
+fn a_brief_disconnect_is_followed_by_a_partial_resync() {
     each_quiet_pair(|master, replica| {
         data::write(&mut master.client(), 1, 400);
         let cable = follow_by_cable(&replica, &master);

@@ -94,7 +94,7 @@ fn a_replica_is_read_only_by_default() {
 }
 
 #[test]
-fn expired_keys_leave_a_replica_when_the_master_sends_del() {
+fn a_replica_deletes_expired_keys_when_the_master_sends_del() {
     each_pair(|master, replica| {
         let master = Server::start(master, &[]);
         let replica = Server::start_replica(replica, &master, &[]);

@@ -14,7 +14,7 @@ fn the_replication_stream_matches_redis() {
 /// A client's command is propagated under the name that the client used. A command that the server generates
 /// has its original name.
 #[test]
-fn renamed_commands_are_propagated_as_by_redis() {
+fn propagation_of_renamed_commands_matches_redis() {
     let names = [
         ["SET", "WRITE"],
         ["DEL", "SET"],

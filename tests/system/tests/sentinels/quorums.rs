@@ -41,22 +41,22 @@ fn survives(group: Group) {
 }
 
 #[test]
-fn two_of_our_sentinels_and_one_of_redis_fail_over_a_redis_master() {
+fn two_of_our_sentinels_and_one_redis_sentinel_fail_over_a_redis_master() {
     with_redis(|| fails_over([Ours, Ours, Redis], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn two_of_our_sentinels_and_one_of_redis_fail_over_our_master() {
+fn two_of_our_sentinels_and_one_redis_sentinel_fail_over_our_master() {
     with_redis(|| fails_over([Ours, Ours, Redis], [Ours, Redis, Ours]));
 }
 
 #[test]
-fn our_sentinel_and_two_of_redis_fail_over_a_redis_master() {
+fn our_sentinel_and_two_redis_sentinels_fail_over_a_redis_master() {
     with_redis(|| fails_over([Ours, Redis, Redis], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn our_sentinel_and_two_of_redis_fail_over_our_master() {
+fn our_sentinel_and_two_redis_sentinels_fail_over_our_master() {
     with_redis(|| fails_over([Ours, Redis, Redis], [Ours, Redis, Ours]));
 }
 
@@ -66,12 +66,12 @@ fn mixed_sentinels_fail_over_a_newer_master() {
 }
 
 #[test]
-fn our_sentinel_and_two_newer_ones_fail_over_our_master() {
+fn our_sentinel_and_two_newer_sentinels_fail_over_our_master() {
     each_newer(|newer| fails_over([Ours, newer, newer], [Ours, newer, Ours]));
 }
 
 #[test]
-fn all_of_ours_agree_on_one_failover() {
+fn our_sentinels_agree_on_one_failover() {
     fails_over([Ours; 3], [Ours; 3]);
 }
 

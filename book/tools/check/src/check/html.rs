@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn directives_are_counted_in_text_only() {
+    fn directives_in_scripts_are_not_counted() {
         let page = Page::parse("<p>{{#include}} <code>{{#x}}</code><script>{{#y}}</script><p>{{#z}}");
         assert_eq!(page.directives, 3);
     }

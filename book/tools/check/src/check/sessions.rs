@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_edit_replaces_only_the_output_of_its_command() {
+    fn an_edit_replaces_one_commands_output_and_nothing_else() {
         let edits = [
             Edit { after: 1, remove: vec![2, 4], insert: vec!["x".into()] },
             Edit { after: 5, remove: vec![], insert: vec!["y".into(), "z".into()] },

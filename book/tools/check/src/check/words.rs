@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn coined_words_are_reported_only_in_prose() {
+    fn coined_words_outside_prose_are_ignored() {
         let found = |text: &str| coined(text).map(|(word, _)| word).collect::<Vec<_>>();
         assert_eq!(found("The heir has a Common Past."), ["common past", "heir"]);
         assert_eq!(found("`heir` and [a link](ch07.md#a-rumour), theirs, procured"), [""; 0]);

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn substitutes_avoid_the_numbers_on_the_page() {
+    fn substitute_ports_differ_from_all_numbers_on_the_page() {
         let all: String =
             (FIRST..FIRST + COUNT).filter(|port| port % 2 == 0).map(|port| format!("{port} ")).collect();
         let mut ports = Ports::avoiding([all.as_str(), "7000"]);
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn ports_survive_the_round_trip() {
+    fn port_substitution_is_reversible() {
         let mut ports = Ports::default();
         let text = "replicaof 127.0.0.1 7000, bus 17000, ip=::1,port=7001 70001";
         let real = ports.on_this_machine(text);

@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_redis_programs_may_be_missing() {
+    fn all_programs_except_those_of_redis_are_required() {
         let programs = Programs::default().with("redis-cli", ["x"]);
         assert_eq!(programs.missing("redis-server --port 7000"), Some("redis-server".into()));
         for here in ["redis-cli -p 7000 PING", "ha-cli PING", "rm x", "'"] {

@@ -220,7 +220,7 @@ fn a_module_missing_from_the_differences_page_is_reported() {
 }
 
 #[test]
-fn a_broken_translation_is_reported_but_a_missing_one_is_not() {
+fn a_translation_may_be_missing_but_must_be_valid() {
     let book = SmallBook::new("# A\n\nOne <a id=\"x\"></a>word.\n\nSee [it](#x).\n");
     let real = chapters::workspace::Workspace::find().unwrap();
     for asset in ["switch.js", "frame.js", "search.js", "text.css"] {

@@ -22,7 +22,7 @@ fn open(reader: &mut Reader, page: &str, address: &str, element: &str) {
 }
 
 #[test]
-fn the_run_without_each_promise_can_be_played() {
+fn each_broken_promise_has_a_playable_simulation() {
     let Some(mut reader) = Reader::new() else { return };
     reader.call(
         "Emulation.setEmulatedMedia",
@@ -56,7 +56,7 @@ fn the_run_without_each_promise_can_be_played() {
 }
 
 #[test]
-fn the_riddles_of_each_chapter_are_distinguishable() {
+fn the_riddles_of_a_chapter_show_different_symptoms() {
     let Some(mut reader) = Reader::new() else { return };
     let pages = elements("ha-riddle");
     assert_eq!(pages.len(), 9, "chapters 1 to 9");

@@ -57,7 +57,7 @@ fn a_session_with_matching_output_passes() {
 }
 
 #[test]
-fn bless_fixes_a_reported_output_mismatch() {
+fn the_bless_option_updates_mismatched_output() {
     let wrong = GOOD.replace("\nhello\n", "\ngood bye\nand more\n").replace("  (nil)", "  nothing");
     let book = SmallBook::new(&wrong);
     assert_eq!(
@@ -119,7 +119,7 @@ fn a_session_cannot_run_unknown_programs() {
 }
 
 #[test]
-fn no_server_survives_a_failed_session() {
+fn a_failed_session_stops_all_its_servers() {
     let book = SmallBook::new("");
     let file = book.path("port.txt");
     book.write(

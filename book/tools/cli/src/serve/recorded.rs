@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn the_run_is_html_escaped_inside_the_book_layout() {
+    fn a_recorded_run_is_html_escaped_in_its_page() {
         let run = read(
             r#"{"exercise": "10.1", "title": "<A day>", "rule": "`OK` & gone", "happened": "What was seen:",
                 "details": ["</main>"], "yours": ["1ms  <b>"], "trace": {"events": []}}"#,
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_without_a_run_is_refused() {
+    fn a_file_without_a_recorded_run_is_refused() {
         for text in ["", "{", "[]", "{}", r#"{"trace": null}"#] {
             let error = read(text).unwrap_err().to_string();
             assert!(error.ends_with("holds no recorded run"), "{error}");

@@ -103,7 +103,7 @@ pub(crate) fn runs() -> u64 {
 }
 
 #[test]
-fn random_actions_never_fail_a_run() {
+fn random_actions_never_crash_the_simulation() {
     let runs = runs();
     for scene in scenes() {
         for seed in 0..runs {

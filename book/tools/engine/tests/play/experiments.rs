@@ -38,7 +38,7 @@ fn a_key_on_the_ring_belongs_to_the_next_point_clockwise() {
 }
 
 #[test]
-fn only_modulo_moves_pages_between_existing_servers() {
+fn only_modulo_hashing_moves_pages_between_existing_servers() {
     for (way, count) in [("modulo", 4), ("ring", 4), ("slots", 4), ("ring", 9)] {
         let answer = read(&fresh(&servers(way, count)));
         let [before, after] = ["before", "after"].map(|name| answer[name].as_array().expect("a list"));

@@ -29,7 +29,7 @@ fn in_pieces(engine: &mut Engine, whole: &Value) -> Vec<Value> {
 }
 
 #[test]
-fn playing_a_run_in_parts_does_not_change_it() {
+fn a_simulation_played_in_parts_gives_the_same_result() {
     for (scene, seed) in scenes().iter().flat_map(|scene| (0..runs()).map(move |seed| (scene, seed))) {
         let whole = reader(scene, seed, 10, 9000);
         let mut engine = Engine::new();

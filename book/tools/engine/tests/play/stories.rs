@@ -181,7 +181,7 @@ pub(crate) fn all() -> Vec<Story> {
 }
 
 #[test]
-fn every_scene_produces_its_expected_moments() {
+fn every_scene_produces_its_expected_events() {
     let stories = all();
     for Story { request, expected, never } in &stories {
         let run = read(&fresh(request));
@@ -204,7 +204,7 @@ fn every_scene_produces_its_expected_moments() {
 }
 
 #[test]
-fn nothing_happens_in_a_scene_without_actions() {
+fn a_scene_stays_idle_until_the_reader_acts() {
     for scene in scenes() {
         let run = read(&fresh(&request(text(&scene, "name"), 1, json!({}), &[], 60_000)));
         assert_eq!(run["moments"], json!([]), "{scene}");

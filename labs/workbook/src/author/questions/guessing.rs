@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bias_in_length_wording_or_numbers_is_reported() {
+    fn quiz_answers_guessable_by_length_wording_or_number_are_reported() {
         assert!(
             problems("Two.", "Three.").contains(
                 "preferring long choices is right in 10 questions (by chance in 5), and gets 100.0%"

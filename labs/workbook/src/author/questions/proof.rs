@@ -95,13 +95,13 @@ mod tests {
     }
 
     #[test]
-    fn the_result_is_read_after_the_last_case_excerpt() {
+    fn a_questions_result_is_read_after_the_last_excerpt_of_its_case() {
         let lines = ["of 4 ⇒ 4", "quorum 1", "half of 4 ⇒ 1", "of 4    ⇒ 2"];
         assert_eq!(problems(question(), &lines, None), "");
     }
 
     #[test]
-    fn a_transcript_mismatch_fails_the_proof() {
+    fn a_question_that_contradicts_its_transcript_is_rejected() {
         for (lines, seed, expected) in [
             (["quorum 1", "of 4 ⇒ 3"], None, "was 2\n      is  3"),
             (["quorum 1", "of 4 ⇒ 22"], None, "was 2\n      is  22"),
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn two_choices_with_the_same_result_fail_the_proof() {
+    fn a_question_is_rejected_if_two_choices_have_the_same_result() {
         let mut question = question();
         question.choices[0].result = "3".into();
         assert!(problems(question, &["quorum 1", "of 4 ⇒ 3"], None).contains("the same result"));
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_run_fails_the_proof() {
+    fn a_question_that_names_a_missing_run_is_rejected() {
         assert_eq!(wrong_choices(&[question()], "5.2", "half", Path::new("missing.json")).len(), 1);
         assert!(wrong_choices(&[question()], "5.2", "not-asked-about", Path::new("missing.json")).is_empty());
     }

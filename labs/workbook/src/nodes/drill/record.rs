@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_last_writes_of_a_replaced_master_may_be_lost() {
+    fn a_drill_tolerates_losing_the_last_writes_of_a_replaced_master() {
         for (lost, forbidden, why) in [
             (&[][..], 0, "nothing is lost"),
             (&[2, 3], 0, "the master crashed before the next checkpoint"),
@@ -181,14 +181,14 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_write_without_a_failover_fails_the_stage() {
+    fn a_lost_write_without_a_failover_fails_the_drill_stage() {
         let mut record = Record::example(&[3]);
         record.phases[1].masters = record.phases[0].masters.clone();
         assert!(!record.passes());
     }
 
     #[test]
-    fn duplicate_writes_or_an_incomplete_run_fail_the_stage() {
+    fn duplicate_writes_or_an_incomplete_run_fail_the_drill_stage() {
         let duplicate = Some(Account { misordered: 1, ..Account::default() });
         assert!(!Record { account: duplicate, ..Record::example(&[]) }.passes());
         assert!(!Record { account: None, ..Record::example(&[]) }.passes());

@@ -103,7 +103,7 @@ fn a_restarted_voter_does_not_vote_twice_in_one_epoch() {
 }
 
 #[test]
-fn a_replica_of_a_live_master_gets_a_vote_only_if_forced() {
+fn a_vote_to_replace_a_live_master_requires_a_forced_request() {
     let mut node = voter();
     assert_eq!(ask(&mut node, &request(REPLICA, 20), REPLICA), None);
     assert!(!node.nodes_conf().contains("lastVoteEpoch 20"), "no promise either");
@@ -238,7 +238,7 @@ fn each_sibling_with_a_greater_offset_delays_the_election() {
 }
 
 #[test]
-fn an_ineligible_replica_requests_votes_only_when_forced() {
+fn an_ineligible_replica_needs_a_forced_failover_to_request_votes() {
     let mut abstaining = replica();
     abstaining.ok("CONFIG SET cluster-replica-no-failover yes");
     for node in [abstaining, new_replica()] {
@@ -251,7 +251,7 @@ fn an_ineligible_replica_requests_votes_only_when_forced() {
 }
 
 #[test]
-fn validity_factor_0_allows_an_empty_candidate_unless_a_sibling_has_data() {
+fn with_validity_factor_0_an_empty_replica_is_eligible_if_its_siblings_are_empty() {
     for (offset, stands) in [(0, true), (99, false)] {
         let mut node = new_replica();
         node.ok("CONFIG SET cluster-replica-validity-factor 0 cluster-node-timeout 15000");
@@ -334,7 +334,7 @@ fn writes_paused_by_a_manual_failover_are_redirected() {
 }
 
 #[test]
-fn only_a_masters_own_replica_can_pause_it_temporarily() {
+fn a_master_accepts_pause_requests_from_its_own_replicas_alone() {
     let mut node = master();
     let me = node.me();
     // Requests from another master's replica and from an unknown node are ignored.

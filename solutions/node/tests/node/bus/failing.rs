@@ -125,7 +125,7 @@ fn a_majority_of_failure_reports_turns_pfail_into_fail() {
 }
 
 #[test]
-fn failure_reports_do_not_set_fail_without_our_own_pfail() {
+fn a_node_must_flag_pfail_itself_before_reports_can_set_fail() {
     let mut table = Fixture::new();
     let all = [table.one, table.other, table.victim, table.idle];
     table.report(all[0], PFAIL);
@@ -220,7 +220,7 @@ fn fail_is_cleared_at_once_for_a_node_without_slots() {
 }
 
 #[test]
-fn a_fail_message_about_us_or_from_an_unknown_node_is_ignored() {
+fn a_fail_message_about_the_receiver_or_from_an_unknown_node_is_ignored() {
     let mut table = Fixture::new();
     let (one, other, me) = (table.one, table.other, table.node.me());
     let link = table.node.link(one);
@@ -237,7 +237,7 @@ fn a_fail_message_about_us_or_from_an_unknown_node_is_ignored() {
 }
 
 #[test]
-fn a_master_in_a_minority_is_down_until_after_the_rejoin_delay() {
+fn a_master_that_rejoins_the_majority_stays_down_for_the_rejoin_delay() {
     let mut table = Fixture::new();
     let all = [table.one, table.other, table.victim, table.idle];
     table.pass(4_000, &[table.one]);
@@ -258,7 +258,7 @@ fn a_master_in_a_minority_is_down_until_after_the_rejoin_delay() {
 }
 
 #[test]
-fn require_full_coverage_no_keeps_serving_the_remaining_slots() {
+fn remaining_slots_are_served_if_require_full_coverage_is_off() {
     let mut table = Fixture::new();
     table.time_out_victim();
     let (one, other) = (table.one, table.other);

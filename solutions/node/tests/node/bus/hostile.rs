@@ -30,7 +30,7 @@ fn a_packet_with_our_own_id_changes_nothing() {
 
 /// Redis does the same. If the `UPDATE` is correct, our `nodes.conf` has lost that epoch.
 #[test]
-fn an_update_packet_about_ourselves_changes_only_our_epoch() {
+fn an_update_packet_about_the_receiver_changes_nothing_but_its_epoch() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     node.ok("CLUSTER ADDSLOTSRANGE 0 99");

@@ -16,7 +16,7 @@ fn disk() -> Disk {
 
 /// A link could turn the node into a replica, and mix its master's data with the data being loaded.
 #[test]
-fn a_loading_node_opens_and_accepts_no_links() {
+fn a_loading_node_neither_opens_nor_accepts_links() {
     let mut node = Process::loading_member(disk());
     node.pass(5_000);
     assert!(node.connects().is_empty(), "it calls {:?}", node.connects());

@@ -159,7 +159,7 @@ fn slot_conflicts_are_resolved_by_config_epoch() {
 }
 
 #[test]
-fn a_master_gives_up_its_keys_and_its_role_with_its_slots() {
+fn a_master_that_loses_its_slots_gives_up_its_keys_and_its_role() {
     let mut node = Process::member();
     let winner = node.add_peer(1, "10.0.0.7");
     node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
@@ -244,7 +244,7 @@ fn a_host_name_is_learned_and_cleared_by_heartbeats() {
 
 /// Since Redis 7.2, the node that gets `CLUSTER FORGET` relays it for as long as the ban lasts.
 #[test]
-fn a_relayed_forget_removes_and_bans_the_node() {
+fn a_gossiped_cluster_forget_removes_and_bans_the_node() {
     let mut node = Process::member();
     let (peer, gone) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
     let (link, lost) = (node.link(peer), node.link(gone));
@@ -269,7 +269,7 @@ fn a_relayed_forget_removes_and_bans_the_node() {
 }
 
 #[test]
-fn a_relayed_forget_is_validated() {
+fn a_gossiped_cluster_forget_is_validated() {
     let mut node = Process::member();
     let (peer, master) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
     let link = node.link(peer);
@@ -348,7 +348,7 @@ fn packets_queued_while_connecting_precede_the_first_ping() {
 }
 
 #[test]
-fn delslots_unsubscribes_its_own_client_from_shard_channels() {
+fn delslots_unsubscribes_the_calling_client_from_shard_channels() {
     let mut node = Process::member();
     node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
     node.pass(3_000);

@@ -75,7 +75,7 @@ fn the_replica_with_more_data_wins_the_election() {
 }
 
 #[test]
-fn a_manual_failover_loses_no_write() {
+fn a_manual_failover_preserves_all_writes() {
     let mut net = cluster(THIRDS, &[7000]);
     // The replica is lagging when the operator starts the failover.
     net.hold(7000, 7003);

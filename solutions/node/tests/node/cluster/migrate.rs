@@ -255,7 +255,7 @@ fn a_transaction_finishes_after_a_migrate_timeout_or_a_disconnect() {
 }
 
 #[test]
-fn no_replica_gets_half_a_transaction() {
+fn replicas_receive_each_transaction_in_full() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 1");
     net.hold(7001, 7000);

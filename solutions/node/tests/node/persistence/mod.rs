@@ -69,7 +69,7 @@ fn clients_get_a_loading_error_during_startup() {
 }
 
 #[test]
-fn a_failed_automatic_save_blocks_writes_until_one_succeeds() {
+fn a_failed_automatic_save_blocks_writes_until_a_save_succeeds() {
     let mut process = Process::start(Config { save: vec![(60, 2)], ..plain() }, Disk::default());
     process.run("MSET a 1 b 2");
     process.pass(30_000);
@@ -169,13 +169,13 @@ fn aof_files_have_the_names_and_content_that_redis_expects() {
 }
 
 #[test]
-fn a_power_failure_at_any_moment_loses_no_acknowledged_write() {
+fn acknowledged_writes_survive_a_power_failure_at_any_moment() {
     end_at_any_moment(Fsync::Always, Disk::after_crash);
 }
 
 /// Simulates a killed process, whose unsynced writes survive.
 #[test]
-fn a_kill_loses_no_acknowledged_write_under_any_appendfsync_policy() {
+fn acknowledged_writes_survive_a_kill_under_any_appendfsync_policy() {
     for policy in [Fsync::Always, Fsync::EverySec, Fsync::No] {
         end_at_any_moment(policy, Disk::after_kill);
     }
@@ -217,7 +217,7 @@ fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
 }
 
 #[test]
-fn aof_load_truncated_repairs_only_the_end_of_the_file() {
+fn aof_load_truncated_repairs_nothing_but_the_end_of_the_file() {
     let mut process = Process::start(append_only(), Disk::default());
     process.run("SET a 1");
     let name = "appendonlydir/appendonly.aof.1.incr.aof";
@@ -301,7 +301,7 @@ fn the_replication_id_and_offset_are_restored_from_an_rdb_file() {
 }
 
 #[test]
-fn a_node_without_a_backlog_saves_no_replication_id() {
+fn saving_the_replication_id_requires_a_backlog() {
     let mut process = Process::with("");
     process.run("SET a 1");
     process.run("SAVE");

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_options_are_still_rejected() {
+    fn invalid_cluster_options_are_rejected() {
         for line in
             ["check h:1 --nosuch", "reshard h:1 --cluster-simulate", "reshard h:1 --cluster-slots", "nosuch"]
         {

@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn acknowledged_writes_must_be_present_and_refused_ones_absent() {
+    fn acknowledged_writes_must_be_present_and_refused_writes_absent() {
         let ledger = ledger(&["ok", "ok", "refused", "nothing", "unsent", "ok"]);
         let lost = |count: u32| format!("{:<20}{count}", "lost");
         assert_eq!(balance(&ledger, &["0"], &["1", "5"]), (true, lost(0)));
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn json_lists_only_acknowledged_writes_as_lost() {
+    fn a_write_must_be_acknowledged_to_count_as_lost_in_the_json_report() {
         let ledger = ledger(&["ok", "ok", "refused", "nothing", "ok"]);
         let mut balance = ledger.balance();
         balance.found("b", b"1");

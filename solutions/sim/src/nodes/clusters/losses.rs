@@ -408,7 +408,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn positions_are_compared_across_promotions() {
+    fn replication_positions_are_compared_across_promotions() {
         let mut rng = Rng::new(1);
         let [first, second, unrelated] = [(); 3].map(|()| ReplId::random(&mut rng));
         let at = |id, offset| Position { id, offset: Offset(offset) };

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tree_needs_less_master_bandwidth_than_a_star() {
+    fn a_replica_tree_needs_less_master_bandwidth_than_direct_replicas() {
         let star = outgoing(Tree::Star, 6, MIB);
         let tree = outgoing(Tree::Layers(2), 6, MIB);
         assert!((6 * MIB..6 * MIB + 64 * KIB).contains(&star), "{star}");

@@ -90,7 +90,7 @@ mod tests {
     use crate::nodes::experiments::MIB;
 
     #[test]
-    fn only_a_full_sync_costs_more_with_more_data() {
+    fn data_size_affects_the_cost_of_a_full_sync_but_not_of_a_partial_resync() {
         let (small, large) = (full(256 * KIB), full(MIB));
         assert!(small.bytes > 256 * KIB && large.bytes > MIB, "{small:?} {large:?}");
         assert!(small.bytes < 300 * KIB && large.bytes < MIB + 50 * KIB, "{small:?} {large:?}");
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_transfer_accumulates_more_of_the_stream() {
+    fn a_longer_snapshot_transfer_buffers_more_of_the_replication_stream() {
         let (small, large) = (parts(MIB, 256 * KIB), parts(4 * MIB, 256 * KIB));
         assert!(large.stream > 2 * small.stream && large.transfer > small.transfer, "{small:?} {large:?}");
         assert!((4 * MIB..4 * MIB + 200 * KIB).contains(&large.snapshot), "{large:?}");

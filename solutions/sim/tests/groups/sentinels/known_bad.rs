@@ -41,7 +41,7 @@ fn a_vote_sent_before_it_is_durable_is_caught() {
 }
 
 #[test]
-fn a_majority_of_only_the_reachable_sentinels_is_caught() {
+fn computing_the_majority_from_reachable_sentinels_is_caught() {
     check_caught(&["5.2/majority-among-survivors"], 0..300, &[MAJORITY, ONE_LEADER], any_run);
 }
 

@@ -20,7 +20,7 @@ fn replaced_with_quorum(quorum: usize) -> bool {
 }
 
 #[test]
-fn one_short_down_after_causes_a_failover_only_with_quorum_1() {
+fn one_sentinel_with_a_short_timeout_causes_a_failover_if_the_quorum_is_1() {
     assert!(replaced_with_quorum(1));
     assert!(!replaced_with_quorum(2));
 }

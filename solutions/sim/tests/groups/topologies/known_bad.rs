@@ -35,7 +35,7 @@ fn a_promoted_replica_that_keeps_the_old_replication_id_is_caught() {
 }
 
 #[test]
-fn a_replica_that_resumes_after_unapplied_bytes_is_caught() {
+fn a_replica_that_skips_unapplied_bytes_on_resync_is_caught() {
     check_caught(
         &["2.4/asks-behind-what-it-received", "3.7/offers-what-it-has-received"],
         0..SEEDS,

@@ -42,17 +42,17 @@ fn fail_over_and_back(masters: [Kind; 3], replicas: [Kind; 3]) {
 }
 
 #[test]
-fn ours_hand_over_to_ours_without_losing_writes() {
+fn manual_failover_between_our_nodes_preserves_all_writes() {
     fail_over_and_back([Ours; 3], [Ours; 3]);
 }
 
 #[test]
-fn manual_failover_with_redis_loses_no_writes() {
+fn manual_failover_with_redis_preserves_all_writes() {
     with_redis(|| fail_over_and_back([Ours, Redis, Ours], [Redis, Ours, Redis]));
 }
 
 #[test]
-fn manual_failover_with_newer_servers_loses_no_writes() {
+fn manual_failover_with_newer_servers_preserves_all_writes() {
     each_newer(|newer| fail_over_and_back([Ours, newer, Ours], [newer, Ours, newer]));
 }
 

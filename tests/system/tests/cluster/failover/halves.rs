@@ -8,7 +8,7 @@ use super::FLAGS;
 /// Only one half knows of the last failover, so each half has a majority of the masters that it knows. To
 /// simulate the partition, the halves run one after the other.
 #[test]
-fn both_halves_elect_in_the_same_epoch_if_one_missed_a_failover() {
+fn both_cluster_halves_elect_in_the_same_epoch_if_one_half_missed_a_failover() {
     for kind in both() {
         let flags = [&FLAGS[..], &["--cluster-replica-validity-factor", "0"]].concat();
         let mut cluster = Cluster::with_replicas(&[kind; 3], &[kind; 3], &flags);

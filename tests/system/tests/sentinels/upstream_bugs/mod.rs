@@ -83,7 +83,7 @@ fn row(kinds: &[Kind], (title, upstream, scenario): &Bug) -> String {
 
 #[test]
 #[ignore = "runs about 250 servers, for minutes"]
-fn the_table_of_bugs_matches_our_server_and_newer_ones() {
+fn the_table_of_known_bugs_is_correct_for_our_server_and_newer_servers() {
     let kinds = [vec![Kind::Ours, Kind::Redis], newer_or_skip()].concat();
     if !has_redis() || kinds.len() < 4 {
         return;

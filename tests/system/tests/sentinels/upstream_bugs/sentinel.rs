@@ -120,7 +120,7 @@ fn mixed() -> Vec<(Kind, Kind)> {
 }
 
 #[test]
-fn an_unsynced_replica_is_not_preferred_in_a_failover() {
+fn a_failover_prefers_a_replica_that_has_synced() {
     together(mixed(), |(sentinel, nodes)| {
         assert!(!promotes_moved_replica(*sentinel, *nodes), "the moved replica was promoted");
         assert!(!promotes_empty_replica(*sentinel, *nodes), "the empty replica was promoted");

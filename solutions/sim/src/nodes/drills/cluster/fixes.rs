@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_stuck_cluster_recovers_without_a_fix() {
+    fn every_stuck_cluster_needs_a_fix_to_recover() {
         for stuck in ward() {
             for seed in 0..3 {
                 let outcome = play(&stuck, &Settings::new(), seed, Some(&mut Trace::default()))

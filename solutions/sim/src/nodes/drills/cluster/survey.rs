@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_and_writing_commands_are_refused() {
+    fn slow_commands_and_write_commands_are_refused() {
         for command in [
             "KEYS *",
             "SCAN 0 COUNT 101",

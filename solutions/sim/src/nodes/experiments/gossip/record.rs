@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn bare_and_whole_nodes_use_the_same_bandwidth() {
+    fn the_gossip_model_and_full_nodes_use_the_same_bandwidth() {
         for timeout in [15, 20].map(Millis::from_secs) {
             let size = of(200, timeout);
             let [Some(Outcome::Traffic(whole)), Some(Outcome::Traffic(bare))] =
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn bare_and_whole_nodes_detect_a_crash_equally_fast() {
+    fn the_gossip_model_and_full_nodes_detect_a_crash_equally_fast() {
         let median = |deaths: &[Detection], time: fn(&Detection) -> Millis| {
             let mut times: Vec<Millis> = deaths.iter().map(time).collect();
             times.sort();
