@@ -11,7 +11,6 @@ use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{current, next};
 
-/// Prints the overview.
 pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
     let progress = Progress::edit(repo, |_| ())?;

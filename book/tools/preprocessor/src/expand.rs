@@ -130,7 +130,6 @@ impl Page<'_> {
         out
     }
 
-    /// Expands a fenced block.
     fn block(&mut self, block: &Fenced<'_>) -> Result<String, LineError> {
         self.language.at(self.path(), block.line);
         let closing =

@@ -32,7 +32,6 @@ const MIN_SIMILARITY: f64 = 0.6;
 /// The translations, by their English text. Fuzzy entries are left out, because their English has changed.
 pub(crate) type Catalog = BTreeMap<String, String>;
 
-/// The file of a language.
 pub(crate) fn file(workspace: &Workspace, language: &str) -> PathBuf {
     workspace.po().join(format!("{language}.po"))
 }

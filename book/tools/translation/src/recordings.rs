@@ -24,7 +24,6 @@ static PRINTED: LazyLock<Regex> =
 static SPOKEN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^[a-z][a-z0-9 ]*\??$").expect("a fixed pattern"));
 
-/// Translates the text of a recording.
 pub(crate) fn translated(mut recording: Recording, translator: &Translator) -> Recording {
     let translate = |text: &mut String, what: &str| {
         if has_words(text) {

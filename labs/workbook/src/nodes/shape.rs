@@ -194,7 +194,6 @@ pub(crate) struct UpOptions {
 }
 
 impl UpOptions {
-    /// The options for a riddle's nodes.
     pub(crate) fn for_riddle(riddle: Riddle, port: Option<u16>) -> UpOptions {
         let shape = Some(Shape::of_chapter(riddle.chapter));
         UpOptions { shape, without: Some(Without::Riddle(riddle)), port, ..UpOptions::default() }

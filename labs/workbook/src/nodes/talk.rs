@@ -101,7 +101,6 @@ pub(super) fn value<'a>(list: &'a [String], name: &str) -> Option<&'a str> {
     list.chunks(2).find(|pair| pair[0] == name)?.get(1).map(String::as_str)
 }
 
-/// Looks up a field of `INFO`.
 pub(super) fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.trim_end().strip_prefix(name)?.strip_prefix(':'))
 }

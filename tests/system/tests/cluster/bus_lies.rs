@@ -95,7 +95,6 @@ impl Setup {
         state
     }
 
-    /// Delivers a packet on a new link.
     fn deliver_on_new_link(&mut self, packet: &[u8]) {
         let mut other = FakePeer::without_meeting(&self.node, id(UNKNOWN));
         other.deliver(&self.node, packet);

@@ -126,7 +126,6 @@ fn a_forgotten_node_cannot_rejoin_by_pinging() {
     }
 }
 
-/// A key in slot 5.
 const KEY_OF_SLOT_5: &str = "key:720";
 
 /// Describes one node's view: the slots of both nodes, and which has the greater epoch.

@@ -17,7 +17,6 @@ fn message(kind: &str, channel: &str, text: &str) -> Frame {
     Frame::Array(vec![bulk(kind), bulk(channel), bulk(text)])
 }
 
-/// A client that is subscribed to a channel.
 fn subscriber(server: &Server, command: &str, channel: &str) -> Client {
     let mut client = server.client();
     let answer = client.call(&[command, channel]);

@@ -89,7 +89,6 @@ impl Record {
         self.writes[writes].iter().filter(|write| write.outcome == Outcome::Acknowledged).count()
     }
 
-    /// The lost writes in this range.
     pub(super) fn lost(&self, writes: Range<usize>) -> impl Iterator<Item = &Write> {
         let numbers = self.account.iter().flat_map(|account| &account.lost);
         numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
