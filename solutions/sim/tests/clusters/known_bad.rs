@@ -43,7 +43,7 @@ fn a_vote_to_replace_a_healthy_master_is_caught() {
 
 #[test]
 fn a_replica_that_announces_offset_0_is_caught() {
-    check_caught(&[], 0..400, &[BEST], one_death(hides_its_offset));
+    check_caught(&[], 0..400, &[BEST, TAKE_TURNS], one_death(hides_its_offset));
 }
 
 #[test]
