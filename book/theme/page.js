@@ -45,6 +45,8 @@
             else target.removeAttribute("tabindex");
         }
     });
+    // A closed fold has no layout to observe, so its listings always take the focus.
+    for (const listing of main.querySelectorAll("details pre > code")) listing.setAttribute("tabindex", "0");
     document.fonts.ready.then(() => {
         for (const box of main.querySelectorAll(`:is(${SCROLLING}):not([tabindex])`)) sizes.observe(box);
     });
