@@ -55,7 +55,7 @@ impl Stepper {
         Ok(self.simulation.pass(Millis(next))?)
     }
 
-    /// Performs an act, which is written as in a request.
+    /// Performs an action, given in the format of a request.
     pub fn act(&mut self, act: Map<String, Value>) -> Result<(), Error> {
         Act::check_fields(&act)?;
         if self.simulation.acts.len() == MAX_ACTS {

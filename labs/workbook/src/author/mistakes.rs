@@ -2,7 +2,7 @@
 //!
 //! For each lab, a crate is generated under `target/mistakes`. It is the solution, but each region has
 //! [choices](crate::author::choices). The crate is built once. A first run without a mistake must pass. Then
-//! there is a run for each mistake, in which exactly its exercise must fail, with the recorded fingerprint.
+//! each mistake gets a run: only that mistake's exercise must fail, with the recorded fingerprint.
 //!
 //! The first run also records which exercises use which regions. A mistake cannot change an exercise that
 //! does not use its region, so such exercises are skipped. In a lab with independent answers, this saves most

@@ -11,7 +11,7 @@ macro_rules! failed {
     };
 }
 
-/// A reader for which no file exists and standard input is empty.
+/// A stub reader: all files are missing, and standard input is empty.
 fn nothing(source: Source<'_>) -> Result<Vec<u8>, String> {
     match source {
         Source::Stdin => Ok(Vec::new()),

@@ -125,8 +125,8 @@ impl Context<'_> {
             aof.rewrite_scheduled |= aof.syncing.take().is_some() && !aof.starting;
         } else if let Some(at) = closing {
             let closing = aof.closing.remove(at);
-            // The unwritten data moves to the next increment. A base in progress contains the same writes, so
-            // cancel that base to avoid applying them twice.
+            // Unwritten data moves to the next incr file. A running AOF rewrite has the same writes, so
+            // cancel it to avoid applying them twice.
             aof.put_back(closing.pieces);
             aof.select_again();
             aof.rewrite_scheduled = true;

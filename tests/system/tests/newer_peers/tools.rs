@@ -11,7 +11,7 @@ pub(crate) fn cli_of(newer: Kind) -> PathBuf {
 }
 
 #[test]
-fn help_bigkeys_and_backup_work_with_redis_cli_7() {
+fn redis_cli_7_can_run_help_bigkeys_and_backup() {
     if let Some(cli) = redis_tool_or_skip("redis-cli") {
         check_help_bigkeys_and_backup(&cli, Kind::Redis);
     }

@@ -214,8 +214,7 @@ mod tests {
     use super::*;
     use crate::nodes::shape::{Plan, Shape};
 
-    /// Checks the roles of nodes from port 7000 on. Each link is a master's port (or 0), and whether it is
-    /// up.
+    /// Checks the roles of nodes on ports 7000 and up. Each pair is (master's port or 0, link is up).
     fn roles(links: &[(u16, bool)]) -> Result<(), Problem> {
         let member = |(node, &(port, is_link_up)): (Node, &(u16, bool))| Member {
             node,

@@ -56,7 +56,7 @@ fn an_fsync_does_not_make_a_later_write_durable() {
 
 /// Concurrent writes and syncs may finish in any order.
 #[test]
-fn packets_are_eventually_sent_in_any_order_of_disk_operations() {
+fn reordered_disk_operations_never_block_packets_forever() {
     for seed in 0..200 {
         let mut rng = Rng::new(seed);
         let (mut node, peer, inbound) = with_a_slow_disk();

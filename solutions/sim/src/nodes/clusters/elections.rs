@@ -231,7 +231,7 @@ impl Audit {
     /// candidate in its epoch. Valid only if a master's crash is the only fault.
     ///
     /// # Errors
-    /// If another replica has a greater offset, or has asked in the same epoch.
+    /// If another replica has a greater offset, or requested votes in the same epoch.
     pub fn check_best(&self, world: &World<'_>, offsets: &[(HostId, Offset)]) -> Result<(), Broken> {
         let Some(first) = self.ballots.first else { return Ok(()) };
         let of = |host: HostId| offsets.iter().find(|(other, _)| *other == host).map(|(_, offset)| *offset);
