@@ -50,7 +50,7 @@ pub use cable::Cable;
 pub use client::{Client, ask, words};
 pub use cluster::Cluster;
 pub use peer::FakePeer;
-pub use ports::free_port;
+pub use ports::{free_port, is_port_free};
 pub use process::allow_open_files;
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};

@@ -4,9 +4,12 @@
 //! each process reserves blocks of ports by binding the block's first number as a UDP port, which the system
 //! releases at exit.
 
-use std::net::{TcpListener, UdpSocket};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Range;
 use std::sync::Mutex;
+
+use socket2::{Domain, Socket, Type};
 
 /// Below the ephemeral range, so that no outgoing connection can take one of them.
 const PORTS: Range<u16> = 12_000..32_000;
@@ -16,6 +19,21 @@ const BLOCK: u16 = 100;
 pub fn free_port() -> u16 {
     static RESERVED: Mutex<Reserved> = Mutex::new(Reserved::new());
     RESERVED.lock().expect("ports have not run out").take()
+}
+
+/// Whether a server can listen on this local port.
+pub fn is_port_free(port: u16) -> bool {
+    probe(port).is_ok()
+}
+
+/// Binds the port, but does not listen. If another thread starts a process meanwhile, that process holds a
+/// copy of the socket until its `exec`. A copy of a listener would keep our server from binding the port.
+fn probe(port: u16) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    // On Windows, this option would allow binding a port that is in use.
+    socket.set_reuse_address(cfg!(unix))?;
+    socket.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into())?;
+    Ok(socket)
 }
 
 struct Reserved {
@@ -30,7 +48,7 @@ impl Reserved {
 
     fn take(&mut self) -> u16 {
         loop {
-            match self.unused.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()) {
+            match self.unused.find(|port| is_port_free(*port)) {
                 Some(port) => return port,
                 None => self.reserve_block(),
             }
@@ -62,5 +80,14 @@ mod tests {
         let (mut one, mut other) = (Reserved::new(), Reserved::new());
         let ports: BTreeSet<u16> = (0..150).flat_map(|_| [one.take(), other.take()]).collect();
         assert_eq!(ports.len(), 300);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_probe_that_is_still_open_does_not_block_the_server() {
+        let port = free_port();
+        let _inherited = probe(port).expect("the port is free");
+        let _server = std::net::TcpListener::bind(("127.0.0.1", port)).expect("the port is still free");
+        assert!(!is_port_free(port));
     }
 }

@@ -4,11 +4,11 @@
 //! also have four digits, so that lengths and columns in the output do not change.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, TcpListener};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use regex::{Captures, Regex};
+use system::is_port_free;
 
 static PAGE_PORT: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b7\d{3}\b").expect("a fixed pattern"));
 static FOUR_DIGITS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b\d{4}\b").expect("a fixed pattern"));
@@ -64,10 +64,9 @@ impl Ports {
 fn free_port(avoid: &BTreeSet<u16>) -> u16 {
     // Concurrent checks start their search at different ports.
     let start = (std::process::id() % u32::from(COUNT)) as u16;
-    let free = |port: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     (0..COUNT)
         .map(|_| FIRST + (start + NEXT.fetch_add(1, Ordering::Relaxed) % COUNT) % COUNT)
-        .find(|&port| !avoid.contains(&port) && free(port) && free(port + 10_000))
+        .find(|&port| !avoid.contains(&port) && is_port_free(port) && is_port_free(port + 10_000))
         .expect("2,000 ports, and none of them is free")
 }
 
