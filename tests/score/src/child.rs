@@ -22,7 +22,7 @@ use crate::compare::Window;
 use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
-use crate::{Lab, bound, printed, settings, snapshot, task};
+use crate::{Lab, printed, settings, snapshot, task};
 
 /// Rust's default thread stack size. It is small, so unbounded recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
@@ -152,7 +152,7 @@ fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<File>) -> End {
 fn score(lab: &Lab, id: &str, job: &Job, begin: impl Fn(Option<u64>)) -> Result<Outcome, Error> {
     let catalog = lab.parse_catalog()?;
     let window = if job.full { Window::FULL } else { Window::SHORT };
-    bound::cap_memory(settings::memory());
+    allocator::cap_memory(settings::memory());
     if let Some(task) = lab.task.as_ref().filter(|_| catalog.task.as_ref().is_some_and(|task| task.id == id))
     {
         let (stars, verdict) = task::judge(id, task, job, window, &mut |seed| begin(Some(seed)));

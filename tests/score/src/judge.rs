@@ -9,7 +9,6 @@ use std::path::Path;
 use core_types::Broken;
 use trace::Trace;
 
-use crate::bound;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
@@ -231,7 +230,7 @@ pub(crate) fn remember_panic(info: &PanicHookInfo<'_>) {
     let message = text_of(info.payload());
     let location = info.location().map_or("an unknown place".into(), |at| at.to_string().replace('\\', "/"));
     // For a panic inside a library, report the code that called it. `{:#}` prints absolute paths.
-    let caller = || caller_in(&bound::without_cap(|| format!("{:#}", Backtrace::force_capture())));
+    let caller = || caller_in(&allocator::without_cap(|| format!("{:#}", Backtrace::force_capture())));
     LAST_PANIC.set(Some((message, in_repository(&location).or_else(caller).unwrap_or(location))));
 }
 

@@ -23,7 +23,6 @@
 //! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`, `SCORE_ROWS`, `SCORE_HISTORY=directory`.
 
 mod args;
-mod bound;
 mod child;
 mod compare;
 mod error;
@@ -50,7 +49,7 @@ use std::{env, thread};
 
 use formats::catalog::Exercise;
 
-pub use bound::peak_bytes;
+pub use allocator::peak_bytes;
 pub use lab::{Check, Family, Lab};
 pub use storm;
 pub use task::Task;

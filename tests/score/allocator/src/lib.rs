@@ -15,13 +15,13 @@ static PEAK: AtomicUsize = AtomicUsize::new(0);
 static CAP: AtomicUsize = AtomicUsize::new(usize::MAX);
 
 /// Limits this process to `bytes` more than it currently uses.
-pub(crate) fn cap_memory(bytes: usize) {
+pub fn cap_memory(bytes: usize) {
     CAP.store(IN_USE.load(Relaxed).saturating_add(bytes), Relaxed);
 }
 
 /// Runs `work` without the memory cap, so that the harness's diagnostics do not count against the answer. It
 /// also avoids a deadlock: reporting a failed allocation during a backtrace takes the backtrace lock again.
-pub(crate) fn without_cap<R>(work: impl FnOnce() -> R) -> R {
+pub fn without_cap<R>(work: impl FnOnce() -> R) -> R {
     let (cap, before) = (CAP.swap(usize::MAX, Relaxed), IN_USE.load(Relaxed));
     let result = work();
     // Raise the cap by the memory that `work` retains, such as cached symbol names.
@@ -93,7 +93,7 @@ mod tests {
     #[test]
     fn peak_bytes_includes_freed_memory() {
         let (length, peak) = peak_bytes(|| {
-            drop(Vec::<u8>::with_capacity(3 << 20));
+            drop(std::hint::black_box(Vec::<u8>::with_capacity(3 << 20)));
             Vec::<u8>::with_capacity(1 << 20).len()
         });
         assert_eq!(length, 0);
