@@ -4,11 +4,12 @@
 //! also have four digits, so that lengths and columns in the output do not change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use regex::{Captures, Regex};
-use system::is_port_free;
+use socket2::{Domain, Socket, Type};
 
 static PAGE_PORT: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b7\d{3}\b").expect("a fixed pattern"));
 static FOUR_DIGITS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b\d{4}\b").expect("a fixed pattern"));
@@ -66,8 +67,15 @@ fn free_port(avoid: &BTreeSet<u16>) -> u16 {
     let start = (std::process::id() % u32::from(COUNT)) as u16;
     (0..COUNT)
         .map(|_| FIRST + (start + NEXT.fetch_add(1, Ordering::Relaxed) % COUNT) % COUNT)
-        .find(|&port| !avoid.contains(&port) && is_port_free(port) && is_port_free(port + 10_000))
+        .find(|&port| !avoid.contains(&port) && is_free(port) && is_free(port + 10_000))
         .expect("2,000 ports, and none of them is free")
+}
+
+/// Binds without listening: another session's new process could inherit a listener, and so block the port.
+fn is_free(port: u16) -> bool {
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into();
+    let bind = |probe: Socket| probe.set_reuse_address(cfg!(unix)).and_then(|()| probe.bind(&address));
+    Socket::new(Domain::IPV4, Type::STREAM, None).and_then(bind).is_ok()
 }
 
 #[cfg(test)]
