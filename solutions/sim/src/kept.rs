@@ -4,7 +4,7 @@
 //! does, so each entry also names a scripted test of the same situation.
 
 /// Family, seed, and the scripted test that reproduces the situation.
-pub(crate) const KEPT: [(&str, u64, &str); 7] = [
+pub(crate) const KEPT: [(&str, u64, &str); 9] = [
     // A split brain: each half of a cluster has a majority of the masters that it knows.
     ("clusters", 5787, "both_sides_elect_in_one_epoch_if_one_side_missed_a_takeover"),
     // A promoted replica crashed before it saved the promotion; its old master restarted without data.
@@ -17,6 +17,9 @@ pub(crate) const KEPT: [(&str, u64, &str); 7] = [
     ("replicas ordered about", 16196, "a_rollback_in_a_replication_cycle_disconnects_the_replicas"),
     ("replicas ordered about", 44146, "a_rollback_in_a_replication_cycle_disconnects_the_replicas"),
     ("replicas ordered about", 50503, "a_rollback_in_a_replication_cycle_disconnects_the_replicas"),
+    // Two replicas had the same replication ID, but only one was flagged as foreign, or knew the ID's parent.
+    ("sentinels", 2_026_122_603_661, "replicas_with_one_replication_id_are_ranked_by_offset"),
+    ("sentinel operations", 2_026_122_603_754, "replicas_with_one_replication_id_are_ranked_by_offset"),
 ];
 
 #[cfg(test)]
@@ -36,7 +39,8 @@ mod tests {
 
     #[test]
     fn each_regression_seed_names_an_existing_simulation_and_test() {
-        let tests = sources(Path::new("../../solutions/sim/tests"));
+        let folders = ["../../solutions/sim/tests", "../../solutions/node/src/sentinel"];
+        let tests = folders.map(|folder| sources(Path::new(folder))).concat();
         for (family, seed, scenario) in KEPT {
             assert!(tests.contains(&format!("\"{family}\"")), "{seed}: no family \"{family}\"");
             assert!(tests.contains(&format!("fn {scenario}()")), "{seed}: no scenario {scenario}");

@@ -1,13 +1,13 @@
 //! Choosing the replica to promote: first by the data that it holds, and then by the rules of chapter 5.
 
-use core_types::{LogLevel, Millis, Offset};
+use core_types::{LogLevel, Millis, Offset, Position};
 
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
 use crate::layers::failover::{Candidate, Situation, choose};
 use crate::layers::safeguards::sentinel::lineage::NOT_ACCEPTED_PRIORITY;
 use crate::layers::safeguards::sentinel::{
-    RESTART_WINDOW, Replica, Shortlist, master_lost_data, needs_fresh_info, outage_began, shortlist,
+    Lineage, RESTART_WINDOW, Replica, Shortlist, master_lost_data, needs_fresh_info, outage_began, shortlist,
 };
 use crate::layers::watching::Kind;
 
@@ -103,16 +103,33 @@ impl Sentinel {
     fn shortlist(&self, name: &str) -> Shortlist {
         let lineage = &self.masters[name].lineage;
         let before_restart = self.survivor(name).map(|survivor| lineage.up_to(&survivor.data));
-        let replicas: Vec<Replica> = self
-            .replicas(name)
-            .map(|replica| Replica {
-                data: replica.data,
-                slave_repl_offset: replica.offset,
-                foreign: replica.foreign,
-                linked_at: self.linked_at(replica),
-            })
-            .collect();
-        shortlist(before_restart.as_ref().unwrap_or(lineage), &replicas)
+        let lineage = before_restart.as_ref().unwrap_or(lineage);
+        let replicas: Vec<Replica> =
+            self.replicas(name).map(|replica| self.describe_data(lineage, replica)).collect();
+        shortlist(lineage, &replicas)
+    }
+
+    /// What is known about a replica's data. Replicas with the same replication ID follow one stream, so what
+    /// is known about that ID applies to all of them. Otherwise one could outrank another that is ahead.
+    fn describe_data(&self, lineage: &Lineage, replica: &Instance) -> Replica {
+        let id = |instance: &Instance| instance.data.history.map(|history| history.id);
+        let peers =
+            || self.replicas(&replica.master).filter(|peer| id(peer).is_some() && id(peer) == id(replica));
+        let mut data = replica.data;
+        // After a full sync, a replica reports no parent ID. After a partial one, the offset at which it resumed.
+        if let Some(history) = &mut data.history
+            && let Some(peer) = peers().max_by_key(|peer| lineage.locate(&peer.data))
+            && let Some(parent) = peer.data.history.and_then(|its| its.earlier)
+        {
+            history.earlier = Some(Position { offset: parent.offset.min(data.offset), ..parent });
+        }
+        let is_eligible = |peer: &Instance| !peer.foreign && !peer.is_down() && peer.priority > 0;
+        Replica {
+            data,
+            slave_repl_offset: replica.offset,
+            foreign: replica.foreign && !peers().any(is_eligible),
+            linked_at: self.linked_at(replica),
+        }
     }
 
     /// When the master's outage began, if it is down.

@@ -26,6 +26,8 @@ struct Bench {
     stubborn: Option<u16>,
     /// The link status lines in the replicas' `INFO`.
     link_status: &'static str,
+    /// More lines for the `INFO` of a port.
+    extra_info: BTreeMap<u16, String>,
     /// The number of `INFO` requests that the replicas have received.
     infos: usize,
     /// The remote port of each connection.
@@ -56,6 +58,7 @@ impl Bench {
             masters: BTreeMap::new(),
             stubborn: None,
             link_status: "master_link_status:up\r\n",
+            extra_info: BTreeMap::new(),
             infos: 0,
             links: BTreeMap::new(),
             events: Vec::new(),
@@ -108,6 +111,7 @@ impl Bench {
     }
 
     fn answer(&mut self, port: u16, command: Args<'_>) -> Frame {
+        let extra = self.extra_info.get(&port).map_or("", String::as_str);
         match command.name() {
             b"PING" => Frame::Simple("PONG".into()),
             b"INFO" if port != MASTER => {
@@ -121,10 +125,12 @@ impl Bench {
                     },
                 );
                 Frame::Bulk(
-                    format!("run_id:{port:040}\r\n{role}slave_priority:{port}\r\n").into_bytes().into(),
+                    format!("run_id:{port:040}\r\n{role}slave_priority:{port}\r\n{extra}")
+                        .into_bytes()
+                        .into(),
                 )
             }
-            b"INFO" => Frame::Bulk(b"role:master\r\n".to_vec().into()),
+            b"INFO" => Frame::Bulk(format!("role:master\r\n{extra}").into_bytes().into()),
             b"SLAVEOF" if self.stubborn != Some(port) => {
                 let its_master = std::str::from_utf8(&command[2]).expect("a port, or ONE").parse().ok();
                 self.masters.insert(port, its_master);
@@ -184,6 +190,34 @@ fn a_lone_sentinel_fails_over_at_once_even_with_stale_info() {
         bench.kill();
         bench.run(Millis::from_secs(3));
         assert!(bench.first("+selected-slave").is_some(), "seed {seed}: {:?}", bench.events);
+    }
+}
+
+#[test]
+fn replicas_with_one_replication_id_are_ranked_by_offset() {
+    let (old, new) = ("a".repeat(40), "b".repeat(40));
+    let parent = |next: u64| format!("master_replid2:{old}\r\nsecond_repl_offset:{next}\r\n");
+    // The first replica is ahead in each case.
+    let cases = [
+        ("it knows no parent after a full sync", [String::new(), parent(101)], false),
+        ("it resumed from an earlier offset", [parent(51), parent(101)], false),
+        ("only it was flagged as foreign", [String::new(), String::new()], true),
+    ];
+    for (case, parents, is_flagged) in cases {
+        let mut bench = Bench::new(1);
+        bench.extra_info.insert(MASTER, format!("master_replid:{old}\r\ndb0:keys=1\r\n"));
+        bench.run(Millis(500));
+        bench.kill();
+        bench.link_status = "master_link_status:down\r\n";
+        let replicas = [(0, 500), (1, 400)].map(|(index, offset)| {
+            let (port, parent) = (REPLICA + index, &parents[usize::from(index)]);
+            let data = format!("master_replid:{new}\r\n{parent}slave_repl_offset:{offset}\r\n");
+            bench.extra_info.insert(port, data + "slave_priority:100\r\ndb0:keys=1\r\n");
+            bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new")
+        });
+        bench.sentinel.instance_mut(replicas[0]).foreign = is_flagged;
+        bench.run(Millis::from_secs(3));
+        assert_eq!(bench.masters.get(&REPLICA), Some(&None), "the first replica is not promoted: {case}");
     }
 }
 
