@@ -114,6 +114,8 @@ impl<'a> FreshClone<'a> {
         (self.began, self.cpu_before) = (wait::now(), children_cpu_seconds());
         let mut command = Command::new(words[0]);
         command.args(&words[1..]).current_dir(&self.folder).env_remove("CARGO_TARGET_DIR");
+        // `cargo run` has set this to our own repository, whose snapshots may differ from the clone's.
+        command.env_remove("INSTA_WORKSPACE_ROOT");
         if line.contains("workbook start") {
             command.env("HA_EXIT_WITH_PARENT", "1");
         }
