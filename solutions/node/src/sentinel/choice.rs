@@ -116,7 +116,7 @@ impl Sentinel {
         let peers =
             || self.replicas(&replica.master).filter(|peer| id(peer).is_some() && id(peer) == id(replica));
         let mut data = replica.data;
-        // After a full sync, a replica reports no parent ID. After a partial one, the offset at which it resumed.
+        // A replica knows no parent ID after a full sync, and only its own resume point after a partial one.
         if let Some(history) = &mut data.history
             && let Some(peer) = peers().max_by_key(|peer| lineage.locate(&peer.data))
             && let Some(parent) = peer.data.history.and_then(|its| its.earlier)
