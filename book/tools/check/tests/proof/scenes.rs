@@ -57,7 +57,8 @@ fn by_keyboard_on_a_phone(reader: &mut Reader, scene: &Scene) {
     reader.press(&["Tab"]);
     reader.holds("document.activeElement === first()");
     reader.press(&["Enter"]);
-    reader.value("until(() => now() > 2500)");
+    // A scene begins at 2 s. It pauses by itself when a step with a fixed delay is due.
+    reader.value("until(() => now() > 2500 || now() > 2000 && !player().playing)");
     reader.assert_no_errors();
 }
 
