@@ -14,8 +14,8 @@ fn load(client: &mut Client, name: &str, value: u8) {
 
 fn restore(server: &Server, payload: &Frame, policy: &str) -> Frame {
     server.client().call(&[
-        b"FUNCTION",
-        b"RESTORE".as_slice(),
+        b"FUNCTION".as_slice(),
+        b"RESTORE",
         payload.as_bytes().unwrap(),
         policy.as_bytes(),
     ])
