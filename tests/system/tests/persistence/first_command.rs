@@ -1,7 +1,7 @@
 //! A node with nothing to load serves its first command, however soon it arrives.
 
 use core_types::Frame;
-use system::{Client, Kind, Server, both, wait};
+use system::{Client, Server, both, wait};
 
 fn connect_at_once(server: &Server) -> Client {
     wait::find("an open port", || Client::connect(server.port()).ok())
@@ -21,7 +21,7 @@ fn a_node_with_an_empty_folder_never_answers_loading() {
 #[cfg(unix)]
 #[test]
 fn the_first_command_waits_for_a_slow_disk_and_is_durable() {
-    let mut server = Server::start(Kind::Ours, &["--appendonly", "yes", "--appendfsync", "always"]);
+    let mut server = Server::start(system::Kind::Ours, &["--appendonly", "yes", "--appendfsync", "always"]);
     server.kill();
     let manifest = server.dir().join("appendonlydir/appendonly.aof.manifest");
     let text = std::fs::read(&manifest).unwrap();
