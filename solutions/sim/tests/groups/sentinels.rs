@@ -47,3 +47,10 @@ fn data_survives_operator_commands_and_lost_disks() {
     report.require("emptied masters replaced", 2);
     report.require("second masters replaced", 1);
 }
+
+/// In this seed, an emptied replica synchronises after its last `INFO`, just before the leader chooses. The
+/// audit must not demand that replica, because the leader knows it only as empty.
+#[test]
+fn a_leader_need_not_know_of_a_sync_since_the_last_info() {
+    operations::play(2_026_122_900_977, None).expect("no rule is broken");
+}

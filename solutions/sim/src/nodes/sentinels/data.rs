@@ -16,6 +16,8 @@ pub const ORIGIN: &str = "origin";
 pub(super) struct DataRecord {
     /// Did a process hold [`ORIGIN`] while it had this replication ID?
     held: BTreeMap<(RunId, ReplId), bool>,
+    /// The replication ID with which each process started.
+    first_ids: BTreeMap<RunId, ReplId>,
     /// When each replication ID was first seen.
     born: BTreeMap<ReplId, Millis>,
     /// Each node's process: its run ID, and whether it is a master.
@@ -56,6 +58,7 @@ impl DataRecord {
         self.has_origin |= holds;
         self.born.entry(node.replication_id()).or_insert(world.now());
         self.held.insert((run_id, node.replication_id()), holds);
+        self.first_ids.entry(run_id).or_insert(node.replication_id());
         let process = self.processes.entry(host).or_insert((run_id, is_master));
         let (earlier_id, was_master) = std::mem::replace(process, (run_id, is_master));
         self.may_have_lost_writes |= earlier_id != run_id && (was_master || is_master);
@@ -90,7 +93,7 @@ impl DataRecord {
     }
 
     /// Whether a replica held the data at its last `INFO`, and has not lost them in a restart since. `None`
-    /// if the sentinel cannot know of that restart yet.
+    /// if the sentinel cannot know of that restart yet, or of the replica's first sync after it.
     fn holds_data(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<bool> {
         let host = world.host_at(&replica.at.host)?;
         let (run_id, _) = *self.processes.get(&host)?;
@@ -100,7 +103,10 @@ impl DataRecord {
         }
         match replica.history {
             Some(history) => self.held.get(&(run_id, history.id)).copied(),
-            None => holds_now,
+            None => {
+                let started_with_data = self.held[&(run_id, self.first_ids[&run_id])];
+                holds_now.filter(|holds| started_with_data || !holds)
+            }
         }
     }
 
