@@ -26,6 +26,12 @@ pub(crate) const KEPT: &[(&str, u64, &str)] = &[
     ("clusters", 9_100_049, "gossip_sent_as_a_replica_is_no_failure_report"),
     // A failover was to save a replica's data from an emptied master, but the replica had just copied it.
     ("sentinels", 9_103_370, "an_emptied_master_stays_once_no_replica_has_the_old_data"),
+    // A sentinel demoted the replica that another had just promoted to replace an emptied master.
+    (
+        "sentinel operations",
+        2_026_122_903_623,
+        "the_last_copy_is_not_made_a_replica_of_an_emptied_master_after_a_reconnect",
+    ),
     // After a restart from AOFs, two nodes followed each other, and one counted as a better copy for ever.
     (
         "ordinary operations",

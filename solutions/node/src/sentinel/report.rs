@@ -245,7 +245,7 @@ impl Sentinel {
         }
     }
 
-    /// Whether the master is up, and has recently reported the master role.
+    /// Whether the master is up, has recently reported the master role, and has not lost its data.
     fn is_sane(&self, name: &str) -> bool {
         let master = &self.masters[name];
         let instance = self.instance(master.key);
@@ -253,6 +253,9 @@ impl Sentinel {
         instance.role == Role::Master
             && !instance.is_down()
             && master.odown_since.is_none()
+            // The `INFO` that is being handled may be the proof of a loss. The down flag follows only at the
+            // next tick, and by then the last copy would have been told to replicate the emptied master.
+            && self.survivor(name).is_none()
             && instance.contact.info_at.is_some_and(|at| self.now.since(at) < fresh)
     }
 

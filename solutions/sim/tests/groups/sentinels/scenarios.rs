@@ -1,6 +1,6 @@
 //! Scripted reproductions of situations that random seeds have found.
 
-use core_types::{Broken, Millis, Rng};
+use core_types::{Broken, Millis, Rng, Role};
 use sim::nodes::sentinels::{self, NAME};
 use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
@@ -36,5 +36,31 @@ fn an_emptied_master_stays_once_no_replica_has_the_old_data() -> Result<(), Brok
     world.run_for(Millis::from_secs(5))?;
     assert_eq!(run.audit.borrow().elections().get("epochs with a leader"), 1);
     assert_eq!(sentinels::settled(&world, &run.roster), Some(master));
+    Ok(())
+}
+
+/// A master restarts empty, and the only node with the data reports the master role. A leader's promotion
+/// closes that node's connections, so for a moment the other sentinels have no proof of the master's loss.
+#[test]
+fn the_last_copy_is_not_made_a_replica_of_an_emptied_master_after_a_reconnect() -> Result<(), Broken> {
+    let mut rng = Rng::new(1);
+    let setting = Setting::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let (master, survivor) = (run.roster.nodes[0], run.roster.nodes[1]);
+    // With this quorum, no failover interferes.
+    for sentinel in &run.roster.sentinels {
+        world.order(*sentinel, &format!("SENTINEL SET {NAME} quorum 9"))?;
+    }
+    world.run_for(Millis::from_secs(11))?;
+    world.inflict(Fault::LoseDisk(master))?;
+    world.inflict(Fault::Restart(master))?;
+    world.order(survivor, "REPLICAOF NO ONE")?;
+    // By then, the other replicas have copied the emptied master, and have reported that.
+    world.run_for(Millis::from_secs(24))?;
+    let is_master = |world: &World<'_>| rules::node(world, survivor).unwrap().role() == &Role::Master;
+    assert!(is_master(&world));
+    world.order(survivor, "CLIENT KILL TYPE normal")?;
+    world.run_for(Millis::from_secs(2))?;
+    assert!(is_master(&world), "it was told to copy the emptied master");
     Ok(())
 }
