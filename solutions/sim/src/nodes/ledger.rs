@@ -38,8 +38,8 @@ pub struct Ledger {
     renamed: BTreeMap<ReplId, Position>,
     /// The greatest offset that a master has written in each history.
     written: BTreeMap<ReplId, Offset>,
-    /// The greatest offset that each host has reached in each history.
-    reached: BTreeMap<(HostId, ReplId), Offset>,
+    /// The greatest offset that each process has reached in each history.
+    reached: BTreeMap<ReplId, BTreeMap<Process, Offset>>,
     /// Unanswered `PSYNC` requests, by connection.
     asked: BTreeMap<u32, (HostId, Option<(ReplId, i64)>)>,
     /// The position and the master of each [`WaitClient`] write.
@@ -48,6 +48,9 @@ pub struct Ledger {
     /// The statistics so far.
     pub tally: Tally,
 }
+
+/// A host, and how often it has started.
+type Process = (HostId, u32);
 
 /// The last observed state of a host.
 #[derive(Clone, Default)]
@@ -160,7 +163,7 @@ impl Ledger {
         } else if online {
             self.check_not_ahead(world, id, host, now)?;
         }
-        self.reach(id, now);
+        self.reach((id, world.starts(id)), now);
         let held = digest(node.keyspace());
         if master {
             self.note_mark(id, node, before, now);
@@ -292,10 +295,10 @@ impl Ledger {
         Err(Broken::new(rules::ONE_DATA_SET, detail))
     }
 
-    /// Records a host's offset under all replication IDs of its history.
-    fn reach(&mut self, id: HostId, mut at: Position) {
+    /// Records a process's offset under all replication IDs of its history.
+    fn reach(&mut self, process: Process, mut at: Position) {
         for _ in 0..64 {
-            let reached = self.reached.entry((id, at.id)).or_default();
+            let reached = self.reached.entry(at.id).or_default().entry(process).or_default();
             *reached = at.offset.max(*reached);
             let origin = self.origins.get(&at.id).or_else(|| self.renamed.get(&at.id));
             let Some(origin) = origin else { return };
@@ -331,10 +334,10 @@ impl Ledger {
                 continue;
             }
             self.tally.count("writes that WAIT confirmed", 1);
-            let others = self.hosts.iter().filter(|host| **host != writer);
-            let have = others.filter(|host| {
-                self.reached.get(&(**host, at.id)).is_some_and(|reached| *reached >= at.offset)
-            });
+            // As in Redis, `WAIT` counts connections. A replica that has restarted counts twice while the
+            // master has not noticed that the first connection is dead.
+            let processes = self.reached.get(&at.id).into_iter().flatten();
+            let have = processes.filter(|((host, _), reached)| *host != writer && **reached >= at.offset);
             let have = have.count() as u64;
             if have < replicas {
                 return Err(Broken::new(

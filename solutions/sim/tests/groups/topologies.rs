@@ -29,3 +29,9 @@ fn trees_recover_from_lost_disks_and_new_addresses() {
     report.require("data sets compared", 200);
     report.require("full synchronisations", 40);
 }
+
+/// In this seed, a replica acknowledges a write, restarts at a new address, and acknowledges it again.
+#[test]
+fn wait_may_count_a_restarted_replica_twice() {
+    play::play_with_lost_hosts(2_026_122_900_401, None).expect("no rule is broken");
+}
