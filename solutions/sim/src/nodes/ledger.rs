@@ -68,6 +68,8 @@ struct Seen {
     full: bool,
     /// The node's log must reach back at least to this offset.
     floor: Option<Offset>,
+    /// `repl-backlog-size`. Lowering it lets the node trim its log, even if its position stays the same.
+    log_size: Option<usize>,
     /// The number of `PSYNC` requests and replies that have been checked.
     syncs: usize,
     skipped: u32,
@@ -129,7 +131,8 @@ impl Ledger {
         let (master, counts_writes) = (*node.role() == Role::Master, node.offset_tells());
         let seen = &mut self.seen[index];
         let was = (seen.at, seen.online, seen.master, seen.counts_writes);
-        let is_unchanged = was == (Some(now), online, master, counts_writes);
+        let is_unchanged =
+            seen.log_size == node.log_size() && was == (Some(now), online, master, counts_writes);
         if is_unchanged && seen.skipped < MAX_SKIPPED {
             seen.skipped += 1;
             return Ok(());
@@ -239,7 +242,8 @@ impl Ledger {
     /// Checks that the log covers the required range, and is not needlessly large.
     fn check_log(&mut self, index: usize, now: Position, node: &Node) -> Result<(), Broken> {
         let seen = &mut self.seen[index];
-        let (Some((start, end)), Some(size)) = (node.log_window(), node.log_size()) else {
+        seen.log_size = node.log_size();
+        let (Some((start, end)), Some(size)) = (node.log_window(), seen.log_size) else {
             seen.floor = None;
             return Ok(());
         };

@@ -35,3 +35,9 @@ fn trees_recover_from_lost_disks_and_new_addresses() {
 fn wait_may_count_a_restarted_replica_twice() {
     play::play_with_lost_hosts(2_026_122_900_401, None).expect("no rule is broken");
 }
+
+/// In this seed, a replica's backlog shrinks and grows again while its master is paused.
+#[test]
+fn a_log_that_was_trimmed_to_a_smaller_size_may_stay_short() {
+    play::play(2_026_122_905_671, None, |node| node).expect("no rule is broken");
+}
