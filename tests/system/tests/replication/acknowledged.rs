@@ -3,7 +3,7 @@
 use core_types::Frame;
 use system::reply::{error, ok};
 use system::topology::{QUIET, each_pair, each_quiet_pair, follow, follow_by_cable, settle, together};
-use system::{Kind, Server, both, newer_or_skip, wait};
+use system::{Kind, Server, both, newer_or_skip, raw_replica, wait};
 
 const ONE: Frame = Frame::Integer(1);
 const ZERO: Frame = Frame::Integer(0);
@@ -39,6 +39,24 @@ fn wait_counts_the_replicas_that_have_the_write() {
         wait::until("a client that is blocked", || other.info("blocked_clients") == "1");
         cable.repair();
         assert_eq!(client.next_reply().expect("both have it"), Frame::Integer(2));
+    });
+}
+
+/// `WAIT` counts connections, and a master cannot tell that the one from before a power loss is dead.
+#[test]
+fn wait_counts_a_reconnected_replica_twice_while_its_old_connection_is_open() {
+    together(both().into_iter().chain(newer_or_skip()), |&kind| {
+        let master = Server::start(kind, &QUIET);
+        let mut old = raw_replica(&master, 7777);
+        let mut client = master.client();
+        client.ok("SET k v");
+        let ack = format!("REPLCONF ACK {}\r\n", master.info("master_repl_offset"));
+        old.send(ack.as_bytes()).expect("it is sent");
+        assert_eq!(client.run("WAIT 1 0"), ONE, "{kind:?}");
+
+        let mut new = raw_replica(&master, 7777);
+        new.send(ack.as_bytes()).expect("it is sent");
+        assert_eq!(client.run("WAIT 2 0"), Frame::Integer(2), "{kind:?}");
     });
 }
 
