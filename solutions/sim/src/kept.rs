@@ -32,6 +32,8 @@ pub(crate) const KEPT: &[(&str, u64, &str)] = &[
         2_026_122_903_623,
         "the_last_copy_is_not_made_a_replica_of_an_emptied_master_after_a_reconnect",
     ),
+    // A sentinel kept a master flagged down because of a replica's data, which a full sync had replaced.
+    ("sentinels", 2_026_122_912_749, "an_emptied_master_is_up_again_soon_after_the_last_copy_is_gone"),
     // After a restart from AOFs, two nodes followed each other, and one counted as a better copy for ever.
     (
         "ordinary operations",

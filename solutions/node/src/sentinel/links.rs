@@ -238,7 +238,11 @@ impl Sentinel {
             return;
         }
         let master = &self.masters[&instance.master];
-        let in_trouble = master.odown_since.is_some() || master.failover.is_some() || instance.link_down != 0;
+        let in_trouble = master.odown_since.is_some()
+            || master.failover.is_some()
+            || instance.link_down != 0
+            // A replica's data keep the master flagged down, and a full sync may replace them at any time.
+            || self.survivor(&instance.master).is_some();
         let down_after = master.settings.down_after;
         let mut probes = due(now, instance.kind, &instance.contact, in_trouble, down_after, &self.periods);
         if !probes.contains(&Probe::Info) && self.wants_info_early(key) {

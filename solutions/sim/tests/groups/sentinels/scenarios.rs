@@ -64,3 +64,35 @@ fn the_last_copy_is_not_made_a_replica_of_an_emptied_master_after_a_reconnect() 
     assert!(is_master(&world), "it was told to copy the emptied master");
     Ok(())
 }
+
+/// A sentinel flags an emptied master because another node has the old data. That node may lose them at any
+/// time, so the sentinel must not rely on its `INFO` for ten seconds.
+#[test]
+fn an_emptied_master_is_up_again_soon_after_the_last_copy_is_gone() -> Result<(), Broken> {
+    let mut rng = Rng::new(1);
+    let setting = Setting::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let (master, others) = (run.roster.nodes[0], &run.roster.nodes[1..]);
+    // With this quorum, no failover interferes.
+    for sentinel in &run.roster.sentinels {
+        world.order(*sentinel, &format!("SENTINEL SET {NAME} quorum 9"))?;
+    }
+    world.run_for(Millis::from_secs(11))?;
+    // Replicas that report a broken link would be asked every second anyway.
+    for other in others {
+        world.order(*other, "REPLICAOF NO ONE")?;
+    }
+    world.inflict(Fault::LoseDisk(master))?;
+    world.inflict(Fault::Restart(master))?;
+    world.run_for(Millis::from_secs(3))?;
+    let is_flagged = |world: &World<'_>| {
+        rules::node(world, run.roster.sentinels[0]).and_then(|node| node.watched(NAME)).unwrap().is_down()
+    };
+    assert!(is_flagged(&world));
+    for other in others {
+        world.order(*other, "FLUSHALL")?;
+    }
+    world.run_for(Millis(1500))?;
+    assert!(!is_flagged(&world));
+    Ok(())
+}
