@@ -34,6 +34,8 @@ pub(crate) const KEPT: &[(&str, u64, &str)] = &[
     ),
     // A sentinel kept a master flagged down because of a replica's data, which a full sync had replaced.
     ("sentinels", 2_026_122_912_749, "an_emptied_master_is_up_again_soon_after_the_last_copy_is_gone"),
+    // A master failed 80 ms after its replica's restart, when Redis would already have synchronised.
+    ("ordinary operations", 2_026_122_918_937, "a_restarted_replica_synchronises_before_its_first_cron"),
     // After a restart from AOFs, two nodes followed each other, and one counted as a better copy for ever.
     (
         "ordinary operations",

@@ -102,6 +102,9 @@ impl Context<'_> {
         self.cluster.upstream.unverified = !may_begin;
         if let Some(master) = master.filter(|_| !may_begin) {
             self.probe(master);
+            // After a restart there is no bus link yet. The cron would open one only 100 ms later, and the
+            // master's failure in that time would leave the shard without a synchronised replica.
+            self.open_link_if_missing(master);
         }
         may_begin
     }

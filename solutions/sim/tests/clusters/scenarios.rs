@@ -2,6 +2,7 @@
 
 use core_types::{Broken, Epoch, Frame, Millis, Rng};
 use node::MemberView;
+use node::layers::one_replica::LinkState;
 use sim::family::Rule;
 use sim::nodes::clusters::{self, LOST, LOST_IN_RESTART};
 use sim::nodes::{Client, rules};
@@ -224,5 +225,23 @@ fn gossip_sent_as_a_replica_is_no_failure_report() -> Result<(), Broken> {
     world.inflict(Fault::Heal(successor, receiver))?;
     world.run_for(Millis(500))?;
     assert!(sees(&world, receiver, suspect, |it| it.may_have_failed() && !it.has_failed()));
+    Ok(())
+}
+
+/// A replica checks its master's ID on the bus before it synchronises, which Redis does not. That may cost a
+/// few round trips, but no wait for the cron: a master that fails meanwhile is not replaced.
+#[test]
+fn a_restarted_replica_synchronises_before_its_first_cron() -> Result<(), Broken> {
+    let (mut world, run) = formed(1, &[0])?;
+    let (master, replica) = (run.joined[0], run.joined[3]);
+    world.order(master, "CONFIG SET repl-diskless-sync-delay 0")?;
+    world.inflict(Fault::Kill(replica))?;
+    world.run_for(Millis(500))?;
+    world.inflict(Fault::Restart(replica))?;
+    let is_online = |world: &World<'_>| {
+        rules::node(world, replica).and_then(|node| node.link_state()) == Some(LinkState::Online)
+    };
+    let elapsed = world.run_to(Millis::from_secs(5), "the replica synchronises", is_online)?;
+    assert!(elapsed < Millis(100), "{elapsed:?}");
     Ok(())
 }

@@ -60,15 +60,16 @@ impl Context<'_> {
     }
 
     fn open_missing_links(&mut self) {
-        let is_missing = |member: &&Member| {
-            !member.is_myself()
-                && !member.flags.has(Flag::NoAddress)
-                && member.link.is_none()
-                && !member.ip.is_empty()
-        };
         let missing: Vec<NodeId> =
-            self.cluster.members().filter(is_missing).map(|member| member.id).collect();
+            self.cluster.members().filter(|member| lacks_link(member)).map(|member| member.id).collect();
         missing.into_iter().for_each(|id| self.open_link(id));
+    }
+
+    /// Opens the link to a member without waiting for the cron. A new link begins with a ping.
+    pub(in crate::cluster) fn open_link_if_missing(&mut self, id: NodeId) {
+        if self.cluster.member(&id).is_some_and(lacks_link) {
+            self.open_link(id);
+        }
     }
 
     fn ping_one_more(&mut self) {
@@ -131,4 +132,12 @@ fn contact(member: &Member) -> Contact {
         pong_received: member.pong_received,
         data_received: member.data_received,
     }
+}
+
+/// Whether a member has an address, but no outbound link.
+fn lacks_link(member: &Member) -> bool {
+    !member.is_myself()
+        && !member.flags.has(Flag::NoAddress)
+        && member.link.is_none()
+        && !member.ip.is_empty()
 }
