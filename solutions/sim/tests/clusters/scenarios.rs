@@ -235,13 +235,16 @@ fn a_restarted_replica_synchronises_before_its_first_cron() -> Result<(), Broken
     let (mut world, run) = formed(1, &[0])?;
     let (master, replica) = (run.joined[0], run.joined[3]);
     world.order(master, "CONFIG SET repl-diskless-sync-delay 0")?;
-    world.inflict(Fault::Kill(replica))?;
-    world.run_for(Millis(500))?;
-    world.inflict(Fault::Restart(replica))?;
     let is_online = |world: &World<'_>| {
         rules::node(world, replica).and_then(|node| node.link_state()) == Some(LinkState::Online)
     };
-    let elapsed = world.run_to(Millis::from_secs(5), "the replica synchronises", is_online)?;
-    assert!(elapsed < Millis(100), "{elapsed:?}");
+    // The master's own cron opens a link too, so try restarts at different points of its period.
+    for downtime in (500..600).step_by(10) {
+        world.inflict(Fault::Kill(replica))?;
+        world.run_for(Millis(downtime))?;
+        world.inflict(Fault::Restart(replica))?;
+        let elapsed = world.run_to(Millis::from_secs(5), "the replica synchronises", is_online)?;
+        assert!(elapsed < Millis(100), "{elapsed:?} after a downtime of {downtime} ms");
+    }
     Ok(())
 }
