@@ -169,12 +169,16 @@ mod tests {
             };
             assert!((whole.out / bare.out - 1.0).abs() < 0.05, "{whole:?} {bare:?}");
         }
-        // Check the current code too, with a small cluster.
+        // Check the current code too, with a small cluster. Its traffic varies by a few percent from seed to
+        // seed, so compare the totals of several runs.
         let size = Size { nodes: 10, machines: 2, timeout: Millis::from_secs(5) };
-        let whole = whole(size, COUNTED, 1);
-        let bare = bare(size, Hearsay::Believed, COUNTED, 1);
-        assert!((whole.out / bare.out - 1.0).abs() < 0.05, "{whole:?} {bare:?}");
-        assert!((whole.pings / bare.pings - 1.0).abs() < 0.05, "{whole:?} {bare:?}");
+        let seeds = [1, 2, 3, 4, 5, 6];
+        let whole = seeds.map(|seed| whole(size, COUNTED, seed));
+        let bare = seeds.map(|seed| bare(size, Hearsay::Believed, COUNTED, seed));
+        for rate in [|run: &Traffic| run.out, |run: &Traffic| run.pings] {
+            let ratio = whole.iter().map(rate).sum::<f64>() / bare.iter().map(rate).sum::<f64>();
+            assert!((ratio - 1.0).abs() < 0.05, "{whole:?} {bare:?}");
+        }
     }
 
     #[test]
