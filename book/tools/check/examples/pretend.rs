@@ -72,6 +72,7 @@ fn serve(port: &str, name: &str) {
             }
             ["ID"] => format!("\"{pid:040x}\""),
             ["OWN", id] => if *id == format!("{pid:040x}") { "mine" } else { "not mine" }.to_string(),
+            ["REFUSE"] => "(error) ERR refused".to_string(),
             ["COUNT"] => {
                 asked += 1;
                 format!("(integer) {asked}")

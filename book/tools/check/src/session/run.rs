@@ -205,7 +205,9 @@ impl Session<'_> {
             }
             Action::Run(command) => {
                 let (output, success) = self.once(command)?;
-                ensure!(success, "`{command}` failed: {}", output.join(" / "));
+                // A client exits with status 0 even after an error reply.
+                let is_refused = output.iter().any(|line| line.contains("(error) "));
+                ensure!(success && !is_refused, "`{command}` failed: {}", output.join(" / "));
             }
             Action::Wait { command, until } => {
                 let deadline = Deadline::after(self.limit);

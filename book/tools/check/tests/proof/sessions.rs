@@ -53,6 +53,11 @@ fn a_command_that_hangs_is_stopped() {
 }
 
 #[test]
+fn a_run_directive_fails_on_an_error_reply() {
+    has_problem(&with_server("#limit 20\n#run ha-cli -p 7000 REFUSE"), LONG, "failed: (error) ERR refused");
+}
+
+#[test]
 fn a_wait_directive_times_out() {
     let what = "a.md:7: session s: `ha-cli -p 7000 GET a` never said `x`";
     has_problem(&with_server("#wait ha-cli -p 7000 GET a ~ x"), SHORT, what);
