@@ -14,7 +14,7 @@ import { toMarkdown } from "../../book/src/play/deployment/markdown.js";
 import { rowsOf } from "../../book/src/play/deployment/rows.js";
 import { cached, playAll, pool } from "../../book/src/play/deployment/runner.js";
 import { play } from "../../book/src/play/deployment/runs.js";
-import { costText } from "../../book/src/play/deployment/words.js";
+import { adviceOf, costText } from "../../book/src/play/deployment/trades.js";
 import { start } from "../../book/tools/check/tests/deployment/engine.mjs";
 
 const DEPLOYMENTS = 30;
@@ -81,10 +81,12 @@ for (let seed = 1; seed <= DEPLOYMENTS; seed++) {
         const results = await playAll(ask, deployment);
         const report = { deployment, results, rows: rowsOf(results) };
         await explain(ask, report);
-        const [all, markdown] = [report.rows.flatMap(row => row.advice ?? []), toMarkdown(report)];
+        const [all, markdown] = [adviceOf(report.rows), toMarkdown(report)];
         assert.ok(all.length > 0, "there is no advice to check");
         let worse = 0;
+        assert.equal(new Set(all.map(advice => advice.label)).size, all.length, `a change is shown twice:\n${markdown}`);
         for (const advice of all) {
+            assert.ok(advice.gains.length > 0, `"${advice.label}" has no gain:\n${markdown}`);
             await Promise.all(failuresOf(advice.deployment).map(async failure => {
                 const old = failuresOf(deployment).find(({ id }) => id === failure.id);
                 if (!await becomesWorse(ask, old, failure)) return;

@@ -5,9 +5,9 @@ import { ANY_BUG, BUGS } from "./bugs.js";
 import { changesFor } from "./changes.js";
 import { problem } from "./deployment.js";
 import { sameFailure } from "./failures.js";
-import { differences, helps, outcomeOf } from "./outcomes.js";
-import { isCost, ranked, rowsOf } from "./rows.js";
-import { playAll, playSeeds } from "./runner.js";
+import { bySeverity, differences, helps, outcomeOf } from "./outcomes.js";
+import { isCost, isGain, ranked, rowsOf } from "./rows.js";
+import { playAll, playFailures, playSeeds } from "./runner.js";
 import { play } from "./runs.js";
 
 /**
@@ -25,9 +25,17 @@ export async function explain(ask, report, onProgress = () => {}) {
         onProgress(row, 0);
         return diagnosis;
     }));
+    /** @type {Map<string, Advice>} By the changed deployment, because several rows often lead to the same change. */
+    const trades = new Map();
+    const evaluate = async (/** @type {Change} */ change) => {
+        const key = JSON.stringify(change.deployment);
+        const advice = trades.get(key) ?? await tradeOf(ask, report, change);
+        trades.set(key, advice);
+        return advice;
+    };
     for (const [index, row] of rows.entries()) {
         const { cause, remedies } = diagnoses[index];
-        if (changesFor(row.worst.failure, cause).length) row.advice = await cheapest(ask, report, remedies);
+        if (changesFor(row.worst.failure, cause).length) row.advice = await cheapest(remedies, evaluate);
         onProgress(row, (index + 1) / rows.length);
     }
 }
@@ -56,15 +64,30 @@ async function asRemedy(ask, { worst }, change) {
 }
 
 /**
- * Plays the whole table with each remedy in turn, and returns the one that does serious harm to the fewest rows.
- * @type {(ask: Ask, report: Report, remedies: Remedy[]) => Promise<Advice | null>}
+ * Plays the whole table with a change. The largest gains and the worst costs come first.
+ * @type {(ask: Ask, report: Report, change: Change) => Promise<Advice>}
  */
-async function cheapest(ask, { results }, remedies) {
+async function tradeOf(ask, { results, rows }, { label, deployment, warning }) {
+    const table = await playAll(ask, deployment);
+    // A second failure leaves the table once it is harmless, which is a gain too.
+    const dropped = ranked(rows).flatMap(row => row.failures).filter(({ id }) => !table.some(({ failure }) => failure.id === id));
+    const unlisted = await playFailures(ask, dropped.flatMap(failure => sameFailure(deployment, failure) ?? []));
+    const compared = rowsOf([...table, ...unlisted], results);
+    const gains = compared.filter(isGain).sort((one, other) => bySeverity(one.before ?? one.outcome, other.before ?? other.outcome));
+    const costs = compared.filter(isCost).sort((one, other) => bySeverity(one.outcome, other.outcome));
+    return { label, deployment, warning, gains, costs };
+}
+
+/**
+ * Evaluates each remedy in turn, and returns the one that does serious harm to the fewest rows.
+ * @type {(remedies: Remedy[], evaluate: (change: Change) => Promise<Advice>) => Promise<Advice | null>}
+ */
+async function cheapest(remedies, evaluate) {
     const harm = (/** @type {Advice} */ { costs }) => costs.filter(isSerious).length;
     /** @type {Advice | null} */
     let best = null;
     for (const remedy of remedies) {
-        const advice = { ...remedy, costs: rowsOf(await playAll(ask, remedy.deployment), results).filter(isCost) };
+        const advice = await evaluate(remedy);
         if (!best || harm(advice) < harm(best)) best = advice;
         if (!harm(best)) break;
     }

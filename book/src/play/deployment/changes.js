@@ -7,10 +7,11 @@ import {
     failoverTime, isEligible, majority, nodesOf, promotionSetting, replicasOf, settingsOf, timeoutSetting, voters, withRole, zonesOf,
 } from "./deployment.js";
 import {
-    freeZone, spread, withAllUp, withKind, withOwnSettings, withReplicasUpTo, withSettings, withUniformSetting, withZone, zoneForReplica,
+    freeZone, spread, withAllUp, withHost, withKind, withOwnSettings, withReplicasUpTo, withSettings, withUniformSetting, withZone,
+    zoneForReplica, zoneForSentinel,
 } from "./edits.js";
 import { sameFailure } from "./failures.js";
-import { endsByItself, failedMasters, obstaclesOf } from "./obstacles.js";
+import { endsByItself, failedMasters, obstaclesOf, survivors } from "./obstacles.js";
 
 /** The timeout of the example configurations in Redis's documentation. */
 const SHORT_TIMEOUT = 5000;
@@ -55,10 +56,11 @@ const withSentinels = (/** @type {Deployment} */ deployment) => withKind(withRep
 
 /** @returns {Change} */
 function threeZones(/** @type {Deployment} */ deployment) {
+    const spreadOut = spread(deployment);
     const label = deployment.kind === "cluster"
         ? t("Spread the masters and their replicas over three zones.")
-        : t("Spread the nodes and at least three sentinels over three zones.");
-    return { label, deployment: spread(deployment) };
+        : t("Spread the nodes and {count} sentinels over three zones.", { count: voters(spreadOut).length });
+    return { label, deployment: spreadOut };
 }
 
 /** @type {(deployment: Deployment, failure: Failure) => Change[]} */
@@ -77,6 +79,21 @@ function movedVoter(deployment, failure) {
     const zone = freeZone(deployment);
     const move = () => ({ label: t("Move {host} to a new zone, zone {zone}.", { host: voter.name, zone }), deployment: withZone(deployment, voter, zone) });
     return [...voter ? [move()] : [], threeZones(deployment)];
+}
+
+/**
+ * If exactly half of the sentinels remain, one more makes them a majority, and no host has to move.
+ * @type {(deployment: Deployment, failure: Failure) => Change[]}
+ */
+function tiebreaker(deployment, failure) {
+    const [sentinels, zone] = [withRole(failure.layout, "sentinel"), zoneForSentinel(deployment)];
+    if (!sentinels.length || 2 * survivors(failure, sentinels).length !== sentinels.length) return [];
+    const values = { zone, count: sentinels.length + 1 };
+    const label = zonesOf(deployment.hosts).includes(zone)
+        ? t("Add a sentinel in zone {zone}, so that there are {count}.", values)
+        : t("Add a sentinel in a new zone, zone {zone}, so that there are {count}.", values);
+    const warning = t("The new sentinel holds no data, so a small machine is enough. But it needs its own network path to each of the other zones, and must not fail together with one of them.");
+    return [{ label, deployment: withHost(deployment, { role: "sentinel", zone }), warning }];
 }
 
 /**
@@ -139,9 +156,12 @@ const CHANGES = {
         const hosts = list(deployment.hosts.filter(host => host.down).map(host => host.name));
         return [{ label: t("Repair or replace {hosts}.", { hosts }), deployment: withAllUp(deployment) }];
     },
-    "sentinel-majority": movedVoter,
+    "sentinel-majority": (deployment, failure) => [...tiebreaker(deployment, failure), ...movedVoter(deployment, failure)],
     "master-majority": movedVoter,
-    "second-failure": safeAfterFailover,
+    "second-failure": (deployment, failure) => [
+        ...tiebreaker(deployment, failure).map(change => completed(change, failure, ["sentinel-majority"])),
+        ...safeAfterFailover(deployment),
+    ],
     quorum: deployment => lowered(deployment, "quorum", majority(voters(deployment).length)),
     "fixed-address": deployment => deployment.kind === "sentinel"
         ? [{ label: t("Let the clients ask Sentinel for the master's address."), deployment: withSettings(deployment, { clients: "sentinel" }) }]

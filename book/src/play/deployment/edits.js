@@ -1,7 +1,7 @@
 // Edits of a deployment, for the form and for the advice. Each returns a new deployment.
 
 /** @import { Deployment, Host } from "./types.js" */
-import { DEFAULTS, MAX_HOSTS, PRESETS, named, ownSettings, replicasOf, runningReplicas, withRole, zonesOf } from "./deployment.js";
+import { DEFAULTS, MAX_HOSTS, PRESETS, majority, named, ownSettings, replicasOf, runningReplicas, withRole, zonesOf } from "./deployment.js";
 
 /** With fewer zones, one of them always holds half of the votes or more. */
 const THREE_ZONES = [1, 2, 3];
@@ -125,10 +125,21 @@ export function withKind(deployment, kind) {
     return (kind === "sentinel" ? THREE_ZONES : []).reduce((result, zone) => withHost(result, { role: "sentinel", zone }), nodes);
 }
 
-/** Spreads the masters, each master's copies, and at least three sentinels evenly over three zones. */
+/** The zone with the fewest sentinels, among at least three zones. */
+export function zoneForSentinel(/** @type {Deployment} */ deployment) {
+    const count = (/** @type {number} */ zone) => withRole(deployment, "sentinel").filter(host => host.zone === zone).length;
+    const used = zonesOf(deployment.hosts);
+    const zones = used.length < THREE_ZONES.length ? [...used, freeZone(deployment)] : used;
+    return zones.sort((one, other) => count(one) - count(other))[0];
+}
+
+/** True if so many sentinels in three zones keep a majority without the fullest zone. One, two and four do not. */
+const survivesZoneLoss = (/** @type {number} */ count) => count - Math.ceil(count / THREE_ZONES.length) >= majority(count);
+
+/** Spreads the masters, each master's copies, and enough sentinels evenly over three zones. */
 export function spread(/** @type {Deployment} */ deployment) {
     let result = deployment;
-    while (result.kind === "sentinel" && withRole(result, "sentinel").length < THREE_ZONES.length) {
+    while (result.kind === "sentinel" && !survivesZoneLoss(withRole(result, "sentinel").length)) {
         result = withHost(result, { role: "sentinel", zone: 1 });
     }
     const place = (/** @type {Host} */ host, /** @type {number} */ index) => {

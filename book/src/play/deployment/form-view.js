@@ -6,6 +6,7 @@ import { make } from "../dom.js";
 import { t, tParts } from "../language.js";
 import { DEFAULTS, MAX_HOSTS, ownSettings, persistenceOf, promotionSetting, settingsOf, withRole, zonesOf } from "./deployment.js";
 import { freeZone, withCorrectedZone, withDown, withHost, withKind, withOwnSettings, withReplica, withSettings, withoutHost } from "./edits.js";
+import { unplacedHosts, withZonesConfirmed } from "./guesses.js";
 import { hostSource, persistenceSource, sourceOf } from "./sources.js";
 import { CLIENT_KINDS, KINDS, PERSISTENCE, SOURCES, roleName, zoneName } from "./words.js";
 
@@ -158,6 +159,7 @@ export class FormView {
                 masters.map(addReplica),
                 kind === "cluster" ? add("master", t("+ master")) : null,
                 kind === "sentinel" ? add("sentinel", t("+ sentinel")) : null,
+                unplacedHosts(deployment).length ? this.button({ name: "confirm" }, t("Confirm the zones"), withZonesConfirmed) : null,
             ),
         );
     }

@@ -1,14 +1,16 @@
 // A report as Markdown, for a ticket or a review. It has the generated host names, and no addresses.
 
-/** @import { Deployment, Host, Report, Row } from "./types.js" */
+/** @import { Advice, Deployment, Host, Report, Row } from "./types.js" */
 /** @import { Source } from "./sources.js" */
 import { sentences, t } from "../language.js";
 import { CAUSES } from "./causes.js";
 import { ownSettings, persistenceOf, promotionSetting, settingsOf } from "./deployment.js";
+import { guessesOf, hasGuessedZones } from "./guesses.js";
 import { ranked, worstRows } from "./rows.js";
 import { hostSource, persistenceSource, sourceOf } from "./sources.js";
+import { adviceName, adviceOf, referenceText, sidesOf } from "./trades.js";
 import {
-    CLIENT_KINDS, COLUMNS, KINDS, PERSISTENCE, SOURCES, TRENDS, adviceTexts, bugText, cells, consequence, costText, label, roleName, zoneName,
+    CLIENT_KINDS, COLUMNS, GUESSES, KINDS, PERSISTENCE, SOURCES, TRENDS, bugText, cells, consequence, label, roleName, zoneName,
 } from "./words.js";
 
 /** @type {(head: string[], rows: string[][]) => string} */
@@ -50,20 +52,33 @@ function settingRows(/** @type {Deployment} */ deployment) {
     return rows.map(([key, text]) => [text, SOURCES[sourceOf(deployment, key)]]);
 }
 
-function finding(/** @type {Row} */ row) {
+/** @type {(heading: string, items: string[]) => string} */
+const titledList = (heading, items) => items.length ? [`**${heading}**\n`, ...items.map(item => `- ${item}`)].join("\n") : "";
+
+/** @type {(rows: Row[], row: Row) => string[]} */
+function finding(rows, row) {
     const { cause, bug, advice } = row;
     if (!cause) return [];
-    const text = sentences(CAUSES[cause].text, bug && bugText(bug), ...advice === undefined ? [] : adviceTexts(advice));
-    return [`- **${label(row)}**: ${text}`, ...advice?.costs.map(cost => `  - ${costText(cost)}`) ?? []];
+    return [`- **${label(row)}**: ${sentences(CAUSES[cause].text, bug && bugText(bug), advice !== undefined && referenceText(rows, advice))}`];
 }
 
-export function toMarkdown(/** @type {Report} */ { deployment, rows }) {
+/** @type {(rows: Row[], advice: Advice) => string[]} */
+function trade(rows, advice) {
+    return [`### ${adviceName(rows, advice)} · ${advice.label}`, ...sidesOf(advice).map(({ heading, items }) => titledList(heading, items))];
+}
+
+export function toMarkdown(/** @type {Report} */ report) {
+    const { deployment, rows } = report;
+    const guess = (/** @type {Row} */ row) => hasGuessedZones(row) ? ` *${GUESSES.zones}*` : "";
     const trend = (/** @type {Row} */ { trend = "same" }) => TRENDS[trend] && ` **${TRENDS[trend]}**`;
     const parts = [
         `## ${t("Simulated failures: {kind}", { kind: KINDS[deployment.kind] })}`,
         worstRows(rows).map((row, index) => `${index + 1}. **${label(row)}**: ${consequence(row.outcome)}`).join("\n"),
-        table(COLUMNS, rows.map(row => [label(row) + trend(row), ...cells(row)])),
-        ranked(rows).flatMap(finding).join("\n"),
+        titledList(GUESSES.heading, guessesOf(report)),
+        table(COLUMNS, rows.map(row => [label(row) + guess(row) + trend(row), ...cells(row)])),
+        ranked(rows).flatMap(row => finding(rows, row)).join("\n"),
+        ...adviceOf(rows).flatMap(advice => trade(rows, advice)),
+        `### ${t("The tested deployment")}`,
         table([t("Host"), t("Role"), t("Zone"), t("Settings")], deployment.hosts.map(host => hostRow(deployment, host))),
         table([t("Setting"), t("Source" /* Whether a setting was read or assumed. */)], settingRows(deployment)),
         t("Simulated with the behaviour of Redis 7.0 and two writes a second to each shard. Not modelled: load, memory, the sync time of large data, DNS."),

@@ -30,7 +30,7 @@ export function obstaclesOf(/** @type {Failure} */ failure) {
 }
 
 /** @type {(failure: Failure, hosts: Host[]) => Host[]} */
-const survivors = (failure, hosts) => hosts.filter(host => !host.down && !failure.hosts.includes(host));
+export const survivors = (failure, hosts) => hosts.filter(host => !host.down && !failure.hosts.includes(host));
 
 /** Why no failover can replace the failed masters, or `null` if one can, or none is needed. */
 export function failoverObstacle(/** @type {Failure} */ failure) {

@@ -51,6 +51,17 @@ function difference(before, after, noise) {
     return Math.abs(after - before) > Math.max(noise, NOISE_SHARE * Math.min(before, after)) ? after - before : 0;
 }
 
+/**
+ * For recovery, downtime and loss: -1 if the column has become better, 1 if it has become worse, and otherwise 0.
+ * @type {(before: Outcome, after: Outcome) => number[]}
+ */
+export function directionsOf(before, after) {
+    const { recovery, loss, shards, downtime } = differences(before, after);
+    // The downtime shows both the shards and the seconds. If they disagree, it counts as worse, so that no cost is hidden.
+    const outage = Math.max(shards, downtime) > 0 ? 1 : shards || downtime || recovery;
+    return [recovery, outage, loss].map(Math.sign);
+}
+
 /** @type {(before: Outcome, after: Outcome) => Trend} */
 export function trendOf(before, after) {
     const all = Object.values(differences(before, after));

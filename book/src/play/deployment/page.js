@@ -2,7 +2,7 @@
 // nothing is put into the address.
 
 /** @import { Advice, Ask, Deployment, RealNames, Report, Row } from "./types.js" */
-/** @import { Pasted } from "./paste.js" */
+/** @import { Pasted, Warning } from "./paste.js" */
 import { bringIntoView, button, make, withCode } from "../dom.js";
 import { Engine, ask } from "../engine.js";
 import { sentences, t, tParts } from "../language.js";
@@ -10,8 +10,10 @@ import { RequestPlayer } from "../request.js";
 import { styles } from "../styles.js";
 import { explain } from "./advice.js";
 import { PRESETS } from "./deployment.js";
+import { titledList } from "./elements.js";
 import { failuresOf } from "./failures.js";
 import { FormView, select } from "./form-view.js";
+import { guessesOf } from "./guesses.js";
 import { toMarkdown } from "./markdown.js";
 import { isBad } from "./outcomes.js";
 import { pasteView } from "./paste-view.js";
@@ -20,7 +22,7 @@ import { rowsOf } from "./rows.js";
 import { cached, playAll, pool } from "./runner.js";
 import { withChangesMarked, withChoicesKept } from "./sources.js";
 import { TableView } from "./table-view.js";
-import { TRENDS, subject, title } from "./words.js";
+import { GUESSES, TRENDS, subject, title } from "./words.js";
 
 const FIRST_PRESET = "sentinel-two-zones";
 const MAX_WORKERS = 4;
@@ -55,6 +57,8 @@ export async function open(/** @type {HTMLElement} */ element) {
 class Page {
     deployment = PRESETS[FIRST_PRESET].deployment;
     names = NO_NAMES;
+    /** @type {Warning[]} Those of the pastes that the deployment comes from. */
+    warnings = [];
     engines = warmEngines();
     /**
      * The engines' answers. An advice has played its whole table, so applying it needs no new ones.
@@ -95,7 +99,8 @@ class Page {
     }
 
     /** A paste either lists hosts, which may be those of an earlier paste, or has only settings. */
-    take(/** @type {Pasted} */ { deployment, addresses, zoneNames, masterName }) {
+    take(/** @type {Pasted} */ { deployment, addresses, zoneNames, masterName, warnings }) {
+        this.warnings = warnings;
         if (addresses) {
             const isSame = String([...addresses]) === String([...this.names.addresses]);
             this.replace(isSame ? withChoicesKept(this.deployment, deployment) : deployment, { addresses, zoneNames, masterName });
@@ -108,6 +113,7 @@ class Page {
     /** Forgets all pastes, and starts from a preset. */
     startFrom(/** @type {Deployment} */ deployment, preset = "") {
         this.paste.forget();
+        this.warnings = [];
         this.replace(deployment, NO_NAMES);
         this.preset.value = preset;
     }
@@ -188,7 +194,7 @@ class Page {
             advance(share);
             this.results.replaceChildren(this.tableOf({ deployment, results, rows: rowsOf(results, earlier) }).root);
         });
-        const report = { deployment, results, rows: rowsOf(results, earlier) };
+        const report = { deployment, results, rows: rowsOf(results, earlier), warnings: this.warnings };
         this.reports.push(report);
         const table = this.showReport();
         this.say(sentences(verdict(report.rows), t("Testing changes that may help…")));
@@ -224,7 +230,13 @@ class Page {
             note.textContent = isCopied ? t("Copied.") : t("The browser did not copy the text. Please copy it from here.");
         };
         const undo = this.reports.length > 1 ? button(t("Undo the last change"), () => this.undo()) : null;
-        this.results.append(table.worstView(), table.root, make("div", { class: "play-row" }, button(t("Copy as Markdown"), copy), undo, note, copied));
+        this.results.append(
+            titledList("deployment-guesses deployment-warning", GUESSES.heading, guessesOf(report)),
+            table.worstView(),
+            table.root,
+            table.changes.root,
+            make("div", { class: "play-row" }, button(t("Copy as Markdown"), copy), undo, note, copied),
+        );
         return table;
     }
 

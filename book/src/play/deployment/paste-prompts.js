@@ -14,7 +14,7 @@ const PROMPT = new RegExp(`^(?:${[
     String.raw`(?:redis|valkey)>`,
     String.raw`(?:PS )?[a-z]:\\[^>]{0,200}>`,
     // Commands whose prompt was not copied.
-    String.raw`(?:# ?)?(?:sudo|cat|kubectl|oc|docker|ssh|\S{0,100}(?:redis|valkey|ha)-cli(?:\.exe)?)\s`,
+    String.raw`(?:# ?)?(?:sudo|cat|kubectl|oc|docker|docker-compose|podman|nerdctl|ssh|\S{0,100}(?:redis|valkey|ha)-cli(?:\.exe)?)\s`,
     String.raw`(?:cluster (?:nodes|shards|slots|info)|info(?: \w{1,20})?|config get \S{1,100})$`,
     String.raw`sentinel (?:masters|primaries|(?:master|primary|slaves|replicas|sentinels) \S{1,100})$`,
     // Markdown's fences, YAML's and `tail`'s separators.
@@ -27,6 +27,10 @@ const NOTICE = /^(?:Default(?:ed|ing) container |Warning: Using a password|kubec
 const HOST = /\s-h\s{1,9}([\w.:-]{1,253})(?:\s|$)/;
 const PORT = /\s-p\s{0,9}(\d{1,5})(?:\s|$)/;
 const POD = /\b(?:kubectl|oc)\s.{0,200}?\bexec\s(?:.{0,200}?\s)??(?:pods?\/)?([a-z][a-z\d-]{0,62}-\d{1,3})\s/;
+/** `I have no name!` is the user in Bitnami's images, and a pod of a StatefulSet has a number at the end of its name. */
+const IN_POD = /\b(?:kubectl|oc)\s.{0,200}?\b(?:exec|rsh|run|port-forward)\s|^I have no name!@[\w-]{1,63}-\d{1,3}:/;
+/** Docker uses the first twelve digits of a container's ID as its host name. */
+const IN_CONTAINER = /\b(?:docker|podman|nerdctl)[\s-].{0,200}?\bexec\s|@[\da-f]{12}:|^\/data ?[$#]/;
 const FILE = /[\w.-]{1,100}\.conf\b/g;
 const FILTER = /\|\s{0,9}(?:head|tail|e?grep(?!\s{1,9}-\w{0,3}v)|findstr)\b/;
 const CHANGE = /\b(?:config set|sentinel (?:set|failover|remove|reset)|(?:slaveof|replicaof) \S{1,253} \w|cluster (?:failover|replicate|forget|meet|reset)|shutdown|debug sleep)/i;
@@ -60,5 +64,6 @@ export function promptLine(/** @type {string} */ prompt) {
     // One command in a loop asks several servers.
     const values = /\b(?:for|xargs)\s/.test(line) ? {} : { ...server(line), role: role(line) };
     const words = Object.entries(values).flatMap(([name, value]) => value ? `${name}=${value}` : []);
-    return ["#paste", ...words, ...FILTER.test(line) ? ["filtered"] : [], ...CHANGE.test(line) ? ["changes"] : []].join(" ");
+    const flags = Object.entries({ filtered: FILTER, changes: CHANGE, pod: IN_POD, container: IN_CONTAINER });
+    return ["#paste", ...words, ...flags.flatMap(([name, pattern]) => pattern.test(line) ? name : [])].join(" ");
 }

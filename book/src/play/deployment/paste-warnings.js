@@ -3,33 +3,44 @@
 /** @import { Warning } from "./paste.js" */
 import { t } from "../language.js";
 
-/** @type {Record<string, (values: {names: string}) => string>} */
+/** @typedef {Record<string, (values: {names: string}) => string>} Sentences By the code of the warning. */
+
+/** @type {Sentences} These no longer apply to a host once the reader has set its zone. */
+export const ZONE_WARNINGS = {
+    "no-address": values => t("The text has no address for {names}. Check the zones in the form, because an extra zone can hide a failure.", values),
+    loopback: values => t("A loopback address does not show which machine is meant, so one zone is assumed for {names}. Check the zones in the form.", values),
+    "no-zone": values => t("The text names some zones, but none for {names}. Check the zones in the form, because an extra zone can hide a failure.", values),
+    "no-pod": values => t("The list of pods has no entry for {names}. Check the zones in the form, because an extra zone can hide a failure.", values),
+    "narrow-pods": () => t("The list of pods shows no machines. Add the output of `kubectl get pods -o wide`."),
+    "pod-addresses": () => t("The hosts seem to be Kubernetes pods. Each pod has its own address, so a master and its replica may share a machine although their addresses differ. Add the output of `kubectl get pods -o wide`."),
+    "container-addresses": () => t("The hosts seem to be containers, which can have different addresses on one machine. In the form, give the containers of each machine the same zone."),
+    "unread-hosts": values => t("Lines that were not read mention {names}. If they say where these hosts run, set the zones in the form.", values),
+    "own-address": values => t("No other host confirms the address of {names}, and it is unlike theirs. Behind NAT, a host reports its local address, so one machine may have become two zones. Check the zones in the form.", values),
+};
+
+/** @type {Sentences} */
 export const WARNINGS = {
+    ...ZONE_WARNINGS,
     forgotten: () => t("This text does not fit the earlier ones, so they were forgotten, and it was read alone."),
     "no-hosts-replication": () => t("The text lists no hosts, so only the settings have changed. To read your hosts, paste the output of `INFO` on the master."),
-    "no-hosts-sentinel": () => t("The text lists no replicas, so only the settings have changed, and the hosts below are not from your text. To read your hosts, paste the `sentinel.conf` of a running sentinel."),
+    "no-hosts-sentinel": () => t("The text lists no replicas, so only the settings have changed, and the hosts in the form are not from your text. To read your hosts, paste the `sentinel.conf` of a running sentinel."),
     "no-hosts-cluster": () => t("The text lists no hosts, so only the settings have changed. To read your hosts, paste the output of `CLUSTER NODES`."),
     down: values => t("The text shows {names} as dead, disconnected or not in sync. The test starts in that state.", values),
     "no-quorum": () => t("The text has no quorum, so it is assumed. Add the output of `SENTINEL MASTER <name>`."),
-    "no-address": values => t("The text has no address for {names}. Check the zones below, because an extra zone can hide a failure.", values),
-    loopback: values => t("A loopback address does not show which machine is meant, so one zone is assumed for {names}. Check the zones below.", values),
-    "no-zone": values => t("The text names some zones, but none for {names}. Check the zones below, because an extra zone can hide a failure.", values),
-    "names-and-addresses": values => t("The text has host names for {names}, and IP addresses for other hosts. Check below that no host or zone appears twice.", values),
-    "no-pod": values => t("The list of pods has no entry for {names}. Check the zones below, because an extra zone can hide a failure.", values),
+    "names-and-addresses": values => t("The text has host names for {names}, and IP addresses for other hosts. Check in the form that no host or zone appears twice.", values),
     "pod-not-ready": values => t("Kubernetes reports the pod of {names} as not ready. The test assumes that it works.", values),
-    "narrow-pods": () => t("The list of pods shows no machines. Add the output of `kubectl get pods -o wide`."),
     "master-alias": () => t("The text gives the master several names or addresses. They are assumed to be the same server."),
-    "same-address": () => t("Several hosts have the same address and port. Check below that each of them exists, and where it runs."),
-    "views-differ": () => t("Parts of the text list different hosts. Check the hosts below, or paste only the latest output."),
+    "same-address": () => t("Several hosts have the same address and port. Check in the form that each of them exists, and where it runs."),
+    "views-differ": () => t("Parts of the text list different hosts. Check the hosts in the form, or paste only the latest output."),
     "replicas-not-listed": () => t("The text has no list of the replicas, so there may be more or fewer. Add the output of `INFO replication` on the master."),
     "sentinels-not-listed": () => t("The text has no list of the sentinels, so each file counts as one sentinel. Add the output of `SENTINEL SENTINELS <name>`."),
     "no-sentinel-states": () => t("The text does not show whether every replica and sentinel works, so that is assumed. Add the output of `SENTINEL REPLICAS <name>` and `SENTINEL SENTINELS <name>`."),
     "no-state": () => t("The text does not show whether every replica works, so that is assumed. Add the whole output of `INFO replication` on the master."),
     "cut-off": () => t("A reply seems to be cut off, so values may be missing. Check that it was copied whole."),
     "unknown-link-down": () => t("A replica is not connected to its master, but the text does not say which one. The test assumes that it works."),
-    "guessed-replica": values => t("The text does not say which replica {names} belongs to, so one was chosen. Check the hosts below.", values),
-    "all-replicas": values => t("The text does not say which node {names} belongs to, so it is assumed for the replicas. Check the hosts below.", values),
-    "no-owner": values => t("A value of {names} was not used, because the text does not say which node it belongs to. Check the hosts below.", values),
+    "guessed-replica": values => t("The text does not say which replica {names} belongs to, so one was chosen. Check the hosts in the form.", values),
+    "all-replicas": values => t("The text does not say which node {names} belongs to, so it is assumed for the replicas. Check the hosts in the form.", values),
+    "no-owner": values => t("A value of {names} was not used, because the text does not say which node it belongs to. Check the hosts in the form.", values),
     "from-replica": values => t("Only a replica states {names}. The other nodes are assumed to have the same, so add the master's configuration.", values),
     "from-master": values => t("The text states {names} only for some nodes. The others are assumed to have the same as the master.", values),
     repeated: values => t("One file has several values for {names}, and the last one was used. If these are the files of several nodes, paste each with its command, such as `cat replica.conf`.", values),
@@ -43,7 +54,7 @@ export const WARNINGS = {
     "cluster-shards": () => t("`CLUSTER SHARDS` does not show the flag `nofailover`. To include it, add the output of `CLUSTER NODES`."),
     yaml: () => t("Helm values, Compose files and manifests are not read. To include their settings, add the output of `CONFIG GET *`."),
     log: () => t("Log lines are not read. If they show a failover, check that the rest of the text comes from after it."),
-    "not-read": values => t("{names} is not read. Check the hosts and settings below.", values),
+    "not-read": values => t("{names} is not read. Check the hosts and settings in the form.", values),
 };
 
 /** The sentence has code between backticks. */

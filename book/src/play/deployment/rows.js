@@ -1,7 +1,7 @@
 // Turns runs into rows: alike failures are folded, and compared with the table before the last change.
 
 /** @import { Outcome, Result, Row, Run } from "./types.js" */
-import { bySeverity, extentOf, isBad, outcomeOf, trendOf } from "./outcomes.js";
+import { bySeverity, directionsOf, extentOf, isBad, outcomeOf, trendOf } from "./outcomes.js";
 import { NOTICEABLE } from "./runs.js";
 import { suspectsOf } from "./suspects.js";
 
@@ -27,7 +27,7 @@ export function rowsOf(results, earlier = []) {
         const suspects = suspectsOf(failure, result.runs[0]);
         const outcome = outcomeOf(runs);
         const subject = failure.zone ? "zone" : failure.hosts[0].role;
-        const history = old.length ? [verdict(outcomeOf(old)), trendOf(outcomeOf(old), outcome)] : [];
+        const history = old.length ? [verdict(outcomeOf(old)), trendOf(outcomeOf(old), outcome), directionsOf(outcomeOf(old), outcome)] : [];
         const key = JSON.stringify([failure.kind, subject, suspects, verdict(outcome), history]);
         groups.set(key, [...groups.get(key) ?? [], { result, old, suspects }]);
     }
@@ -44,6 +44,7 @@ export function rowsOf(results, earlier = []) {
             ...old.length > 0 && {
                 before: outcomeOf(members.flatMap(member => member.old)),
                 trend: trendOf(outcomeOf(old), outcomeOf(result.runs)),
+                directions: directionsOf(outcomeOf(old), outcomeOf(result.runs)),
             },
         };
     });
@@ -63,6 +64,9 @@ export function worstRows(/** @type {Row[]} */ rows) {
     const all = ranked(rows);
     return all.filter(row => all.find(other => other.suspects[0] === row.suspects[0]) === row).slice(0, MAX_FINDINGS);
 }
+
+/** True if the last change has made a row better in any column. */
+export const isGain = (/** @type {Row} */ { directions = [] }) => directions.includes(-1);
 
 /** True if the last change has made a row worse in any column, or has added a bad one. */
 export const isCost = (/** @type {Row} */ { trend, outcome }) => trend === "worse" || trend === "mixed" || trend === "new" && isBad(outcome);

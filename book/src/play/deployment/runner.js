@@ -60,18 +60,29 @@ export async function playSeeds(ask, failure, seeds = SEEDS) {
 }
 
 /**
- * Plays one failure of each equivalence class. Rejects with a sentence for the reader if the deployment is invalid.
+ * Plays the whole table. Rejects with a sentence for the reader if the deployment is invalid.
  * @param {Ask} ask
  * @param {Deployment} deployment
  * @param {(results: Result[], share: number) => void} [onProgress] Gets the results so far, and a number up to 1.
  * @returns {Promise<Result[]>}
  */
-export async function playAll(ask, deployment, onProgress = () => {}) {
+export async function playAll(ask, deployment, onProgress) {
     const why = problem(deployment);
     if (why) throw new Error(why);
+    return playFailures(ask, failuresOf(deployment), onProgress);
+}
+
+/**
+ * Plays one failure of each equivalence class.
+ * @param {Ask} ask
+ * @param {Failure[]} all Failures of one deployment.
+ * @param {(results: Result[], share: number) => void} [onProgress]
+ * @returns {Promise<Result[]>}
+ */
+export async function playFailures(ask, all, onProgress = () => {}) {
     /** @type {Result[]} */
-    const results = failuresOf(deployment).map(failure => ({ failure, runs: [] }));
-    const classes = equivalenceClasses(results.map(({ failure }) => failure));
+    const results = all.map(failure => ({ failure, runs: [] }));
+    const classes = equivalenceClasses(all);
     let done = 0;
     await Promise.all(classes.map(async failures => {
         const runs = await playSeeds(ask, failures[0]);

@@ -46,7 +46,7 @@ function valuesOf(/** @type {Deployment} */ { kind, hosts, clientZones, restartD
  */
 export function withChangesMarked(before, after) {
     const [old, now] = [valuesOf(before), valuesOf(after)];
-    const sources = { ...before.sources };
+    const sources = { ...before.sources, ...after.sources };
     for (const key of Object.keys({ ...sources, ...now })) {
         const [owner, directive] = key.split(" ");
         // A host's value may have been read although it equals the deployment's setting.

@@ -1,23 +1,22 @@
-// The worst findings, and the table of failures. Below a row that needs attention stand its cause and its advice.
+// The worst findings, and the table of failures. Below a row that needs attention stand its cause and a link to its advice.
 
 /** @import { Advice, Deployment, RealNames, Report, Row } from "./types.js" */
-/** @import { Step } from "./steps.js" */
 import { make, withCode } from "../dom.js";
 import { t } from "../language.js";
+import { AdviceView } from "./advice-view.js";
 import { CAUSES } from "./causes.js";
+import { jumpTo, link } from "./elements.js";
+import { hasGuessedZones } from "./guesses.js";
 import { isBad } from "./outcomes.js";
 import { worstRows } from "./rows.js";
-import { stepsFor } from "./steps.js";
-import { COLUMNS, TRENDS, adviceTexts, bugText, cells, consequence, costText, subjects, title } from "./words.js";
+import { referenceText } from "./trades.js";
+import { COLUMNS, GUESSES, TRENDS, bugText, cells, consequence, subjects, title } from "./words.js";
 
 /**
  * @typedef {object} Actions
  * @property {(row: Row, opener: HTMLElement) => void} watch
  * @property {(advice: Advice) => void} apply
  */
-
-/** In a new tab, because leaving the page would discard the form. */
-const link = (/** @type {string} */ href, /** @type {string} */ label) => make("a", { href, target: "_blank" }, label);
 
 /** @type {(cause: string, kind: Deployment["kind"]) => HTMLElement} */
 function causeView(cause, kind) {
@@ -30,11 +29,6 @@ function causeView(cause, kind) {
     return make("p", {}, withCode(text), links.filter(Boolean).flatMap((element, index) => [index ? " · " : " ", element]));
 }
 
-function stepView(/** @type {Step} */ { text, commands, link: href }) {
-    const guide = href ? [" ", link(href, t("Instructions"))] : [];
-    return make("li", {}, withCode(text), guide, commands && make("pre", { tabindex: 0 }, commands.join("\n")));
-}
-
 export class TableView {
     /**
      * @param {Report} report
@@ -43,7 +37,7 @@ export class TableView {
      */
     constructor(report, names, actions) {
         this.report = report;
-        this.names = names;
+        this.changes = new AdviceView(report, names, actions.apply);
         this.actions = actions;
         /** @type {Map<Row, {watch: HTMLElement, findings: HTMLElement}>} */
         this.parts = new Map();
@@ -58,9 +52,10 @@ export class TableView {
         const { outcome, suspects, trend = "same" } = row;
         const watch = make("button", { type: "button", title: t("Watch this run"), onclick: () => this.actions.watch(row, watch) }, `▸ ${title(row)}`);
         const mark = TRENDS[trend] ? make("strong", { class: trend }, TRENDS[trend]) : null;
+        const guess = hasGuessedZones(row) ? make("small", { class: "deployment-guessed" }, GUESSES.zones) : null;
         const flagged = [outcome.recovers !== "yes", outcome.recovers !== "yes", outcome.loss.max > 0];
         const values = cells(row).map((text, index) => make("td", { class: flagged[index] && "flagged", "data-column": COLUMNS[index + 1] }, text));
-        const body = make("tbody", { class: isBad(outcome) && "bad" }, make("tr", {}, make("th", { scope: "row" }, watch, make("small", {}, subjects(row)), mark), values));
+        const body = make("tbody", { class: isBad(outcome) && "bad" }, make("tr", {}, make("th", { scope: "row" }, watch, make("small", {}, subjects(row)), guess, mark), values));
         const findings = make("td", { colspan: COLUMNS.length });
         this.parts.set(row, { watch, findings });
         if (suspects.length) body.append(make("tr", {}, findings));
@@ -70,11 +65,7 @@ export class TableView {
     /** Lists the worst rows. Each leads to its place in the table. */
     worstView() {
         const item = (/** @type {Row} */ row) => {
-            const onclick = () => {
-                const watch = this.parts.get(row)?.watch;
-                watch?.focus({ preventScroll: true });
-                watch?.scrollIntoView({ block: "center" });
-            };
+            const onclick = () => jumpTo(this.parts.get(row)?.watch);
             return make("li", {}, make("button", { type: "button", onclick }, title(row)), make("p", {}, consequence(row.outcome)));
         };
         const items = worstRows(this.report.rows).map(item);
@@ -87,21 +78,16 @@ export class TableView {
         const parts = [
             cause && causeView(cause, this.report.deployment.kind),
             bug && make("p", {}, withCode(bugText(bug)), " ", link("differences.html#failover-bugs", t("Failover bugs"))),
-            advice !== undefined && this.adviceView(advice),
+            advice !== undefined && this.referenceView(advice),
         ];
         this.parts.get(row)?.findings.replaceChildren(...parts.filter(Boolean));
+        this.changes.update();
     }
 
     /** @returns {HTMLElement} */
-    adviceView(/** @type {Advice | null} */ advice) {
-        const view = make("div", { class: "deployment-advice" }, adviceTexts(advice).map(text => make("p", {}, withCode(text))));
-        if (!advice) return view;
-        const steps = stepsFor(this.report.deployment, advice.deployment, this.names);
-        if (advice.costs.length) view.append(make("ul", { class: "deployment-costs" }, advice.costs.map(row => make("li", {}, costText(row)))));
-        view.append(
-            make("details", {}, make("summary", {}, t("How to make this change")), make("ol", {}, steps.map(stepView))),
-            make("button", { type: "button", class: "deployment-apply", onclick: () => this.actions.apply(advice) }, t("Apply and compare")),
-        );
-        return view;
+    referenceView(/** @type {Advice | null} */ advice) {
+        const text = referenceText(this.report.rows, advice);
+        const content = advice ? make("button", { type: "button", onclick: () => this.changes.reveal(advice) }, text) : text;
+        return make("p", { class: "deployment-reference" }, content);
     }
 }

@@ -1,5 +1,7 @@
 // The types of the deployment test. Only `page.js` and the views need a browser; the rest also runs in Node.js.
 
+/** @import { Warning } from "./paste.js" */
+
 /**
  * @typedef {object} Host A node or a sentinel.
  * @property {string} name Always generated (`redis-1`, `s1`), so it reveals nothing about real machines.
@@ -90,7 +92,8 @@
  * @property {string} [cause] The suspect that replays have confirmed, or else the first one.
  * @property {Outcome} [before] The outcome before the last change.
  * @property {Trend} [trend]
- * @property {Advice | null} [advice] `null` if no change has helped.
+ * @property {number[]} [directions] For each of the last three columns: -1 if it has become better, 1 if worse, or 0.
+ * @property {Advice | null} [advice] `null` if no change has helped. Rows with the same change share one object.
  * @property {Bug | null} [bug]
  */
 
@@ -105,7 +108,7 @@
 
 /** @typedef {Change & {outcome: Outcome}} Remedy A change that helps a row, with that row's outcome after it. */
 
-/** @typedef {Remedy & {costs: Row[]}} Advice A remedy, with all rows that it makes worse. */
+/** @typedef {Change & {gains: Row[], costs: Row[]}} Advice A change, with the rows that it makes better and worse. A row can be both. */
 
 /**
  * @typedef {object} Bug
@@ -120,6 +123,7 @@
  * @property {Deployment} deployment
  * @property {Result[]} results
  * @property {Row[]} rows
+ * @property {Warning[]} [warnings] Those of the pastes that the deployment comes from.
  */
 
 export {};

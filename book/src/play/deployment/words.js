@@ -1,6 +1,6 @@
 // The words of the table, which the page and the Markdown share.
 
-/** @import { Advice, Bug, Failure, Host, Outcome, Range, Row } from "./types.js" */
+/** @import { Bug, Failure, Host, Outcome, Range, Row } from "./types.js" */
 import { list } from "../acts.js";
 import { sentences, t } from "../language.js";
 import { extentOf } from "./outcomes.js";
@@ -22,6 +22,8 @@ export const SOURCES = {
     set: t("set" /* A value was set by the reader. */),
     assumed: t("assumed" /* A value is assumed. */),
 };
+
+export const GUESSES = { heading: t("This result depends on guesses"), zones: t("Zones assumed") };
 
 export const PERSISTENCE = { none: t("no persistence"), snapshots: t("snapshots"), aof: t("append-only file") };
 
@@ -99,7 +101,8 @@ function downtimeText(/** @type {Outcome} */ { recovers, downtime, shards }) {
     return scoped(range ?? t("until repaired"), shards.down, shards.all);
 }
 
-const values = (/** @type {Outcome} */ outcome) => [RECOVERS[outcome.recovers], downtimeText(outcome), lossText(outcome)];
+/** The texts of an outcome in the last three columns. */
+export const values = (/** @type {Outcome} */ outcome) => [RECOVERS[outcome.recovers], downtimeText(outcome), lossText(outcome)];
 
 /** The texts of a row's last three columns. A value that the last change has moved is shown as `before → after`. */
 export function cells(/** @type {Row} */ { outcome, before, trend }) {
@@ -117,26 +120,6 @@ export function consequence(/** @type {Outcome} */ outcome) {
         shards.down > 0 || recovers !== "yes" ? outage : t("Writes continue."),
         loss.max > 0 ? t("You lose {loss}.", { loss: lossText(outcome) }) : t("No data is lost."),
     );
-}
-
-/** The paragraphs of a row's advice. The rows that it makes worse follow them. */
-export function adviceTexts(/** @type {Advice | null} */ advice) {
-    if (!advice) return [t("None of the changes that this page knows has helped.")];
-    const { label, outcome, warning, costs } = advice;
-    return [
-        sentences(label, t("Tested with this change: {outcome}", { outcome: consequence(outcome) })),
-        sentences(warning, costs.length ? t("The change makes these failures worse, at least in one column:") : t("The change makes no failure in the table worse.")),
-    ];
-}
-
-/** A row that a change makes worse, with the columns that it moves. */
-export function costText(/** @type {Row} */ row) {
-    const failure = label(row);
-    if (!row.before) return t("{failure} is a new risk. {outcome}", { failure, outcome: consequence(row.outcome) });
-    const [old, now] = [values(row.before), values(row.outcome)];
-    const change = (/** @type {string} */ column, /** @type {number} */ index) =>
-        old[index] !== now[index] && t("{column}: {before} → {after}.", { column, before: old[index], after: now[index] });
-    return sentences(t("{failure}." /* A row of the table. What changes in it follows. */, { failure }), ...COLUMNS.slice(1).map(change));
 }
 
 export function bugText(/** @type {Bug} */ { title, fixedIn }) {

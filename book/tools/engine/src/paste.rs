@@ -15,10 +15,11 @@
 //! - `kubectl get pods -o wide`.
 //!
 //! A line that begins with `#paste` passes on what a prompt has shown about the lines after it. It has any of
-//! the words `host=…`, `port=…`, `role=master`, `role=replica`, `filtered` (by `grep`, for example) and
-//! `changes` (the command changes the deployment). After `#paste earlier`, the texts belong to an earlier
-//! paste. Within a file, a later directive overrides an earlier one. Within a paste, the texts must agree
-//! about each node. A paste overrides the values of earlier pastes.
+//! the words `host=…`, `port=…`, `role=master`, `role=replica`, `filtered` (by `grep`, for example), `pod` or
+//! `container` (where the command has run) and `changes` (the command changes the deployment). After
+//! `#paste earlier`, the texts belong to an earlier paste. Within a file, a later directive overrides an
+//! earlier one. Within a paste, the texts must agree about each node. A paste overrides the values of earlier
+//! pastes.
 //!
 //! # The answer
 //!
@@ -52,6 +53,7 @@ mod refusal;
 mod replies;
 mod sentinels;
 mod settings;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -114,6 +116,7 @@ fn answer(mut facts: Facts) -> Result<Answer, Refusal> {
     let settings = settings::resolve(&mut facts, &mut layout, kind == "cluster")?;
     foreign::check(&facts, &mut layout, kind, !settings.is_empty())?;
     pods::place(&facts.pods, &mut layout);
+    zones::check(&facts, &mut layout);
     let Layout { hosts, mut read, mut warnings, .. } = layout;
     if kind != "replication" {
         read.insert("kind".into());

@@ -8,11 +8,13 @@ import { BUGS } from "../../../../src/play/deployment/bugs.js";
 import { CAUSES } from "../../../../src/play/deployment/causes.js";
 import { changesFor } from "../../../../src/play/deployment/changes.js";
 import { PRESETS, replicasOf, withRole } from "../../../../src/play/deployment/deployment.js";
-import { spread, withSettings } from "../../../../src/play/deployment/edits.js";
+import { spread, withHost, withSettings, withoutHost } from "../../../../src/play/deployment/edits.js";
 import { failuresOf } from "../../../../src/play/deployment/failures.js";
 import { toMarkdown } from "../../../../src/play/deployment/markdown.js";
+import { failoverObstacle } from "../../../../src/play/deployment/obstacles.js";
 import { cleanWithinLimit, readFiles } from "../../../../src/play/deployment/paste.js";
 import { stepsFor } from "../../../../src/play/deployment/steps.js";
+import { adviceOf, sidesOf } from "../../../../src/play/deployment/trades.js";
 import { cells } from "../../../../src/play/deployment/words.js";
 import { ask, diagnosisOf, preset, reportOf, rowOf } from "./helpers.mjs";
 
@@ -21,6 +23,12 @@ const source = name => text(`../../../../src/${name}`);
 const paste = name => readFiles(ask, cleanWithinLimit(text(`pastes/${name}.txt`)).files, PRESETS.replica.deployment);
 const pasted = async name => (await paste(name)).deployment;
 
+/** A master in zone 1, its replica in zone 2, and a sentinel in each of these zones. */
+function withSentinelsIn(zones, settings) {
+    const base = preset("sentinel-two-zones", settings);
+    return zones.reduce((result, zone) => withHost(result, { role: "sentinel", zone }), withRole(base, "sentinel").reduce(withoutHost, base));
+}
+
 const CASES = [
     ["no-failover", preset("replica"), "freeze redis-1", /^Add three sentinels/],
     ["not-durable", preset("replica", { save: "" }), "rolling redis-1", /`appendonly` to `yes`/],
@@ -28,6 +36,9 @@ const CASES = [
     ["min-replicas", preset("replica", { "min-replicas-to-write": "1" }), "crash redis-2", /2 replicas/],
     ["sentinel-majority", preset("sentinel-two-zones"), "zone-lost 1", /^Move s2 to a new zone, zone 3/],
     ["sentinel-majority", preset("sentinel-two-zones", { clients: "fixed" }), "zone-lost 1", /^Move s2 .* Let the clients ask Sentinel/],
+    ["sentinel-majority", withSentinelsIn([1, 2]), "zone-lost 1", /^Add a sentinel in a new zone, zone 3, so that there are 3\.$/],
+    ["sentinel-majority", withSentinelsIn([1, 1, 2, 3]), "zone-lost 1", /^Add a sentinel in zone 2, so that there are 5\.$/],
+    ["second-failure", withSentinelsIn([1, 1, 2, 2], { quorum: "4" }), "second redis-2", /^Add a sentinel .* `quorum` to `3`/],
     ["quorum", preset("sentinel-three-zones", { quorum: "3" }), "zone-lost 1", /`quorum` to `2`/],
     ["fixed-address", preset("sentinel-three-zones", { clients: "fixed" }), "crash redis-1", /ask Sentinel/],
     ["empty-master", preset("sentinel-three-zones"), "empty redis-1", /only after 13 s/],
@@ -92,7 +103,34 @@ test("of two changes that help, the one that causes no outage is advised", async
 
 test("the Markdown names the failures that an advice makes worse", async () => {
     const markdown = toMarkdown(await reportOf(preset("sentinel-three-zones"), ["zone-cut 1"]));
-    assert.match(markdown, /makes these failures worse.*\n(.*\n)* {2}- A master restarts empty \(redis-1\)\. Seconds without writes: 2 → 7\./);
+    assert.match(markdown, /What it costs\*\*\n\n(- .*\n)*- A master restarts empty \(redis-1\)\. Seconds without writes: 2 → 7\./);
+});
+
+test("two sites with two sentinels each get a fifth, which makes the loss of either site survivable", async () => {
+    const before = withSentinelsIn([1, 1, 2, 2]);
+    const [advice, ...others] = adviceOf((await reportOf(before, ["zone-lost 1", "second redis-2"])).rows);
+    assert.deepEqual([advice.deployment.hosts, others], [[...before.hosts, { name: "s5", role: "sentinel", zone: 3 }], []]);
+    const rescued = advice.gains.filter(row => row.before.recovers === "no" && row.outcome.recovers === "yes");
+    assert.deepEqual(rescued.map(row => row.worst.failure.id), ["zone-lost 1", "second redis-2"]);
+});
+
+test("any number of sentinels is spread so that a majority survives the loss of a zone", () => {
+    for (let count = 1; count <= 9; count++) {
+        const failures = failuresOf(spread(withSentinelsIn(Array(count).fill(1))));
+        assert.deepEqual(failures.filter(failure => failure.zone && failoverObstacle(failure)).map(({ id }) => id), [], `${count} sentinels`);
+    }
+});
+
+test("a change that helps several rows is shown once", async () => {
+    const markdown = toMarkdown(await reportOf(preset("replica"), ["crash redis-1", "freeze redis-1"]));
+    assert.deepEqual([/Add three sentinels/g, /Change 1 helps here/g].map(pattern => markdown.match(pattern)?.length), [1, 2]);
+});
+
+test("a later restart has the saved data among its gains, and only the downtime among its costs", async () => {
+    const { explained: [{ advice }] } = await reportOf(preset("sentinel-three-zones"), ["empty redis-1"]);
+    const [gain, cost] = sidesOf(advice).map(({ items }) => items.find(item => item.startsWith("A master restarts empty")));
+    assert.match(gain, /\(redis-1\)\. Data lost: all data → none\.$/);
+    assert.match(cost, /\(redis-1\)\. Seconds without writes: 2 → [\d–]+\.$/);
 });
 
 test("no change puts a new replica into its master's zone", async () => {

@@ -80,6 +80,12 @@ const REFUSED = {
     "a group before and after a failover": [SENTINEL + REPLICA_INFO.replace(".1\n", ".2\n"), /Lines 1 and 8 .* before and after/],
     "two monitored masters": [`${SENTINEL}sentinel monitor other 192.0.2.9 6379 2`, /Line 7 is about a second master/],
     "names in one list and addresses in another": [SENTINEL.replace(/192\.0\.2\.(\d)/g, "db$1.example") + INFO, /counted twice/],
+    "a sentinel that knows its master as a replica": [`${SENTINEL}sentinel known-slave m 192.0.2.1 6379`, /Line 7 lists the master as its own replica/],
+    "a master that lists its own address": [`192.0.2.2:6379> info\n${INFO}`, /lists the master as its own replica/],
+    "a node that follows itself": [`192.0.2.1:6379> info\n${REPLICA_INFO}`, /Line 3 lists the master as its own replica/],
+    "a cluster node that follows itself": [`${NODES}${"e".repeat(40)} 192.0.2.9:1@2 slave ${"e".repeat(40)} 0 0 1 connected`, /Line 4 .* its own replica/],
+    "a file that is commented out": [`$ cat sentinel.conf\n${SENTINEL.replace(/^./gm, "#$&")}`, /Every line .* is a comment/],
+    "output in comments below a sentence": [`This is what I get\n${NODES.replace(/^./gm, "# $&")}`, /Most lines .* are comments/],
     "a replica of a replica": [`${REPLICA_INFO}connected_slaves:1`, /replica of a replica/],
 };
 

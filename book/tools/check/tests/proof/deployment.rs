@@ -23,7 +23,12 @@ fn a_pasted_deployment_is_tested_from_a_disk() {
     reader.value(FINISHED);
     reader.shows("part('tbody.bad').innerText", "no automatic failover");
     reader.shows("part('.deployment-worst').innerText", "You lose all data.");
-    reader.shows("part('.deployment-table').textContent", "-h 10.9.8.7 -p 6379 CONFIG SET appendonly yes");
+    reader.shows("part('.deployment-guesses').innerText", "The text has no address for redis-1.");
+    reader.shows("part('.deployment-guessed').parentNode.innerText", "A zone is lost");
+    reader.shows("part('.deployment-changes').textContent", "-h 10.9.8.7 -p 6379 CONFIG SET appendonly yes");
+    reader.holds("part('.deployment-results').innerText.match(/three sentinels in three/g).length === 1");
+    reader.click("part('.deployment-reference button')");
+    reader.shows("document.activeElement.closest('.deployment-advice').innerText", "no → yes");
 
     reader.value("labelled('Copy as Markdown').then(button => button.click())");
     reader.shows("part('[readonly]').value", "stays down (redis-1) | no | until repaired |");
@@ -33,6 +38,10 @@ fn a_pasted_deployment_is_tested_from_a_disk() {
     reader.click("part('tbody.bad th button')");
     reader.value("until(() => part('[role=log]')?.innerText.includes('You kill redis-1.'))");
     reader.assert_no_errors();
+
+    reader.value("part('[name=confirm]').click(); first().click()");
+    reader.value(FINISHED);
+    reader.holds("!part('.deployment-guessed') && !part('.deployment-guesses').innerText.includes('zone')");
 }
 
 #[test]

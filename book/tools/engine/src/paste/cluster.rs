@@ -161,6 +161,9 @@ fn check_replicas(facts: &Facts, known: &Members) -> Outcome {
             None if replica.source == CLUSTER_CHECK => return Err(Refusal::MissingMembers),
             Some(Some(master)) if !master.is_replica => *counts.entry(&master.id).or_default() += 1,
             _ if replica.down => {}
+            Some(Some(master)) if master.id == replica.id => {
+                return Err(Refusal::OwnReplica(replica.origin.line));
+            }
             Some(Some(_)) => return Err(Refusal::Chained(replica.origin.line)),
             Some(None) => return Err(Refusal::MissingMembers),
             None => {}

@@ -108,6 +108,8 @@ pub(super) struct Member {
     pub(super) address: Address,
     pub(super) hostname: String,
     pub(super) zone: String,
+    /// This is the node whose view it is.
+    pub(super) is_myself: bool,
     pub(super) is_replica: bool,
     pub(super) master: Option<String>,
     pub(super) slots: Vec<(u16, u16)>,
@@ -133,6 +135,13 @@ pub(super) struct Facts {
     pub(super) foreign: BTreeSet<&'static str>,
     /// A line in such a format shows that there are sentinels.
     pub(super) mentions_sentinel: bool,
+    /// A command has run in a Kubernetes pod.
+    pub(super) mentions_pods: bool,
+    /// A command has run in another kind of container.
+    pub(super) mentions_containers: bool,
+    /// The words of the lines that were not read, in lower case. They must not get into the answer.
+    pub(super) unread_words: BTreeSet<String>,
+    pub(super) comment_lines: usize,
     pub(super) notes: Vec<Note>,
     pub(super) warnings: Warnings,
 }

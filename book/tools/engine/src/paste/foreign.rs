@@ -114,6 +114,8 @@ pub(super) fn check(facts: &Facts, layout: &mut Layout, kind: &str, has_settings
             _ if !facts.pods.is_empty() => Refusal::OnlyPods,
             Some(format) => Refusal::Unsupported(format),
             None if facts.sections.iter().any(|section| !section.settings.is_empty()) => Refusal::NoHosts,
+            None if facts.comment_lines > 0 && facts.notes.is_empty() => Refusal::OnlyComments,
+            None if facts.comment_lines > facts.notes.len() => Refusal::MostlyComments,
             None => Refusal::Nothing,
         });
     }

@@ -185,11 +185,14 @@ impl Group<'_> {
     /// Adds an entry of the section with this index. `occurrence` counts the equal addresses above it.
     fn merge(&mut self, peer: &Peer, occurrence: usize, index: usize) -> Outcome {
         if peer.address == self.master && !peer.address.is_unknown() {
+            // Two sections may be from before and after a failover, but one section shows one moment.
+            let section = &self.sections[index];
+            let master = section.master.as_ref().map_or_else(|| section.address(), |(_, at)| at.clone());
+            if master == peer.address {
+                return Err(Refusal::OwnReplica(peer.origin.line));
+            }
             let named = self.sections.iter().find_map(|section| section.master.as_ref());
-            return Err(conflict(
-                peer.origin,
-                named.map_or(self.sections[index].origin, |(origin, _)| *origin),
-            ));
+            return Err(conflict(peer.origin, named.map_or(section.origin, |(origin, _)| *origin)));
         }
         if let Some(known) =
             self.replicas.iter_mut().filter(|known| known.address == peer.address).nth(occurrence)
@@ -266,6 +269,11 @@ impl Group<'_> {
             let is_proven = is_replica(section) || section.seen.contains("role");
             match (self.node_at(section), section.role) {
                 (Some(0), Some(Role::Replica)) | (Some(1..), Some(Role::Master)) if is_proven => {
+                    if let Some((origin, master)) = &section.master
+                        && *master == section.address()
+                    {
+                        return Err(Refusal::OwnReplica(origin.line));
+                    }
                     let other =
                         self.sections.iter().filter(|other| other.master.is_some() || has_list(other));
                     let mut origins = other.map(|other| other.origin);

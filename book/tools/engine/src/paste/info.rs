@@ -54,6 +54,10 @@ impl Reader {
             }
             self.facts.mentions_sentinel |= name == "sentinel_masters";
             self.note(INFO, Some("not-modelled"));
+            // `rack_1: 10.0.0.1` only looks like a field. Real fields have addresses in `name=value` pairs.
+            if !value.contains('=') {
+                self.note_unread(rest);
+            }
             return Ok(true);
         } else {
             return Ok(false);

@@ -56,6 +56,7 @@ fn member(words: &[&str]) -> Option<Member> {
         address: Address::new(&listed.address.host, listed.address.port),
         hostname,
         zone: zone.unwrap_or_default().into(),
+        is_myself: has("myself"),
         is_replica: has("slave"),
         master: listed.master.map(|_| fields[3].into()).filter(|_| !has("master")),
         slots: words[FIELDS..]
@@ -134,8 +135,11 @@ impl Reader {
             ([role @ ("M:" | "S:"), id, address, ..], _) if is_id(id) => {
                 let (id, address) = ((*id).into(), Address::parse(address).ok_or(wrong)?);
                 let is_replica = *role == "S:";
+                // The table begins with the node that was asked, under the address from the command line.
+                let is_myself = members.len() == self.context.first_member;
                 members.push(Member {
                     origin,
+                    is_myself,
                     source: CLUSTER_CHECK,
                     id,
                     address,

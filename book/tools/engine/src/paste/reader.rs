@@ -85,6 +85,8 @@ impl Reader {
             self.take_prompt(words)?;
         } else if self.take_value(lines)? || line.is_empty() || self.take_joined_info(line)? {
         } else if line.starts_with('#') {
+            self.facts.comment_lines += 1;
+            self.note_unread(line);
             let is_alone =
                 !above.starts_with('#') && !lines.get(1).is_some_and(|next| next.starts_with("# "));
             if is_alone || lines.get(1).is_some_and(|next| ["# Replication", "# Server"].contains(next)) {
@@ -101,6 +103,7 @@ impl Reader {
         {
             self.take_heading(line)?;
             self.note("", Some("unknown"));
+            self.note_unread(line);
         }
         Ok(1)
     }
@@ -114,6 +117,8 @@ impl Reader {
                 ("role", "master") => self.context.role = Some(Role::Master),
                 ("role", "replica") => self.context.role = Some(Role::Replica),
                 ("filtered", _) => self.context.is_partial = true,
+                ("pod", _) => self.facts.mentions_pods = true,
+                ("container", _) => self.facts.mentions_containers = true,
                 ("changes", _) => self.warn("changed", ""),
                 ("earlier", _) => (self.origin.age, self.context.role) = (self.origin.age + 1, None),
                 _ => {}

@@ -10,6 +10,8 @@ pub(super) enum Refusal {
     TooManyHosts,
     TooManyFiles,
     Nothing,
+    OnlyComments,
+    MostlyComments,
     Unsupported(&'static str),
     Malformed(usize, &'static str),
     Disagreement(usize, usize, &'static str),
@@ -17,6 +19,7 @@ pub(super) enum Refusal {
     TwoStates(usize, usize),
     SecondMaster(usize),
     RepeatedSentinel(usize),
+    OwnReplica(usize),
     Chained(usize),
     DeadMaster(usize),
     NamesAndAddresses,
@@ -80,6 +83,15 @@ impl fmt::Display for Refusal {
             Nothing => format!(
                 "No line of this text describes a deployment or a setting that is modelled: paste {ASK_ANY}."
             ),
+            OnlyComments => {
+                "Every line of this text is a comment: remove the `#` from the lines that should \
+                be read."
+                    .into()
+            }
+            MostlyComments => format!(
+                "Most lines of this text are comments, and the others describe no deployment: remove the `#` \
+                 from the lines that should be read, or paste {ASK_ANY}."
+            ),
             Unsupported("Helm values") => format!(
                 "This text looks like Helm values, which do not show what is running: paste {ASK_ANY}, and \
                  the output of `kubectl get pods -o wide`."
@@ -118,6 +130,10 @@ impl fmt::Display for Refusal {
             RepeatedSentinel(line) => {
                 format!("Line {line} lists a sentinel for the second time: keep the list of one sentinel.")
             }
+            OwnReplica(line) => format!(
+                "Line {line} lists the master as its own replica: check which node is the master now, and \
+                 correct or remove that entry in the text."
+            ),
             Chained(line) => format!(
                 "Line {line} lists a replica of a replica, which is not modelled: remove that replica from \
                  the text."
