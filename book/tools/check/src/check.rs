@@ -15,6 +15,7 @@ mod quotes;
 mod rendered;
 mod sessions;
 mod traces;
+mod traits;
 mod translations;
 mod words;
 

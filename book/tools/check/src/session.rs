@@ -1,6 +1,7 @@
 //! Runs the terminal sessions of the pages.
 
 mod compare;
+mod connection;
 mod guard;
 mod identity;
 mod ids;

@@ -34,12 +34,12 @@
 //! interrupted at that point, and all of its output is compared. Lines below the `^C` are printed after the
 //! interrupt.
 
+mod directive;
 mod html;
 
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
-use anyhow::{Context, Result, anyhow, ensure};
 use regex::Regex;
 
 use crate::markdown::{self, Fenced};
@@ -55,6 +55,9 @@ pub const SERVERS: [&str; 4] = [OUR_SERVER, "redis-7", "redis-8", "valkey-9"];
 
 /// The real servers among them.
 pub const REAL_SERVERS: [&str; 3] = ["redis-7", "redis-8", "valkey-9"];
+
+/// Separates the programs of a command that spans several lines, which a reader pastes as one.
+pub const COMMAND_SEPARATOR: &str = "; \\\n";
 
 /// Whether `text` is a node ID.
 pub fn is_id(text: &str) -> bool {
@@ -179,6 +182,24 @@ pub enum Action {
         /// The row that the result gets in the table of costs.
         row: Option<String>,
     },
+    /// `#vary trait…` or `#given trait…`: each run of the session has one trait from each of these lists.
+    Vary(Vec<Vec<String>>),
+    /// `#if trait… #directive` or `#unless trait… #directive`.
+    If {
+        /// The traits to look for.
+        traits: Vec<String>,
+        /// Whether the run must have one of them, or none.
+        present: bool,
+        /// What to do in that case.
+        then: Box<Action>,
+    },
+    /// `#values remember`: notes every value in the memory and the files of all nodes.
+    RememberValues,
+    /// `#values kept` or `#values lost`: looks for those values on the masters and in the saved copies.
+    CheckValues {
+        /// Whether all of them must be found. Otherwise at least one must be missing.
+        kept: bool,
+    },
     /// `#file name… ~ line`: adds a line to files in the session's folder.
     File {
         /// The files, separated by spaces.
@@ -209,6 +230,10 @@ impl Action {
             | Action::Repeat
             | Action::Include { .. }
             | Action::Slow
+            | Action::Vary(_)
+            | Action::If { .. }
+            | Action::RememberValues
+            | Action::CheckValues { .. }
             | Action::Lost { .. }
             | Action::File { .. } => None,
         }
@@ -226,7 +251,11 @@ impl Block {
         for &(line, text) in &block.body {
             let indentation = text.len() - text.trim_start_matches(' ').len();
             let text = &text[indentation.min(block.indentation)..];
-            if let Some(command) = text.strip_prefix("$ ") {
+            if let Some(Step { action: Action::Shown { command, .. }, .. }) = steps.last_mut()
+                && command.ends_with('\\')
+            {
+                *command = format!("{command}\n{}", text.trim());
+            } else if let Some(command) = text.strip_prefix("$ ") {
                 let (expected, at) = (Vec::new(), Vec::new());
                 let action = Action::Shown { command: command.trim().into(), expected, at, stays: false };
                 steps.push(Step { line, action });
@@ -243,7 +272,7 @@ impl Block {
                 let action = Action::Typed { prompt, command, expected: Vec::new(), at: Vec::new() };
                 steps.push(Step { line, action });
             } else if text.starts_with('#') && text[1..].starts_with(|c: char| c.is_ascii_lowercase()) {
-                let action = directive(&text[1..]).map_err(|what| LineError::new(line, what))?;
+                let action = directive::parse(&text[1..]).map_err(|what| LineError::new(line, what))?;
                 steps.push(Step { line, action });
             } else {
                 // Output belongs to the previous command, even if a directive comes in between.
@@ -301,83 +330,6 @@ fn prompt(text: &str) -> Option<(&str, &str)> {
     });
     let found = PROMPT.captures(text)?;
     Some((found.get(1)?.as_str(), found.get(2)?.as_str()))
-}
-
-fn directive(text: &str) -> Result<Action> {
-    let (name, rest) = text.split_once(' ').unwrap_or((text, ""));
-    let rest = rest.trim();
-    let halves =
-        || rest.split_once(" ~ ").with_context(|| format!("`#{name}` has two parts, with ` ~ ` between"));
-    match name {
-        "start" | "run" | "wait" | "file" | "mask" | "id" | "interrupt" | "on" | "exempt" | "include"
-            if rest.is_empty() =>
-        {
-            Err(anyhow!("`#{name}` needs more"))
-        }
-        "start" => Ok(Action::Start(rest.into())),
-        "run" => Ok(Action::Run(rest.into())),
-        "wait" => {
-            halves().map(|(command, until)| Action::Wait { command: command.into(), until: until.into() })
-        }
-        "log" => {
-            let (port, until) = halves()?;
-            Ok(Action::Log { port: port.parse().context("`#log` needs a port")?, until: until.into() })
-        }
-        "on" => match rest.split_whitespace().find(|server| !SERVERS.contains(server)) {
-            Some(server) => Err(anyhow!("`#on` takes {}, not `{server}`", SERVERS.join(", "))),
-            None => Ok(Action::On(rest.split_whitespace().map(String::from).collect())),
-        },
-        "exempt" => Ok(Action::Exempt(rest.into())),
-        "fill" => {
-            let (port, keys) = halves()?;
-            let fill = || {
-                let (prefix, numbers) = keys.split_once(' ')?;
-                let (first, last) = numbers.split_once("..")?;
-                let numbers = first.parse().ok()?..=last.parse().ok()?;
-                Some(Action::Fill { port: port.parse().ok()?, prefix: prefix.into(), numbers })
-            };
-            fill().context("`#fill` needs a port and keys, as in `7000 ~ order: 1..1000`")
-        }
-        "id" => {
-            let (id, command) = halves()?;
-            ensure!(is_id(id), "`#id` needs an id of 40 hexadecimal digits, not `{id}`");
-            Ok(Action::Id { id: id.into(), command: command.into() })
-        }
-        "interrupt" => {
-            let (command, until) = halves()?;
-            let until = Regex::new(until).context("`#interrupt`")?;
-            Ok(Action::Interrupt { command: command.into(), until })
-        }
-        "kill" => rest.parse().map(Action::Kill).map_err(|_| anyhow!("`#kill` needs a port, not `{rest}`")),
-        "limit" => {
-            rest.parse().map(Action::Limit).map_err(|_| anyhow!("`#limit` needs seconds, not `{rest}`"))
-        }
-        "repeat" | "slow" if !rest.is_empty() => Err(anyhow!("`#{name}` takes nothing more")),
-        "repeat" => Ok(Action::Repeat),
-        "slow" => Ok(Action::Slow),
-        "include" => {
-            let (name, pairs) = rest.split_once(' ').unwrap_or((rest, ""));
-            let pair = |word: &str| {
-                word.split_once('=')
-                    .filter(|(old, _)| !old.is_empty())
-                    .map(|(old, new)| (old.into(), new.into()))
-            };
-            let replacements =
-                shlex::split(pairs).and_then(|words| words.iter().map(|word| pair(word)).collect());
-            let replacements = replacements.context("after the name, `#include` takes only `old=new`")?;
-            Ok(Action::Include { name: name.into(), replacements })
-        }
-        "lost" => {
-            let (count, row) = halves().map_or((rest, None), |(count, row)| (count, Some(row.into())));
-            let (least, most) = count.split_once("..").unwrap_or((count, count));
-            let most = if most.is_empty() { Ok(usize::MAX) } else { most.parse() };
-            let count = least.parse().and_then(|least| Ok(least..=most?));
-            Ok(Action::Lost { count: count.context("`#lost` needs `0`, `1..` or `0..5`")?, row })
-        }
-        "mask" => Regex::new(rest).map(Action::Mask).context("`#mask`"),
-        "file" => halves().map(|(name, content)| Action::File { name: name.into(), content: content.into() }),
-        _ => Err(anyhow!("there is no directive `#{name}` in sessions")),
-    }
 }
 
 /// The valid session blocks of a chapter. Invalid ones are reported when the page is expanded.
@@ -464,6 +416,13 @@ $ ha-cli -p 7000 GET \"a<b\"
     }
 
     #[test]
+    fn a_backslash_continues_a_command() {
+        let text = "```session s\n$ a; \\\n  b\nOK\n```";
+        let fenced = markdown::blocks(text, "session").next().unwrap();
+        assert_eq!(blocks(text)[0].to_html(&English), console(&fenced));
+    }
+
+    #[test]
     fn session_errors_have_line_numbers() {
         let parse = |body: &str| {
             let text = format!("```session s\n{body}\n```");
@@ -484,6 +443,9 @@ $ ha-cli -p 7000 GET \"a<b\"
         assert_eq!(parse("#on redis-8 memcached"), 2);
         assert_eq!(parse("#exempt"), 2);
         assert_eq!(parse("#fill 7000 ~ order: 1000"), 2);
+        for wrong in ["#vary", "#if a", "#if #kill 7000", "#unless a #sleep", "#if a #slow", "#values"] {
+            assert_eq!(parse(wrong), 2, "{wrong}");
+        }
         for wrong in
             ["#lost", "#lost some", "#lost ..5", "#lost 1..x ~ row", "#repeat 3", "#include", "#include a b"]
         {

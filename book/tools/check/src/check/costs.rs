@@ -9,7 +9,7 @@ use super::{Options, sessions};
 use crate::only::Only;
 use crate::session::{Cost, Programs};
 use chapters::data::{Cell, Column, Measured, Recording, Table, Unit};
-use chapters::session::REAL_SERVERS;
+use chapters::session::{Action, REAL_SERVERS};
 use chapters::workspace::Workspace;
 
 /// The names of [`REAL_SERVERS`] in the table.
@@ -31,8 +31,10 @@ pub fn write(workspace: &Workspace) -> Result<PathBuf> {
         date: chrono::Local::now().date_naive().to_string(),
     };
     let (on, only) = (REAL_SERVERS.map(String::from).into(), Only(vec!["runbooks".into()]));
-    let findings =
-        sessions::run(workspace, &Options { programs: Some(programs), on, only, ..Options::default() });
+    let options = Options { programs: Some(programs), on, only, ..Options::default() };
+    let findings = sessions::run(workspace, &options, |script| {
+        script.actions().any(|action| matches!(action, Action::Lost { row: Some(_), .. }))
+    });
     let problems: Vec<String> = findings.problems.iter().map(ToString::to_string).collect();
     ensure!(problems.is_empty(), "{}", problems.join("\n"));
     let table = Table { measured: Some(measured), ..table(&findings.costs) };

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 
-use super::{fixes, load, read};
+use super::{fixes, load, read, traits};
 use chapters::markdown;
 use chapters::problem::Problem;
 use chapters::session::{Action, Block, Step};
@@ -27,8 +27,24 @@ pub(super) struct Session {
 }
 
 impl Session {
+    /// The session's own actions, whatever their conditions.
     fn actions(&self) -> impl Iterator<Item = &Action> {
-        self.blocks.iter().flat_map(|block| &block.steps).map(|step| &step.action)
+        self.blocks.iter().flat_map(|block| &block.steps).map(|step| {
+            let mut action = &step.action;
+            while let Action::If { then, .. } = action {
+                action = then;
+            }
+            action
+        })
+    }
+
+    /// The lists of the session's own `#vary` and `#given`.
+    pub(super) fn trait_lists(&self) -> impl Iterator<Item = &[String]> {
+        let lists = self.actions().flat_map(|action| match action {
+            Action::Vary(lists) => lists.as_slice(),
+            _ => &[],
+        });
+        lists.map(Vec::as_slice)
     }
 }
 
@@ -47,6 +63,10 @@ impl Script {
     pub(super) fn origin(&self, number: usize) -> (&Path, usize) {
         let (file, line) = &self.origins[number];
         (file, *line)
+    }
+
+    pub(super) fn actions(&self) -> impl Iterator<Item = &Action> {
+        self.blocks.iter().flat_map(|block| &block.steps).map(|step| &step.action)
     }
 
     fn number(&mut self, file: &Path, line: usize) -> usize {
@@ -147,19 +167,42 @@ impl Library {
     pub(super) fn is_slow(&self, session: &Session) -> bool {
         let server = session.blocks[0].servers().and_then(<[String]>::first);
         let script = server.and_then(|server| self.script(session, server).ok()).unwrap_or_default();
-        script.blocks.iter().flat_map(|block| &block.steps).any(|step| matches!(step.action, Action::Slow))
+        script.actions().any(|action| matches!(action, Action::Slow))
     }
 
-    /// The steps that `session` takes on `server`.
+    /// The traits of each run of `session`, from its own lists and those of the sessions that it includes
+    /// directly. Without lists, there is one run.
+    pub(super) fn combinations<'a>(&'a self, session: &'a Session) -> Vec<Vec<&'a str>> {
+        let sessions = [session].into_iter().chain(self.included_by(session));
+        traits::pairwise(&sessions.flat_map(Session::trait_lists).collect::<Vec<_>>())
+    }
+
+    /// The steps that `session` takes on `server`, with its first combination of traits.
     pub(super) fn script(&self, session: &Session, server: &str) -> Result<Script, Problem> {
+        self.script_with(session, server, &self.combinations(session)[0])
+    }
+
+    /// The steps that `session` takes on `server`, with these traits.
+    pub(super) fn script_with(
+        &self,
+        session: &Session,
+        server: &str,
+        traits: &[&str],
+    ) -> Result<Script, Problem> {
         let is_this =
             |test: &String| self.find(symptoms::PAGE, test).is_ok_and(|one| std::ptr::eq(one, session));
         let advice = self.symptoms.iter().flat_map(Symptoms::advice);
         let advice = advice.filter(|advice| advice.tests.iter().any(is_this));
         let spans =
             advice.flat_map(|one| [one.about, one.check, one.fix]).flat_map(fixes::code_spans).collect();
-        let mut expansion =
-            Expansion { library: self, name: &session.name, server, spans, script: Script::default() };
+        let mut expansion = Expansion {
+            library: self,
+            name: &session.name,
+            server,
+            traits,
+            spans,
+            script: Script::default(),
+        };
         expansion.add(session, &[], 0)?;
         Ok(expansion.script)
     }
@@ -170,12 +213,20 @@ struct Expansion<'a> {
     library: &'a Library,
     name: &'a str,
     server: &'a str,
+    traits: &'a [&'a str],
     /// The code spans that the commands may quote.
     spans: Vec<&'a str>,
     script: Script,
 }
 
 impl Expansion<'_> {
+    /// The action without its conditions, or `None` if one of them does not hold.
+    fn resolve(&self, action: &Action) -> Option<Action> {
+        let Action::If { traits, present, then } = action else { return Some(action.clone()) };
+        let has_one = traits.iter().any(|name| self.traits.contains(&name.as_str()));
+        self.resolve(then).filter(|_| has_one == *present)
+    }
+
     fn add(
         &mut self,
         session: &Session,
@@ -191,7 +242,7 @@ impl Expansion<'_> {
             self.script.begin(self.name, &session.file, block);
             for step in &block.steps {
                 let problem = |what: anyhow::Error| Problem::new(&session.file, step.line, what);
-                let mut action = step.action.clone();
+                let Some(mut action) = self.resolve(&step.action) else { continue };
                 match &mut action {
                     Action::Include { .. } if depth == MAX_DEPTH => {
                         return Err(Problem::new(&session.file, step.line, "a session includes itself"));

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use super::library::{Library, Script, Session};
-use super::{Options, exemptions, read};
+use super::{Options, exemptions, read, traits};
 use crate::session::{Cost, Edit, Outcome, Programs, Runner};
 use chapters::problem::Problem;
 use chapters::session::OUR_SERVER;
@@ -19,6 +19,8 @@ const THREADS: usize = 12;
 /// One run of a session.
 struct Run<'a> {
     session: &'a Session,
+    /// The session's name, followed by the run's traits if they vary.
+    name: String,
     script: Script,
     server: &'a str,
     /// Whether `server` replaces the server in the commands. A chapter's session runs as it is printed.
@@ -36,14 +38,17 @@ pub(super) struct Findings {
 }
 
 pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
-    run(workspace, options).problems
+    run(workspace, options, |_| true).problems
 }
 
-pub(super) fn run(workspace: &Workspace, options: &Options) -> Findings {
+/// Runs the sessions that the options select, and whose script is `wanted`.
+pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) -> bool) -> Findings {
     let (library, problems) = Library::read(workspace);
     let mut findings = Findings { problems, costs: Vec::new() };
     findings.problems.extend(exemptions::check(&library));
-    let runs = plan(&library, options, &mut findings.problems);
+    findings.problems.extend(traits::check(&library));
+    let mut runs = plan(&library, options, &mut findings.problems);
+    runs.retain(|run| wanted(&run.script));
     if runs.is_empty() {
         return findings;
     }
@@ -60,11 +65,12 @@ pub(super) fn run(workspace: &Workspace, options: &Options) -> Findings {
 
 /// The runs that the options select.
 fn plan<'a>(library: &'a Library, options: &'a Options, problems: &mut Vec<Problem>) -> Vec<Run<'a>> {
-    let is_selected =
-        |session: &&Session| options.only.matches(&session.page) || options.only.matches(&session.name);
     let asked: Vec<&str> = options.on.iter().map(String::as_str).collect();
     let mut runs = Vec::new();
-    for session in library.standalone().filter(is_selected) {
+    let variants = library.standalone().flat_map(|session| {
+        select(library, session, options).into_iter().map(move |(name, traits)| (session, name, traits))
+    });
+    for (session, name, traits) in variants {
         let named = session.blocks[0].servers();
         let is_slow = library.is_slow(session);
         let is_default =
@@ -78,8 +84,8 @@ fn plan<'a>(library: &'a Library, options: &'a Options, problems: &mut Vec<Probl
         let exact = named.is_some() || asked.is_empty();
         for server in servers {
             let replaces = named.is_some() || server != OUR_SERVER;
-            match library.script(session, server) {
-                Ok(script) => runs.push(Run { session, script, server, replaces, exact }),
+            match library.script_with(session, server, &traits) {
+                Ok(script) => runs.push(Run { session, name: name.clone(), script, server, replaces, exact }),
                 Err(problem) => problems.push(problem),
             }
         }
@@ -87,17 +93,32 @@ fn plan<'a>(library: &'a Library, options: &'a Options, problems: &mut Vec<Probl
     runs
 }
 
+/// The name and the traits of each combination that the options select. Without `--on`, a session's name
+/// selects only the first.
+fn select<'a>(library: &'a Library, session: &'a Session, options: &Options) -> Vec<(String, Vec<&'a str>)> {
+    let is_selected = options.only.matches(&session.page) || options.only.matches(&session.name);
+    let combinations = library.combinations(session);
+    let varies = combinations.len() > 1;
+    let selected = combinations.into_iter().enumerate().filter_map(|(index, traits)| {
+        let name =
+            if varies { format!("{}/{}", session.name, traits.join(",")) } else { session.name.clone() };
+        let is_due = index == 0 || !options.on.is_empty();
+        (is_selected && is_due || options.only.0.contains(&name)).then_some((name, traits))
+    });
+    selected.collect()
+}
+
 impl Findings {
     /// Adds the outcomes. With `bless`, different output is written into its file instead.
     fn add(&mut self, mut outcomes: Vec<(Run<'_>, Outcome)>, bless: bool) {
         outcomes.sort_by_key(|(run, _)| (&run.session.file, run.session.blocks[0].line));
         let mut edits: BTreeMap<PathBuf, Vec<Edit>> = BTreeMap::new();
-        for (Run { session, script, server, replaces, .. }, outcome) in outcomes {
+        for (Run { name, script, server, replaces, .. }, outcome) in outcomes {
             let on = if replaces { format!(" on {server}") } else { String::new() };
             let is_blessed = |step: usize| bless && outcome.edits.iter().any(|edit| edit.after == step);
             for (step, what) in outcome.problems.iter().filter(|(step, _)| !is_blessed(*step)) {
                 let (file, line) = script.origin(*step);
-                self.problems.push(Problem::new(file, line, format!("session {}{on}: {what}", session.name)));
+                self.problems.push(Problem::new(file, line, format!("session {name}{on}: {what}")));
             }
             for edit in outcome.edits.into_iter().filter(|_| bless) {
                 let (file, after) = script.origin(edit.after);
@@ -114,8 +135,7 @@ impl Findings {
 
 /// Runs the sessions in parallel. The longest start first, so that none runs alone at the end.
 fn run_all<'a>(programs: &Programs, options: &Options, mut waiting: Vec<Run<'a>>) -> Vec<(Run<'a>, Outcome)> {
-    waiting
-        .sort_by_key(|run| Reverse(run.script.blocks.iter().map(|block| block.steps.len()).sum::<usize>()));
+    waiting.sort_by_key(|run| Reverse(run.script.actions().count()));
     let waiting = Mutex::new(waiting.into_iter());
     let next = || waiting.lock().expect("the lock is not poisoned").next();
     let play = |run: Run<'a>| {

@@ -21,7 +21,7 @@ pub(super) fn check(line: &CommandLine) -> Result<()> {
         );
     } else if FILE_COMMANDS.contains(&line.program.as_str()) {
         for argument in
-            line.arguments.iter().filter(|argument| !["-a", "-p", "-R"].contains(&argument.as_str()))
+            line.arguments.iter().filter(|argument| !["-a", "-p", "-R", "-iE"].contains(&argument.as_str()))
         {
             let is_inside = Path::new(argument).components().all(|part| matches!(part, Component::Normal(_)));
             ensure!(is_inside && !argument.starts_with('-'), "`{argument}` is not in the session's folder");

@@ -1,37 +1,22 @@
 //! Asks a server what it is, so that a session cannot pass on another server than the one it names.
 
-use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 
+use super::connection::Connection;
 use super::programs::OLD_SERVER;
 use chapters::session::{OUR_SERVER, REAL_SERVERS};
 
 /// The reply to `INFO server`. `None` until the server listens and has loaded its data.
 pub(super) fn ask(address: &SocketAddr, password: Option<&str>, limit: Duration) -> Option<String> {
-    let stream = TcpStream::connect_timeout(address, limit).ok()?;
-    stream.set_read_timeout(Some(limit)).ok()?;
-    let mut connection = BufReader::new(stream);
-    let pong = request(&mut connection, "PING").ok().filter(|reply| !reply.starts_with("-LOADING"))?;
+    let mut connection = Connection::open(address, limit).ok()?;
+    let pong = connection.text("PING").ok().filter(|reply| !reply.starts_with("-LOADING"))?;
     if let Some(password) = password.filter(|_| pong.starts_with("-NOAUTH")) {
-        request(&mut connection, &format!("AUTH {password}")).ok()?;
+        connection.text(&format!("AUTH {password}")).ok()?;
     }
-    request(&mut connection, "INFO server").ok()
-}
-
-/// Sends an inline command. Returns the content of a bulk string, or else the reply's first line.
-fn request(connection: &mut BufReader<TcpStream>, command: &str) -> io::Result<String> {
-    connection.get_mut().write_all(format!("{command}\r\n").as_bytes())?;
-    let mut line = String::new();
-    if connection.read_line(&mut line)? == 0 {
-        return Err(io::ErrorKind::UnexpectedEof.into());
-    }
-    match line.trim_end().strip_prefix('$').and_then(|length| length.parse::<u64>().ok()) {
-        Some(length) => io::read_to_string(connection.take(length + 2)),
-        None => Ok(line),
-    }
+    connection.text("INFO server").ok()
 }
 
 /// Fails unless `info` comes from the server that `program` stands for in a session on `target`.

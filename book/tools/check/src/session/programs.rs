@@ -26,7 +26,7 @@ const CHECK_RDB: &str = "redis-check-rdb";
 pub(super) const OLD_SERVER: &str = "old/redis-server";
 
 /// The system's programs that a session may run on its own files.
-pub(super) const FILE_COMMANDS: [&str; 3] = ["cp", "mv", "mkdir"];
+pub(super) const FILE_COMMANDS: [&str; 4] = ["cp", "mv", "mkdir", "grep"];
 
 /// The server programs. They keep running, and the page shows part of their log.
 const SERVERS: [&str; 5] = ["ha-server", "ha-proxy", "redis-server", "valkey-server", OLD_SERVER];

@@ -1,9 +1,10 @@
 //! Runs a session with real processes and sockets, and a timeout for every step.
 
 mod servers;
+mod values;
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
 use std::process::Stdio;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use regex::Regex;
 use tempfile::TempDir;
 
 use super::compare::{self, Masks};
-use chapters::session::{Action, Block, OUR_SERVER, Step, is_id};
+use chapters::session::{Action, Block, COMMAND_SEPARATOR, OUR_SERVER, Step, is_id};
 
 use super::guard;
 use super::ports::Ports;
@@ -94,6 +95,8 @@ impl Runner {
             folder: tempfile::tempdir().expect("the system has a folder for temporary files"),
             ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
+            addresses: BTreeMap::new(),
+            remembered: BTreeMap::new(),
             background: Vec::new(),
             client: None,
             interrupt: None,
@@ -145,6 +148,10 @@ struct Session<'a> {
     ports: Ports,
     /// The servers, by their port on the page.
     servers: BTreeMap<u16, Process>,
+    /// The actual address at which each server was last started, by its port on the page.
+    addresses: BTreeMap<u16, SocketAddr>,
+    /// What `#values remember` has found, each value with a copy that had it.
+    remembered: BTreeMap<values::Value, String>,
     /// The background processes, each with its command without the `&`.
     background: Vec<(String, Process)>,
     /// The interactive client, and how many lines of its output have been consumed.
@@ -236,8 +243,10 @@ impl Session<'_> {
             Action::Fill { port, prefix, numbers } => self.fill(*port, prefix, numbers.clone())?,
             Action::Repeat => self.repeats = true,
             Action::Lost { count, row } => self.count_lost(count, row.as_deref())?,
-            Action::Include { name, .. } => bail!("`#include {name}` has not been expanded"),
-            Action::Mask(_) | Action::On(_) | Action::Exempt(_) | Action::Slow => {}
+            Action::RememberValues => self.remember_values()?,
+            Action::CheckValues { kept } => self.check_values(*kept)?,
+            Action::Include { .. } | Action::If { .. } => bail!("the directive has not been expanded"),
+            Action::Mask(_) | Action::On(_) | Action::Exempt(_) | Action::Slow | Action::Vary(_) => {}
             Action::Limit(seconds) => self.limit = self.runner.limit.max(Duration::from_secs(*seconds)),
             Action::File { name, content } => {
                 name.split(' ').try_for_each(|name| self.append(name, content))?;
@@ -426,6 +435,10 @@ impl Session<'_> {
 
     /// Runs a command to its end. Returns its output with the page's ports, and whether it succeeded.
     fn once(&mut self, command: &str) -> Result<(Vec<String>, bool)> {
+        if let Some((first, rest)) = command.split_once(COMMAND_SEPARATOR) {
+            let ((before, _), (after, success)) = (self.once(first)?, self.once(rest)?);
+            return Ok(([before, after].concat(), success));
+        }
         let (command, answer) = command.split_once(" <<< ").unwrap_or((command, ""));
         let line = CommandLine::parse(command)?;
         match (line.program.as_str(), &line.arguments[..]) {
@@ -453,10 +466,12 @@ impl Session<'_> {
     }
 
     /// Replaces the actual ports and IDs in the output by those of the page. Drops the time that `redis-cli`
-    /// prints after a slow reply.
+    /// prints after a slow reply, and its warning that a server has no password.
     fn on_page(&self, output: &[String]) -> Vec<String> {
         let seconds = |line: &str| line.strip_prefix('(')?.strip_suffix("s)")?.parse::<f32>().ok();
-        let lines = output.iter().filter(|line| seconds(line).is_none());
+        let lines = output
+            .iter()
+            .filter(|line| seconds(line).is_none() && !line.starts_with("AUTH failed: ERR AUTH"));
         let on_page = |line: &str| self.masks.ids.on_the_page(&self.ports.on_the_page(line));
         lines.map(|line| self.pid_on_page(line).unwrap_or_else(|| on_page(line))).collect()
     }

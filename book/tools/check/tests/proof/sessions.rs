@@ -3,6 +3,9 @@
 use std::net::TcpStream;
 use std::time::Duration;
 
+use proof::check::Options;
+use proof::only::Only;
+
 use crate::small_book::SmallBook;
 
 const LONG: Duration = Duration::from_secs(20);
@@ -193,6 +196,31 @@ fn our_node_replaces_redis_and_must_be_the_one_that_answers() {
 fn a_slow_session_runs_on_our_node_by_default() {
     let chapter = with_server("#on redis-8 ha-server\n#slow\n$ ha-cli -p 7000 GET a\nwrong");
     has_problem(&chapter, LONG, "session s on ha-server: `ha-cli");
+}
+
+#[test]
+fn a_failing_combination_of_traits_is_found_and_can_be_replayed_by_its_name() {
+    let steps = "#on ha-server\n#slow\n#vary a b\n#vary x y\n#if b #unless y #run ha-cli -p 7000 REFUSE";
+    let book = SmallBook::new(&with_server(steps));
+    assert_eq!(book.sessions(false, LONG), [""; 0]);
+    let problems = book.sessions_with(Options { on: vec!["ha-server".into()], ..Options::default() });
+    assert!(problems.len() == 1 && problems[0].contains("session s/b,x on ha-server"), "{problems:?}");
+    assert_eq!(
+        book.sessions_with(Options { only: Only(vec!["s/b,x".into()]), ..Options::default() }),
+        problems
+    );
+}
+
+#[test]
+fn a_condition_on_an_unknown_trait_is_reported() {
+    has_problem(&with_server("#given a\n#if a #if b #kill 7000"), LONG, "no run has the trait `b`");
+}
+
+#[test]
+fn each_program_of_a_continued_command_is_run_and_guarded() {
+    let chapter = with_server("$ ha-cli -p 7000 SET a 1; \\\n  ha-cli -p 7000 GET a\nOK\n1");
+    assert_eq!(SmallBook::new(&chapter).sessions(false, LONG), [""; 0]);
+    has_problem(&chapter.replace("-p 7000 GET", "GET"), LONG, "a port between 7000 and 7999");
 }
 
 #[test]

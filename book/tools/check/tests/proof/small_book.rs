@@ -75,11 +75,15 @@ impl SmallBook {
 
     /// The problems of the sessions, run with the fake programs.
     pub(crate) fn sessions(&self, bless: bool, limit: Duration) -> Vec<String> {
+        self.sessions_with(Options { bless, limit, ..Options::default() })
+    }
+
+    pub(crate) fn sessions_with(&self, options: Options) -> Vec<String> {
         let as_program = |word: &str| [pretend(), word.into()];
         let programs = Some(
             Programs::default().with("ha-server", as_program("server")).with("ha-cli", as_program("cli")),
         );
-        self.check_with(Options { parts: vec![Part::Sessions], programs, bless, limit, ..Options::default() })
+        self.check_with(Options { parts: vec![Part::Sessions], programs, ..options })
     }
 }
 

@@ -40,9 +40,15 @@ impl Action {
             | Action::Repeat
             | Action::Include { .. }
             | Action::Slow
+            | Action::Vary(_)
+            | Action::If { .. }
+            | Action::RememberValues
+            | Action::CheckValues { .. }
             | Action::Lost { .. } => return None,
         };
-        Some(format!("<span class=\"command\">{}</span>", escape(&command)))
+        let lines: Vec<String> = command.lines().map(escape).collect();
+        let lines = lines.join("</span>\n<span class=\"command more\">");
+        Some(format!("<span class=\"command\">{lines}</span>"))
     }
 }
 

@@ -1,0 +1,104 @@
+//! Parses the lines of a session that begin with `#`.
+
+use anyhow::{Context, Result, anyhow, ensure};
+use regex::Regex;
+
+use super::{Action, SERVERS, is_id};
+
+/// Parses a directive, without its `#`.
+pub(super) fn parse(text: &str) -> Result<Action> {
+    let (name, rest) = text.split_once(' ').unwrap_or((text, ""));
+    let rest = rest.trim();
+    let halves =
+        || rest.split_once(" ~ ").with_context(|| format!("`#{name}` has two parts, with ` ~ ` between"));
+    match name {
+        "start" | "run" | "wait" | "file" | "mask" | "id" | "interrupt" | "on" | "exempt" | "include"
+        | "vary" | "given"
+            if rest.is_empty() =>
+        {
+            Err(anyhow!("`#{name}` needs more"))
+        }
+        "start" => Ok(Action::Start(rest.into())),
+        "run" => Ok(Action::Run(rest.into())),
+        "wait" => {
+            halves().map(|(command, until)| Action::Wait { command: command.into(), until: until.into() })
+        }
+        "log" => {
+            let (port, until) = halves()?;
+            Ok(Action::Log { port: port.parse().context("`#log` needs a port")?, until: until.into() })
+        }
+        "on" => match rest.split_whitespace().find(|server| !SERVERS.contains(server)) {
+            Some(server) => Err(anyhow!("`#on` takes {}, not `{server}`", SERVERS.join(", "))),
+            None => Ok(Action::On(words(rest))),
+        },
+        "exempt" => Ok(Action::Exempt(rest.into())),
+        "fill" => {
+            let (port, keys) = halves()?;
+            let fill = || {
+                let (prefix, numbers) = keys.split_once(' ')?;
+                let (first, last) = numbers.split_once("..")?;
+                let numbers = first.parse().ok()?..=last.parse().ok()?;
+                Some(Action::Fill { port: port.parse().ok()?, prefix: prefix.into(), numbers })
+            };
+            fill().context("`#fill` needs a port and keys, as in `7000 ~ order: 1..1000`")
+        }
+        "id" => {
+            let (id, command) = halves()?;
+            ensure!(is_id(id), "`#id` needs an id of 40 hexadecimal digits, not `{id}`");
+            Ok(Action::Id { id: id.into(), command: command.into() })
+        }
+        "interrupt" => {
+            let (command, until) = halves()?;
+            let until = Regex::new(until).context("`#interrupt`")?;
+            Ok(Action::Interrupt { command: command.into(), until })
+        }
+        "kill" => rest.parse().map(Action::Kill).map_err(|_| anyhow!("`#kill` needs a port, not `{rest}`")),
+        "limit" => {
+            rest.parse().map(Action::Limit).map_err(|_| anyhow!("`#limit` needs seconds, not `{rest}`"))
+        }
+        "repeat" | "slow" if !rest.is_empty() => Err(anyhow!("`#{name}` takes nothing more")),
+        "repeat" => Ok(Action::Repeat),
+        "slow" => Ok(Action::Slow),
+        "include" => {
+            let (name, pairs) = rest.split_once(' ').unwrap_or((rest, ""));
+            let pair = |word: &str| {
+                word.split_once('=')
+                    .filter(|(old, _)| !old.is_empty())
+                    .map(|(old, new)| (old.into(), new.into()))
+            };
+            let replacements =
+                shlex::split(pairs).and_then(|words| words.iter().map(|word| pair(word)).collect());
+            let replacements = replacements.context("after the name, `#include` takes only `old=new`")?;
+            Ok(Action::Include { name: name.into(), replacements })
+        }
+        "vary" => Ok(Action::Vary(vec![words(rest)])),
+        "given" => Ok(Action::Vary(rest.split_whitespace().map(words).collect())),
+        "if" | "unless" => {
+            let (traits, then) =
+                rest.split_once(" #").with_context(|| format!("`#{name}` needs traits and a directive"))?;
+            let then = parse(then)?;
+            let is_fixed = matches!(then, Action::On(_) | Action::Exempt(_) | Action::Slow | Action::Vary(_));
+            ensure!(!is_fixed, "a directive that selects the runs cannot depend on a trait");
+            Ok(Action::If { traits: words(traits), present: name == "if", then: Box::new(then) })
+        }
+        "values" => match rest {
+            "remember" => Ok(Action::RememberValues),
+            "kept" | "lost" => Ok(Action::CheckValues { kept: rest == "kept" }),
+            _ => Err(anyhow!("`#values` takes `remember`, `kept` or `lost`")),
+        },
+        "lost" => {
+            let (count, row) = halves().map_or((rest, None), |(count, row)| (count, Some(row.into())));
+            let (least, most) = count.split_once("..").unwrap_or((count, count));
+            let most = if most.is_empty() { Ok(usize::MAX) } else { most.parse() };
+            let count = least.parse().and_then(|least| Ok(least..=most?));
+            Ok(Action::Lost { count: count.context("`#lost` needs `0`, `1..` or `0..5`")?, row })
+        }
+        "mask" => Regex::new(rest).map(Action::Mask).context("`#mask`"),
+        "file" => halves().map(|(name, content)| Action::File { name: name.into(), content: content.into() }),
+        _ => Err(anyhow!("there is no directive `#{name}` in sessions")),
+    }
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split_whitespace().map(String::from).collect()
+}
