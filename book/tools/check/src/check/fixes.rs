@@ -22,6 +22,9 @@ static CHANGES_A_NODE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a fixed pattern")
 });
 
+/// How a fix with such a command begins, so that a wrong diagnosis can be undone.
+const FIRST_STEP: &str = "[Save every copy](runbooks.md#save-copies)";
+
 pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, symptoms::FILE, |symptoms: Symptoms, file| {
         let (library, text) = (Library::read(workspace).0, read(file));
@@ -33,7 +36,8 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     })
 }
 
-/// Checks that the tests of a fix run on all real servers, and use each command that changes a node.
+/// Checks that the tests of a fix run on all real servers, and use each command that changes a node. Such a
+/// fix must also begin with [`FIRST_STEP`].
 fn check_advice(library: &Library, advice: &Advice<'_>) -> Result<()> {
     ensure!(!advice.fix.contains("runbooks.md") || !advice.tests.is_empty(), "name the runbook's `tests`");
     let mut quoted = Vec::new();
@@ -49,10 +53,15 @@ fn check_advice(library: &Library, advice: &Advice<'_>) -> Result<()> {
         }
     }
     let is_untested = |span: &&str| CHANGES_A_NODE.is_match(span) && !quoted.iter().any(|one| one == span);
-    match code_spans(advice.fix).find(is_untested) {
-        Some(command) => bail!("`{command}` changes a node, and no session in `tests` quotes it"),
-        None => Ok(()),
+    if let Some(command) = code_spans(advice.fix).find(is_untested) {
+        bail!("`{command}` changes a node, and no session in `tests` quotes it");
     }
+    let is_harmless = !code_spans(advice.fix).any(|span| CHANGES_A_NODE.is_match(span));
+    ensure!(
+        is_harmless || advice.fix.starts_with(FIRST_STEP),
+        "it changes a node, so begin with {FIRST_STEP}"
+    );
+    Ok(())
 }
 
 /// The texts between backticks.

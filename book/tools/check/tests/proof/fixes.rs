@@ -24,7 +24,8 @@ fn problems(fix: &str, tests: &str, claims: &str) -> Vec<String> {
 #[test]
 fn a_harmless_or_tested_fix_passes() {
     assert_eq!(problems("Run `BGSAVE`.", "", ""), [""; 0]);
-    assert_eq!(problems("Run `CLUSTER FAILOVER FORCE`.", "'promote'", TEST), [""; 0]);
+    let fix = "[Save every copy](runbooks.md#save-copies). Run `CLUSTER FAILOVER FORCE`.";
+    assert_eq!(problems(fix, "'promote'", TEST), [""; 0]);
 }
 
 #[test]
@@ -32,6 +33,7 @@ fn a_fix_that_its_tests_do_not_cover_is_reported() {
     let (fix, on_two) = ("Run `CLUSTER FAILOVER`.", TEST.replace(" redis-8", ""));
     for (fix, tests, claims, what) in [
         (fix, "", TEST, "`CLUSTER FAILOVER` changes a node"),
+        (fix, "'promote'", TEST, "so begin with [Save every copy]"),
         (fix, "'other'", TEST, "has no session `other`"),
         (fix, "'promote'", &on_two, "does not run on redis-8"),
         (
