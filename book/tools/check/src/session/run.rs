@@ -1,5 +1,6 @@
 //! Runs a session with real processes and sockets, and a timeout for every step.
 
+mod commands;
 mod servers;
 mod values;
 
@@ -14,9 +15,8 @@ use regex::Regex;
 use tempfile::TempDir;
 
 use super::compare::{self, Masks};
-use chapters::session::{Action, Block, COMMAND_SEPARATOR, OUR_SERVER, Step, is_id};
+use chapters::session::{Action, Block, OUR_SERVER, Step, is_id};
 
-use super::guard;
 use super::ports::Ports;
 use super::process::{Deadline, Process};
 use super::programs::{CommandLine, OF_VALKEY, Programs};
@@ -92,6 +92,7 @@ impl Runner {
             programs,
             target,
             starts_redis,
+            has_sentinels: false,
             folder: tempfile::tempdir().expect("the system has a folder for temporary files"),
             ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
@@ -144,6 +145,8 @@ struct Session<'a> {
     target: Option<&'a str>,
     /// Whether a command starts `redis-server`.
     starts_redis: bool,
+    /// Whether a sentinel has been started.
+    has_sentinels: bool,
     folder: TempDir,
     ports: Ports,
     /// The servers, by their port on the page.
@@ -263,15 +266,6 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// Adds a line to a file in the session's folder.
-    fn append(&mut self, name: &str, line: &str) -> Result<()> {
-        let is_plain = !name.contains(['/', '\\']) && !name.starts_with('.');
-        ensure!(is_plain, "`{name}` is not a plain file name");
-        let path = self.folder.path().join(name);
-        let text = std::fs::read_to_string(&path).unwrap_or_default();
-        Ok(std::fs::write(&path, format!("{text}{}\n", self.on_this_machine(line)))?)
-    }
-
     /// Compares the output with the page, and records a problem and an edit if they differ.
     fn compare(
         &mut self,
@@ -301,21 +295,6 @@ impl Session<'_> {
     fn matches(&self, expected: &[String], actual: &[String]) -> bool {
         compare::matches(expected, actual, &self.masks)
             || !self.runner.exact && compare::is_equivalent(expected, actual)
-    }
-
-    /// Starts a command, with the actual ports and IDs.
-    fn spawn(&mut self, command: &str, input: Stdio) -> Result<Process> {
-        let line = CommandLine::parse(command)?;
-        let mut program = self.programs.command(&line.program, &line.arguments)?;
-        guard::check(&line)?;
-        match line.is_client() {
-            true => program.args(line.arguments.iter().map(|arg| self.on_this_machine(arg))),
-            // Files and folders are named after the page's ports.
-            false => program.args(&line.arguments),
-        };
-        program.envs(self.password.iter().map(|password| ("REDISCLI_AUTH", password)));
-        program.current_dir(self.folder.path());
-        Process::start(program, input)
     }
 
     fn on_this_machine(&mut self, text: &str) -> String {
@@ -431,38 +410,6 @@ impl Session<'_> {
         ensure!(allowed.contains(&cost.lost), "{} acknowledged writes were lost", cost.lost);
         self.outcome.costs.extend(row.map(|row| (row.into(), cost)));
         Ok(())
-    }
-
-    /// Runs a command to its end. Returns its output with the page's ports, and whether it succeeded.
-    fn once(&mut self, command: &str) -> Result<(Vec<String>, bool)> {
-        if let Some((first, rest)) = command.split_once(COMMAND_SEPARATOR) {
-            let ((before, _), (after, success)) = (self.once(first)?, self.once(rest)?);
-            return Ok(([before, after].concat(), success));
-        }
-        let (command, answer) = command.split_once(" <<< ").unwrap_or((command, ""));
-        let line = CommandLine::parse(command)?;
-        match (line.program.as_str(), &line.arguments[..]) {
-            ("kill", [signal, pid]) => return self.signal(signal, pid).map(|()| (Vec::new(), true)),
-            ("echo", [text, arrow, file]) if arrow == ">>" => {
-                return self.append(file, text).map(|()| (Vec::new(), true));
-            }
-            ("export", [assignment]) => {
-                let password = assignment.strip_prefix("REDISCLI_AUTH=");
-                self.password = Some(password.context("a session exports only `REDISCLI_AUTH`")?.into());
-                return Ok((Vec::new(), true));
-            }
-            _ => {}
-        }
-        let deadline = Deadline::after(self.limit);
-        let mut process =
-            self.spawn(command, if answer.is_empty() { Stdio::null() } else { Stdio::piped() })?;
-        // This fails if there is no answer, or if the command has ended without asking.
-        let _ = process.type_line(answer);
-        let output = process.output(deadline, |_| false);
-        let status = process
-            .wait(deadline)
-            .with_context(|| format!("`{command}` was stopped after {} s", self.limit.as_secs_f32()))?;
-        Ok((self.on_page(&output), status.success()))
     }
 
     /// Replaces the actual ports and IDs in the output by those of the page. Drops the time that `redis-cli`

@@ -58,6 +58,7 @@ impl Session<'_> {
         let output =
             process.output(deadline, |lines| compare::follows(expected, &self.on_page(lines), &self.masks));
         self.servers.insert(page_port, process);
+        self.has_sentinels |= line.arguments.iter().any(|arg| arg == "--sentinel");
         self.addresses.insert(page_port, address);
         Ok((self.on_page(&output), false))
     }

@@ -1,0 +1,85 @@
+//! Runs the commands of a session that are not servers, without a shell.
+
+use std::process::Stdio;
+
+use anyhow::{Context, Result, ensure};
+
+use super::Session;
+use crate::session::guard;
+use crate::session::process::{Deadline, Process};
+use crate::session::programs::CommandLine;
+use chapters::session::COMMAND_SEPARATOR;
+
+/// What `redis-cli` prints if its connection is closed while it logs in, or before the reply.
+const DISCONNECTED: [&str; 3] =
+    ["I/O error", "Error: Server closed the connection", "Error: Connection reset by peer"];
+
+impl Session<'_> {
+    /// Runs a command to its end. Returns its output with the page's ports, and whether it succeeded.
+    pub(super) fn once(&mut self, command: &str) -> Result<(Vec<String>, bool)> {
+        if let Some((first, rest)) = command.split_once(COMMAND_SEPARATOR) {
+            let ((before, _), (after, success)) = (self.once(first)?, self.once(rest)?);
+            return Ok(([before, after].concat(), success));
+        }
+        let (command, answer) = command.split_once(" <<< ").unwrap_or((command, ""));
+        let line = CommandLine::parse(command)?;
+        match (line.program.as_str(), &line.arguments[..]) {
+            ("kill", [signal, pid]) => return self.signal(signal, pid).map(|()| (Vec::new(), true)),
+            ("echo", [text, arrow, file]) if arrow == ">>" => {
+                return self.append(file, text).map(|()| (Vec::new(), true));
+            }
+            ("export", [assignment]) => {
+                let password = assignment.strip_prefix("REDISCLI_AUTH=");
+                self.password = Some(password.context("a session exports only `REDISCLI_AUTH`")?.into());
+                return Ok((Vec::new(), true));
+            }
+            _ => {}
+        }
+        let (output, success) = self.run_program(command, answer)?;
+        // A sentinel disconnects all clients of a node that it reconfigures. An operator would type it again.
+        let is_disconnected = output.iter().any(|line| DISCONNECTED.contains(&line.as_str()));
+        if is_disconnected && self.has_sentinels {
+            self.run_program(command, answer)
+        } else {
+            Ok((output, success))
+        }
+    }
+
+    /// Like [`Self::once`], for a single program. `answer` is typed into it, unless it is empty.
+    fn run_program(&mut self, command: &str, answer: &str) -> Result<(Vec<String>, bool)> {
+        let deadline = Deadline::after(self.limit);
+        let mut process =
+            self.spawn(command, if answer.is_empty() { Stdio::null() } else { Stdio::piped() })?;
+        // This fails if there is no answer, or if the command has ended without asking.
+        let _ = process.type_line(answer);
+        let output = process.output(deadline, |_| false);
+        let status = process
+            .wait(deadline)
+            .with_context(|| format!("`{command}` was stopped after {} s", self.limit.as_secs_f32()))?;
+        Ok((self.on_page(&output), status.success()))
+    }
+
+    /// Starts a command, with the actual ports and IDs.
+    pub(super) fn spawn(&mut self, command: &str, input: Stdio) -> Result<Process> {
+        let line = CommandLine::parse(command)?;
+        let mut program = self.programs.command(&line.program, &line.arguments)?;
+        guard::check(&line)?;
+        match line.is_client() {
+            true => program.args(line.arguments.iter().map(|arg| self.on_this_machine(arg))),
+            // Files and folders are named after the page's ports.
+            false => program.args(&line.arguments),
+        };
+        program.envs(self.password.iter().map(|password| ("REDISCLI_AUTH", password)));
+        program.current_dir(self.folder.path());
+        Process::start(program, input)
+    }
+
+    /// Adds a line to a file in the session's folder.
+    pub(super) fn append(&mut self, name: &str, line: &str) -> Result<()> {
+        let is_plain = !name.contains(['/', '\\']) && !name.starts_with('.');
+        ensure!(is_plain, "`{name}` is not a plain file name");
+        let path = self.folder.path().join(name);
+        let text = std::fs::read_to_string(&path).unwrap_or_default();
+        Ok(std::fs::write(&path, format!("{text}{}\n", self.on_this_machine(line)))?)
+    }
+}
