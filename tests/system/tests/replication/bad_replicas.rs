@@ -44,6 +44,10 @@ fn ask(master: &Server, lines: &[&str], marker: &str) -> String {
         master.run(&format!("SET last {marker}"));
         reply.extend(client.read_until(format!("{marker}\r\n").as_bytes()));
     }
+    // While this connection waits for a snapshot, Redis would offer the next one the same snapshot, with its
+    // old offset.
+    drop(client);
+    master.wait_for_info("connected_slaves", "0");
     masked(master, &reply)
 }
 
@@ -70,7 +74,6 @@ fn psync_replies_match_redis() {
                 seen.push(format!("{first}, {request}: {answer}"));
             }
         }
-        master.wait_for_info("connected_slaves", "0");
         for field in ["sync_full", "sync_partial_ok", "sync_partial_err"] {
             seen.push(format!("{field} {}", master.info(field)));
         }
