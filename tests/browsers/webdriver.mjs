@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { userInfo } from "node:os";
 import { extname, join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
@@ -82,7 +83,9 @@ export class Browser {
         const placeholder = createServer();
         const port = await listen(placeholder);
         await once(placeholder.close(), "close");
-        const driver = spawn(program, [`--port=${port}`], { stdio: "ignore" });
+        // Firefox refuses to run as root if HOME belongs to another user, as it does in GitHub's containers.
+        const env = { ...process.env, HOME: userInfo().homedir };
+        const driver = spawn(program, [`--port=${port}`], { env, stdio: "ignore" });
         await once(driver, "spawn");
         driver.unref();
         this.#stopDriver = () => driver.kill();
