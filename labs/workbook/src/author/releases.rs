@@ -167,8 +167,8 @@ fn score(
         |id: &str| changes().any(|change| change.now.as_deref() == Some(id) && change.why.is_some());
     let mut good = true;
     for lab in &copy.labs {
-        let sources = only(labs, |path| is_learners(path) && path.starts_with(&lab.lab));
-        if !scored.insert(sources.packed()?) {
+        // An update lists only the files that it changes, so `labs` may not have the whole lab.
+        if !scored.insert(Tree::of_folder(&copy.path(&lab.lab))?.packed()?) {
             continue;
         }
         let report = scoring::run_suite(copy, &lab.package(), &[], false)?;
