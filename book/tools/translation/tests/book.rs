@@ -242,3 +242,12 @@ fn the_language_switch_appears_only_if_both_languages_are_served() {
     let refused = book.command(&["serve", "--language", "zh"]).output().unwrap();
     has_all(&String::from_utf8_lossy(&refused.stderr), &["no language `zh`: choose one of en, zh-CN"]);
 }
+
+#[test]
+fn the_404_pages_resolve_their_links_below_the_site_url() {
+    let book = Book::new(&CHINESE);
+    let built = book.command(&["build"]).env("MDBOOK_OUTPUT__HTML__SITE_URL", "/repo/").output().unwrap();
+    assert!(built.status.success(), "{built:?}");
+    has_all(&book.read("book/404.html"), &["<base href=\"/repo/\">"]);
+    has_all(&book.read("book/zh-CN/404.html"), &["<base href=\"/repo/zh-CN/\">"]);
+}
