@@ -1,4 +1,4 @@
-# The checks on each push; from the main branch, the book as a web site. Each night, and by hand, the part `nightly` as well.
+# The checks on each push; from the main branch, the book as a web site. Each night, and by hand, the nightly parts as well.
 # In the repository's settings, the source of the pages must be "GitHub Actions".
 name: checks
 
@@ -20,7 +20,8 @@ jobs:
       matrix:
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
-          && '["lints", "tests", "book", "nightly"]' || '["lints", "tests", "book"]') }}
+          && '["lints", "tests", "book", "nightly-tests", "nightly-seeds", "nightly-servers", "nightly-pages"]'
+          || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
     container:
@@ -28,8 +29,11 @@ jobs:
       # Without an init process, nothing reaps orphans, and a stopped daemon stays a zombie.
       # A browser needs more shared memory than a container's 64 MB.
       # Each night, tests/sandbox creates network namespaces. It mounts nothing, so Docker's AppArmor profile allows that.
-      options: --init --shm-size=1g ${{ matrix.part == 'nightly' && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
-    timeout-minutes: ${{ matrix.part == 'nightly' && 300 || 90 }}
+      options: --init --shm-size=1g ${{ matrix.part == 'nightly-servers' && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
+    timeout-minutes: ${{ startsWith(matrix.part, 'nightly') && 120 || 90 }}
+    permissions:
+      contents: read
+      pages: read
     steps:
       - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
@@ -39,12 +43,18 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
-      # It installs actionlint, geckodriver and the newest Redis and Valkey, which Debian does not have.
+      # It installs actionlint, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/run ${{ matrix.part }}
+      # The 404 page is served at any address, so it must know the site's path: /REPOSITORY/, or / with a custom domain.
+      - if: matrix.part == 'book' && github.event_name == 'push' && github.ref_name == github.event.repository.default_branch
+        id: site
+        uses: actions/configure-pages@v6
       # English at the top, Chinese below /zh-CN/.
       - if: matrix.part == 'book'
         run: cargo book build --output target/site
+        env:
+          MDBOOK_OUTPUT__HTML__SITE_URL: ${{ steps.site.outputs.base_path }}/
       - if: matrix.part == 'book'
         uses: actions/upload-pages-artifact@v5
         with:

@@ -1,6 +1,6 @@
 //! The learner's layers inside the real node.
 //!
-//! This needs a server built from an untouched lab. `.ci/run` builds one
+//! This needs a server built from an untouched lab. `.ci/layers` builds one
 //! (`cargo build -p server --features lab-1`) and passes its directory in `HA_UNWRITTEN_DIR`. It also reruns
 //! some other tests of this crate, through `HA_BIN_DIR`, with all layers taken from solved labs.
 //!
