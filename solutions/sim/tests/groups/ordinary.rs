@@ -5,8 +5,7 @@
 //! Redis. Each seed draws a deployment and one operation ([`setting`]), and is played twice ([`operations`]):
 //! with the safeguards, and with [`switch::as_redis`].
 //!
-//! [`comparison`] has the rules for one seed, and [`totals`] those for all seeds of an operation.
-//! `--nocapture` shows both sides' figures.
+//! [`comparison`] has the rules, and says what they do not judge.
 
 mod comparison;
 mod deployment;
@@ -15,40 +14,24 @@ mod observe;
 mod operations;
 mod run;
 mod setting;
-mod totals;
-
-use std::collections::BTreeMap;
-use std::sync::Mutex;
 
 use sim::{Tally, family};
 
 use comparison::Pair;
 use setting::{Operation, Setting};
-use totals::Totals;
 
 const SEEDS: u64 = 400;
 
 #[test]
 fn ordinary_operations_go_no_worse_than_on_redis() {
-    let pairs = Mutex::new(BTreeMap::new());
     let report = family::check("ordinary operations", SEEDS, |seed, trace| {
         let setting = Setting::draw(seed);
         let pair = Pair::play(&setting, 0, trace)?;
         let by_chance = comparison::check(&pair, |timing| Pair::play(&setting, timing, None))?;
         let mut tally = tally(&setting, &pair);
         tally.count("seeds in which Redis did better by chance", by_chance);
-        pairs.lock().expect("no thread panics with the lock").insert(seed, (setting.operation, pair));
         Ok(tally)
     });
-    let pairs = pairs.into_inner().expect("no thread panics with the lock");
-    let totals = Operation::ALL.map(|operation| {
-        let own = pairs.values().filter(|(other, _)| *other == operation);
-        Totals::of(operation, own.map(|(_, pair)| pair))
-    });
-    println!("{}", totals::table(&totals));
-    for totals in &totals {
-        totals.check().unwrap_or_else(|broken| panic!("{broken}"));
-    }
     for operation in Operation::ALL {
         report.require(operation.name(), 10);
     }

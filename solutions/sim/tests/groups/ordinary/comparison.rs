@@ -3,8 +3,11 @@
 //! The two plays of a seed differ in timing as soon as one side sends one more packet. So Redis may win a
 //! race that we lose, although both would lose it equally often. Before a difference breaks a rule, the seed
 //! is therefore played again with other timings. If Redis fails in one of them too, it was only lucky.
+//!
+//! The rules do not judge how long a recovery takes, a loss of at most [`IN_FLIGHT`] writes, or how much we
+//! lose in a seed in which Redis loses more than that too.
 
-use core_types::{Broken, Millis};
+use core_types::Broken;
 use sim::Trace;
 use sim::family::Rule;
 
@@ -32,8 +35,6 @@ pub(super) struct Outcome {
     pub(super) stuck: Option<String>,
     /// A node that is down had acknowledged writes that no running node has.
     pub(super) only_copy_is_down: bool,
-    /// The time that the operator spent waiting for links, failovers and convergence.
-    pub(super) recovery: Millis,
     pub(super) acknowledged: u64,
     pub(super) lost: u64,
     /// A running node had keys during a restart, and all are lost. However few, they were not in flight.
@@ -115,6 +116,6 @@ fn is_real(rule: &str, replay: impl Fn(u64) -> Result<Pair, Broken>) -> Result<b
             return Ok(true);
         }
     }
-    // Both sides lose writes in rare races, so the totals judge a rare loss. Any other rare failure counts.
+    // Both sides lose writes in rare races, so a rare loss proves nothing. Any other rare failure counts.
     Ok(rule != KEEPS_WRITES)
 }

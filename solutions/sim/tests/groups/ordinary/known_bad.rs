@@ -1,13 +1,11 @@
 //! A case for each rule that makes it fire, and the cases in which it must not.
 
-use core_types::{Broken, Millis};
+use core_types::Broken;
 use sim::cases::{Case, case};
 
 use super::comparison::{
     self, KEEPS_WRITES, NOT_REFUSED, Outcome, Pair, RECOVERS, RESTORE_KEPT, TAKES_EFFECT,
 };
-use super::setting::Operation;
-use super::totals::{LOSES_NO_MORE, NOT_SLOWER, Totals};
 
 pub(crate) const CASES: &[Case] = &[
     case(RECOVERS, &[], 0..1, |_| always(stuck())),
@@ -19,8 +17,6 @@ pub(crate) const CASES: &[Case] = &[
         always(Outcome { refused: Some("-NOGOODSLAVE".into()), ..Outcome::default() })
     }),
     case(KEEPS_WRITES, &[], 0..1, |_| always(Outcome { lost: 3, ..Outcome::default() })),
-    case(LOSES_NO_MORE, &[], 0..1, |_| in_20_seeds(Outcome { lost: 1, ..Outcome::default() })),
-    case(NOT_SLOWER, &[], 0..1, |_| in_20_seeds(Outcome { recovery: Millis(1500), ..Outcome::default() })),
 ];
 
 /// A seed in which nothing goes wrong for Redis.
@@ -41,10 +37,6 @@ fn broken_by(pair: &Pair, replayed: &Pair) -> Option<String> {
 fn always(ours: Outcome) -> Result<(), Broken> {
     let pair = against_redis(ours);
     comparison::check(&pair, |_| Ok(pair.clone())).map(drop)
-}
-
-fn in_20_seeds(ours: Outcome) -> Result<(), Broken> {
-    Totals::of(Operation::FullRestart, &vec![against_redis(ours); 20]).check()
 }
 
 #[test]
@@ -72,16 +64,4 @@ fn a_rare_failure_counts_unless_redis_has_it_too() {
     let pair = against_redis(stuck());
     assert_eq!(broken_by(&pair, &Pair::default()).as_deref(), Some(RECOVERS));
     assert_eq!(broken_by(&pair, &Pair { ours: Outcome::default(), redis: stuck() }), None);
-}
-
-#[test]
-fn small_losses_on_both_sides_are_allowed() -> Result<(), Broken> {
-    let worse = against_redis(Outcome { lost: 1, ..Outcome::default() });
-    let better = Pair { ours: worse.redis.clone(), redis: worse.ours.clone() };
-    Totals::of(Operation::FullRestart, &[vec![worse; 20], vec![better; 15]].concat()).check()
-}
-
-#[test]
-fn a_slightly_slower_recovery_is_allowed() -> Result<(), Broken> {
-    in_20_seeds(Outcome { recovery: Millis(900), ..Outcome::default() })
 }

@@ -50,7 +50,6 @@ impl Run<'_, '_> {
             master = self.wait(Deployment::converged)?;
         }
         self.fill(master, timing)?;
-        self.outcome.recovery = Millis::ZERO;
         Ok(master)
     }
 

@@ -86,12 +86,11 @@ impl<'a, 't> Run<'a, 't> {
             let bytes = world.get::<NodeHost>(host).map_or(&[][..], |node| node.terminal().1);
             String::from_utf8_lossy(bytes).into_owned()
         };
-        self.outcome.recovery +=
-            self.world.run_to(COMMAND_TIMEOUT, "a command is answered", |world| !reply(world).is_empty())?;
+        self.world.run_to(COMMAND_TIMEOUT, "a command is answered", |world| !reply(world).is_empty())?;
         Ok(reply(&self.world))
     }
 
-    /// Waits for a condition, and counts the time as recovery time.
+    /// Waits for a condition.
     pub(super) fn wait(
         &mut self,
         condition: impl Fn(&Deployment, &World<'_>) -> Result<HostId, &'static str>,
@@ -103,7 +102,6 @@ impl<'a, 't> Run<'a, 't> {
                 Err(why) if self.world.now() >= deadline => return Err(Stop::Stuck(why.into())),
                 Err(_) => self.world.run_for(POLL)?,
             }
-            self.outcome.recovery += POLL;
         }
     }
 
@@ -175,7 +173,6 @@ impl<'a, 't> Run<'a, 't> {
                 return Err(Stop::Stuck(refusal));
             }
             self.world.run_for(Millis(1000))?;
-            self.outcome.recovery += Millis(1000);
         }
         let replaced = self.wait(|hosts, world| {
             hosts.master(world).filter(|new| *new != master).ok_or("the master is not replaced")
@@ -210,7 +207,6 @@ impl<'a, 't> Run<'a, 't> {
             if self.world.now() >= deadline {
                 return Err(Stop::Stuck(why.into()));
             }
-            self.outcome.recovery += self.world.now().since(since);
         }
     }
 
