@@ -47,10 +47,7 @@ impl fmt::Display for Failure {
         writeln!(f, "seed {} breaks a rule of \"{}\"", self.seed, self.trace.title)?;
         writeln!(f, "  rule:   {}", self.broken.rule)?;
         writeln!(f, "  but:    {}", self.broken.detail)?;
-        // The thread is named after the test, unless tests run on a single thread.
-        let thread = std::thread::current();
-        let test = thread.name().filter(|name| *name != "main").unwrap_or("");
-        writeln!(f, "  replay: SIM_SEED={} cargo test -p sim {test}", self.seed)?;
+        writeln!(f, "  replay: {}", replay_command(&format!("SIM_SEED={}", self.seed)))?;
         let lines = self.trace.text_lines();
         let first = lines.len().saturating_sub(SHOWN);
         writeln!(f, "  the last {} of {} events:", lines.len() - first, lines.len())?;
@@ -59,6 +56,35 @@ impl fmt::Display for Failure {
 }
 
 impl std::error::Error for Failure {}
+
+/// The command that runs the current test again with these `variables`, such as `SIM_SEED=17`. It works in
+/// bash, zsh and fish. Call this on the test's own thread.
+///
+/// Cargo reports success if a filter matches no test, so the command has all that decides whether the test
+/// exists and runs.
+pub fn replay_command(variables: &str) -> String {
+    let mut command = format!("env {variables}");
+    if let Ok(mistakes) = std::env::var("HA_MISTAKES") {
+        command += &format!(" HA_MISTAKES='{mistakes}'");
+    }
+    command += " cargo test -p sim";
+    if cfg!(feature = "switch") {
+        command += " --features switch";
+    }
+    // Cargo names a test program `TARGET-HASH`.
+    let program = std::env::current_exe().unwrap_or_default();
+    match program.file_stem().and_then(|name| name.to_str()?.rsplit_once('-')) {
+        Some(("sim", _)) => command += " --lib",
+        Some((target, _)) => command += &format!(" --test {target}"),
+        None => {}
+    }
+    command += " -- --include-ignored";
+    // A test's thread is named after the test. On the main thread the name is unknown, so all tests run.
+    if let Some(test) = std::thread::current().name().filter(|name| *name != "main") {
+        command += &format!(" --exact {test}");
+    }
+    command
+}
 
 /// The statistics of a family.
 #[derive(Debug)]

@@ -24,6 +24,39 @@ fn seeds_run_with_debug_assertions_and_overflow_checks() {
     }
 }
 
+/// Makes a family fail, and follows the command that it prints. Cargo would compile the node again, so the
+/// test checks that Cargo's arguments select this program, and then starts the program itself.
+#[cfg(feature = "switch")]
+#[test]
+fn the_printed_replay_command_reproduces_the_failure() {
+    let failure = |variables: &str, args: &str| {
+        let mut command = std::process::Command::new(std::env::current_exe().expect("the test has a path"));
+        for name in ["HA_MISTAKES", "SIM_FIRST", "SIM_SEED", "SIM_SEEDS", "SIM_SURVEY", "SIM_TRACE"] {
+            command.env_remove(name);
+        }
+        for variable in variables.split(' ') {
+            let (name, value) = variable.split_once('=').expect("an assignment");
+            command.env(name, value.trim_matches('\''));
+        }
+        let output = command.args(args.split(' ')).arg("--nocapture").output().expect("the test starts");
+        assert!(!output.status.success(), "no test fails with {variables} and {args}");
+        let text = String::from_utf8_lossy(&output.stderr);
+        ["seed ", "  rule: ", "  but: ", "  replay: "].map(|label| {
+            let line = text.lines().find_map(|line| line.strip_prefix(label));
+            line.unwrap_or_else(|| panic!("no {label:?} in:\n{text}")).to_string()
+        })
+    };
+    // The search starts beyond the usual seeds, so a replay that ignored the seed would find another one.
+    let first =
+        failure("SIM_FIRST=5000 HA_MISTAKES=9.3/force-is-ignored", "ordinary_operations_go --test-threads=2");
+    let [.., replay] = &first;
+    let cargo = " cargo test -p sim --features switch --test groups -- ";
+    let parts = replay.strip_prefix("env ").and_then(|rest| rest.split_once(cargo));
+    let (variables, args) = parts.unwrap_or_else(|| panic!("this selects another build: {replay}"));
+    assert!(args.contains("--exact ordinary::"), "the replay would run this test again: {replay}");
+    assert_eq!(failure(variables, args)[..3], first[..3]);
+}
+
 #[cfg(feature = "switch")]
 mod cases {
     use core_types::Broken;
