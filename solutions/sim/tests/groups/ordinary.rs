@@ -21,6 +21,7 @@ use comparison::Pair;
 use setting::{Operation, Setting};
 
 const SEEDS: u64 = 400;
+const EXCUSED: &str = "seeds in which a difference was excused as chance";
 
 #[test]
 fn ordinary_operations_go_no_worse_than_on_redis() {
@@ -28,10 +29,20 @@ fn ordinary_operations_go_no_worse_than_on_redis() {
         let setting = Setting::draw(seed);
         let pair = Pair::play(&setting, 0, trace)?;
         let by_chance = comparison::check(&pair, |timing| Pair::play(&setting, timing, None))?;
+        if by_chance > 0 {
+            println!("seed {seed} is excused: {pair:?}");
+        }
         let mut tally = tally(&setting, &pair);
-        tally.count("seeds in which Redis did better by chance", by_chance);
+        tally.count("runs", 1);
+        tally.count(EXCUSED, u64::from(by_chance > 0));
         Ok(tally)
     });
+    let seeds = report.tally.get("runs");
+    if let Err(broken) = comparison::check_excused(report.tally.get(EXCUSED), seeds) {
+        let first = std::env::var("SIM_FIRST").unwrap_or_else(|_| "0".into());
+        let replay = family::replay_command(&format!("SIM_FIRST={first} SIM_SEEDS={seeds}"));
+        panic!("{broken}\n  replay: {replay}");
+    }
     for operation in Operation::ALL {
         report.require(operation.name(), 10);
     }

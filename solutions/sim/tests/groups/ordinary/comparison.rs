@@ -3,6 +3,8 @@
 //! The two plays of a seed differ in timing as soon as one side sends one more packet. So Redis may win a
 //! race that we lose, although both would lose it equally often. Before a difference breaks a rule, the seed
 //! is therefore played again with other timings. If Redis fails in one of them too, it was only lucky.
+//! A loss of writes that rarely recurs is excused as well. A rare bug looks the same, so only a few seeds may
+//! be excused.
 //!
 //! The rules do not judge how long a recovery takes, a loss of at most [`IN_FLIGHT`] writes, or how much we
 //! lose in a seed in which Redis loses more than that too.
@@ -19,6 +21,7 @@ pub(super) const RESTORE_KEPT: Rule = "a restore that Redis keeps is kept";
 pub(super) const TAKES_EFFECT: Rule = "a failover command that is answered with OK takes effect";
 pub(super) const NOT_REFUSED: Rule = "a failover that Redis performs is refused only if it would lose data";
 pub(super) const KEEPS_WRITES: Rule = "where Redis keeps the acknowledged writes, so do we";
+pub(super) const FEW_EXCUSED: Rule = "at most two seeds, plus one in a thousand, are excused as chance";
 
 /// Replication is asynchronous, so a replica may lack this many writes although nothing is wrong.
 pub(super) const IN_FLIGHT: u64 = 2;
@@ -74,7 +77,8 @@ impl Pair {
     /// The trace records our play.
     pub(super) fn play(setting: &Setting, timing: u64, trace: Option<&mut Trace>) -> Result<Pair, Broken> {
         let ours = operations::play(setting, timing, trace)?;
-        let redis = switch::as_redis().during(|| operations::play(setting, timing, None))?;
+        let sound = Setting { defect: |node, _| node, ..setting.clone() };
+        let redis = switch::as_redis().during(|| operations::play(&sound, timing, None))?;
         Ok(Pair { ours, redis })
     }
 
@@ -104,6 +108,14 @@ pub(super) fn check(pair: &Pair, replay: impl Fn(u64) -> Result<Pair, Broken>) -
     Ok(by_chance)
 }
 
+/// Checks the number of seeds in which [`check`] has put a difference down to chance.
+pub(super) fn check_excused(excused: u64, seeds: u64) -> Result<(), Broken> {
+    if excused > 2 + seeds / 1000 {
+        return Err(Broken::new(FEW_EXCUSED, format!("{excused} of {seeds} seeds are excused")));
+    }
+    Ok(())
+}
+
 fn is_real(rule: &str, replay: impl Fn(u64) -> Result<Pair, Broken>) -> Result<bool, Broken> {
     let mut recurrences = 0;
     for timing in 1..=TIMINGS {
@@ -116,6 +128,7 @@ fn is_real(rule: &str, replay: impl Fn(u64) -> Result<Pair, Broken>) -> Result<b
             return Ok(true);
         }
     }
-    // Both sides lose writes in rare races, so a rare loss proves nothing. Any other rare failure counts.
+    // Both sides lose writes in rare races, so a rare loss counts only towards `FEW_EXCUSED`. Any other rare
+    // failure breaks its rule.
     Ok(rule != KEEPS_WRITES)
 }

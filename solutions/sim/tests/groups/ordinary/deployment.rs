@@ -109,11 +109,12 @@ fn add_node(
         Persistence::Rdb(seconds) => format!("save {seconds} 1"),
         Persistence::Aof(fsync) => format!("save \"\"\nappendonly yes\nappendfsync {fsync}"),
     };
-    let delay = setting.sync_delay;
+    let (delay, defect) = (setting.sync_delay, setting.defect);
     let file =
         format!("port {PORT}\ndatabases 1\nrepl-diskless-sync-delay {delay}\n{persistence}\n{directives}");
     let node = world.add(&format!("n{index}"), &[PORT, BUS_PORT], move |boot| {
-        let host = NodeHost::configured(boot, CONF, &file, false).with_log(LogLevel::Notice).without_checks();
+        let host = defect(NodeHost::configured(boot, CONF, &file, false), boot);
+        let host = host.with_log(LogLevel::Notice).without_checks();
         if is_redis { host.with_tampering(hide_migration_notes) } else { host }
     });
     if is_redis {

@@ -1,6 +1,11 @@
 //! What a seed determines: the deployment, its data, and the operation. Both plays of a seed share it.
 
 use core_types::{Millis, Rng};
+use sim::Boot;
+use sim::nodes::NodeHost;
+
+/// Changes a data node as it starts.
+pub(super) type Defect = fn(NodeHost, &Boot) -> NodeHost;
 
 /// What the operator does. In a cluster, it happens to one shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,6 +109,8 @@ pub(super) struct Setting {
     pub(super) sync_delay: u64,
     /// How long a node stays down in a restart.
     pub(super) downtime: Millis,
+    /// Makes our nodes faulty, to test the rules. Redis's play ignores it.
+    pub(super) defect: Defect,
 }
 
 impl Setting {
@@ -156,6 +163,7 @@ impl Setting {
             down_after,
             sync_delay: pick(rng, &[0, 2, 5]),
             downtime,
+            defect: |node, _| node,
         }
     }
 
