@@ -8,7 +8,7 @@
 //! - without a full synchronisation no offset goes back;
 //! - a replica asks for the bytes it lacks, and gets a snapshot only if they are unavailable ([`resync`]);
 //! - a node's replication log covers the required range, and is not much larger;
-//! - if `WAIT` reports N replicas, at least N replicas have applied the write.
+//! - if `WAIT` reports N replicas, the master had N open links whose replicas had applied the write.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ use super::digest::digest;
 use super::resync::{self, Sync};
 use super::{NodeHost, WaitClient, rules};
 use crate::Tally;
-use crate::world::{HostId, World};
+use crate::world::{Conn, HostId, World};
 
 /// The history of a run. The world checks it after every step.
 #[derive(Default)]
@@ -38,19 +38,34 @@ pub struct Ledger {
     renamed: BTreeMap<ReplId, Position>,
     /// The greatest offset that a master has written in each history.
     written: BTreeMap<ReplId, Offset>,
-    /// The greatest offset that each process has reached in each history.
-    reached: BTreeMap<ReplId, BTreeMap<Process, Offset>>,
+    /// The replication links that are open at the master's end, oldest first.
+    links: Vec<Link>,
     /// Unanswered `PSYNC` requests, by connection.
     asked: BTreeMap<u32, (HostId, Option<(ReplId, i64)>)>,
-    /// The position and the master of each [`WaitClient`] write.
-    marks: BTreeMap<u64, (Position, HostId)>,
+    /// The writes of the [`WaitClient`].
+    marks: BTreeMap<u64, Mark>,
     confirmed: usize,
     /// The statistics so far.
     pub tally: Tally,
 }
 
-/// A host, and how often it has started.
-type Process = (HostId, u32);
+/// A connection on which a replica has sent `PSYNC`.
+struct Link {
+    master: HostId,
+    /// The master's end of the connection.
+    conn: Conn,
+    /// The greatest offset that the replica has reached in each history, while this was its newest link.
+    reached: BTreeMap<ReplId, Offset>,
+}
+
+/// A write of the [`WaitClient`].
+#[derive(Clone, Copy)]
+struct Mark {
+    at: Position,
+    writer: HostId,
+    /// The most links that had the write at a moment when the writer replied to the client.
+    copies: u64,
+}
 
 /// The last observed state of a host.
 #[derive(Clone, Default)]
@@ -72,6 +87,10 @@ struct Seen {
     log_size: Option<usize>,
     /// The number of `PSYNC` requests and replies that have been checked.
     syncs: usize,
+    /// The number of the connection on which the process last sent `PSYNC`.
+    link: Option<u32>,
+    /// The bytes that the host has sent to the [`WaitClient`].
+    replied: u64,
     skipped: u32,
 }
 
@@ -104,7 +123,11 @@ impl Ledger {
         }
         let Some(index) = self.hosts.iter().position(|host| *host == id) else { return Ok(()) };
         let Some(host) = world.get::<NodeHost>(id) else { return Ok(()) };
-        self.check_node(world, index, id, host)
+        self.check_node(world, index, id, host)?;
+        // One step can answer `WAIT` and then close a link, so count first.
+        self.count_copies(world, index, id);
+        self.links.retain(|link| link.master != id || host.to_node.contains_key(&link.conn));
+        Ok(())
     }
 
     fn check_node(
@@ -166,7 +189,7 @@ impl Ledger {
         } else if online {
             self.check_not_ahead(world, id, host, now)?;
         }
-        self.reach((id, world.starts(id)), now);
+        self.reach(index, now);
         let held = digest(node.keyspace());
         if master {
             self.note_mark(id, node, before, now);
@@ -191,7 +214,10 @@ impl Ledger {
             match sync {
                 Sync::Asked { conn, wanted, stood } => {
                     self.asked.insert(conn.number(), (id, *wanted));
-                    let seen = &self.seen[index];
+                    let (master, conn) = (world.peer(id, *conn), Conn { end: 1, ..*conn });
+                    self.links.push(Link { master, conn, reached: BTreeMap::new() });
+                    let seen = &mut self.seen[index];
+                    seen.link = Some(conn.number());
                     resync::check_question(*wanted, *stood, seen.new || seen.full)?;
                 }
                 Sync::Answered { conn, partial, state } => {
@@ -299,10 +325,14 @@ impl Ledger {
         Err(Broken::new(rules::ONE_DATA_SET, detail))
     }
 
-    /// Records a process's offset under all replication IDs of its history.
-    fn reach(&mut self, process: Process, mut at: Position) {
+    /// Records a node's offset on its newest link, under all replication IDs of its history.
+    fn reach(&mut self, index: usize, mut at: Position) {
+        let newest = self.seen[index].link;
+        let Some(link) = self.links.iter_mut().find(|link| Some(link.conn.number()) == newest) else {
+            return;
+        };
         for _ in 0..64 {
-            let reached = self.reached.entry(at.id).or_default().entry(process).or_default();
+            let reached = link.reached.entry(at.id).or_default();
             *reached = at.offset.max(*reached);
             let origin = self.origins.get(&at.id).or_else(|| self.renamed.get(&at.id));
             let Some(origin) = origin else { return };
@@ -322,8 +352,26 @@ impl Ledger {
         self.marks.entry(mark).or_insert_with(|| {
             let mut written = bytes::BytesMut::new();
             write_command(&mut written, WaitClient::command(mark).as_args().iter());
-            (Position { id: now.id, offset: now.offset.min(before.plus(written.len())) }, id)
+            let at = Position { id: now.id, offset: now.offset.min(before.plus(written.len())) };
+            Mark { at, writer: id, copies: 0 }
         });
+    }
+
+    /// If the node has just replied to the [`WaitClient`], counts its links that have the client's newest
+    /// write. This cannot wait until the reply arrives, because links open and close in the meantime.
+    ///
+    /// As in Redis, `WAIT` counts connections. So a replica that has reconnected counts twice, but only until
+    /// the master closes the old connection or is told that it has closed.
+    fn count_copies(&mut self, world: &World<'_>, index: usize, id: HostId) {
+        let Some(client) = self.wait_client else { return };
+        let replied = world.sent_between(id, client);
+        if std::mem::replace(&mut self.seen[index].replied, replied) == replied {
+            return;
+        }
+        let Some(mark) = self.marks.values_mut().next_back().filter(|mark| mark.writer == id) else { return };
+        let links = self.links.iter().filter(|link| link.master == id);
+        let copies = links.filter(|link| link.reached.get(&mark.at.id) >= Some(&mark.at.offset)).count();
+        mark.copies = mark.copies.max(copies as u64);
     }
 
     /// Checks that `WAIT` did not report more replicas than had applied the write.
@@ -331,22 +379,19 @@ impl Ledger {
         let Some(wait_client) = world.get::<WaitClient>(id) else { return Ok(()) };
         for &(mark, replicas) in &wait_client.confirmed()[self.confirmed..] {
             self.confirmed += 1;
-            let Some(&(at, writer)) = self.marks.get(&mark).filter(|_| replicas > 0) else { continue };
+            let Some(&Mark { at, writer, copies }) = self.marks.get(&mark).filter(|_| replicas > 0) else {
+                continue;
+            };
             if at.offset == Offset(0) {
                 // The write predates the stream. As in Redis, a replica that was sent its first snapshot
                 // counts as having acknowledged offset 0.
                 continue;
             }
             self.tally.count("writes that WAIT confirmed", 1);
-            // As in Redis, `WAIT` counts connections. A replica that has restarted counts twice while the
-            // master has not noticed that the first connection is dead.
-            let processes = self.reached.get(&at.id).into_iter().flatten();
-            let have = processes.filter(|((host, _), reached)| *host != writer && **reached >= at.offset);
-            let have = have.count() as u64;
-            if have < replicas {
+            if copies < replicas {
                 return Err(Broken::new(
                     rules::WAIT_IS_TRUE,
-                    format!("mark {mark}, at {} of {}: {have} of {replicas}", show(at), world.name(writer)),
+                    format!("mark {mark}, at {} of {}: {copies} of {replicas}", show(at), world.name(writer)),
                 ));
             }
         }

@@ -22,7 +22,8 @@ pub const LOG_IS_CURRENT: Rule = "a log ends where its node stands";
 pub const LOG_COVERS_BACKLOG: Rule = "a log keeps the last repl-backlog-size bytes";
 /// The replication log is not trimmed too late.
 pub const LOG_IS_BOUNDED: Rule = "a log does not grow beyond what its readers may lack";
-/// Compares a client's replies with the offsets that the replicas have reached.
+/// Compares a client's replies with the offsets that the replicas have reached. As in Redis, a replica counts
+/// once for each of its links that is still open at the master's end.
 pub const WAIT_IS_TRUE: Rule = "when WAIT says n, n replicas have applied the write";
 /// Checks each `+FULLRESYNC`.
 pub const NO_NEEDLESS_SNAPSHOT: Rule = "where a partial resynchronisation is possible, it happens";

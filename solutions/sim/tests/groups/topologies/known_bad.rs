@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use core_types::{Broken, Millis, Rng, Role};
+use core_types::{Broken, Endpoint, Millis, Rng, Role};
 use node::config::Config;
 use sim::cases::{Case, case};
 use sim::nodes::rules::{
@@ -10,7 +10,7 @@ use sim::nodes::rules::{
     OFFSET_GROWS, ONE_DATA_SET, ONLY_WHAT_IT_HAS, WAIT_IS_TRUE,
 };
 use sim::nodes::tamper::{Passing, Way};
-use sim::nodes::{Ledger, NodeHost, config, rules};
+use sim::nodes::{Ledger, NodeHost, PORT, WaitClient, config, rules};
 use sim::{Boot, Disk, Fault, HostId, Profile, World};
 
 use super::play::{ALL_EQUAL, LEVEL, Run, play};
@@ -28,6 +28,7 @@ pub(crate) const CASES: &[Case] = &[
     case(ONE_DATA_SET, &["3.6/keeps-the-old-name"], 11..300, any_run),
     case(ONE_DATA_SET, &["1.4/lost-while-sending"], 8..300, any_run),
     case(WAIT_IS_TRUE, &["2.7/attached-is-enough"], 0..300, any_run),
+    case(WAIT_IS_TRUE, &[], 0..1, |seed| replica_restarts_during_wait(seed, counts_a_closed_link)),
     case(NOT_AHEAD, &[], 0..300, |seed| play(seed, None, adds_pings).map(drop)),
     case(LOG_IS_CURRENT, &["2.1/what-does-not-fit-is-lost"], 0..1, long_stream),
     case(LOG_COVERS_BACKLOG, &["2.1/trims-one-block-early"], 0..1, long_stream),
@@ -40,6 +41,44 @@ pub(crate) const CASES: &[Case] = &[
 #[test]
 fn each_case_breaks_its_rule() {
     sim::cases::check(CASES);
+}
+
+#[test]
+fn wait_counts_a_restarted_replica_once_if_its_old_link_has_closed() -> Result<(), Broken> {
+    replica_restarts_during_wait(0, |node| node)
+}
+
+/// The only replica acknowledges a write, crashes, and acknowledges it again, all during one `WAIT 2`. The
+/// master sees the first connection close.
+fn replica_restarts_during_wait(seed: u64, defect: fn(NodeHost) -> NodeHost) -> Result<(), Broken> {
+    const TIMEOUT: Millis = Millis::from_secs(20);
+    let mut world = World::new(seed, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
+    let master =
+        world.add_node("master", config(None), move |config, boot| defect(NodeHost::new(config, boot)));
+    let replica = world.add_node("replica", config(Some("master")), NodeHost::new);
+    let client = world.add("client", &[], |boot| {
+        WaitClient::new(Endpoint::new("master", PORT), 2, TIMEOUT, "secret", boot)
+    });
+    Ledger::watch(&mut world, &[master, replica], Some(client));
+    world.start(master)?;
+    world.start(replica)?;
+    world.run_to(TIMEOUT, "it synchronises", |world| rules::in_sync(world, master, replica))?;
+    world.start(client)?;
+    world.run_for(Millis::from_secs(3))?;
+    world.inflict(Fault::Kill(replica))?;
+    world.inflict(Fault::Restart(replica))?;
+    world.run_for(TIMEOUT)?;
+    assert_eq!(world.get::<WaitClient>(client).expect("the client is up").confirmed(), [(1, 1)]);
+    Ok(())
+}
+
+/// Makes a master answer 2 instead of 1, as if it had kept the acknowledgement of a closed link.
+fn counts_a_closed_link(node: NodeHost) -> NodeHost {
+    node.with_tampering(|passing: Passing<'_>| {
+        if passing.way == Way::Out && passing.bytes == b":1\r\n" {
+            passing.bytes[1] = b'2';
+        }
+    })
 }
 
 fn any_run(seed: u64) -> Result<(), Broken> {
