@@ -48,9 +48,17 @@ fn data_survives_operator_commands_and_lost_disks() {
     report.require("second masters replaced", 1);
 }
 
-/// In this seed, an emptied replica synchronises after its last `INFO`, just before the leader chooses. The
-/// audit must not demand that replica, because the leader knows it only as empty.
+/// The case that the safeguard does not cover, as `book/src/differences.md` states below the bug table. The
+/// leader has had no `INFO` from the master since its first key, and none from the emptied n1 since it
+/// synchronised again. So it promotes n2, which has copied another group's master, and the data are lost.
 #[test]
-fn a_leader_need_not_know_of_a_sync_since_the_last_info() {
-    operations::play(2_026_122_900_977, None).expect("no rule is broken");
+fn a_leader_that_knows_of_no_better_copy_promotes_a_replica_of_another_group() {
+    let mut trace = sim::Trace::new("sentinel operations");
+    operations::play(2_026_122_900_977, Some(&mut trace))
+        .expect("the audit blames a leader only for what it can know");
+    let text = trace.to_text();
+    let mut lines = text.lines().filter(|line| line.contains("ms  n2 "));
+    for event in ["REPLICAOF 10.0.0.11 ", "⇨ Online", "Online ⇨ Master"] {
+        assert!(lines.any(|line| line.contains(event)), "the seed no longer shows the case: no {event:?}");
+    }
 }
