@@ -1,7 +1,8 @@
 //! Recorded results of the large runs, which take minutes. The book reads its numbers from this file.
 //!
 //! Each line has a run's name, a colon, and its results. Code that uses the file repeats the small runs,
-//! which are fast, and checks that they match.
+//! of both whole and bare nodes, and checks that they match. A change that shows only in a large cluster goes
+//! unnoticed until the example `gossip_size` writes the file again.
 
 use core_types::Millis;
 
@@ -66,6 +67,8 @@ pub fn plan() -> Vec<Run> {
         plan.push(Run::Deaths(of(nodes, timeouts[0]), count));
     }
     plan.push(Run::WholeDeaths(of(200, timeouts[0]), 8));
+    // The book does not show these two. They are repeated, so that a change in the whole node is noticed.
+    plan.extend([Run::Whole(of(FEW, timeouts[0])), Run::WholeDeaths(of(6, timeouts[0]), 8)]);
     plan
 }
 
@@ -111,9 +114,9 @@ impl Run {
 
     /// Repeats a small run, and describes any difference from the file.
     pub fn difference(self) -> Option<String> {
-        match self {
-            Run::Bare(size, _) | Run::Deaths(size, _) if size.nodes <= FEW => {}
-            _ => return None,
+        let (Run::Whole(size) | Run::Bare(size, _) | Run::Deaths(size, _) | Run::WholeDeaths(size, _)) = self;
+        if size.nodes > FEW {
+            return None;
         }
         let (then, now) = (self.recorded_line().unwrap_or("nothing"), self.line());
         (then != now).then(|| format!("recorded: {then}\nnow:      {now}"))
@@ -149,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_recorded_gossip_results_are_up_to_date() {
+    fn all_gossip_runs_are_recorded_and_the_small_ones_are_up_to_date() {
         for run in plan() {
             assert!(run.recorded().is_some(), "`{}` is to be recorded", run.name());
             if let Some(difference) = run.difference() {
