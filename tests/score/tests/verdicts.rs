@@ -264,7 +264,8 @@ fn command(kind: &str) -> Result<Command, Failed> {
 }
 
 fn here() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")
+    // Cross-compiled for Windows, the path has no drive, and insta would use that of the temporary folder.
+    std::path::absolute(env!("CARGO_MANIFEST_DIR")).expect("a path").join("tests")
 }
 
 /// A repository with the fake lab and the next lab's catalog. `answer` is the text of the file for 9.2.

@@ -252,7 +252,7 @@ pub(super) fn options<'a>(labs: impl Iterator<Item = &'a Lab>) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
+    use std::path::{MAIN_SEPARATOR, PathBuf};
 
     use super::*;
     use crate::handout;
@@ -355,7 +355,7 @@ pub fn three() -> u8 {
         for line in ["    9", "    33", "pub fn three() -> u8 {"] {
             assert_eq!(copied[line_of(line)], line);
         }
-        let replacement = copy_folder(&sandbox.repo).join("reference/5.2-first.rs");
+        let replacement = copy_folder(&sandbox.repo).join("reference").join("5.2-first.rs");
         assert_eq!(copied[line_of("    // <exercise 5.2 first>")], format!("    include!({replacement:?})"));
         assert_eq!(repo::read(&replacement).unwrap(), "{\n    2\n}\n");
         assert!(!copied.iter().any(|line| line.contains("lab 5.2")));
@@ -445,7 +445,8 @@ pub fn three() -> u8 {
         let text = repo::read(&sandbox.lab()).expect("the learner's");
         repo::write(&sandbox.lab(), &text.replacen("    // </exercise>\n", "", 1)).expect("a file");
         assert!(sandbox.copy().is_err_and(|error| {
-            error.to_string().starts_with("labs/lab-5-x/src/lib.rs:7: a region opens inside")
+            let message = error.to_string().replace(MAIN_SEPARATOR, "/");
+            message.starts_with("labs/lab-5-x/src/lib.rs:7: a region opens inside")
         }));
         let without = text.replacen("    // <exercise 5.1>\n1\n    // </exercise>\n", "1\n", 1);
         repo::write(&sandbox.lab(), &without).expect("a file");

@@ -381,8 +381,9 @@ fn later_paths_are_relative_to_the_dir_directive() {
         })
     };
     let config = Config::from_args(&["a.conf", "--dir", "end"], &mut read).unwrap();
-    assert_eq!(config.dir, "data/more/end");
-    assert_eq!(asked, ["a.conf", "b", "data/b", "/b"]);
+    let native = |path: &str| path.replace('/', std::path::MAIN_SEPARATOR_STR);
+    assert_eq!(config.dir, native("data/more/end"));
+    assert_eq!(asked, ["a.conf", "b", &native("data/b"), "/b"]);
 }
 
 #[test]
