@@ -222,6 +222,9 @@ fn rerun(reference: &Check, seed: Option<u64>) -> Option<Trace> {
     result.ok().map(|()| trace)
 }
 
+/// The exit code of an aborted process on Windows. On Unix, a signal ends the process, so it has no code.
+const WINDOWS_ABORT: i32 = 0xC000_0409_u32.cast_signed();
+
 /// Why a child ended abnormally.
 enum Death {
     Loop { seconds: f64 },
@@ -243,10 +246,13 @@ impl Death {
             Death::Stack
         } else if attempt.printed.contains("memory allocation of") {
             Death::Memory
-        } else if attempt.status.is_some_and(|status| status.code().is_none()) {
-            Death::Abort
         } else {
-            Death::Exit(attempt.status.map_or("an unknown way".into(), |status| status.to_string()))
+            match attempt.status.map(|status| status.code()) {
+                Some(None | Some(WINDOWS_ABORT)) => Death::Abort,
+                // `ExitStatus` prints itself differently on each system.
+                Some(Some(code)) => Death::Exit(format!("exit status: {code}")),
+                None => Death::Exit("an unknown way".into()),
+            }
         }
     }
 

@@ -71,6 +71,7 @@ fn answers(kind: &str, questions: u64) -> Vec<u64> {
         "core" => todo!("lab 9.2: Whoever asks gets an answer"),
         "forgets" => vec![0],
         "exits" => std::process::exit(3),
+        "aborts" => std::process::abort(),
         _ => (0..questions).collect(),
     }
 }
@@ -222,6 +223,7 @@ fn main() -> ExitCode {
         ("eats_memory", "hungry", &[], 101),
         ("panics_with_its_memory_full", "stuffed", &[], 101),
         ("exits", "exits", &[], 101),
+        ("aborts", "aborts", &[], 101),
         ("one_exercise", "squares", &["9.2"], 0),
         ("no_such_exercise", "right", &["9.7"], 0),
         ("a_typo_among_several_exercises", "right", &["9.1", "9.22"], 2),
