@@ -249,8 +249,9 @@ pub(super) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node
     Ok(())
 }
 
+/// Starts a node that keeps running after this command, and waits until it is ready.
 pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<()> {
-    let mut child = command(repo, program, node)?
+    let mut child = process::detach(&mut command(repo, program, node)?)
         .stdin(Stdio::null())
         .spawn()
         .with_context(|| format!("cannot start {}", program.display()))?;

@@ -28,7 +28,7 @@ use terminal::say;
 use super::mine::{self, Author};
 use super::programs::Programs;
 use super::shape::{Node, Plan, first_port};
-use super::{cluster, nodes_folder, ports};
+use super::{cluster, nodes_folder, ports, process};
 use crate::repo::Repo;
 use crate::{exercises, name, scoring};
 use narration::Narration;
@@ -139,7 +139,7 @@ fn start_janitor(repo: &Repo) -> Result<Child> {
     // A separate process group does not receive the terminal's signals.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
-    command.spawn().context("cannot start the cleanup process")
+    process::detach(&mut command).spawn().context("cannot start the cleanup process")
 }
 
 /// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
