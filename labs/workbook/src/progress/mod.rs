@@ -145,13 +145,14 @@ impl Progress {
     /// Reads, changes and writes the file, and returns the result. Takes a lock, because a quiz may run
     /// alongside `watch`.
     pub(crate) fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress> {
-        // Resolve symbolic links, so that the rename does not replace one.
-        let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
-        let context = || format!("cannot write {}", path.display());
+        let context = || format!("cannot write {}", path(repo).display());
         fs::create_dir_all(repo.path("target")).with_context(context)?;
         let lock = fs::File::create(repo.path("target/progress.lock")).with_context(context)?;
         // Some network drives do not support locks. Save the progress anyway.
         let _ = lock.lock();
+        // Resolve symbolic links, so that the rename does not replace one. This needs the lock, because on
+        // Windows it opens the file, which can make another writer's rename fail.
+        let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
         let contents = file::read(&path)?;
         if contents.is_damaged {
             let copy = backup::make(repo, [&PathBuf::from(FILE)])?.join(FILE);
