@@ -55,7 +55,7 @@ impl Programs {
             // Keep a copy of the reference server, because cargo writes the learner's server to the same
             // path.
             if let Some(reference) = &mut programs.reference {
-                *reference = preserve(repo, reference)?;
+                *reference = preserve(reference, &nodes_folder(repo).join("reference"))?;
             }
             let mistakes = node.mistakes(repo)?;
             for &id in &node.mine {
@@ -89,22 +89,20 @@ impl Programs {
     }
 }
 
-/// Links or copies a program to a path that the next build does not overwrite.
-fn preserve(repo: &Repo, program: &Path) -> Result<PathBuf> {
+/// Copies a program into a directory where the next build does not overwrite it.
+fn preserve(program: &Path, directory: &Path) -> Result<PathBuf> {
     let name = program.file_name().context("a program has a name")?;
-    let directory = nodes_folder(repo).join("reference");
     let preserved = directory.join(name);
     let context = || format!("cannot keep {}", preserved.display());
-    fs::create_dir_all(&directory).with_context(context)?;
-    // Unlink the old file instead of overwriting it: a node may be running it.
+    fs::create_dir_all(directory).with_context(context)?;
+    // Unlink the old file instead of overwriting it: a node may be running it, and macOS kills a program
+    // whose file was changed in place.
     let _ = fs::remove_file(&preserved);
-    // A hard link takes no space, but does not work across file systems.
-    if fs::hard_link(program, &preserved).is_err() {
-        let in_use = cfg!(windows) && preserved.exists();
-        let copied = fs::copy(program, &preserved);
-        ensure!(copied.is_ok() || !in_use, locked_binary_advice("ha-server"));
-        copied.with_context(context)?;
-    }
+    let in_use = cfg!(windows) && preserved.exists();
+    // A hard link would save space, but macOS sometimes kills a program that has just been linked.
+    let copied = fs::copy(program, &preserved);
+    ensure!(copied.is_ok() || !in_use, locked_binary_advice("ha-server"));
+    copied.with_context(context)?;
     Ok(preserved)
 }
 
@@ -178,6 +176,19 @@ pub(super) fn find_redis() -> Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_preserved_program_is_neither_linked_nor_overwritten_in_place() {
+        let folder = tempfile::tempdir().unwrap();
+        let [program, directory, running] =
+            ["ha-server", "reference", "running"].map(|name| folder.path().join(name));
+        fs::write(&program, "old").unwrap();
+        // This link keeps the first copy alive, as a running node would.
+        fs::hard_link(preserve(&program, &directory).unwrap(), &running).unwrap();
+        fs::write(&program, "new").unwrap();
+        assert_eq!(fs::read_to_string(preserve(&program, &directory).unwrap()).unwrap(), "new");
+        assert_eq!(fs::read_to_string(running).unwrap(), "old");
+    }
 
     #[test]
     fn the_mine_option_rejects_a_lab_without_node_code() {
