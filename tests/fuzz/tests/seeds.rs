@@ -19,6 +19,7 @@ fn seeds(target: &str) -> Vec<(PathBuf, Vec<u8>)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("seeds").join(target);
     let mut files: Vec<PathBuf> =
         fs::read_dir(folder).expect("a folder of seeds").map(|file| file.expect("a file").path()).collect();
+    files.retain(|file| !file.ends_with(".DS_Store"));
     files.sort();
     assert!(!files.is_empty(), "{target} has seeds");
     files.into_iter().map(|file| (file.clone(), fs::read(file).expect("a readable file"))).collect()

@@ -26,7 +26,7 @@ const ARROW: &str = " ⇒ ";
 /// The paths of all transcripts. `folder` is the directory of the `keyspace` crate.
 pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(format!("{folder}/tests/transcripts")).expect("the transcripts");
-    entries.map(|entry| entry.expect("a file").path()).collect()
+    entries.map(|entry| entry.expect("a file").path()).filter(|path| !path.ends_with(".DS_Store")).collect()
 }
 
 /// Runs each command of a transcript through `call`, and returns the transcript with these replies.

@@ -13,6 +13,13 @@ fn read(path: impl AsRef<Path>) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// All `.rs` files below a folder.
+fn rust_files(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path());
+    let files = paths.flat_map(|path| if path.is_dir() { rust_files(&path) } else { vec![path] });
+    files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
+}
+
 /// The workspace crates that the crate in `folder` depends on. Dev-dependencies are not included.
 fn dependencies(folder: &str) -> Vec<String> {
     let manifest = read(Path::new(folder).join("Cargo.toml"));
@@ -76,12 +83,7 @@ fn crates_depend_only_on_lower_layers() {
 fn modules() -> BTreeMap<String, BTreeSet<String>> {
     let source = root().join("solutions/node/src");
     let mut modules: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let mut left = vec![source.clone()];
-    while let Some(path) = left.pop() {
-        if path.is_dir() {
-            left.extend(fs::read_dir(path).expect("a folder").map(|entry| entry.expect("a file").path()));
-            continue;
-        }
+    for path in rust_files(&source) {
         let name = path.strip_prefix(&source).expect("it lies there").iter().next().expect("a name");
         let name = name.to_string_lossy().trim_end_matches(".rs").to_owned();
         let text = read(&path);
@@ -128,8 +130,7 @@ fn state_machines_do_not_depend_on_their_host_or_each_other() {
 
 #[test]
 fn replication_does_not_use_the_keyspace() {
-    for entry in fs::read_dir(root().join("solutions/node/src/replication")).expect("a folder") {
-        let path = entry.expect("a file").path();
+    for path in rust_files(&root().join("solutions/node/src/replication")) {
         assert!(!read(&path).contains("keyspace::"), "{} uses the keyspace", path.display());
     }
 }

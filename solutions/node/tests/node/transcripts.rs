@@ -155,7 +155,8 @@ fn matches(pattern: &str, text: &str) -> bool {
 #[test]
 fn nodes_behave_as_in_the_transcripts() {
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/transcripts"));
-    for path in files.expect("the transcripts").map(|entry| entry.expect("a file").path()) {
+    let paths = files.expect("the transcripts").map(|entry| entry.expect("a file").path());
+    for path in paths.filter(|path| !path.ends_with(".DS_Store")) {
         let text = std::fs::read_to_string(&path).expect("a transcript");
         let lines: Vec<(usize, &str)> = (1..).zip(text.lines()).collect();
         let mut paragraphs = lines.split(|(_, line)| line.is_empty());

@@ -114,7 +114,8 @@ impl Library {
                 }
             }
         }
-        for file in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+        let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
+        for file in files.filter(|file| file.file_name() != ".DS_Store") {
             if !workspace.src().join(file.file_name()).with_extension("md").exists() {
                 problems.push(Problem::new(file.path(), 0, "no page has this name"));
             }
