@@ -25,6 +25,7 @@ use crate::nodes::without;
 use crate::region;
 use crate::repo::{self, Lab, Repo};
 use crate::update::git;
+use crate::update::tree::is_empty_folder;
 
 /// What a handout omits: the CI scripts, which build every known mistake, and the answers to earlier
 /// releases.
@@ -72,11 +73,7 @@ pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: boo
 
 /// Writes a handout of the `tracked` files to `target`.
 pub(crate) fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Handout) -> Result<Count> {
-    ensure!(
-        !target.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
-        "{} is not empty; a handout needs an empty directory",
-        target.display()
-    );
+    ensure!(is_empty_folder(target), "{} is not empty; a handout needs an empty directory", target.display());
     let mut count = Count::default();
     let mut changes = Changes::new();
     // Skip labs that are not committed yet.

@@ -8,7 +8,7 @@ use lessons::mistakes::REDIS_7_0;
 use terminal::say;
 
 use super::carried;
-use super::tree::Tree;
+use super::tree::{Tree, is_empty_folder};
 use crate::author::handout::make as seal_all;
 use crate::author::{catalog, generate};
 use crate::handout::{self, Handout};
@@ -17,11 +17,7 @@ use crate::{exercises, region, source};
 
 /// Writes the workbook into an empty or new folder.
 pub(crate) fn new(folder: &Path) -> Result<()> {
-    ensure!(
-        !folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
-        "{} is not empty; the workbook needs an empty folder",
-        folder.display()
-    );
+    ensure!(is_empty_folder(folder), "{} is not empty; the workbook needs an empty folder", folder.display());
     let tree = match carried::tree()? {
         Some(tree) => tree,
         None => enclosing_workbook(&env::current_dir().context("cannot read the current directory")?)?,

@@ -243,3 +243,15 @@ fn new_workbooks_and_handouts_include_questions_and_agents_md() {
         assert!(new.0.contains_key(file) && handout.0.contains_key(file), "{}", file.display());
     }
 }
+
+#[test]
+fn the_finders_file_is_not_content() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let root = folder.path();
+    fs::write(root.join(".DS_Store"), b"\0\0\0\x01Bud1\xff").expect("a file");
+    assert!(tree::is_empty_folder(root) && tree::is_empty_folder(&root.join("missing")));
+    fs::write(root.join(".gitignore"), "").expect("a file");
+    assert!(!tree::is_empty_folder(root));
+    let files = Tree::of_folder(root).expect("a release").0;
+    assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from(".gitignore")]);
+}

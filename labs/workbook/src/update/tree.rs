@@ -23,9 +23,18 @@ pub(crate) struct File {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Tree(pub(crate) BTreeMap<PathBuf, File>);
 
-/// Names that are never part of a release: git's data, build output, and a learner's progress.
-const EXCLUDED: [&str; 6] =
-    [".git", "target", "node_modules", "progress.toml", "progress-backup", ".cargo-ok"];
+/// The binary file that the macOS Finder writes into the folders that it shows.
+const FINDER_FILE: &str = ".DS_Store";
+
+/// Names that are never part of a release: other tools' data, build output, and a learner's progress.
+const EXCLUDED: [&str; 7] =
+    [".git", "target", "node_modules", "progress.toml", "progress-backup", ".cargo-ok", FINDER_FILE];
+
+/// Whether a folder is missing, or looks empty to its owner.
+pub(crate) fn is_empty_folder(folder: &Path) -> bool {
+    let mut entries = fs::read_dir(folder).into_iter().flatten();
+    entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == FINDER_FILE))
+}
 
 impl Tree {
     /// The files below a folder.
