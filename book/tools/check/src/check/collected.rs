@@ -4,7 +4,9 @@ use std::path::Path;
 
 use super::{load, read};
 use chapters::catalog::Catalog;
+use chapters::contents::Contents;
 use chapters::differences;
+use chapters::language::English;
 use chapters::mistakes::{self, Evidence, Mistakes};
 use chapters::problem::{Problem, line_of};
 use chapters::syllabus::{self, Syllabus};
@@ -78,7 +80,7 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
     problems
 }
 
-/// Checks that `times.toml` lists exactly the exercises of the catalogues.
+/// Checks that `times.toml` lists exactly the exercises of the catalogues, and that the README agrees.
 pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, times::FILE, |times: Times, file| {
         let catalog = Catalog::read(&workspace.root);
@@ -87,6 +89,19 @@ pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
         let without = without.map(|exercise| format!("exercise {} has no minutes", exercise.id));
         let unknown = times.exercises.keys().filter(|id| all().all(|exercise| exercise.id != **id));
         let unknown = unknown.map(|id| format!("there is no exercise {id}"));
-        without.chain(unknown).map(|what| Problem::new(file, 0, what)).collect()
+        let problems = without.chain(unknown).map(|what| Problem::new(file, 0, what));
+        problems.chain(check_readme_hours(workspace, &times, &catalog)).collect()
     })
+}
+
+/// Compares the README's time for the main path with the book's. The README is not preprocessed, so its
+/// number is typed.
+fn check_readme_hours(workspace: &Workspace, times: &Times, catalog: &Catalog) -> Option<Problem> {
+    let file = workspace.root.join("README.md");
+    let readme = std::fs::read_to_string(&file).ok()?;
+    let contents = Contents::collect(&chapters::Document::all(&load(workspace)?.book), &workspace.src());
+    let total = times.way("all", &contents, catalog, &English).ok()?;
+    let expected = format!("About {} hours", total.split_whitespace().next()?);
+    let what = format!("the time for the main path must match the book's: write \"{expected}\"");
+    (!readme.contains(&expected)).then(|| Problem::new(file, line_of(&readme, times::FILE), what))
 }

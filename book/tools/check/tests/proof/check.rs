@@ -164,6 +164,19 @@ fn an_exercise_with_a_missing_section_is_reported() {
 }
 
 #[test]
+fn a_readme_with_another_total_time_is_reported() {
+    let book = SmallBook::new(&format!("# A\n\n{}\n", "word ".repeat(120)));
+    book.write("book/src/SUMMARY.md", "# Summary\n\n- [1. A](a.md)\n");
+    let pace =
+        "[pace]\nwords_a_minute = 1\nseconds_a_line = 2\nseconds_a_drawing = 30\nseconds_a_command = 15\n";
+    book.write("book/src/times.toml", &format!("{pace}[exercises]\n"));
+    book.write("README.md", "About 3 hours, according to times.toml\n");
+    one(&book.check(&[Part::Exercises]), "README.md:1: ", "About 2 hours");
+    book.write("README.md", "About 2 hours, according to times.toml\n");
+    assert_eq!(book.check(&[Part::Exercises]), Vec::<String>::new());
+}
+
+#[test]
 fn an_exercise_without_a_time_estimate_is_reported() {
     let book = SmallBook::new("# A\n\n{{#times}}\n\n## Two\n");
     let pace =
