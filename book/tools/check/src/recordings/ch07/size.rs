@@ -10,7 +10,9 @@ use chapters::data::{Axis, Cell, Plot, Recording, Shape, Table, Unit};
 
 /// The plots and tables of the large runs.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
-    let differences: Vec<String> = plan().into_iter().filter_map(Run::difference).collect();
+    // Unlike the other recordings, the file is written by nodes that have their safeguards.
+    let differences: Vec<String> =
+        switch::Mistakes::NONE.during(|| plan().into_iter().filter_map(Run::difference).collect());
     assert!(
         differences.is_empty(),
         "gossip has changed. `cargo run --release -p sim --features nodes --example gossip_size`\n{}",
