@@ -25,10 +25,11 @@ fn wait_counts_the_replicas_that_have_the_write() {
         client.run("SET k w");
         assert_eq!(client.run("WAIT 1 0"), ONE);
         assert_eq!(client.run("WAIT 2 100"), ONE, "the time is up, and so many have it");
-        client.run("MULTI");
-        client.run("SET k x");
-        client.run("WAIT 2 0");
-        let Frame::Array(replies) = client.run("EXEC") else { panic!("it runs") };
+        // In a transaction, `WAIT` counts the replicas that have the writes from before `MULTI`. One
+        // pipeline leaves no time to acknowledge the first `SET`.
+        client.send(b"SET k u\r\nMULTI\r\nSET k x\r\nWAIT 2 0\r\nEXEC\r\n").expect("it is sent");
+        let exec = std::iter::repeat_with(|| client.next_reply().expect("a reply")).take(5).last();
+        let Some(Frame::Array(replies)) = exec else { panic!("it runs") };
         assert_eq!(replies[1], ZERO, "a transaction waits for nobody");
 
         // `WAIT` blocks until the stalled replica acknowledges.
