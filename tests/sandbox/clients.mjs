@@ -108,7 +108,10 @@ export class ClusterClient {
             const node = this.#nodes[Math.floor(Math.random() * this.#nodes.length)];
             const { reply } = await this.#send(node, "CLUSTER SLOTS");
             if (!Array.isArray(reply)) continue;
-            const [, , [master]] = reply.find(([first, last]) => first <= this.#slot && this.#slot <= last);
+            const range = reply.find(([first, last]) => first <= this.#slot && this.#slot <= last);
+            // This node knows no owner of the slot at the moment, so ask again.
+            if (!range) continue;
+            const [, , [master]] = range;
             this.#master = master;
             this.#isStale = false;
         }
