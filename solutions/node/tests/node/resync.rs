@@ -86,9 +86,13 @@ const UNSUPPORTED: [(&str, &str); 13] = [
 
 #[test]
 fn a_command_that_cannot_be_applied_halts_the_replica() {
-    for (command, reason) in
-        UNSUPPORTED.into_iter().chain([("LPUSH k x", "WRONGTYPE"), ("RENAME a b", "no such key")])
-    {
+    let failing = [("LPUSH k x", "WRONGTYPE"), ("RENAME a b", "no such key")].map(|case| (case, "panic"));
+    for ((command, reason), behavior) in UNSUPPORTED.map(|case| (case, "ignore")).into_iter().chain(failing) {
+        let two = || {
+            let mut net = two();
+            net.call_on_new_conn(7001, &format!("CONFIG SET propagation-error-behavior {behavior}"));
+            net
+        };
         assert_halts(two(), &[command], reason);
         let before =
             ["MULTI", "SET new 1", "PEXPIREAT k 99999999999999", "REPLCONF GETACK *", "APPEND k half"];

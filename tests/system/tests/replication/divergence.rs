@@ -1,4 +1,4 @@
-//! Replicas whose data may differ from their master's. Each test runs on our replica and on Redis.
+//! Replicas whose data differ from their master's. Each test runs on our replica and on Redis.
 
 use core_types::Frame;
 use system::{Kind, Server, both, wait};
@@ -61,32 +61,31 @@ fn a_replica_with_its_own_memory_limit_skips_what_it_has_evicted_or_cannot_store
     }
 }
 
-/// Only our replica can halt.
+/// `DEBUG POPULATE` reaches neither the replica nor the append-only file.
 #[test]
-fn a_full_sync_ends_the_tolerance_of_a_replica_that_was_over_its_limit() {
-    let master = Server::start(Kind::Ours, &[]);
-    master.ok("SET evicted 1");
-    let flags = ["--replica-ignore-maxmemory", "no", "--maxmemory-policy", "allkeys-random"];
-    let replica = Server::start_replica(Kind::Ours, &master, &flags);
-    replica.configure("maxmemory", "1");
-    replica.wait_for_info("evicted_keys", "1");
-    replica.configure("maxmemory", "0");
-
-    master.ok("DEBUG CHANGE-REPL-ID");
-    master.run("CLIENT KILL TYPE replica");
-    wait::until("the replica has the key again", || replica.run("EXISTS evicted") == Frame::Integer(1));
-    master.run("DEBUG REPLICATE RENAME missing other");
-    replica.wait_for_log("This replica cannot apply");
+fn a_read_only_replica_and_a_restart_skip_a_command_whose_key_is_missing() {
+    for kind in both() {
+        let mut master = Server::start(kind, &["--appendonly", "yes", "--appendfsync", "always"]);
+        let replica = Server::start_replica(kind, &master, &[]);
+        master.client().run_all(["DEBUG POPULATE 1", "RENAME key:0 other", "SET after 1"].map(String::from));
+        replica.wait_for_offset_of(&master);
+        assert_eq!(replica.info("slave_priority"), "100", "{kind:?}");
+        master.kill();
+        master.restart();
+        for server in [&master, &replica] {
+            server.wait_for_info("unexpected_error_replies", "1");
+            wait::until("the later write", || server.run("GET after") == Frame::Bulk("1".into()));
+        }
+    }
 }
 
 #[test]
-fn a_writable_node_skips_a_failing_command_in_its_aof_unless_it_must_panic() {
+fn a_node_skips_a_failing_command_in_its_aof_unless_it_must_panic() {
     let file = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n*3\r\n$4\r\nSADD\r\n$1\r\nk\r\n$1\r\nm\r\n";
     for kind in both() {
         for behavior in ["ignore", "panic-on-replicas", "panic"] {
-            let flags = ["--appendonly", "yes", "--replica-read-only", "no"];
-            let mut server =
-                Server::start(kind, &[&flags[..], &["--propagation-error-behavior", behavior]].concat());
+            let flags = ["--appendonly", "yes", "--propagation-error-behavior", behavior];
+            let mut server = Server::start(kind, &flags);
             server.kill();
             std::fs::write(server.dir().join("appendonlydir/appendonly.aof.1.incr.aof"), file).unwrap();
             if behavior == "panic" {

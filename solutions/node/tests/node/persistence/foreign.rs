@@ -90,7 +90,6 @@ fn unsupported_data_is_reported_with_its_location() {
             command(&["SET", "a", "2", "IFGT", "1"]).into_bytes(),
             "Can't apply the command 'SET' (SET a 2 IFGT 1)",
         ),
-        (command(&["LPUSH", "a", "x"]).into_bytes(), "Can't apply the command 'LPUSH'"),
         (command(&["INCR", "a", "2"]).into_bytes(), "Can't apply an unsupported form of the command 'INCR'"),
         (
             command(&["CLUSTER", "NEW"]).into_bytes(),
