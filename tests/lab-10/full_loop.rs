@@ -25,6 +25,7 @@ pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> R
         lines
             .of("master", "client-output-buffer-limit replica 128kb 0 0")
             .of("master", "repl-backlog-size 32kb")
+            .of("replica-1", "rdb-del-sync-files yes")
     });
     let sorts = vec![Sort::Cut, Sort::Mend, Sort::Kill, Sort::Restart, Sort::Pause, Sort::Load];
     Limits { hosts: deployment.hosts(), sorts, events: 10, length: Millis::from_secs(60), kills: 1 }

@@ -136,11 +136,11 @@ impl Choice for Access {
 /// How a replica loads a snapshot from its master (`repl-diskless-load`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DisklessLoad {
-    /// In Redis: write the snapshot to disk, then load it.
+    /// The snapshot becomes the RDB file. Redis then loads that file.
     Disabled,
-    /// In Redis: load the snapshot directly into memory if the data set is empty.
+    /// Like `Disabled`, but no file is written if the data set is empty.
     OnEmptyDb,
-    /// Load the snapshot into memory alongside the old data.
+    /// Load the snapshot into memory alongside the old data, and write no file.
     SwapDb,
 }
 
@@ -152,7 +152,7 @@ impl Choice for DisklessLoad {
 /// Whether a node may continue after a propagated command has failed (`propagation-error-behavior`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PropagationError {
-    /// Continue, if the node's data are allowed to differ from its master's.
+    /// Log the error, count it and continue.
     Ignore,
     /// Halt replication, or stop loading the append-only file.
     Panic,
@@ -163,13 +163,6 @@ pub enum PropagationError {
 impl Choice for PropagationError {
     const WORDS: &'static [(&'static str, Self)] =
         &[("ignore", Self::Ignore), ("panic", Self::Panic), ("panic-on-replicas", Self::PanicOnReplicas)];
-}
-
-impl super::Config {
-    /// May a replica with this configuration change its data by itself, by a client's write or by eviction?
-    pub(crate) fn lets_replica_diverge(&self) -> bool {
-        !self.replica_read_only || (!self.replica_ignore_maxmemory && self.maxmemory > 0)
-    }
 }
 
 /// The output buffer limits of one client class. Zero means no limit.

@@ -109,7 +109,6 @@ impl Node {
         if self.keyspace.free_some(PARTS) > 0 {
             return Eviction::Freed;
         }
-        self.replication.note_over_limit();
         let Policy::Evict { by, volatile } = self.config.maxmemory_policy else { return Eviction::None };
         let victim = self.keyspace.draw_victim(by, volatile, self.config.maxmemory_samples, self.now);
         let Some((db, key)) = victim else { return Eviction::None };

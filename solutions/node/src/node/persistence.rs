@@ -62,6 +62,7 @@ impl Node {
             Output::SnapshotPiece(bytes) => self.in_replication(|context| context.snapshot_piece(bytes)),
             Output::SnapshotComplete => self.in_replication(|context| context.snapshot_complete()),
             Output::SnapshotCancelled => self.in_replication(|context| context.snapshot_cancelled()),
+            Output::SyncFileDone => self.in_replication(|context| context.start_stream()),
 
             Output::DataReplaced => {
                 self.expiry.clear_own();

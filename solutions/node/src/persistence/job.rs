@@ -2,6 +2,7 @@
 
 use super::Persistence;
 use super::machine::{Context, Output};
+use bytes::Bytes;
 use core_types::Millis;
 use keyspace::{Keyspace, Snapshot, rdb};
 
@@ -22,11 +23,13 @@ pub(super) struct Job {
     /// The bytes produced so far.
     bytes: u64,
     target: Target,
+    /// Replicas wait for this snapshot. They all share it.
+    for_replicas: bool,
 }
 
 enum Target {
-    /// The replicas that wait for a full sync. They share one snapshot.
-    Replicas,
+    /// Only replicas get the snapshot.
+    Diskless,
     File {
         file: FileId,
         purpose: Purpose,
@@ -49,14 +52,14 @@ impl Job {
     pub(super) fn file(&self) -> Option<FileId> {
         match &self.target {
             Target::File { file, .. } => Some(*file),
-            Target::Replicas => None,
+            Target::Diskless => None,
         }
     }
 
     pub(super) fn purpose(&self) -> Option<Purpose> {
         match &self.target {
             Target::File { purpose, .. } => Some(*purpose),
-            Target::Replicas => None,
+            Target::Diskless => None,
         }
     }
 
@@ -87,10 +90,11 @@ impl Persistence {
         replicas_have_room: impl Fn() -> bool,
     ) -> bool {
         let Some(job) = self.job.as_ref().filter(|job| !job.is_delayed(now, config)) else { return false };
-        match &job.target {
-            Target::Replicas => replicas_have_room(),
+        let disk_is_ready = match &job.target {
+            Target::Diskless => true,
             Target::File { unwritten, complete, .. } => !complete && *unwritten < MAX_UNWRITTEN,
-        }
+        };
+        disk_is_ready && (!job.for_replicas || replicas_have_room())
     }
 }
 
@@ -112,9 +116,21 @@ impl Context<'_> {
         }
     }
 
-    /// Starts a snapshot for the replicas that wait for one.
-    pub(crate) fn begin_replica_job(&mut self) {
-        self.begin_job(Target::Replicas, false);
+    /// Starts a snapshot for the replicas that wait for one. A disk-backed snapshot is also a save.
+    pub(crate) fn begin_replica_job(&mut self, is_disk_backed: bool) {
+        if !is_disk_backed || !self.persistence.has_files {
+            self.begin_job(Target::Diskless, false);
+        } else if self.deletes_sync_files() {
+            self.remove_rdb_file(
+                "Removing the RDB file used to feed replicas in a persistence-less instance",
+            );
+            self.begin_job(Target::Diskless, false);
+        } else {
+            self.begin_save();
+        }
+        if let Some(job) = &mut self.persistence.job {
+            job.for_replicas = true;
+        }
     }
 
     /// A snapshot without keys, for a client that asked for one. It may include the function libraries.
@@ -144,15 +160,20 @@ impl Context<'_> {
         };
         let dirty = self.persistence.changes;
         self.emit(Output::SnapshotBegun);
-        self.persistence.job = Some(Box::new(Job { snapshot, started: self.now, dirty, bytes: 0, target }));
+        self.persistence.job =
+            Some(Box::new(Job { snapshot, started: self.now, dirty, bytes: 0, target, for_replicas: false }));
     }
 
-    /// Takes one step. A snapshot for replicas is cancelled if no replica waits for it any more.
+    /// Takes one step. A snapshot for replicas is cancelled if no replica waits for it any more, unless it is
+    /// also a save on a node with save points.
     pub(crate) fn advance_job(&mut self, has_replicas: bool) {
-        if let Some(job) = self.persistence.job.take_if(|job| job.file().is_none() && !has_replicas) {
-            self.warn("Diskless rdb transfer, last replica dropped, killing fork child.");
-            self.emit(Output::SnapshotCancelled);
-            return job.snapshot.cancel(self.keyspace);
+        if let Some(job) = self.persistence.job.as_ref().filter(|job| job.for_replicas && !has_replicas) {
+            if job.file().is_none() {
+                self.warn("Diskless rdb transfer, last replica dropped, killing fork child.");
+                return self.abandon_job();
+            } else if self.config.save.is_empty() {
+                return self.abandon_job();
+            }
         }
         // With `rdb-key-save-delay`, each step writes one key.
         self.step_job(if self.config.rdb_key_save_delay > 0 { 1 } else { STEP });
@@ -173,9 +194,12 @@ impl Context<'_> {
         let mut bytes = Vec::with_capacity(budget + budget / 8);
         let done = job.snapshot.step(self.keyspace, budget, &mut bytes);
         job.bytes += bytes.len() as u64;
+        let bytes = Bytes::from(bytes);
+        if job.for_replicas {
+            self.emit(Output::SnapshotPiece(bytes.clone()));
+        }
         match &mut job.target {
-            Target::Replicas => {
-                self.emit(Output::SnapshotPiece(bytes.into()));
+            Target::Diskless => {
                 if done {
                     self.emit(Output::SnapshotComplete);
                     return self.notice("Background saving terminated with success");
@@ -185,7 +209,7 @@ impl Context<'_> {
                 *unwritten += bytes.len();
                 *complete = done;
                 let (file, purpose) = (*file, *purpose);
-                self.file(FileEffect::Append { file, bytes: bytes.into(), sync: false });
+                self.file(FileEffect::Append { file, bytes, sync: false });
                 if done {
                     let to = match purpose {
                         Purpose::Save => self.config.dbfilename.clone(),
@@ -210,6 +234,9 @@ impl Context<'_> {
                         Purpose::Save => self.save_ended(Some(&job), Ok(())),
                         Purpose::Base => self.base_is_ready(job.bytes),
                     }
+                    if job.for_replicas {
+                        self.emit(Output::SnapshotComplete);
+                    }
                 }
             }
             FileEvent::Failed(why) => {
@@ -232,9 +259,11 @@ impl Context<'_> {
         let Some(job) = self.persistence.job.take() else { return };
         let (purpose, started) = (job.purpose(), job.started);
         job.snapshot.cancel(self.keyspace);
-        match job.target {
-            Target::Replicas => self.emit(Output::SnapshotCancelled),
-            Target::File { file, .. } => self.file(FileEffect::Discard { file }),
+        if job.for_replicas {
+            self.emit(Output::SnapshotCancelled);
+        }
+        if let Target::File { file, .. } = job.target {
+            self.file(FileEffect::Discard { file });
         }
         self.persistence.last_try = started;
         match purpose {

@@ -111,6 +111,7 @@ impl Loading {
 impl Context<'_> {
     /// Starts loading the files of an earlier run. Replication starts when loading is complete.
     pub(crate) fn begin_load(&mut self) {
+        self.persistence.has_files = true;
         let mut loading = Box::new(Loading::new(self.now, Stage::Manifest(Vec::new())));
         loading.aof = self.config.appendonly;
         self.read_next(&mut loading, self.manifest_path());

@@ -54,6 +54,8 @@ pub(crate) enum Output {
     SnapshotComplete,
     /// The snapshot for replicas will not be completed.
     SnapshotCancelled,
+    /// Our master's snapshot is on disk, or will not be written.
+    SyncFileDone,
 
     /// All databases have been replaced.
     DataReplaced,

@@ -5,6 +5,7 @@
 //!
 //! - `job`: the one snapshot that may be in progress, for replicas, the RDB file or an AOF base.
 //! - `commands`, `rdb_file`: `SAVE`, `BGSAVE`, save points and shutdown.
+//! - `sync_file`: the RDB file that a full synchronisation leaves on a replica.
 //! - `loading`, `replay`, `reload`, `error`: reading files at startup and for `DEBUG RELOAD`.
 //! - `manifest`, `aof`: the AOF's parts, in Redis 7's layout, and rewrites.
 //! - `feed`, `outcome`: appending to the AOF, durability, and failed writes.
@@ -18,6 +19,8 @@
 //!   wait for are done immediately (`FileEffect::Record`), even while that thread is busy.
 //! - With `everysec`, Redis delays a write for up to two seconds during an `fsync`, and replies before it.
 //!   Here a reply is never sent before `write(2)`: see `feed`.
+//! - A replica that cannot write its master's snapshot to disk logs the error and still comes online, because
+//!   it does not load from the file. It counts the keys as unsaved changes. Redis synchronises again.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 
@@ -34,6 +37,7 @@ mod outcome;
 mod rdb_file;
 mod reload;
 mod replay;
+mod sync_file;
 
 use core_types::Millis;
 
@@ -49,10 +53,15 @@ pub(crate) use rdb_file::NO_SHUTDOWN;
 pub(crate) struct Persistence {
     /// Loading has not started because `nodes.conf` is read first. Clients must wait.
     pub(crate) before_load: bool,
+    /// The node has started from its files. Otherwise its driver may have no disk, so a full synchronisation
+    /// must not wait for one.
+    has_files: bool,
     /// Files are being loaded; clients must wait.
     loading: Option<Box<Loading>>,
     /// The snapshot in progress.
     job: Option<Box<Job>>,
+    /// The copy on disk of the snapshot that our master is sending.
+    sync_file: Option<sync_file::SyncFile>,
     pub(crate) aof: Aof,
     /// The number of changes to the data set since the start.
     pub(crate) changes: u64,
@@ -117,7 +126,11 @@ impl Persistence {
 
     /// Is any file of the data set in use?
     pub(crate) fn is_active(&self) -> bool {
-        self.is_loading() || self.is_exiting() || self.job.is_some() || self.aof.on
+        self.is_loading()
+            || self.is_exiting()
+            || self.job.is_some()
+            || self.sync_file.is_some()
+            || self.aof.on
     }
 
     /// Is the snapshot in progress for this kind of file?
@@ -140,7 +153,7 @@ impl Context<'_> {
             self.reload_saved(&event);
         } else if self.persistence.job.as_ref().is_some_and(|job| job.file() == Some(file)) {
             self.job_event(event);
-        } else if !self.emptied_event(file, &event) {
+        } else if !self.emptied_event(file, &event) && !self.sync_file_event(file, &event) {
             self.aof_event(file, event);
         }
     }

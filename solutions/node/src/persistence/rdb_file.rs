@@ -187,6 +187,7 @@ impl Context<'_> {
             return self.refuse_exit(exit.clients);
         }
         self.persistence.exiting = Some(exit);
+        self.discard_sync_file();
         self.emit(Output::ReadyToExit);
     }
 }

@@ -1,8 +1,8 @@
 //! Replays the commands of an append-only file.
 //!
-//! If a command cannot be applied, startup fails with a message that names the command and its position.
-//! Skipping the command would lose data. The exception is a node that is configured to let its data differ
-//! from a master's: it skips a command that fails because of the data, as it would in the replication stream.
+//! If the node does not understand a command, startup fails with a message that names the command and its
+//! position, because skipping it would lose data. A command that fails on the data is logged and skipped, as
+//! in the replication stream.
 
 use bytes::BytesMut;
 use core_types::{Args, ArgsBuf, ExpiredKey};
@@ -159,8 +159,7 @@ impl Context<'_> {
         args: Args<'_>,
         failure: ApplyError,
     ) -> Result<(), ApplyError> {
-        let may_skip = self.config.propagation_error_behavior != PropagationError::Panic
-            && self.config.lets_replica_diverge();
+        let may_skip = self.config.propagation_error_behavior != PropagationError::Panic;
         let (true, ApplyError::Failed { error, .. }) = (may_skip, &failure) else { return Err(failure) };
         write.dry_run(&mut self.keyspace.empty_like(), db, self.now, args)?;
         self.warn(skip_warning("server", "AOF-loading-client", write, error));

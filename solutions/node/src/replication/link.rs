@@ -59,7 +59,8 @@ impl Context<'_> {
         };
         self.warn(format!(
             "== CRITICAL == This replica cannot apply {obstacle} from its master {of}. The link stays down, and this node \
-             must not be promoted. Remove the cause, then force a full resync with {again} or a restart."
+             must not be promoted. Remove the cause, then force a full resync with {again}. Redis would skip a \
+             command that it cannot apply, unless configured to panic, and exit at such a snapshot."
         ));
         self.close_link();
         let link = self.new_link(of);

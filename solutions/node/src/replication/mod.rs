@@ -185,7 +185,7 @@ impl Replication {
     /// The database that the stream has selected; `None` if a partial resync from here is impossible.
     pub fn stream_db(&self) -> Option<usize> {
         match &self.upstream {
-            Some(upstream) => upstream.holds_history().then(|| upstream.reader.db()),
+            Some(upstream) => upstream.has_position().then(|| upstream.reader.db()),
             // If no database is selected, the next write is preceded by SELECT.
             None => self.log.as_ref().map(|_| self.writer.db().unwrap_or(0)),
         }

@@ -68,6 +68,11 @@ impl Replication {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.receivers().next().is_some())
     }
 
+    /// Whether a replica needs the snapshot in progress whole, for which Redis saves it first.
+    pub(crate) fn is_snapshot_disk_backed(&self) -> bool {
+        self.outgoing.as_ref().is_some_and(|outgoing| !outgoing.whole.is_empty())
+    }
+
     /// Whether the next piece may be made, because no replica is far behind.
     pub fn has_room_for_piece(&self) -> bool {
         let mut streamed = self.outgoing.iter().flat_map(|outgoing| &outgoing.streamed);

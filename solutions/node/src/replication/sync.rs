@@ -5,6 +5,8 @@ use core_types::{History, Offset, Position, ReplId};
 
 use super::upstream::reader_at;
 use super::{Context, Output};
+use crate::layers::offsets::Keepalive;
+use crate::layers::one_replica::LinkState;
 use crate::layers::safeguards::sentinel::{Dataset, refuses_snapshot};
 use crate::layers::trees;
 
@@ -21,6 +23,7 @@ impl Context<'_> {
         };
         self.upstream_changed(event);
         self.mark_synced();
+        self.start_keepalive();
         self.end_failover();
     }
 
@@ -78,18 +81,43 @@ impl Context<'_> {
     /// A sub-replica joins in the middle of a stream, so only the snapshot can tell it the database.
     pub fn snapshot_loaded(&mut self, result: Result<usize, String>) {
         let Some(upstream) = &mut self.replication.upstream else { return };
-        let Some(position) = upstream.incoming.take() else { return };
-        if let Ok(db) = result {
-            upstream.reader = reader_at(position.offset, db);
-            upstream.was_over_limit = false;
-            // Flush the rest of the old stream to the old log.
-            self.replication.flush_stream();
-            self.upstream_changed(trees::Upstream::Replaced);
-            self.replication.history = trees::resynchronised(position.id);
-            self.replication.log = None;
-            self.ask(Output::DataReplaced);
-            self.mark_synced();
+        match result {
+            Ok(db) => {
+                self.adopt_snapshot(db);
+                self.start_stream();
+            }
+            Err(error) => {
+                upstream.incoming = None;
+                self.with_link(|link, now, out| link.loaded(now, Err(error), out));
+            }
         }
-        self.with_link(|link, now, out| link.loaded(now, result.map(drop), out));
+    }
+
+    /// Takes the position of the snapshot that has replaced our data. The link waits for `start_stream`.
+    pub(crate) fn adopt_snapshot(&mut self, db: usize) {
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        let Some(position) = upstream.incoming.take() else { return };
+        upstream.reader = reader_at(position.offset, db);
+        // Flush the rest of the old stream to the old log.
+        self.replication.flush_stream();
+        self.upstream_changed(trees::Upstream::Replaced);
+        self.replication.history = trees::resynchronised(position.id);
+        self.replication.log = None;
+        self.ask(Output::DataReplaced);
+        self.mark_synced();
+    }
+
+    /// Brings the link online after `adopt_snapshot`, unless it has broken in between.
+    pub(crate) fn start_stream(&mut self) {
+        if self.replication.link_state() == Some(LinkState::Loading) {
+            self.start_keepalive();
+            self.with_link(|link, now, out| link.loaded(now, Ok(()), out));
+        }
+    }
+
+    fn start_keepalive(&mut self) {
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.keepalive = Some(Keepalive::new(self.now));
+        }
     }
 }

@@ -24,8 +24,6 @@ pub(super) struct Upstream {
     pub(super) halted: bool,
     /// Some of the master's data are missing, until the next full resynchronisation.
     pub(super) incomplete: bool,
-    /// The replica has been over its own memory limit since its last full resynchronisation.
-    pub(super) was_over_limit: bool,
     /// The offset of the last received byte at the time the link broke.
     arrived: Offset,
     /// The position of the snapshot that is being received.
@@ -82,7 +80,6 @@ impl Upstream {
             in_doubt: false,
             halted: false,
             incomplete: false,
-            was_over_limit: false,
             arrived: offset,
             incoming: None,
             snapshot_bytes: 0,
@@ -106,14 +103,13 @@ impl Upstream {
         self.since_down = self.since_down.map(|_| now);
     }
 
-    /// Records that the link is online and the data match the master's.
+    /// Records that the data match the master's.
     pub(super) fn mark_synced(&mut self, now: Millis) {
         self.synced = true;
         self.pairing = Pairing { has_asked: true, has_synced: true, ..Pairing::default() };
         self.in_doubt = false;
         self.incomplete = false;
         self.cut_short = false;
-        self.keepalive = Some(Keepalive::new(now));
         self.since_down = Some(now);
     }
 
@@ -193,18 +189,6 @@ impl Replication {
     /// Whether this replica lacks some of its master's data, and so must not be promoted.
     pub fn is_incomplete(&self) -> bool {
         self.upstream.as_ref().is_some_and(|upstream| upstream.incomplete)
-    }
-
-    /// Records that this node, if it is a replica, evicts keys or drops writes to keep its memory limit.
-    pub(crate) fn note_over_limit(&mut self) {
-        if let Some(upstream) = &mut self.upstream {
-            upstream.was_over_limit = true;
-        }
-    }
-
-    /// Whether this replica may lack keys because of its memory limit, even if that has been lifted since.
-    pub(crate) fn was_over_limit(&self) -> bool {
-        self.upstream.as_ref().is_some_and(|upstream| upstream.was_over_limit)
     }
 
     /// Whether the replica has sent `PSYNC`, and its link is not up yet.

@@ -1,6 +1,6 @@
 //! Slow snapshots, and a refused `PSYNC`. `transcripts/replication.txt` has more.
 
-use crate::harness::Network;
+use crate::harness::{Network, Process};
 
 /// A master with 20 keys, whose snapshots take 10 ms per key.
 fn slow_master() -> Network {
@@ -90,10 +90,33 @@ fn shutdown_does_not_wait_for_replicas_if_the_stream_is_empty() {
 
 #[test]
 fn a_replica_that_is_behind_refuses_psync_failover() {
-    let mut replica = crate::harness::Process::with("replicaof 127.0.0.1 7001");
+    let mut replica = Process::with("replicaof 127.0.0.1 7001");
     let info = replica.call_on_new_conn("INFO replication");
     let id = &info.split_once("master_replid:").expect("a replication ID").1[..40];
     let reply = replica.call_on_new_conn(&format!("PSYNC {id} 500 FAILOVER"));
     assert!(reply.starts_with("-ERR PSYNC FAILOVER refused"), "{reply}");
     assert!(replica.call_on_new_conn("ROLE").contains("slave"));
+}
+
+#[test]
+fn a_slow_disk_delays_the_link_but_no_client() {
+    let (mut replica, client) = Process::with_client("replicaof 127.0.0.1 7000");
+    let mut master = Process::with("");
+    master.call_on_new_conn("SET k 1\r\nSAVE");
+    let snapshot = &master.disk.files["dump.rdb"];
+    let replies =
+        format!("+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC {} 0\r\n${}\r\n", "a".repeat(40), snapshot.len());
+    let bytes = [replies.as_bytes(), snapshot, b"*2\r\n$4\r\nINCR\r\n$1\r\nk\r\n"].concat();
+    let link = replica.opened[0].0;
+    replica.stop_disk();
+    replica.node.receive(replica.now, link, &bytes);
+    replica.pass(3000);
+    assert_eq!(replica.call(client, "GET k"), "$1\r\n1\r\n");
+    assert!(replica.call(client, "INFO").contains("master_link_status:down"));
+    assert!(!replica.take(link).contains("ACK"));
+
+    replica.resume_disk();
+    assert_eq!(&replica.disk.after_crash().files["dump.rdb"], snapshot);
+    assert!(replica.take(link).contains("ACK"));
+    assert_eq!(replica.call(client, "GET k"), "$1\r\n2\r\n");
 }

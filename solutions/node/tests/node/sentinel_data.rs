@@ -6,7 +6,7 @@ const MASTER: u16 = 7000;
 const REPLICA: u16 = 7001;
 const SENTINEL: u16 = 7010;
 
-const NO_FILES: &str = "save \"\"";
+const NO_FILES: &str = "save \"\"\nrdb-del-sync-files yes";
 const RDB: &str = "save 3600 1";
 const AOF: &str = "save \"\"\nappendonly yes";
 

@@ -14,4 +14,5 @@ mod partition;
 mod real_redis;
 mod roles;
 mod stream;
+mod sync_files;
 mod trees;

@@ -1,5 +1,6 @@
 //! Loads our master's snapshot into a separate data set as it arrives.
 
+use bytes::Bytes;
 use keyspace::rdb;
 
 use super::halt::is_permanent;
@@ -15,26 +16,38 @@ pub(super) struct Load {
 
 impl Node {
     pub(super) fn begin_master_load(&mut self) {
+        self.in_persistence(|context| context.begin_sync_file());
         let loader = self.in_persistence(|context| context.loader());
         self.replication_host.load = Some(Load { loader, error: None });
     }
 
-    pub(super) fn load_from_master(&mut self, bytes: &[u8]) {
+    pub(super) fn load_from_master(&mut self, bytes: Bytes) {
         let Some(Load { loader, error: first @ None }) = &mut self.replication_host.load else { return };
         let before = loader.keys_loaded();
-        let error = loader.feed(bytes).err();
+        let error = loader.feed(&bytes).err();
         let loaded = loader.keys_loaded() - before;
         *first = error.as_ref().map(ToString::to_string);
         if let Some(error) = error.filter(is_permanent) {
             self.in_replication(|context| context.halt(&format!("the snapshot ({error})")));
         }
-        self.in_persistence(|context| context.delay_loading(loaded));
+        self.in_persistence(|context| {
+            context.append_to_sync_file(bytes);
+            context.delay_loading(loaded);
+        });
     }
 
+    /// Installs the snapshot. As in Redis, the link comes up only when a restart would find it, too.
     pub(super) fn finish_master_load(&mut self) {
-        if let Some(load) = self.replication_host.load.take() {
-            let result = self.swap_in(load);
-            self.in_replication(|context| context.snapshot_loaded(result));
+        let Some(load) = self.replication_host.load.take() else { return };
+        match self.swap_in(load) {
+            Ok(db) => {
+                self.in_replication(|context| context.adopt_snapshot(db));
+                self.in_persistence(|context| context.commit_sync_file());
+            }
+            Err(error) => {
+                self.in_persistence(|context| context.discard_sync_file());
+                self.in_replication(|context| context.snapshot_loaded(Err(error)));
+            }
         }
     }
 
@@ -75,6 +88,7 @@ impl Node {
     }
 
     pub(super) fn discard_master_load(&mut self) {
+        self.in_persistence(|context| context.discard_sync_file());
         if let Some(load) = self.replication_host.load.take() {
             self.keyspace.free_later(load.loader.give_up());
             self.schedule_upkeep();

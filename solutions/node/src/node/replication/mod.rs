@@ -76,7 +76,8 @@ impl Node {
             Output::Close(replica) => self.close(replica),
             Output::Abort(replica) => self.drop_now(replica),
             Output::BeginSnapshot => {
-                self.in_persistence(|context| context.begin_replica_job());
+                let is_disk_backed = self.replication.is_snapshot_disk_backed();
+                self.in_persistence(|context| context.begin_replica_job(is_disk_backed));
                 // Take the first step now. For a small data set, that completes the snapshot.
                 self.advance_job();
                 self.repeat_migrations();
@@ -100,7 +101,7 @@ impl Node {
                 }
             }
             Output::BeginLoad => self.begin_master_load(),
-            Output::Load(bytes) => self.load_from_master(&bytes),
+            Output::Load(bytes) => self.load_from_master(bytes),
             Output::FinishLoad => self.finish_master_load(),
             Output::DataReplaced => {
                 let slot_states = std::mem::take(&mut self.replication_host.slot_states);

@@ -1,0 +1,122 @@
+//! The RDB file that a full synchronisation leaves on a replica.
+//!
+//! Unless `repl-diskless-load` says otherwise, Redis receives its master's snapshot into a file, which then
+//! becomes `dump.rdb`. So even a replica without save points restarts with those data, and with the offset
+//! from which it can resume. We load the snapshot while it arrives, and write the same bytes on the side.
+
+use bytes::Bytes;
+
+use super::machine::{Context, Output};
+use crate::config::DisklessLoad;
+use crate::effect::{FileEffect, FileEvent, FileId};
+
+/// What becomes of the snapshot that our master is sending.
+#[derive(Clone, Copy)]
+pub(super) enum SyncFile {
+    /// It is being written to a temporary file.
+    Receiving(FileId),
+    /// It has replaced our data, and is about to replace the RDB file.
+    Committing(FileId),
+    /// It could not be written.
+    Failed,
+    /// It is not written, because `rdb-del-sync-files` would delete it at once.
+    Unwanted,
+}
+
+impl Context<'_> {
+    /// Prepares for our master's snapshot.
+    pub(crate) fn begin_sync_file(&mut self) {
+        self.discard_sync_file();
+        let is_diskless = match self.config.repl_diskless_load {
+            DisklessLoad::Disabled => false,
+            DisklessLoad::OnEmptyDb => self.keyspace.is_empty(),
+            DisklessLoad::SwapDb => true,
+        };
+        self.persistence.sync_file = if is_diskless || !self.persistence.has_files {
+            None
+        } else if self.deletes_sync_files() {
+            Some(SyncFile::Unwanted)
+        } else {
+            let file = self.file_ids.allocate();
+            let name = format!("temp-{}.{}.rdb", self.now.as_secs(), self.host.pid);
+            self.file(FileEffect::Create { file, name });
+            Some(SyncFile::Receiving(file))
+        };
+    }
+
+    /// Writes the next bytes of the snapshot.
+    pub(crate) fn append_to_sync_file(&mut self, bytes: Bytes) {
+        if let Some(SyncFile::Receiving(file)) = self.persistence.sync_file {
+            self.file(FileEffect::Append { file, bytes, sync: false });
+        }
+    }
+
+    /// Replaces the RDB file, and then emits [`Output::SyncFileDone`]. Call this in the event that replaces
+    /// the data: the disk works in order, so no save of the old data can then overwrite the new file.
+    pub(crate) fn commit_sync_file(&mut self) {
+        match self.persistence.sync_file.take() {
+            Some(SyncFile::Receiving(file)) => {
+                self.persistence.sync_file = Some(SyncFile::Committing(file));
+                return self.file(FileEffect::Commit { file, to: Some(self.config.dbfilename.clone()) });
+            }
+            // Count the replacement and each of its keys as a change, so that the save points try again.
+            Some(SyncFile::Failed) => {
+                let keys: usize = (0..self.keyspace.databases()).map(|db| self.keyspace.len(db)).sum();
+                self.persistence.changes += 1 + keys as u64;
+            }
+            Some(SyncFile::Unwanted) => self.remove_rdb_file(
+                "Removing the RDB file obtained from the master. This replica has persistence disabled",
+            ),
+            Some(SyncFile::Committing(_)) | None => {}
+        }
+        self.emit(Output::SyncFileDone);
+    }
+
+    /// Deletes the temporary file, if there still is one. The RDB file stays as it is.
+    pub(crate) fn discard_sync_file(&mut self) {
+        if let Some(SyncFile::Receiving(file) | SyncFile::Committing(file)) =
+            self.persistence.sync_file.take()
+        {
+            self.file(FileEffect::Discard { file });
+        }
+    }
+
+    /// Handles an event of the temporary file. Returns false if it is for another file.
+    pub(super) fn sync_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
+        let is_committing = match self.persistence.sync_file {
+            Some(SyncFile::Receiving(own)) if own == file => false,
+            Some(SyncFile::Committing(own)) if own == file => true,
+            _ => return false,
+        };
+        match event {
+            FileEvent::Committed => {
+                self.persistence.sync_file = None;
+                self.emit(Output::SyncFileDone);
+            }
+            FileEvent::Failed(why) => {
+                self.warn(format!(
+                    "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA \
+                     synchronization: {why}"
+                ));
+                self.discard_sync_file();
+                self.persistence.sync_file = Some(SyncFile::Failed);
+                if is_committing {
+                    self.commit_sync_file();
+                }
+            }
+            _ => {}
+        }
+        true
+    }
+
+    /// Must a synchronisation leave no RDB file? `rdb-del-sync-files` applies only without persistence.
+    pub(super) fn deletes_sync_files(&self) -> bool {
+        self.config.rdb_del_sync_files && self.config.save.is_empty() && !self.config.appendonly
+    }
+
+    /// Deletes an older RDB file, which Redis would have replaced with the snapshot before deleting that.
+    pub(super) fn remove_rdb_file(&mut self, log_line: &str) {
+        self.notice(log_line);
+        self.file(FileEffect::Remove { name: self.config.dbfilename.clone() });
+    }
+}
