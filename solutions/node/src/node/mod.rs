@@ -128,8 +128,8 @@ struct Diagnostics {
 }
 
 impl Node {
-    /// Creates an empty master, or a replica if `config` names a master. It loads no files. All random
-    /// choices are derived from `seed`.
+    /// Creates an empty master, or a replica if `config` names a master. It loads no files, and a full
+    /// synchronisation writes none. All random choices are derived from `seed`.
     pub fn new(config: Config, seed: u64, now: Millis) -> Node {
         let mut node = Node::build(config, seed, now);
         match node.config.mode() {
