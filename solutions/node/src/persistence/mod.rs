@@ -21,6 +21,9 @@
 //!   Here a reply is never sent before `write(2)`: see `feed`.
 //! - A replica that cannot write its master's snapshot to disk logs the error and still comes online, because
 //!   it does not load from the file. It counts the keys as unsaved changes. Redis synchronises again.
+//! - With save points, `FLUSHALL` saves the RDB file after the commands that arrived together with it, so the
+//!   file can hold their keys. Redis saves an empty file at once, with the replication offset from before the
+//!   `FLUSHALL`.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 

@@ -67,7 +67,9 @@ impl Context<'_> {
             Some(SyncFile::Unwanted) => self.remove_rdb_file(
                 "Removing the RDB file obtained from the master. This replica has persistence disabled",
             ),
-            Some(SyncFile::Committing(_)) | None => {}
+            // As in Redis, a diskless load counts as one change, because no file has the new data.
+            None => self.persistence.changes += 1,
+            Some(SyncFile::Committing(_)) => {}
         }
         self.emit(Output::SyncFileDone);
     }
