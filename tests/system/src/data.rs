@@ -21,7 +21,7 @@ pub struct Content {
     /// The expiry time in Unix milliseconds, or -1 without a TTL.
     pub expires: i64,
     /// The value's elements, sorted if the type is unordered.
-    parts: Vec<String>,
+    pub parts: Vec<String>,
 }
 
 /// Writes `count` string keys to several databases, a third of them with a long TTL, and modifies some of
@@ -72,7 +72,11 @@ fn value(rng: &mut Rng) -> Vec<u8> {
 
 /// Reads everything by `SCAN` and the commands of each type, without `DUMP`.
 pub fn read(server: &Server) -> Contents {
-    let mut client = server.client();
+    read_through(server.client())
+}
+
+/// Like [`read`], on a connection that the caller has prepared, for example with `READONLY`.
+pub fn read_through(mut client: Client) -> Contents {
     let mut contents = Contents::new();
     for db in 0..16 {
         // A cluster node has only database 0.

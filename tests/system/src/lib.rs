@@ -105,7 +105,11 @@ pub fn binary_cases(file: &str, section: &str) -> Vec<Vec<u8>> {
     cases(file, section).into_iter().map(|line| unquote(line).concat()).collect()
 }
 
-fn unquote(line: &str) -> Vec<Vec<u8>> {
+/// Splits and unquotes a line like an inline command.
+///
+/// # Panics
+/// If its quotes are unbalanced.
+pub fn unquote(line: &str) -> Vec<Vec<u8>> {
     let words = solution_0::split_inline(line.as_bytes()).expect("balanced quotes");
     words.as_args().iter().map(<[u8]>::to_vec).collect()
 }

@@ -261,6 +261,13 @@ impl Server {
         assert!(self.answers(), "the server does not start again");
     }
 
+    /// Like `restart`, with `flags` instead of the old ones. Returns false if the server exits at once.
+    pub fn try_restart_with(&mut self, flags: &[&str]) -> bool {
+        self.flags = flags.iter().map(|flag| (*flag).to_owned()).collect();
+        self.relaunch();
+        self.answers()
+    }
+
     /// Like `restart`, without waiting for the server.
     pub fn relaunch(&mut self) {
         let command = command(self.kind, self.prelude.as_deref(), self.port(), self.dir(), &self.flags);

@@ -34,6 +34,16 @@ pub fn find_within<T>(timeout: Duration, probe: impl FnMut() -> Option<T>) -> Op
     poll(timeout, PAUSE, probe)
 }
 
+/// Polls a few times a second, for costly probes of which dozens run at once. Returns `None` on timeout.
+pub fn find_slowly<T>(timeout: Duration, mut probe: impl FnMut() -> Option<T>) -> Option<T> {
+    poll(timeout, LONG_PAUSE, || {
+        probe().or_else(|| {
+            std::thread::park_timeout(5 * LONG_PAUSE);
+            None
+        })
+    })
+}
+
 pub(crate) fn poll<T>(
     timeout: Duration,
     longest_pause: Duration,

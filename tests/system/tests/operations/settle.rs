@@ -1,0 +1,144 @@
+//! Decides when a deployment has settled: nothing more will change until the operator acts again.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use system::reply::{pair_value, text_of};
+use system::{Client, Sentinel, Server, cluster, wait, words};
+
+use crate::plan::{Roles, Shape, port};
+use crate::steps::VOTERS;
+
+/// A failover, the slowest step, needs a few seconds. Shrinking waits this long in every round, so it is
+/// less than the harness's usual timeout.
+const TIMEOUT: Duration = Duration::from_secs(25);
+
+/// Tries until `attempt` succeeds. After the timeout, returns its last error.
+pub(crate) fn retry(mut attempt: impl FnMut() -> Result<(), String>) -> Result<(), String> {
+    let mut last = String::new();
+    wait::find_slowly(TIMEOUT, || attempt().map_err(|error| last = error).ok()).ok_or(last)
+}
+
+/// Returns an error about the node unless the condition holds.
+pub(crate) fn require(holds: bool, node: usize, error: &str) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(format!("{} {error}", port(node))) }
+}
+
+/// Succeeds if the deployment has settled in these roles. Otherwise the error says what is missing.
+pub(crate) fn check(roles: &Roles, servers: &[Server], sentinel: Option<&Sentinel>) -> Result<(), String> {
+    let mut states = BTreeMap::new();
+    for node in roles.running() {
+        let state = State::read(&servers[node]).ok_or_else(|| format!("{} does not reply", port(node)))?;
+        let master = roles.masters[node].map(|master| servers[master].port_text()).unwrap_or_default();
+        require(state.get("master_port") == master, node, "has the wrong role or master")?;
+        require(state.get("master_failover_state") == "no-failover", node, "is in a failover")?;
+        check_files(node, &state)?;
+        states.insert(node, state);
+    }
+    roles.running().try_for_each(|node| check_link(node, roles, &states))?;
+    roles.running().try_for_each(|node| check_replicas(node, roles, &states))?;
+    match roles.shape {
+        Shape::Replication => Ok(()),
+        Shape::Sentinel => check_sentinel(sentinel.expect("it was started"), roles, servers),
+        Shape::Cluster => roles.running().chain(VOTERS).try_for_each(|node| check_view(node, roles, servers)),
+    }
+}
+
+/// A node's `INFO`, and its save points.
+struct State {
+    info: BTreeMap<String, String>,
+    save: String,
+}
+
+impl State {
+    fn read(server: &Server) -> Option<State> {
+        let mut client = Client::connect(server.port()).ok()?;
+        let info = text_of(&client.try_call(&words("INFO replication persistence")).ok()?);
+        let save = text_of(pair_value(&client.try_call(&words("CONFIG GET save")).ok()?, "save"));
+        let fields = info.lines().filter_map(|line| line.split_once(':'));
+        Some(State { info: fields.map(|(name, value)| (name.into(), value.into())).collect(), save })
+    }
+
+    fn get(&self, field: &str) -> &str {
+        self.info.get(field).map_or("", String::as_str)
+    }
+
+    fn is_linked(&self) -> bool {
+        self.get("master_link_status") == "up"
+    }
+}
+
+fn check_files(node: usize, state: &State) -> Result<(), String> {
+    let pending = [
+        "loading",
+        "rdb_bgsave_in_progress",
+        "aof_rewrite_in_progress",
+        "aof_rewrite_scheduled",
+        "aof_buffer_length",
+    ];
+    for field in pending {
+        require(matches!(state.get(field), "" | "0"), node, &format!("still reports {field}"))?;
+    }
+    require(state.save != "1 1" || state.get("rdb_changes_since_last_save") == "0", node, "does not save")
+}
+
+fn check_link(node: usize, roles: &Roles, states: &BTreeMap<usize, State>) -> Result<(), String> {
+    let state = &states[&node];
+    let Some(master) = roles.masters[node].and_then(|master| states.get(&master)) else {
+        return require(!state.is_linked(), node, "reports a link to a master that is down");
+    };
+    if !state.is_linked() {
+        // A replica that has lost its master keeps the replicas that it has, but accepts no new ones.
+        return require(!roles.can_sync(node), node, "has no link to its master");
+    }
+    let is_equal = |field| state.get(field) == master.get(field);
+    require(is_equal("master_replid") && is_equal("master_repl_offset"), node, "does not catch up")
+}
+
+fn check_replicas(node: usize, roles: &Roles, states: &BTreeMap<usize, State>) -> Result<(), String> {
+    let state = &states[&node];
+    let is_replica = |other: &usize| roles.masters[*other] == Some(node) && states[other].is_linked();
+    let count = roles.running().filter(is_replica).count();
+    require(state.get("connected_slaves") == count.to_string(), node, "has the wrong number of replicas")?;
+    // Without the last ACK, a shutdown would ask for it, and that advances the offset. A sentinel's hellos
+    // advance it all the time.
+    let expected = match roles.shape {
+        Shape::Sentinel => "state=online,".to_owned(),
+        _ => format!("state=online,offset={},", state.get("master_repl_offset")),
+    };
+    let is_acknowledged = (0..count).all(|index| state.get(&format!("slave{index}")).contains(&expected));
+    require(is_acknowledged, node, "lacks the ACK of a replica")
+}
+
+fn check_sentinel(sentinel: &Sentinel, roles: &Roles, servers: &[Server]) -> Result<(), String> {
+    let master = roles.root(0);
+    let is_named = sentinel.master_port() == Some(servers[master].port());
+    require(is_named && sentinel.master_field("flags") == "master", master, "is not the sentinel's master")?;
+    let replica = 1 - master;
+    if !roles.is_up[replica] {
+        return Ok(());
+    }
+    let run_id = servers[replica].info("run_id");
+    let expected = [("runid", run_id.as_str()), ("flags", "slave"), ("master-link-status", "ok")];
+    let is_known = expected.into_iter().all(|(name, value)| sentinel.fields_of("REPLICAS", name) == [value]);
+    require(is_known, replica, "is not a healthy replica for the sentinel")
+}
+
+fn check_view(node: usize, roles: &Roles, servers: &[Server]) -> Result<(), String> {
+    let view = cluster::nodes(&servers[node]);
+    for other in roles.running().chain(VOTERS) {
+        let is_master = VOTERS.contains(&other) || roles.masters[other].is_none();
+        let flags = [if is_master { "master" } else { "slave" }];
+        let line = view.iter().find(|line| line.port == servers[other].port());
+        let is_right = line
+            .is_some_and(|line| line.connected && line.flags == flags && line.slots.is_empty() != is_master);
+        if !is_master && line.is_some_and(|line| line.is("master")) {
+            // A Redis replica does not broadcast its role, and with our long node timeout it is chance when
+            // it pings this node. A `MEET` carries the role, too.
+            servers[other].meet(&servers[node]);
+        }
+        let seen = line.map(|line| (&line.flags, line.connected, &line.slots));
+        require(is_right, node, &format!("sees the flags, link and slots of {} as {seen:?}", port(other)))?;
+    }
+    require(servers[node].cluster_info("cluster_state") == "ok", node, "reports that the cluster is down")
+}
