@@ -160,6 +160,7 @@ impl Node {
         if self.must_wait(id) {
             return self.postpone(Event::Closed(id));
         }
+        self.drain_master_link(id);
         let Some(mut conn) = self.forget_conn(id) else { return };
         if !conn.closing {
             self.detach(&mut conn);

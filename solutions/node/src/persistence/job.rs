@@ -120,7 +120,7 @@ impl Context<'_> {
     pub(crate) fn begin_replica_job(&mut self, is_disk_backed: bool) {
         if !is_disk_backed || !self.persistence.has_files {
             self.begin_job(Target::Diskless, false);
-        } else if self.deletes_sync_files() {
+        } else if self.config.rdb_del_sync_files && self.config.save.is_empty() && !self.config.appendonly {
             self.remove_rdb_file(
                 "Removing the RDB file used to feed replicas in a persistence-less instance",
             );

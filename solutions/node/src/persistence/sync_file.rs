@@ -34,7 +34,8 @@ impl Context<'_> {
         };
         self.persistence.sync_file = if is_diskless || !self.persistence.has_files {
             None
-        } else if self.deletes_sync_files() {
+        } else if self.config.rdb_del_sync_files && self.config.save.is_empty() {
+            // An append-only file does not count, because Redis turns it off while it loads.
             Some(SyncFile::Unwanted)
         } else {
             let file = self.file_ids.allocate();
@@ -109,11 +110,6 @@ impl Context<'_> {
             _ => {}
         }
         true
-    }
-
-    /// Must a synchronisation leave no RDB file? `rdb-del-sync-files` applies only without persistence.
-    pub(super) fn deletes_sync_files(&self) -> bool {
-        self.config.rdb_del_sync_files && self.config.save.is_empty() && !self.config.appendonly
     }
 
     /// Deletes an older RDB file, which Redis would have replaced with the snapshot before deleting that.

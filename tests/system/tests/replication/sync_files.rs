@@ -42,8 +42,8 @@ fn a_replica_restarts_with_what_its_settings_keep_of_a_full_sync() {
                 replica.wait_for_info("aof_rewrite_in_progress", "0");
                 assert_eq!(replica.info("rdb_changes_since_last_save"), "0", "{case}");
 
-                let in_rdb_file = match (is_written, save, appendonly, delete) {
-                    (true, "", "no", "yes") => None,
+                let in_rdb_file = match (is_written, save, delete) {
+                    (true, "", "yes") => None,
                     (true, ..) => Some("master"),
                     (false, ..) => has_key.then_some("replica"),
                 };

@@ -153,6 +153,14 @@ impl Node {
         }
     }
 
+    /// Applies the stream that waits for the snapshot's file, if our master has closed this connection. The
+    /// master may have died, so these writes may exist nowhere else.
+    pub(super) fn drain_master_link(&mut self, id: ConnId) {
+        if self.replication_host.master == Some(id) {
+            self.in_replication(|context| context.start_stream());
+        }
+    }
+
     /// Handles the end of a connection, if it is the link to our master. `failed` is the connect error.
     pub(super) fn link_lost(&mut self, id: ConnId, failed: Option<&str>) {
         if self.replication_host.master.take_if(|master| *master == id).is_some() {
