@@ -206,9 +206,9 @@ impl Operator {
             self.steps.push(Step::Start(voter, cluster_flags(voter)));
             self.send(voter, format!("CLUSTER ADDSLOTS {voter}"));
         }
-        // The future replica gets a lower epoch than its master. Otherwise its epoch would seem to go back,
+        // The future replica keeps epoch 0. Otherwise its epoch could go back when it takes its master's,
         // and our nodes could take its packets for stale ones until the long node timeout (exercise 11.4).
-        for (node, epoch) in [2, 1, 3, 4].into_iter().enumerate() {
+        for (node, epoch) in [1, 0, 2, 3].into_iter().enumerate() {
             let mut commands = vec![format!("CLUSTER SET-CONFIG-EPOCH {epoch}")];
             let meet = |other| format!("CLUSTER MEET 127.0.0.1 {} {}", port(other), bus_port(other));
             commands.extend((0..node).map(meet));
