@@ -40,7 +40,9 @@ fn a_replica_restarts_with_what_its_settings_keep_of_a_full_sync() {
                 replica.ok(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
                 replica.wait_for_link();
                 replica.wait_for_info("aof_rewrite_in_progress", "0");
-                assert_eq!(replica.info("rdb_changes_since_last_save"), "0", "{case}");
+                // Without a file, the save points must notice the new data.
+                let changes = u64::from(!is_written);
+                assert_eq!(replica.client().number("rdb_changes_since_last_save"), changes, "{case}");
 
                 let in_rdb_file = match (is_written, save, delete) {
                     (true, "", "yes") => None,
