@@ -91,7 +91,12 @@ impl ConnState {
     /// Writes without blocking and returns the number of bytes. The connection's own task writes the rest.
     /// Returns `None` if no write was attempted.
     pub(crate) fn write_at_once(&self, pending: &[u8]) -> Option<usize> {
-        if pending.is_empty() || self.blocked.get() || self.closing.get() || self.cut.get() {
+        if self.closing.get() {
+            // The task may be waiting for this output, which was held until a file was synced.
+            self.waker.wake();
+            return None;
+        }
+        if pending.is_empty() || self.blocked.get() || self.cut.get() {
             return None;
         }
         // Ignore an error here: the task's own write hits it again and handles it.

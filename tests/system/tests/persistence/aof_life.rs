@@ -247,3 +247,13 @@ fn a_full_disk_stops_the_server_with_appendfsync_always() {
         }
     }
 }
+
+#[test]
+fn a_closing_connection_gets_the_reply_that_waited_for_the_disk() {
+    for kind in both() {
+        let server = Server::start(kind, &["--appendonly", "yes", "--appendfsync", "always"]);
+        let mut client = server.client();
+        client.send(b"SET k v\r\nQUIT\r\n").unwrap();
+        assert_eq!(client.read_to_end(), b"+OK\r\n+OK\r\n", "{kind:?}");
+    }
+}
