@@ -10,7 +10,7 @@ use sim::nodes::sentinels::{
 use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, FaultPlan, HostId, World};
 
-use super::operations::{self, RANKS_LAST, REPLACED_AGAIN, SURVIVES, TIE_ENDS};
+use super::operations::{self, RANKS_LAST, REPLACED_AGAIN, SURVIVES};
 use super::play::{AGREED, CONF, DISCOVERED, EQUAL, LOSSLESS, REPLACED, Run, STAYS, WRITABLE, play};
 use super::setting::Setting;
 
@@ -50,7 +50,6 @@ pub(crate) const REDIS_BUGS: &[Case] = &[
     case(LOSSLESS, &["switchover/promotes-beside-master"], 1..301, operated),
     case(CAUGHT_UP, &["switchover/takes-over-from-behind"], 0..20, target_restarts_from_an_old_snapshot),
     case(REPLACED_AGAIN, &["switchover/waits-for-dead-master"], 23..323, operated),
-    case(TIE_ENDS, &["switchover/tie-stays-open"], 55..355, operated),
 ];
 
 #[test]

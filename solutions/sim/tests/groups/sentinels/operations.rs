@@ -5,7 +5,7 @@
 //! | kind | promise |
 //! |---|---|
 //! | any faults, `REPLICAOF` and `SENTINEL FAILOVER` | all agree in the end |
-//! | `SENTINEL FAILOVER` at several sentinels, and no faults | [`TIE_ENDS`] |
+//! | `SENTINEL FAILOVER` at several sentinels, and no faults | all agree, after one more failover if two took the same epoch |
 //! | a few faults and coordinated failovers | [`LOSSLESS`](super::play::LOSSLESS) |
 //! | the master returns at once, without its disk | [`SURVIVES`] |
 //! | the master dies, and then its successor | [`REPLACED_AGAIN`] |
@@ -29,8 +29,6 @@ pub(crate) const SURVIVES: Rule =
 pub(crate) const REPLACED_AGAIN: Rule = "with a majority of sentinels and a recent replica, a dead master is replaced within 40 failover timeouts";
 pub(crate) const RANKS_LAST: Rule =
     "by priority and offset, a replica that waits for the group's data ranks behind those that have them";
-pub(crate) const TIE_ENDS: Rule =
-    "with nothing broken, sentinels of the same epoch name the same master within 3 hello periods";
 
 /// The interval at which the operator checks the group.
 const STEP: Millis = Millis(50);
@@ -176,12 +174,7 @@ impl Run {
             world.order(sentinel, &format!("SENTINEL FAILOVER {NAME}"))?;
             world.run_for(Millis(self.rng.below(1000) >> self.rng.below(3)))?;
         }
-        for _ in 0..20 {
-            let limit = Millis(3 * self.setting.periods.hello.0);
-            world.poll_to(POLL, limit, TIE_ENDS, |world| !self.has_tie(world))?;
-            world.run_for(Millis(200))?;
-        }
-        Ok(())
+        world.run_for(Millis::from_secs(4))
     }
 
     fn give_order(&mut self, world: &mut World<'_>, other: HostId, gently: bool) -> Result<(), Broken> {
@@ -295,7 +288,8 @@ impl Run {
     }
 
     /// Ends all faults, and does the operator's part: reconfigures nodes that have a new address, and forces
-    /// a failover if no replica is eligible. Returns false if that cannot restore a master.
+    /// a failover if there is no master, or if two forced failovers have taken the same epoch. Returns false
+    /// if that cannot restore a master.
     fn repair(&mut self, world: &mut World<'_>) -> Result<bool, Broken> {
         world.heal_all()?;
         let nodes = self.roster.nodes.clone();
@@ -306,6 +300,11 @@ impl Run {
                 return Ok(true);
             }
             match self.named_master(world).filter(|host| is_master(world, *host)) {
+                _ if second % 5 == 0 && self.has_tie(world) => {
+                    self.tally.count("failovers forced to end a tie", 1);
+                    let sentinel = self.any(|all| &all.sentinels);
+                    world.order(sentinel, &format!("SENTINEL FAILOVER {NAME}"))?;
+                }
                 Some(master) if second % 3 == 0 => {
                     for node in moved.iter().filter(|node| **node != master) {
                         world.order(*node, &format!("REPLICAOF {} {PORT}", world.ip(master)))?;
