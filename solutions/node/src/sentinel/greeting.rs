@@ -5,7 +5,6 @@ use core_types::{Endpoint, Frame, LogLevel};
 use super::links::{Asked, HELLO_CHANNEL};
 use super::{Key, Sentinel};
 use crate::layers::failover::{AdvertisedConfig, newer};
-use crate::layers::safeguards::sentinel::wins_tie;
 use crate::layers::watching::{Hello, Kind, Peer, Sighting, sighting};
 
 impl Sentinel {
@@ -128,11 +127,7 @@ impl Sentinel {
         let advertised = if self.same(&at, &hello.master) { at.clone() } else { hello.master.clone() };
         let ours = AdvertisedConfig { master: at.clone(), epoch: master.config_epoch };
         let theirs = AdvertisedConfig { master: advertised.clone(), epoch: hello.config_epoch };
-        let announced = self.master_address(name).filter(|announced| !self.same(announced, &hello.master));
-        let loses_tie = announced.is_some_and(|announced| {
-            wins_tie((&self.resolved(&announced), ours.epoch), (&self.resolved(&hello.master), theirs.epoch))
-        });
-        if !newer(&ours, &theirs) && !loses_tie {
+        if !newer(&ours, &theirs) {
             return;
         }
         self.masters.get_mut(name).expect("it was there a moment ago").config_epoch = hello.config_epoch;

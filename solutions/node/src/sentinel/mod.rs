@@ -51,8 +51,6 @@
 //!   promotion while the old master is still reachable. It also asks the master when the connection to a
 //!   replica breaks. If the chosen replica restarts before its promotion, the leader chooses again. If it
 //!   fails afterwards, the leader ends its failover, so that the next one can begin.
-//! - If two configurations have the same epoch, which `SENTINEL FAILOVER` can cause, the greater address
-//!   wins. Sentinels of Redis disagree until the next failover.
 //! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
 //!   own, which costs more connections but makes removing a master simple.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until

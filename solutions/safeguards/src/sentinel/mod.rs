@@ -17,4 +17,6 @@ pub use lineage::{
 };
 pub use refusal::{Holder, Reach, may_hold_better_copy};
 pub use restart::{RESTART_WINDOW, master_lost_data, needs_fresh_info, outage_began, refuses_snapshot};
-pub use switchover::{Handover, HandoverStep, accepts_handover, ends_early, handover_step, wins_tie};
+#[allow(deprecated, reason = "the released path must keep working")]
+pub use switchover::wins_tie;
+pub use switchover::{Handover, HandoverStep, accepts_handover, ends_early, handover_step};

@@ -89,6 +89,7 @@ pub fn ends_early(reconfiguring: bool, promoted_down: bool) -> bool {
 /// `SENTINEL FAILOVER` takes an epoch without an election, so two failovers can have the same epoch. The
 /// greater address wins such a tie, or the sentinels would disagree until the next failover. A tie in epoch 0
 /// is left alone, because operators have configured those addresses.
+#[deprecated(note = "the node leaves a tie open, as Redis does: an edited address looks like a tie too")]
 pub fn wins_tie(ours: (&Endpoint, Epoch), theirs: (&Endpoint, Epoch)) -> bool {
     // <safeguard switchover wins_tie>
     let ((our, our_epoch), (their, their_epoch)) = (ours, theirs);
