@@ -150,21 +150,9 @@ fn two_restarted_nodes_that_follow_each_other_get_a_master_after_a_long_timeout(
 }
 
 #[test]
-fn an_empty_replica_is_refused_only_while_a_better_copy_may_exist() {
-    // The master's persistence, whether it had keys, whether it is only silent, and whether it is replaced.
-    let cases = [
-        (AOF, true, false, false),
-        (RDB, true, false, false),
-        (NO_FILES, true, true, false),
-        (NO_FILES, true, false, true),
-        (AOF, false, false, true),
-    ];
-    for case @ (persistence, has_keys, is_silent, is_replaced) in cases {
+fn an_empty_replica_is_promoted_if_there_is_no_other() {
+    for case @ (persistence, is_silent) in [(AOF, false), (RDB, false), (NO_FILES, true), (NO_FILES, false)] {
         let mut network = group(persistence);
-        if !has_keys {
-            network.call_on_new_conn(MASTER, "DEL order");
-            network.pass(11_000);
-        }
         empty_the_replica(&mut network, 100);
         if is_silent {
             network.hold(MASTER, SENTINEL);
@@ -172,11 +160,10 @@ fn an_empty_replica_is_refused_only_while_a_better_copy_may_exist() {
             network.kill(MASTER);
         }
         network.pass(9000);
-        assert_eq!(named_master(&mut network) == REPLICA, is_replaced, "{case:?}: {:#?}", network.log);
+        assert_eq!(named_master(&mut network), REPLICA, "{case:?}: {:#?}", network.log);
     }
 }
 
-/// The next attempt would be due only after six minutes.
 #[test]
 fn an_empty_replica_is_promoted_if_the_master_was_flushed_since_its_last_info() {
     let mut network = group(AOF);
@@ -187,18 +174,6 @@ fn an_empty_replica_is_promoted_if_the_master_was_flushed_since_its_last_info() 
     start_replica(&mut network, AOF);
     network.pass(10_000);
     assert_eq!(named_master(&mut network), REPLICA, "{:#?}", network.log);
-}
-
-#[test]
-fn a_failover_is_repeated_as_soon_as_the_refusal_ends() {
-    let mut network = group(NO_FILES);
-    empty_the_replica(&mut network, 100);
-    network.hold(MASTER, SENTINEL);
-    network.pass(9000);
-    assert!(network.log.iter().any(|line| line.contains("127.0.0.1:7000 may still have the data")));
-    network.kill(MASTER);
-    network.pass(3000);
-    assert_eq!(named_master(&mut network), REPLICA);
 }
 
 #[test]
@@ -228,18 +203,10 @@ fn a_forced_failover_announces_the_new_master_without_waiting_for_the_next_info_
 }
 
 #[test]
-fn a_refused_sentinel_failover_names_an_override_that_works() {
+fn sentinel_failover_promotes_an_empty_replica_if_there_is_no_other() {
     let mut network = group(AOF);
     empty_the_replica(&mut network, 100);
     network.pass(2000);
-    let error = fail_over(&mut network, "");
-    assert!(
-        error.starts_with("-NOGOODSLAVE") && error.contains("it has lost the data of this master"),
-        "{error}"
-    );
-    assert!(error.contains("send SENTINEL FAILOVER shop while the master is down"), "{error}");
-    network.kill(MASTER);
-    network.pass(9000);
     assert_eq!(fail_over(&mut network, ""), "+OK\r\n");
     network.pass(3000);
     assert_eq!(named_master(&mut network), REPLICA);

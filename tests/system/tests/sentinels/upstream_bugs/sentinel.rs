@@ -5,7 +5,7 @@ use system::reply::{bulk, ok};
 use system::topology::{each_newer, together};
 use system::{Kind, Sentinel, Server, WATCHED, ask, both, wait, watching, with_redis};
 
-use super::{delay_snapshots, inflate_offset, is_master, loses_keys, reports, winner_lacks, within};
+use super::{delay_snapshots, inflate_offset, is_master, loses_keys, winner_lacks, within};
 use crate::Group;
 
 /// Redis refuses `SAVE` until it has noticed that the snapshot for its replica is complete.
@@ -173,20 +173,15 @@ fn a_redis_master_that_has_loaded_its_files_is_kept() {
 }
 
 #[test]
-fn promoting_an_ineligible_replica_must_be_forced() {
-    let mut master = Server::start(Kind::Ours, &["--appendonly", "yes"]);
-    master.ok("SET order paid");
-    let moved = move_in_replica(&master);
-    let sentinel = watch(Kind::Ours, &master, 1);
-    let force = format!("SENTINEL FAILOVER {WATCHED}");
-    let reason = format!("127.0.0.1:{} is not eligible for promotion: it has not synchronized", moved.port());
-    let refusal = format!("NOGOODSLAVE No suitable replica to promote. Replica {reason}");
-    assert!(matches!(sentinel.run(&force), Frame::Error(text) if text.starts_with(&refusal)));
-    master.kill();
-    wait::until("the failover to be given up", || sentinel.log().contains("-failover-abort-no-good-slave"));
-    assert!(sentinel.log().matches(&reason).count() > 1 && reports(&moved, "role:slave"));
-    wait::until("the order to be taken", || sentinel.run(&force) == ok());
-    sentinel.wait_until_it_names(moved.port());
+fn the_only_replica_is_promoted_although_it_has_not_synced() {
+    together(both(), |kind| {
+        let mut master = Server::start(*kind, &["--appendonly", "yes"]);
+        master.ok("SET order paid");
+        let moved = move_in_replica(&master);
+        let sentinel = watch(*kind, &master, 1);
+        master.kill();
+        sentinel.wait_until_it_names(moved.port());
+    });
 }
 
 fn hands_over(sentinels: [Kind; 3], nodes: Kind) {
