@@ -18,7 +18,7 @@ impl Sentinel {
 
     /// Starts a failover if one is due, and returns whether it did.
     pub(super) fn start_if_needed(&mut self, name: &str) -> bool {
-        self.end_refusal(name);
+        self.retry_if_informed(name);
         let master = &self.masters[name];
         let down = master.odown_since.is_some();
         let due = may_start(self.now, down, master.failover.is_some(), master.attempt, &self.timing(name));
@@ -30,12 +30,12 @@ impl Sentinel {
         due
     }
 
-    /// Allows a new attempt at once if the last one was aborted by a refusal that has ended. Redis would have
-    /// promoted a replica in that attempt, so the group must not wait for two failover timeouts.
-    fn end_refusal(&mut self, name: &str) {
-        if self.masters[name].has_refused && self.choose_replica(name, Trigger::Automatic).is_some() {
+    /// Allows a new attempt at once if the last one lacked an `INFO` that has now arrived. Redis would have
+    /// used the old one, so the group must not wait for two failover timeouts.
+    fn retry_if_informed(&mut self, name: &str) {
+        if self.masters[name].lacked_info && self.choose_replica(name, Trigger::Automatic).is_some() {
             let master = self.master_mut(name);
-            (master.has_refused, master.attempt) = (false, Attempt::default());
+            (master.lacked_info, master.attempt) = (false, Attempt::default());
         }
     }
 
@@ -59,7 +59,7 @@ impl Sentinel {
         let saves_data = !forced && self.survivor(name).is_some();
         let master = self.master_mut(name);
         master.failover_saves_data = saves_data;
-        (master.has_refused, master.attempt) = (false, attempt);
+        (master.lacked_info, master.attempt) = (false, attempt);
         master.failover_began = failover.since;
         master.failover = Some(failover);
         let key = master.key;
@@ -176,6 +176,7 @@ impl Sentinel {
             Act::Chosen(index) => {
                 let chosen = self.masters[name].replicas[index];
                 self.master_mut(name).promoted = Some(chosen);
+                self.log_other_choice(name, chosen);
                 self.event(LogLevel::Warning, "+selected-slave", chosen, "");
                 self.event(LogLevel::Notice, "+failover-state-send-slaveof-noone", chosen, "");
             }
@@ -205,10 +206,9 @@ impl Sentinel {
             }
             Act::NotElected => self.give_up(name, "-failover-abort-not-elected"),
             Act::NoReplica => {
-                let refusal = self.refusal(name);
                 let is_unknown = |replica: &Instance| replica.connected() && !replica.has_current_info();
-                self.master_mut(name).has_refused = refusal.is_some() || self.replicas(name).any(is_unknown);
-                refusal.into_iter().for_each(|text| self.log(LogLevel::Warning, text));
+                let lacked_info = self.replicas(name).any(is_unknown);
+                self.master_mut(name).lacked_info = lacked_info;
                 self.give_up(name, "-failover-abort-no-good-slave");
             }
             Act::ReplicaTimeout => self.give_up(name, "-failover-abort-slave-timeout"),

@@ -1,6 +1,6 @@
 //! Choosing the replica to promote: first by the data that it holds, and then by the rules of chapter 5.
 
-use core_types::{Millis, Offset, Position};
+use core_types::{LogLevel, Millis, Offset, Position};
 
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
@@ -30,9 +30,7 @@ impl Sentinel {
         let master = &self.masters[&instance.master];
         let event = match instance.kind {
             Kind::Replica => master.failover.as_ref().map(|_| master.failover_began).max(master.restarted_at),
-            // A lost replica may return empty. Whether it is then refused depends on the master's keys, and
-            // by then the master may be unable to answer.
-            _ => master.replica_lost_at,
+            _ => None,
         };
         let event = event.max(self.requested_at(&instance.master)).filter(|at| *at <= self.now);
         needs_fresh_info(instance.commands.informed, instance.contact.info_at, event)
@@ -87,28 +85,24 @@ impl Sentinel {
         outage_began(master.down_since, (master.role == Role::Replica).then_some(master.role_since))
     }
 
-    /// The replica that would be promoted now. An ineligible replica is chosen only if there is no other, and
-    /// either no better copy can exist, or an operator forces the failover of a master that is down.
+    /// The replica that would be promoted now. One that lacks the group's data is the last resort.
     pub(crate) fn choose_replica(&self, name: &str, trigger: Trigger) -> Option<Key> {
         let Shortlist { groups, ineligible } = self.shortlist(name);
-        self.first_suitable(name, trigger, &groups).or_else(|| {
-            let key = self.best_ineligible(name, trigger, &ineligible)?;
-            let is_overridden = trigger == Trigger::Forced && self.outage_began(name).is_some();
-            (is_overridden || self.better_copy(name, key, &ineligible).is_none()).then_some(key)
-        })
+        self.first_suitable(name, trigger, &groups)
+            .or_else(|| self.best_ineligible(name, trigger, &ineligible))
     }
 
-    /// Describes why a replica is refused that Redis would promote, if there is one.
-    pub(super) fn refusal(&self, name: &str) -> Option<String> {
-        let Shortlist { ineligible, .. } = self.shortlist(name);
-        let key = self.best_ineligible(name, Trigger::Automatic, &ineligible)?;
-        let holder = &self.better_copy(name, key, &ineligible)?.at;
-        let (_, why) = ineligible.iter().find(|(index, _)| self.masters[name].replicas[*index] == key)?;
-        Some(format!(
-            "Replica {} is not eligible for promotion: {why}, and {holder} may still have the data. To promote \
-             it anyway and lose those data, send SENTINEL FAILOVER {name} while the master is down.",
-            self.name_of(key)
-        ))
+    /// Logs which replica Redis would have promoted, if that is not the `chosen` one.
+    pub(super) fn log_other_choice(&mut self, name: &str, chosen: Key) {
+        let all = self.replicas(name).map(|replica| replica.offset).enumerate().collect();
+        let by_offset = self.first_suitable(name, Trigger::Automatic, &[all]);
+        if let Some(other) = by_offset.filter(|key| *key != chosen && self.masters[name].handover.is_none()) {
+            let (chosen, other) = (self.name_of(chosen), self.name_of(other));
+            let text = format!(
+                "Preferring replica {chosen} because of its replication history. Redis would have promoted {other}"
+            );
+            self.log(LogLevel::Warning, text);
+        }
     }
 
     /// Ranks the ineligible replicas as if the sentinel knew nothing about the group's history.

@@ -5,9 +5,7 @@ use core_types::{Millis, Offset};
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
 use crate::layers::safeguards::sentinel::lineage::NOT_ACCEPTED_PRIORITY;
-use crate::layers::safeguards::sentinel::{
-    Dataset, Holder, Ineligible, RESTART_WINDOW, master_lost_data, may_hold_better_copy,
-};
+use crate::layers::safeguards::sentinel::{Dataset, RESTART_WINDOW, master_lost_data};
 use crate::layers::watching::Kind;
 
 impl Sentinel {
@@ -95,42 +93,5 @@ impl Sentinel {
             .filter(|((history, _), _)| *history <= newest)
             .max_by_key(|(position, _)| *position)
             .map(|(_, replica)| replica)
-    }
-
-    /// A node that may have data which the `candidate` lacks.
-    pub(super) fn better_copy(
-        &self,
-        name: &str,
-        candidate: Key,
-        ineligible: &[(usize, Ineligible)],
-    ) -> Option<&Instance> {
-        let master = &self.masters[name];
-        // A sentinel never forgets a replica. One that failed so long before the master that it could not be
-        // promoted must not hold up the group for ever.
-        let limit = Millis(master.settings.down_after.0.saturating_mul(10));
-        let outage = self.outage_began(name).unwrap_or(self.now);
-        let replicas = self.replicas(name).enumerate().filter_map(|(index, replica)| {
-            let is_recent = replica.down_since.is_none_or(|since| outage.since(since) <= limit);
-            (is_recent && ineligible.iter().all(|(other, _)| *other != index)).then_some(replica)
-        });
-        let mut nodes = std::iter::once(self.instance(master.key)).chain(replicas);
-        nodes.find(|node| may_hold_better_copy(&node.as_holder(), &self.instance(candidate).data))
-    }
-}
-
-impl Instance {
-    fn as_holder(&self) -> Holder {
-        let storage = &self.storage;
-        // The data of a replica whose link has never been up have not changed since it became a replica.
-        let is_unlinked = self.role == Role::Replica && self.link_down < 0;
-        let served_until = if is_unlinked { Some(self.role_since) } else { self.contact.info_at };
-        let served_for = served_until.zip(storage.ready_at).map(|(at, ready)| at.since(ready));
-        Holder {
-            data: self.data,
-            has_keys: storage.has_keys,
-            has_files: storage.has_files,
-            just_loaded: !storage.started_empty && served_for.is_some_and(|time| time < RESTART_WINDOW),
-            reach: self.reach,
-        }
     }
 }

@@ -5,7 +5,7 @@ use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 use super::links::Link;
 use super::storage::Storage;
 use crate::layers::failover::{Attempt, Ballot, Failover, Reconfiguration, Stage};
-use crate::layers::safeguards::sentinel::{Dataset, Lineage, Reach, needs_fresh_info};
+use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
 use crate::layers::watching::{Contact, Kind, Opinions};
 
 /// Identifies an instance for as long as the sentinel runs.
@@ -48,7 +48,6 @@ pub(crate) struct Instance {
     /// The instance's data set, according to its last `INFO`.
     pub(crate) data: Dataset,
     pub(crate) storage: Storage,
-    pub(crate) reach: Reach,
     /// The instance was still loading at its last `INFO`, so `data` is incomplete.
     pub(crate) loading: bool,
     /// Whether the instance is running a `FAILOVER` command. `None` if unknown or unsupported.
@@ -99,7 +98,6 @@ impl Instance {
             rebooted_at: None,
             data: Dataset::default(),
             storage: Storage::default(),
-            reach: Reach::default(),
             loading: false,
             failing_over: None,
             foreign: false,
@@ -227,10 +225,8 @@ pub(crate) struct Master {
     pub(crate) run_id: Option<RunId>,
     /// When the master's run ID last changed.
     pub(crate) restarted_at: Option<Millis>,
-    /// When a connection to a replica last broke.
-    pub(crate) replica_lost_at: Option<Millis>,
-    /// The last failover was aborted although Redis might have found a replica.
-    pub(crate) has_refused: bool,
+    /// The last failover was aborted while a connected replica had no current `INFO`.
+    pub(crate) lacked_info: bool,
 }
 
 impl Master {
@@ -254,8 +250,7 @@ impl Master {
             lineage: Lineage::default(),
             run_id: None,
             restarted_at: None,
-            replica_lost_at: None,
-            has_refused: false,
+            lacked_info: false,
         }
     }
 

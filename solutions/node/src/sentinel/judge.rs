@@ -160,7 +160,7 @@ impl Sentinel {
                 // Delay our own failover attempt, because it would compete with the candidate's.
                 let attempt = Attempt::begins(self.now, &mut self.rng);
                 let master = self.master_mut(name);
-                (master.has_refused, master.attempt) = (false, attempt);
+                (master.lacked_info, master.attempt) = (false, attempt);
             }
         }
         answer

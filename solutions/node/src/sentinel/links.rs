@@ -6,7 +6,7 @@ use core_types::{ArgsBuf, Endpoint, Frame, LogLevel, Millis};
 
 use super::{Key, Output, Sentinel};
 use crate::layers::failover::{Failover, Stage};
-use crate::layers::safeguards::sentinel::{Reach, needs_fresh_info};
+use crate::layers::safeguards::sentinel::needs_fresh_info;
 use crate::layers::watching::schedule::INFO_PERIOD_IN_TROUBLE;
 use crate::layers::watching::{Kind, Probe, command_link_is_dead, due, hello_link_is_dead};
 
@@ -70,7 +70,6 @@ impl Sentinel {
         for which in [Which::Commands, Which::Hellos] {
             let link = self.link_mut(key, which);
             if link.id.is_some() && !link.up && now.since(link.since) > periods.link_min_age {
-                self.instance_mut(key).reach = Reach::MayBeRunning;
                 self.close_link(key, which);
             }
         }
@@ -133,7 +132,6 @@ impl Sentinel {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
         self.found_at(key, peer_ip);
-        self.instance_mut(key).reach = Reach::MayBeRunning;
         let state = self.link_mut(key, which);
         state.up = true;
         state.since = now;
@@ -160,12 +158,7 @@ impl Sentinel {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
         self.owners.remove(&link);
-        if !std::mem::take(self.link_mut(key, which)).up {
-            self.instance_mut(key).reach = Reach::Gone;
-        } else if self.instance(key).kind == Kind::Replica {
-            let group = self.instance(key).master.clone();
-            self.master_mut(&group).replica_lost_at = Some(now);
-        }
+        *self.link_mut(key, which) = Link::default();
         let name = match which {
             Which::Commands => "-cmd-link",
             Which::Hellos => "-pubsub-link",

@@ -90,16 +90,14 @@ impl Sentinel {
         None
     }
 
-    /// Redis's error. If Redis would have promoted a replica, the error adds the reason and the override.
-    fn explain_refusal(&mut self, name: &str) -> String {
+    /// Redis's error. If only the option `COORDINATED` is in the way, the error says so.
+    fn explain_refusal(&self, name: &str) -> String {
         if self.choose_replica(name, Trigger::Forced).is_some() {
             return format!(
                 "{NO_GOOD_REPLICA}. COORDINATED needs a replica that is in sync with the master. Without that \
                  option, the command promotes another replica"
             );
         }
-        let Some(refusal) = self.refusal(name) else { return NO_GOOD_REPLICA.into() };
-        self.log(LogLevel::Warning, refusal.clone());
-        format!("{NO_GOOD_REPLICA}. {refusal}")
+        NO_GOOD_REPLICA.into()
     }
 }

@@ -27,12 +27,9 @@
 //! - **Replicas are chosen by their history first.** A sentinel remembers the replication IDs of its masters,
 //!   and compares offsets only within one history. The IDs are not in the file, so a sentinel that starts
 //!   while the master is down prefers the replicas whose link was up last.
-//! - **A replica that lacks the group's data is not promoted while a better copy may exist.** This is a
-//!   replica that has not synchronised with the master, or has restarted empty. A better copy may exist on a
-//!   node that had keys, unless that node has no files and rejects connections. The log names both nodes, and
-//!   the failover is repeated as soon as the refusal ends. While the master is down, `SENTINEL FAILOVER`
-//!   overrides the refusal. While it is up, the command asks the nodes for `INFO` again, and then gives the
-//!   reason in its `NOGOODSLAVE` error.
+//! - **A replica that lacks the group's data ranks last**, whatever its priority. This is a replica that has
+//!   not synchronised with the master, or has restarted empty. If no other replica is suitable, it is
+//!   promoted, as in Redis.
 //! - **A master that restarts without loading any data** is subjectively down for up to 30 seconds, while a
 //!   replica still has keys. Writes that the master takes between its restart and the failover are lost. An
 //!   `ha-server` replica that sentinels watch refuses the snapshot of such a master for 10 seconds. A Redis
@@ -48,9 +45,9 @@
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.
 //! - A sentinel asks for `INFO` on each new connection, at the start of a failover, and right after a
-//!   promotion while the old master is still reachable. It also asks the master when the connection to a
-//!   replica breaks. If the chosen replica restarts before its promotion, the leader chooses again. If it
-//!   fails afterwards, the leader ends its failover, so that the next one can begin.
+//!   promotion while the old master is still reachable. If the chosen replica restarts before its promotion,
+//!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can
+//!   begin.
 //! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
 //!   own, which costs more connections but makes removing a master simple.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
@@ -369,7 +366,7 @@ impl Sentinel {
         master.handover = None;
         master.promoted = None;
         master.restarted_at = None;
-        master.has_refused = false;
+        master.lacked_info = false;
         master.attempt = Default::default();
         key
     }

@@ -1,4 +1,4 @@
-//! What a node's `INFO` reveals about its files and its last start.
+//! What a node's `INFO` reveals about its last start.
 
 use core_types::Millis;
 
@@ -8,8 +8,6 @@ pub(super) struct StorageReport {
     uptime: Option<Millis>,
     /// The keys in the last RDB file that was loaded, including expired ones. Redis reports them since 7.0.
     rdb_keys: Option<u64>,
-    /// The node has saved an RDB file, or has save points.
-    saves: bool,
     has_aof: bool,
     has_expired_keys: bool,
     /// Only `ha-server` reports this.
@@ -25,7 +23,6 @@ impl StorageReport {
             "rdb_last_load_keys_loaded" | "rdb_last_load_keys_expired" => {
                 self.rdb_keys = Some(number.saturating_add(self.rdb_keys.unwrap_or(0)));
             }
-            "rdb_saves" | "rdb_save_points" => self.saves |= number > 0,
             "aof_enabled" => self.has_aof = number > 0,
             "expired_keys" => self.has_expired_keys = number > 0,
             "started_empty" => self.started_empty = Some(number > 0),
@@ -44,10 +41,6 @@ impl StorageReport {
 /// What a sentinel knows about the data of a node's current process.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Storage {
-    /// The node had keys at its last `INFO`, or was loading.
-    pub(super) has_keys: bool,
-    /// The node has an RDB or append-only file, or writes one when it shuts down.
-    pub(super) has_files: bool,
     /// The process is known to have started without loading any data.
     pub(super) started_empty: bool,
     /// When the process started, or was last seen loading.
@@ -57,8 +50,6 @@ pub(crate) struct Storage {
 impl Storage {
     /// Records an `INFO` in which the node has reported this many keys.
     pub(super) fn update(&mut self, now: Millis, report: &StorageReport, keys: u64, loading: bool) {
-        self.has_keys = keys > 0 || loading;
-        self.has_files = report.has_aof || report.saves || report.rdb_keys > Some(0);
         self.started_empty |= !loading && report.proves_empty_start(keys);
         let started_at = report.uptime.map(|uptime| now - uptime);
         self.ready_at = if loading { Some(now) } else { self.ready_at.or(started_at) };

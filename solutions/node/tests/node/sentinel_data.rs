@@ -47,6 +47,10 @@ fn has(network: &mut Network, port: u16, key: &str, value: &str) -> bool {
     network.call_on_new_conn(port, &format!("GET {key}")).ends_with(&format!("\r\n{value}\r\n"))
 }
 
+fn has_logged(network: &Network, text: &str) -> bool {
+    network.log.iter().any(|line| line.contains(text))
+}
+
 /// Sends `SENTINEL FAILOVER`, and returns its reply half a second later.
 fn fail_over(network: &mut Network, option: &str) -> String {
     let client = network.send_on_new_conn(SENTINEL, &format!("SENTINEL FAILOVER shop{option}"));
@@ -220,4 +224,16 @@ fn a_coordinated_failover_to_a_detached_replica_gets_an_error_instead_of_ok() {
     let error = fail_over(&mut network, " COORDINATED");
     assert!(error.starts_with("-NOGOODSLAVE") && error.contains("Without that option"), "{error}");
     assert_eq!(fail_over(&mut network, ""), "+OK\r\n");
+}
+
+#[test]
+fn an_empty_replica_ranks_last_and_the_log_names_the_choice_of_redis() {
+    let mut network = group(NO_FILES);
+    network.start(7002, &format!("replicaof 127.0.0.1 {MASTER}\nreplica-priority 200"));
+    network.pass(11_000);
+    empty_the_replica(&mut network, 100);
+    network.kill(MASTER);
+    network.pass(9000);
+    assert_eq!(named_master(&mut network), 7002);
+    assert!(has_logged(&network, "Redis would have promoted 127.0.0.1:7001"), "{:#?}", network.log);
 }

@@ -78,7 +78,7 @@ pub struct Replica {
     pub linked_at: Option<Millis>,
 }
 
-/// Why a replica is not promoted while a better copy may exist (see [`refusal`](super::refusal)).
+/// Why a replica is promoted only if no other replica is suitable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ineligible {
     /// The replica has not synchronised with this group.

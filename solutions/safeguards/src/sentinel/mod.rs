@@ -3,7 +3,7 @@
 //! | file | what is decided there |
 //! |---|---|
 //! | [`lineage`] | which replicas hold the group's data, and whose offsets can be compared |
-//! | [`refusal`] | how long a replica that lacks those data is refused |
+//! | [`refusal`] | whether a better copy may exist (not used by the node) |
 //! | [`restart`] | what a restart invalidates, and how to handle a master that has lost its data |
 //! | [`switchover`] | replacing a healthy master without losing writes, and finishing a failover |
 

@@ -1,7 +1,7 @@
-//! How long a sentinel refuses to promote a replica that lacks the group's data.
+//! Whether some node may have data that a candidate for promotion lacks.
 //!
-//! Every other node will copy the new master, so promoting such a replica destroys the data. But a refusal
-//! leaves the group without a master. That is worth it only while some node may still have the data.
+//! The node does not use this module, which remains for code that imports it. A sentinel that waited for such
+//! a node would leave the group without a master for as long as that node is down.
 
 use super::lineage::Dataset;
 

@@ -9,7 +9,7 @@
 //!   `*_eviction_exceeded_time`. `LATENCY` reports how long expiry and eviction have taken.
 //! - It has no `aof_pending_bio_fsync` and `aof_delayed_fsync`, no `reply_buffer_*`,
 //!   `current_fork_perc` and `used_memory_vm_total_human`.
-//! - The additional field `server_name` shows that the server is not Redis. Two more are for sentinels:
+//! - The additional field `server_name` shows that the server is not Redis. There are two more:
 //!   `rdb_save_points` is the number of save points, and `started_empty` is 1 if the process loaded no data.
 
 use std::collections::BTreeSet;
