@@ -11,9 +11,6 @@ use crate::layers::trees;
 impl Context<'_> {
     /// [`Output::Connect`] has succeeded.
     pub fn link_connected(&mut self) {
-        if let Some(upstream) = &mut self.replication.upstream {
-            upstream.pairing.is_attaching = true;
-        }
         self.drive_link(LinkInput::Connected);
     }
 
@@ -33,6 +30,7 @@ impl Context<'_> {
     /// Handles bytes from the master. Stream bytes are returned as a batch, which the host applies in place.
     pub fn receive_from_master<'d>(&mut self, data: &'d [u8]) -> Option<Batch<'d>> {
         if !self.replication.link_is_online() {
+            self.replication.upstream.as_mut()?.pairing.is_attaching = true;
             self.drive_link(LinkInput::Received(Bytes::copy_from_slice(data)));
             return None;
         }

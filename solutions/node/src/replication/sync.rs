@@ -7,7 +7,7 @@ use super::upstream::reader_at;
 use super::{Context, Output};
 use crate::layers::offsets::Keepalive;
 use crate::layers::one_replica::LinkState;
-use crate::layers::safeguards::sentinel::{Dataset, refuses_snapshot};
+use crate::layers::safeguards::sentinel::{Dataset, RESTART_WINDOW, refuses_snapshot};
 use crate::layers::trees;
 
 impl Context<'_> {
@@ -69,6 +69,15 @@ impl Context<'_> {
         let Some(Position { id, offset }) = upstream.incoming.filter(|_| upstream.pairing.has_synced) else {
             return false;
         };
+        let is_promotable = self.config.replica_priority > 0 && !upstream.incomplete;
+        // A replica that was locked out or long gone may have missed the deletion of its keys. Our own
+        // refusal also ends a connection, so this is decided only once.
+        let is_long_gone = upstream.since_down.is_none_or(|at| self.now.since(at) >= RESTART_WINDOW);
+        let is_stale = upstream.pairing.refused_at.is_none() && (upstream.pairing.has_failed || is_long_gone);
+        // The keys of a writable replica may be its own.
+        if !is_promotable || is_stale || !self.config.replica_read_only {
+            return false;
+        }
         let snapshot = Dataset { history: Some(History::new(id)), offset, keys: loaded_keys };
         refuses_snapshot(
             &snapshot,

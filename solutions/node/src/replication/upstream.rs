@@ -50,9 +50,9 @@ pub(super) struct Pairing {
     pub(super) has_asked: bool,
     /// The replica has synchronised.
     pub(super) has_synced: bool,
-    /// A connection is established, and has not synchronised yet.
+    /// The master has answered on this connection, which has not synchronised yet.
     pub(super) is_attaching: bool,
-    /// The last established connection ended before it had synchronised.
+    /// Since the last synchronisation, a connection on which the master had answered has ended without one.
     pub(super) has_failed: bool,
     /// When the replica first rejected a snapshot after it had synchronised.
     pub(super) refused_at: Option<Millis>,

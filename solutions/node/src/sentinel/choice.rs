@@ -92,6 +92,11 @@ impl Sentinel {
             .or_else(|| self.best_ineligible(name, trigger, &ineligible))
     }
 
+    /// Whether chapter 5's rules allow the promotion of the replica with this index.
+    pub(super) fn is_promotable(&self, name: &str, index: usize) -> bool {
+        self.first_suitable(name, Trigger::Automatic, &[vec![(index, Offset(0))]]).is_some()
+    }
+
     /// Logs which replica Redis would have promoted, if that is not the `chosen` one.
     pub(super) fn log_other_choice(&mut self, name: &str, chosen: Key) {
         let all = self.replicas(name).map(|replica| replica.offset).enumerate().collect();

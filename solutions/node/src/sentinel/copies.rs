@@ -1,56 +1,63 @@
-//! Which nodes hold the group's data, as far as their `INFO` replies prove it.
+//! Which replicas hold the group's data, as far as their `INFO` replies show it.
+//!
+//! Each `INFO` updates two records, by which `choice` ranks the replicas. Neither can prevent a failover.
+//!
+//! - The group's *lineage* lists the replication IDs of its masters. An ID enters it when the master reports
+//!   it, or a replica that has synchronised with the master.
+//! - A replica is *foreign* from its discovery, or from a report of other data, until it has synchronised or
+//!   reports an ID of the lineage. A restart from an AOF loses the ID, so only this flag then tells the
+//!   group's own replica from one that was moved in.
 
 use core_types::{Millis, Offset};
 
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
 use crate::layers::safeguards::sentinel::lineage::NOT_ACCEPTED_PRIORITY;
-use crate::layers::safeguards::sentinel::{Dataset, RESTART_WINDOW, master_lost_data};
 use crate::layers::watching::Kind;
 
 impl Sentinel {
-    /// Updates the group's lineage from an `INFO` that has just been stored.
+    /// Updates both records from an `INFO` that has just been stored.
     pub(super) fn note_lineage(&mut self, key: Key) {
-        let instance = self.instance(key);
-        let (name, data) = (instance.master.clone(), instance.data);
-        if instance.loading {
-            return;
-        }
-        if instance.kind == Kind::Master {
-            let (now, run_id, role) = (self.now, instance.run_id, instance.role);
-            let master = self.master_mut(&name);
-            if std::mem::replace(&mut master.run_id, run_id).is_some_and(|before| Some(before) != run_id) {
-                master.restarted_at = Some(now);
-            }
+        let node = self.instance(key);
+        let (name, data) = (node.master.clone(), node.data);
+        let is_in_lineage = self.masters[&name].lineage.locate(&data).is_some();
+        if node.kind == Kind::Master {
             // A master that has been made a replica may hold another group's data by now.
-            if role == Role::Master || master.lineage.locate(&data).is_some() {
-                master.lineage.master_reported(&data);
+            if node.role == Role::Master || is_in_lineage {
+                self.master_mut(&name).lineage.master_reported(&data);
             }
-            return;
-        }
-        let master = &self.masters[&name];
-        let watched = self.instance(master.key);
-        let is_known = master.lineage.locate(&data).is_some();
-        // If a new master fails before its first `INFO`, only its replicas can report its replication ID.
-        let is_witness = is_known && watched.contact.info_at.is_none();
-        let synced = self.linked_at(instance).is_some() && (instance.link_up || is_witness);
-        let master_answers = watched.commands.informed && !watched.is_down();
-        let has_position = data.history.is_some() && data.offset > Offset(0);
-        let has_own_history = has_position && master_answers;
-        let contradicts = match instance.role {
-            // A node that has restarted from its AOF has a new replication ID, but may have all the data.
-            Role::Master => has_own_history && instance.storage.started_empty,
-            Role::Replica if self.follows_a_member(instance) => false,
-            // An `ha-server` replica reports by its priority that its master has not accepted its offset.
-            // This helps a sentinel that started while the master was down.
-            Role::Replica => {
-                has_own_history || instance.link_up || instance.priority == NOT_ACCEPTED_PRIORITY
-            }
-        };
-        let foreign = !synced && !is_known && (instance.foreign || contradicts);
-        self.instance_mut(key).foreign = foreign;
-        if synced {
+        } else if self.has_master_history(node, is_in_lineage) {
             self.master_mut(&name).lineage.replica_synced(&data);
+            self.instance_mut(key).foreign = false;
+        } else if is_in_lineage {
+            self.instance_mut(key).foreign = false;
+        } else if self.has_other_data(node) {
+            self.instance_mut(key).foreign = true;
+        }
+    }
+
+    /// Whether a replica's replication ID is the master's. Its link must be up, unless the master has failed
+    /// before its first `INFO`, so that only its replicas can report the ID.
+    fn has_master_history(&self, replica: &Instance, is_in_lineage: bool) -> bool {
+        let is_only_source = is_in_lineage && self.master_of(replica).contact.info_at.is_none();
+        self.linked_at(replica).is_some() && (replica.link_up || is_only_source)
+    }
+
+    /// Whether a replica outside the lineage shows that its data come from elsewhere.
+    fn has_other_data(&self, replica: &Instance) -> bool {
+        // While the master is silent, an unknown ID may be one of its own that the sentinel has missed.
+        let master = self.master_of(replica);
+        let master_answers = master.commands.informed && !master.is_down();
+        let has_other_stream =
+            master_answers && replica.data.history.is_some() && replica.data.offset > Offset(0);
+        match replica.role {
+            // A node that has restarted from its AOF has a new replication ID, but may have all the data.
+            Role::Master => has_other_stream && replica.storage.started_empty,
+            Role::Replica if self.follows_a_member(replica) => false,
+            // It is in sync with a master outside the group.
+            Role::Replica if replica.link_up => true,
+            // An `ha-server` replica reports by its priority that its master has not accepted its offset.
+            Role::Replica => has_other_stream || replica.priority == NOT_ACCEPTED_PRIORITY,
         }
     }
 
@@ -65,33 +72,13 @@ impl Sentinel {
 
     /// When a replica's link to the group's master was last up.
     pub(super) fn linked_at(&self, replica: &Instance) -> Option<Millis> {
-        let master = &self.instance(self.masters[&replica.master].key).at;
+        let master = &self.master_of(replica).at;
         let follows = replica.role == Role::Replica && replica.its_master.as_ref() == Some(master);
         let info_at = replica.contact.info_at.filter(|_| follows && replica.link_down >= 0)?;
         Some(info_at - replica.without_master())
     }
 
-    /// A replica that still has keys, if the master has just restarted without loading any data.
-    pub(super) fn survivor(&self, name: &str) -> Option<&Instance> {
-        let master = &self.masters[name];
-        master.restarted_at.filter(|at| self.now.since(*at) < RESTART_WINDOW)?;
-        let watched = self.instance(master.key);
-        // The sentinel may have noticed the restart late.
-        let is_young = watched.storage.ready_at.is_some_and(|at| self.now.since(at) < RESTART_WINDOW);
-        let loaded =
-            (is_young && watched.storage.started_empty).then_some(Dataset { keys: 0, ..watched.data })?;
-        let usable = self.replicas(name).filter(|replica| {
-            let is_current = replica.commands.informed && replica.contact.info_at >= master.restarted_at;
-            is_current && !replica.is_down() && replica.priority > 0
-        });
-        // A master changes its replication ID when its first replica attaches. So a replica that has copied
-        // the restarted master can show a newer ID and more keys than the master's last `INFO`. Skip it.
-        let (newest, _) = master.lineage.locate(&watched.data)?;
-        usable
-            .filter(|replica| !watched.loading && master_lost_data(&loaded, &replica.data))
-            .filter_map(|replica| Some((master.lineage.locate(&replica.data)?, replica)))
-            .filter(|((history, _), _)| *history <= newest)
-            .max_by_key(|(position, _)| *position)
-            .map(|(_, replica)| replica)
+    fn master_of(&self, replica: &Instance) -> &Instance {
+        self.instance(self.masters[&replica.master].key)
     }
 }

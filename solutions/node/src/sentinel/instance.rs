@@ -3,6 +3,7 @@
 use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 
 use super::links::Link;
+use super::restart::LastSeen;
 use super::storage::Storage;
 use crate::layers::failover::{Attempt, Ballot, Failover, Reconfiguration, Stage};
 use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
@@ -63,6 +64,7 @@ pub(crate) struct Instance {
     pub(crate) priority: u32,
     pub(crate) offset: Offset,
     pub(crate) announced: bool,
+    pub(crate) writable: bool,
     // A replica's state in a failover.
     pub(crate) reconf: Reconfiguration,
     /// The replica's reconfiguration has timed out, and the failover no longer waits for it.
@@ -108,6 +110,7 @@ impl Instance {
             priority: 100,
             offset: Offset(0),
             announced: true,
+            writable: false,
             reconf: Reconfiguration::Waiting,
             given_up: false,
             greeted_at: now,
@@ -225,6 +228,10 @@ pub(crate) struct Master {
     pub(crate) run_id: Option<RunId>,
     /// When the master's run ID last changed.
     pub(crate) restarted_at: Option<Millis>,
+    /// The last replies of the master's current process.
+    pub(crate) last_seen: Option<LastSeen>,
+    /// The last replies of the process before it.
+    pub(crate) before_restart: Option<LastSeen>,
     /// The last failover was aborted while a connected replica had no current `INFO`.
     pub(crate) lacked_info: bool,
 }
@@ -250,6 +257,8 @@ impl Master {
             lineage: Lineage::default(),
             run_id: None,
             restarted_at: None,
+            last_seen: None,
+            before_restart: None,
             lacked_info: false,
         }
     }

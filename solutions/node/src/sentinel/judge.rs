@@ -20,7 +20,10 @@ impl Sentinel {
         let survivor = (instance.kind == Kind::Master).then(|| self.survivor(&instance.master)).flatten();
         let loss = survivor.map(|survivor| {
             let (name, at) = (&instance.master, &survivor.at);
-            format!("Master {name} has restarted without data that its replica {at} still holds")
+            format!(
+                "Master {name} has restarted without data that its replica {at} still holds, and counts as down. \
+                 Redis would have kept this master and its new writes, and let the replicas copy it"
+            )
         });
         let down = rebooted
             || loss.is_some()

@@ -16,6 +16,7 @@
 //! | `names` | host names |
 //! | `judge` | subjectively and objectively down, and votes |
 //! | `act`, `choice`, `copies` | the failover, the replica that it promotes, and who holds the group's data |
+//! | `restart` | a master that has restarted without its data |
 //! | `manual`, `handover` | `SENTINEL FAILOVER`, and its option `COORDINATED` |
 //! | `events`, `scripts` | events for the log, subscribers and scripts |
 //! | `commands`, `itself`, `show`, `settings` | the `SENTINEL` command and the configuration file |
@@ -31,13 +32,14 @@
 //!   not synchronised with the master, or has restarted empty. If no other replica is suitable, it is
 //!   promoted, as in Redis.
 //! - **A master that restarts without loading any data** is subjectively down for up to 30 seconds, while a
-//!   replica still has keys. Writes that the master takes between its restart and the failover are lost. An
-//!   `ha-server` replica that sentinels watch refuses the snapshot of such a master for 10 seconds. A Redis
-//!   replica is saved only if the failover is faster than its synchronisation, which
-//!   `repl-diskless-sync-delay` holds back for 5 seconds by default. A Redis master does not report what it
-//!   has loaded from an AOF, so with an AOF it counts as empty only if it still has no keys when the sentinel
-//!   reconnects. A master that has loaded an older snapshot is kept, as in Redis, because that may be a
-//!   restored backup. If the replicas copy the empty master before one is chosen, the failover is aborted.
+//!   read-only replica that followed it to the end still has keys and can be promoted. The sentinel may not
+//!   notice that a link broke in the master's last three seconds, or stalled after its last `INFO`. If both
+//!   nodes are `ha-server`, such a replica refuses the master's snapshot for 10 seconds. Otherwise it is
+//!   saved only if the failover is faster than its synchronisation, which `repl-diskless-sync-delay` holds
+//!   back for 5 seconds by default. A Redis master does not report what it has loaded from an AOF, so with an
+//!   AOF it counts as empty only if it still has no keys when the sentinel reconnects. A master that has
+//!   loaded an older snapshot is kept, as in Redis, because that may be a restored backup. If the replicas
+//!   copy the empty master before one is chosen, the failover is aborted.
 //! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports
 //!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 while it
 //!   has no offset at all.
@@ -78,6 +80,7 @@ mod links;
 mod manual;
 mod names;
 mod report;
+mod restart;
 mod scripts;
 mod settings;
 mod show;
@@ -255,6 +258,7 @@ impl Sentinel {
 
     /// Ticks one master's group. A failover that ends here may replace its instances.
     fn tick_master(&mut self, name: &str) {
+        self.note_last_seen(name);
         for key in self.family(name) {
             self.keep_links(key);
             self.probe(key);
@@ -366,6 +370,7 @@ impl Sentinel {
         master.handover = None;
         master.promoted = None;
         master.restarted_at = None;
+        master.last_seen = None;
         master.lacked_info = false;
         master.attempt = Default::default();
         key

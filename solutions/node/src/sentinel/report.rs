@@ -24,6 +24,7 @@ struct Report {
     priority: Option<u32>,
     offset: Option<Offset>,
     announced: Option<bool>,
+    writable: bool,
     id: Option<ReplId>,
     second_id: Option<ReplId>,
     /// The last offset that belongs to `second_id`.
@@ -55,6 +56,7 @@ impl Report {
                 "slave_priority" => report.priority = value.parse().ok(),
                 "slave_repl_offset" => report.offset = value.parse().ok().map(Offset),
                 "replica_announced" => report.announced = Some(value != "0"),
+                "slave_read_only" => report.writable = value == "0",
                 "master_replid" => report.id = ReplId::parse(value.as_bytes()).ok(),
                 "master_replid2" => report.second_id = ReplId::parse(value.as_bytes()).ok(),
                 "second_repl_offset" => {
@@ -139,7 +141,10 @@ impl Sentinel {
             self.note_replica(key, &report);
         }
         self.note_role(key, role);
-        self.note_lineage(key);
+        if !report.loading {
+            self.note_restart(key);
+            self.note_lineage(key);
+        }
         if self.tilt.is_on() || self.instance(key).kind != Kind::Replica {
             // A master that reports the replica role is flagged down later, by `update_sdown`.
             return;
@@ -180,6 +185,7 @@ impl Sentinel {
         instance.link_up = report.link_up.unwrap_or(instance.link_up);
         instance.priority = report.priority.unwrap_or(instance.priority);
         instance.offset = report.offset.unwrap_or(instance.offset);
+        instance.writable = report.writable;
         instance.announced = report.announced.unwrap_or(instance.announced);
     }
 

@@ -75,6 +75,7 @@ fn a_master_that_restarts_without_data_is_replaced_although_it_has_taken_new_wri
         network.pass(15_000);
         assert_eq!(named_master(&mut network), REPLICA, "{persistence}");
         assert!(has(&mut network, MASTER, "order", "paid"), "{persistence}: {:#?}", network.log);
+        assert!(has_logged(&network, "Redis would have kept this master"));
     }
 }
 
@@ -236,4 +237,84 @@ fn an_empty_replica_ranks_last_and_the_log_names_the_choice_of_redis() {
     network.pass(9000);
     assert_eq!(named_master(&mut network), 7002);
     assert!(has_logged(&network, "Redis would have promoted 127.0.0.1:7001"), "{:#?}", network.log);
+}
+
+/// Restarts the master without data, and checks that neither the sentinel nor the replica resists. The
+/// snapshot is delayed, so that the sentinel sees the replica's old keys.
+fn assert_empty_restart_is_accepted(network: &mut Network, meanwhile: impl FnOnce(&mut Network)) {
+    lose_disk(network, MASTER);
+    meanwhile(network);
+    network.start(MASTER, "repl-diskless-sync-delay 3");
+    network.call_on_new_conn(MASTER, "SET fresh 1");
+    network.pass(6000);
+    assert!(!has_logged(network, "Redis would have"), "{:#?}", network.log);
+    assert_eq!(named_master(network), MASTER);
+    assert!(has(network, REPLICA, "fresh", "1") && network.equal(MASTER, REPLICA), "{:#?}", network.log);
+}
+
+#[test]
+fn a_replica_that_was_locked_out_does_not_resist_an_empty_master() {
+    // The sentinel gets another `INFO` from the master only in the longer time.
+    for millis in [4000, 11_000] {
+        let mut network = group(NO_FILES);
+        network.call_on_new_conn(
+            MASTER,
+            "ACL SETUSER default -psync -sync\r\nCLIENT KILL TYPE replica\r\nFLUSHALL",
+        );
+        network.pass(millis);
+        assert_empty_restart_is_accepted(&mut network, |_| {});
+    }
+}
+
+#[test]
+fn a_replica_that_was_cut_off_for_long_does_not_resist_an_empty_master() {
+    let mut network = group(NO_FILES);
+    network.cut(MASTER, REPLICA);
+    network.pass(31_000);
+    assert_empty_restart_is_accepted(&mut network, |network| network.join(MASTER, REPLICA));
+}
+
+#[test]
+fn a_replica_that_has_restarted_too_does_not_resist_an_empty_master() {
+    let mut network = group(NO_FILES);
+    save(&mut network, REPLICA);
+    assert_empty_restart_is_accepted(&mut network, |network| {
+        network.kill(REPLICA);
+        start_replica(network, NO_FILES);
+    });
+}
+
+#[test]
+fn an_unpromotable_or_writable_replica_does_not_resist_an_empty_master() {
+    for setting in ["replica-priority 0", "replica-read-only no"] {
+        let mut network = group(NO_FILES);
+        network.call_on_new_conn(REPLICA, &format!("CONFIG SET {setting}"));
+        assert_empty_restart_is_accepted(&mut network, |_| {});
+    }
+}
+
+#[test]
+fn a_replica_whose_stream_has_stalled_does_not_depose_an_empty_master() {
+    let mut network = group(NO_FILES);
+    network.hold(MASTER, REPLICA);
+    network.call_on_new_conn(MASTER, "FLUSHALL");
+    network.pass(11_000);
+    lose_disk(&mut network, MASTER);
+    network.start(MASTER, NO_FILES);
+    network.pass(5000);
+    assert!(has(&mut network, REPLICA, "order", "paid"));
+    assert!(!has_logged(&network, "+sdown"), "{:#?}", network.log);
+}
+
+#[test]
+fn an_empty_snapshot_is_accepted_from_a_master_that_has_loaded_its_files() {
+    let mut network = group(AOF);
+    network.cut(MASTER, REPLICA);
+    network.call_on_new_conn(MASTER, "FLUSHALL");
+    network.pass(1500);
+    network.kill(MASTER);
+    network.join(MASTER, REPLICA);
+    network.start(MASTER, AOF);
+    network.pass(3000);
+    assert_eq!(network.call_on_new_conn(REPLICA, "DBSIZE"), ":0\r\n");
 }

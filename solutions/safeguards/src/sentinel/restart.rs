@@ -3,7 +3,8 @@
 //! Sentinels never flag such a node as down, but it may have lost its data. If it is the master, its replicas
 //! would copy it and lose their data too. So if a master has restarted without loading any data, the replicas
 //! refuse its snapshot for a while, and the sentinels treat it as down, so that an ordinary failover promotes
-//! a replica.
+//! a replica. The node applies this only to read-only replicas that can be promoted, and that followed the
+//! master until it stopped.
 //!
 //! A master that has loaded an older snapshot loses data in the same way. But it looks exactly like a master
 //! whose operator has restored a backup, so it is left alone, as in Redis.

@@ -58,11 +58,11 @@ impl Node {
         let passed_over = loader.passed_over().to_vec();
         self.replication_host.slot_states = loader.slot_states().to_string();
         let (keyspace, aux) = loader.finish().map_err(|error| error.to_string())?;
-        if (aux.started_empty || keyspace.is_empty()) && self.refuses_empty_master() {
+        if aux.started_empty && self.refuses_empty_master() {
             self.keyspace.free_later(keyspace);
             self.schedule_upkeep();
             let why = "the master has restarted without its data. Keeping our keys for a few seconds, so \
-                       that the sentinels can fail over";
+                       that the sentinels can fail over. Redis would have loaded this snapshot";
             return Err(why.into());
         }
         self.in_persistence(|context| {
