@@ -88,19 +88,56 @@ fn a_manual_failover_waits_for_a_slow_synchronisation() {
 }
 
 #[test]
-fn a_replica_that_cannot_catch_up_names_the_override() {
-    let wrong_password = "CONFIG SET requirepass secret\r\nCLIENT KILL TYPE replica";
-    for cause in [wrong_password, "DEBUG REPLICATE PFADD visitors ann"] {
-        let mut net = cluster(3, &[7000]);
-        net.call_on_new_conn(7000, cause);
-        net.pass(2_000);
-        let reply = net.call_on_new_conn(7003, "CLUSTER FAILOVER");
-        assert!(
-            reply.starts_with("-ERR Replication") && reply.contains("FAILOVER FORCE"),
-            "{cause}: {reply}"
-        );
-        assert_eq!(net.call_on_new_conn(7003, "CLUSTER FAILOVER FORCE"), "+OK\r\n");
-        pass_until(&mut net, "the promotion", |net| is_master(net, 7003));
+fn a_halted_replica_names_the_override() {
+    let mut net = cluster(3, &[7000]);
+    net.call_on_new_conn(7000, "DEBUG REPLICATE PFADD visitors ann");
+    net.pass(2_000);
+    let reply = net.call_on_new_conn(7003, "CLUSTER FAILOVER");
+    assert!(reply.starts_with("-ERR Replication") && reply.contains("FAILOVER FORCE"), "{reply}");
+    assert_eq!(net.call_on_new_conn(7003, "CLUSTER FAILOVER FORCE"), "+OK\r\n");
+    pass_until(&mut net, "the promotion", |net| is_master(net, 7003));
+}
+
+/// A cluster in which the replica 7003 has the key `bar`, and is then locked out by a wrong password.
+fn with_locked_out_replica() -> Network {
+    let mut net = cluster(3, &[7000]);
+    net.call_on_new_conn(7000, "SET bar 1");
+    net.call_on_new_conn(7003, "CONFIG SET masterauth outdated");
+    net.call_on_new_conn(7000, "CLIENT KILL TYPE replica");
+    net.pass(2_500);
+    assert!(!follows(&mut net, 7003, 7000));
+    net
+}
+
+#[test]
+fn a_failover_succeeds_right_after_the_password_is_corrected() {
+    let mut net = with_locked_out_replica();
+    net.call_on_new_conn(7000, "SET bar 2");
+    assert_eq!(
+        net.call_on_new_conn(7003, "CONFIG SET masterauth \"\"\r\nCLUSTER FAILOVER"),
+        "+OK\r\n+OK\r\n"
+    );
+    pass_until(&mut net, "the promotion", |net| is_master(net, 7003));
+    assert_eq!(net.call_on_new_conn(7003, "GET bar"), "$1\r\n2\r\n");
+}
+
+#[test]
+fn a_locked_out_replica_takes_over_only_if_it_has_missed_no_write() {
+    for (command, takes_over) in [("GET bar", true), ("SET bar 2", false)] {
+        for restarts in [false, true] {
+            let mut net = with_locked_out_replica();
+            if restarts {
+                net.call_on_new_conn(7003, "SAVE");
+                net.pass(500);
+                net.kill(7003);
+                net.start(7003, "cluster-enabled yes\nmasterauth outdated");
+                net.pass(1_000);
+            }
+            net.call_on_new_conn(7000, command);
+            assert_eq!(net.call_on_new_conn(7003, "CLUSTER FAILOVER"), "+OK\r\n");
+            net.pass(6_000);
+            assert_eq!(is_master(&mut net, 7003), takes_over, "{command}, restarts: {restarts}");
+        }
     }
 }
 
