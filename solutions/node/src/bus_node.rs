@@ -129,6 +129,7 @@ impl BusNode {
             is_receiving: false,
             is_loading: false,
             is_incomplete: false,
+            has_synced: false,
             is_syncing: false,
             is_link_refused: false,
             is_migrating: false,

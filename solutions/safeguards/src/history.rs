@@ -17,8 +17,8 @@ pub fn current_until(master_until: Option<Millis>, has_shard_data: bool) -> Opti
     // </safeguard>
 }
 
-/// The offset that a replica compares with its paused master's offset in a manual failover. `None` while the
-/// link is down, when equal offsets prove nothing: both are 0 before the master's first synchronisation.
+/// The offset that a new replica compares with its paused master's offset in a manual failover. `None` until
+/// the link is up, because both offsets are 0 before the master's first synchronisation.
 pub fn switchover_offset(applied: Offset, link_is_up: bool) -> Option<Offset> {
     // <safeguard history switchover_offset>
     link_is_up.then_some(applied)

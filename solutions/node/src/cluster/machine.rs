@@ -41,6 +41,8 @@ pub(crate) struct Data {
     pub(crate) is_loading: bool,
     /// Some of the master's data could not be applied.
     pub(crate) is_incomplete: bool,
+    /// The replica has synchronised with its current master, although the link may be down now.
+    pub(crate) has_synced: bool,
     /// The replica has sent `PSYNC`, and its link is not up yet.
     pub(crate) is_syncing: bool,
     /// The replica has halted, or its last connection to its master ended before it had synchronised.

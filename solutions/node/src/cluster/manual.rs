@@ -7,13 +7,11 @@
 //!
 //! # Differences from Redis
 //!
-//! - A replica has caught up only while its link is up. In Redis a replica that has never synchronised takes
-//!   over without the data if both offsets are 0.
-//! - A replica requests the pause only once its link is up. A paused master writes nothing to its stream, so
-//!   a replica that synchronised meanwhile would not learn of open slot migrations. If a synchronisation is
-//!   in progress, the failover waits for it, and its five seconds begin afterwards.
-//! - If the link cannot come up, because the master has refused it or the replica has halted, a plain
-//!   `CLUSTER FAILOVER` gets an error. Redis replies `OK`, and times out unless the offsets are equal.
+//! - A replica that has no offset in its shard's stream requests the pause only once its link is up. In Redis
+//!   it takes over without the data if both offsets are 0.
+//! - If a synchronisation is in progress, the failover waits for it, and its five seconds begin afterwards. A
+//!   paused master writes nothing to its stream, so the replica would not learn of open slot migrations.
+//! - If the replica has halted, a plain `CLUSTER FAILOVER` gets an error, because it cannot catch up.
 //! - The command also works in a shard without slots, as in Valkey. Redis replies `OK` and times out. A Redis
 //!   master does not follow its successor in such a shard, and stays a master without slots.
 
@@ -44,7 +42,7 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
         Some(master) => Master::Known { reachable: !master.has_failed() && master.link.is_some() },
     };
     let start = begin(mode, master).map_err(|why| format!("ERR {why}"))?;
-    if start == Start::AskMaster && context.data.is_link_refused && context.applied_offset().is_none() {
+    if start == Start::AskMaster && context.data.is_incomplete && context.data.is_link_refused {
         return Err(LINK_IS_DOWN.into());
     }
     context.reset_manual_failover();
@@ -55,6 +53,11 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
             election.manual = Some(Manual::new(now, mode));
             (election.needs_pause, election.waits_for_sync) = (true, true);
             context.log(LogLevel::Warning, "Manual failover user request accepted.");
+            if context.applied_offset().is_none() {
+                let text = "The manual failover waits for this replica to synchronize. Redis would have paused \
+                            the master now, and taken over at equal offsets.";
+                context.log(LogLevel::Warning, text);
+            }
             context.check_manual_catch_up();
         }
         Start::Stand => {
@@ -73,12 +76,18 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
 }
 
 impl Context<'_> {
-    /// The offset to compare with our paused master's. `None` while the link is down.
+    /// The offset to compare with our paused master's. `None` while the replica must synchronise first.
     fn applied_offset(&self) -> Option<Offset> {
-        switchover_offset(self.data.offset, self.synced_master().is_some())
+        let data = &self.data;
+        // A replica that has just restarted or changed its master tries the link first.
+        let has_offset = data.has_synced || (data.is_link_refused && data.offset > Offset(0));
+        if has_offset && self.has_shard_data() && !data.is_syncing {
+            return Some(data.offset);
+        }
+        switchover_offset(data.offset, self.synced_master().is_some())
     }
 
-    /// On a connected replica: requests the pause, and checks whether it has reached the master's offset.
+    /// On a replica: requests the pause, and checks whether it has reached the master's offset.
     pub(super) fn check_manual_catch_up(&mut self) {
         let (applied, election) = (self.applied_offset(), &mut self.cluster.election);
         // Wait for one synchronisation only, because a replica may fail to synchronise again and again.

@@ -217,8 +217,11 @@ impl Context<'_> {
         }
         // The offset in `PSYNC` is that of the next byte that the sender needs.
         let offered = parse_integer(&args[2]).and_then(|next| u64::try_from(next).ok()?.checked_sub(1));
-        let synced = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.pairing.has_synced);
-        if !accepts_handover(synced, self.replication.offset(), Offset(offered.unwrap_or(0))) {
+        if !accepts_handover(
+            self.replication.has_synced(),
+            self.replication.offset(),
+            Offset(offered.unwrap_or(0)),
+        ) {
             return Err("ERR PSYNC FAILOVER refused: this replica has restarted and is behind its master.");
         }
         let who = format!("failover request from 'id={} addr={} {}'", client.id, client.addr, client.name());

@@ -191,6 +191,11 @@ impl Replication {
         self.upstream.as_ref().is_some_and(|upstream| upstream.incomplete)
     }
 
+    /// Whether the replica has ever synchronised with its current master.
+    pub(crate) fn has_synced(&self) -> bool {
+        self.upstream.as_ref().is_some_and(|upstream| upstream.pairing.has_synced)
+    }
+
     /// Whether the replica has sent `PSYNC`, and its link is not up yet.
     pub(crate) fn is_syncing(&self) -> bool {
         self.upstream.as_ref().is_some_and(|upstream| upstream.asked && upstream.pairing.is_attaching)

@@ -82,6 +82,7 @@ impl Node {
             is_receiving: self.replication.is_receiving(),
             is_loading: self.persistence.is_loading(),
             is_incomplete: self.replication.is_incomplete(),
+            has_synced: self.replication.has_synced(),
             is_syncing: self.replication.is_syncing(),
             is_link_refused: self.replication.is_link_refused(),
             is_migrating: self.migrations.has_keys_in_flight(),
