@@ -6,23 +6,17 @@
 //!
 //! # Rules
 //!
-//! A safeguard must never make the node worse than Redis, so each one follows these rules:
+//! The node cannot always tell an accident from an operator's intent, so a safeguard that refuses or
+//! overrules has a price. The book's page *How this differs from Redis* states it. These rules keep it low:
 //!
-//! - **Act only on proof.** A master with few keys may have lost data, or may have loaded the backup that an
-//!   operator gave it. Where the node cannot tell an accident from an operator's intent, it does what Redis
-//!   does.
-//! - **A refusal ends by itself** once no better copy of the data can exist. If the information is merely
-//!   old, the node asks again before it refuses.
-//! - **An explicit command wins**, or gets an error that names the reason and the override. It never gets
-//!   `OK` followed by nothing.
-//! - **Halting is for writes that the node cannot understand.** A replica that should be an exact copy halts
-//!   when a command fails. If its data may differ, because it is writable or evicts by itself, it logs and
-//!   counts the failure and continues, unless `propagation-error-behavior` says otherwise.
-//! - **Keep what a real master gives us**, even if the node cannot use it. Function libraries go back out in
-//!   snapshots, the append-only file and the stream.
+//! - **Act in as few cases as possible.** A safeguard covers its row in that page's table of bugs. Where it
+//!   does harm, remove the case instead of adding a guess. No new safeguard is added.
+//! - **Ask again** before refusing because of old information.
+//! - **Leave an override**, such as `CLUSTER FAILOVER FORCE`.
+//! - **Log what Redis would have done.**
 //!
-//! The simulator's family `ordinary operations` checks the first three: it plays each seed with and without
-//! the safeguards, and compares the results. The last two are compared with real Redis in `tests/system`.
+//! The simulator's family `ordinary operations` looks for harm: it plays each seed with and without the
+//! safeguards, and compares the results. The tests in `tests/system` compare the node with real servers.
 //!
 //! # Layout
 //!

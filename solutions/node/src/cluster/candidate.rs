@@ -254,7 +254,8 @@ impl Context<'_> {
         let lacks_data = failed.is_some_and(|master| !self.has_shard_data() && !self.may_replace(master));
         if !std::mem::replace(&mut self.cluster.election.logged_no_data, lacks_data) && lacks_data {
             let text = "Currently unable to failover: This replica has not synchronized with its shard, and would \
-                        replace the shard's data with its own. CLUSTER FAILOVER FORCE overrides this.";
+                        replace the shard's data with its own. Redis would have stood for election unless its \
+                        data were too old. CLUSTER FAILOVER FORCE overrides this.";
             self.log(LogLevel::Warning, text);
         }
     }

@@ -101,6 +101,9 @@ impl Context<'_> {
         let may_begin = master.is_some_and(|master| starts_sync(master, Event::Connected));
         self.cluster.upstream.unverified = !may_begin;
         if let Some(master) = master.filter(|_| !may_begin) {
+            let text =
+                format!("Waiting for master {master} on the bus. Redis would have synchronized at once.");
+            self.log(LogLevel::Verbose, text);
             self.probe(master);
             // After a restart there is no bus link yet. The cron would open one only 100 ms later, and the
             // master's failure in that time would leave the shard without a synchronised replica.

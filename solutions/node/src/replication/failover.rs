@@ -222,6 +222,7 @@ impl Context<'_> {
             self.replication.offset(),
             Offset(offered.unwrap_or(0)),
         ) {
+            self.warn("Refusing the failover, because writes are missing here. Redis would have taken over.");
             return Err("ERR PSYNC FAILOVER refused: this replica has restarted and is behind its master.");
         }
         let who = format!("failover request from 'id={} addr={} {}'", client.id, client.addr, client.name());

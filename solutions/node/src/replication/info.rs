@@ -74,6 +74,17 @@ impl Replication {
 }
 
 impl Upstream {
+    /// The priority that sentinels see.
+    pub(super) fn priority(&self, config: &Config) -> u32 {
+        let sync_state = match (self.has_position(), self.pairing.has_asked && !self.pairing.has_synced) {
+            (false, _) => SyncState::NoPosition,
+            (true, true) => SyncState::NotAccepted,
+            (true, false) => SyncState::Plausible,
+        };
+        // An incomplete replica reports priority 0, so that sentinels never promote it.
+        advertised_priority(if self.incomplete { 0 } else { config.replica_priority }, sync_state)
+    }
+
     fn info(&self, now: Millis, config: &Config, add: &mut impl FnMut(&str, String)) {
         let seconds_since = |then| now.since(then).as_secs().to_string();
         let state = self.link.state();
@@ -99,14 +110,7 @@ impl Upstream {
         if !online {
             add("master_link_down_since_seconds", self.since_down.map_or("-1".into(), seconds_since));
         }
-        let sync_state = match (known, self.pairing.has_asked && !self.pairing.has_synced) {
-            (false, _) => SyncState::NoPosition,
-            (true, true) => SyncState::NotAccepted,
-            (true, false) => SyncState::Plausible,
-        };
-        // An incomplete replica reports priority 0, so that sentinels never promote it.
-        let priority = if self.incomplete { 0 } else { config.replica_priority };
-        add("slave_priority", advertised_priority(priority, sync_state).to_string());
+        add("slave_priority", self.priority(config).to_string());
         add("slave_read_only", u8::from(config.replica_read_only).to_string());
         add("replica_announced", u8::from(config.replica_announced).to_string());
     }

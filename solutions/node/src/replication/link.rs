@@ -1,7 +1,7 @@
 //! A replica's connection to its master.
 
 use bytes::{Bytes, BytesMut};
-use core_types::{ArgsBuf, Endpoint, Machine, Millis, Offset, Role, write_command};
+use core_types::{ArgsBuf, Endpoint, LogLevel, Machine, Millis, Offset, Role, write_command};
 
 use super::{Batch, Context, Output};
 use crate::layers::offsets::psync_request;
@@ -171,6 +171,18 @@ impl Context<'_> {
         upstream.asked = false;
         upstream.link.ask_with(request);
         self.ask(Output::Connect(to));
+        self.log_priority();
+    }
+
+    fn log_priority(&mut self) {
+        let Some(upstream) = &self.replication.upstream else { return };
+        let (reported, configured) = (upstream.priority(self.config), self.config.replica_priority);
+        if reported != configured {
+            let text = format!(
+                "Reporting priority {reported} until synchronized. Redis would have reported {configured}."
+            );
+            self.log(LogLevel::Verbose, text);
+        }
     }
 
     fn send_to_master(&mut self, command: &ArgsBuf) {
@@ -186,6 +198,9 @@ impl Context<'_> {
         let mut bytes = BytesMut::new();
         write_command(&mut bytes, args.iter());
         self.ask(Output::SendToMaster(bytes));
+        if args.is(0, "PSYNC") {
+            self.log_priority();
+        }
     }
 
     pub(super) fn acknowledge(&mut self, offset: Offset) {

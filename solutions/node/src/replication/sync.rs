@@ -69,7 +69,7 @@ impl Context<'_> {
         let Some(Position { id, offset }) = upstream.incoming.filter(|_| upstream.pairing.has_synced) else {
             return false;
         };
-        let is_promotable = self.config.replica_priority > 0 && !upstream.incomplete;
+        let is_promotable = upstream.priority(self.config) > 0;
         // A replica that was locked out or long gone may have missed the deletion of its keys. Our own
         // refusal also ends a connection, so this is decided only once.
         let is_long_gone = upstream.since_down.is_none_or(|at| self.now.since(at) >= RESTART_WINDOW);

@@ -1,8 +1,8 @@
 //! Ordinary operations, with Redis 7.0's behaviour as the oracle.
 //!
 //! The other families ask whether the node avoids Redis's bugs. This one asks whether it still does what
-//! Redis does right, because a safeguard that misjudges a restart or a restore makes the node worse than
-//! Redis. Each seed draws a deployment and one operation ([`setting`]), and is played twice ([`operations`]):
+//! Redis does right, because a safeguard that misjudges a restart or a restore can lose data that Redis
+//! keeps. Each seed draws a deployment and one operation ([`setting`]), and is played twice ([`operations`]):
 //! with the safeguards, and with [`switch::as_redis`].
 //!
 //! [`comparison`] has the rules, and says what they do not judge.

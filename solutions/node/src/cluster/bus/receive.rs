@@ -56,7 +56,13 @@ impl Context<'_> {
         link.config_epoch = on_this_link.max(header.config_epoch);
         let packet = Epochs { current: header.current_epoch, config: header.config_epoch };
         let known = Known { epoch, age: self.now.since(since), on_this_link };
-        !applies(packet, known, self.config.cluster_node_timeout)
+        let is_stale = !applies(packet, known, self.config.cluster_node_timeout);
+        if is_stale {
+            let text =
+                format!("Ignoring the role in a late packet of {sender}. Redis would have applied it.");
+            self.log(LogLevel::Verbose, text);
+        }
+        is_stale
     }
 
     /// Applies the epochs and the offset that every packet carries.
