@@ -90,7 +90,10 @@ impl Context<'_> {
     }
 
     pub(super) fn follow_top(&mut self, top: NodeId) {
-        self.log(LogLevel::Warning, format!("I'm a sub-replica! Reconfiguring myself to follow {top}"));
+        self.log(
+            LogLevel::Warning,
+            format!("I'm a sub-replica! Reconfiguring myself as a replica of grandmaster {top}"),
+        );
         self.change_master(top);
     }
 

@@ -160,7 +160,7 @@ impl Context<'_> {
             let Some(to) = failover.target.clone().filter(|_| failover.force) else {
                 return self.abort_failover("Replica never caught up before timeout");
             };
-            self.notice(format!("Failover to {to} time out exceeded, failing over."));
+            self.notice(format!("FAILOVER to {to} time out exceeded, failing over."));
             return self.follow_target(to);
         }
         let is_caught_up =

@@ -257,7 +257,8 @@ impl Context<'_> {
         let text = match replica.attachment.phase() {
             Phase::Online => format!("Synchronization with replica {name} succeeded"),
             _ => format!(
-                "Streamed replica with replica {name} via socket: waiting for REPLCONF ACK to enable streaming"
+                "Streamed RDB transfer with replica {name} succeeded (socket). Waiting for REPLCONF ACK from \
+                 slave to enable streaming"
             ),
         };
         self.notice(text);

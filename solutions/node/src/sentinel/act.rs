@@ -3,6 +3,7 @@
 use core_types::{Endpoint, LogLevel, Millis};
 
 use super::choice::Trigger;
+use super::date::ctime;
 use super::links::Asked;
 use super::{Instance, Key, Output, Sentinel};
 use crate::layers::failover::{
@@ -42,12 +43,10 @@ impl Sentinel {
     /// Logs once how long the next failover is delayed.
     fn log_delay(&mut self, name: &str) {
         let wait = Millis(self.timing(name).failover_timeout.0.saturating_mul(2));
-        let now = self.now;
         let master = self.master_mut(name);
         master.delay_logged = master.attempt.at;
         let Some(at) = master.attempt.at else { return };
-        let seconds = (at + wait).since(now).0.div_ceil(1000);
-        let text = format!("Next failover delay: I will not start a failover for another {seconds} s");
+        let text = format!("Next failover delay: I will not start a failover before {}", ctime(at + wait));
         self.log(LogLevel::Warning, text);
     }
 

@@ -18,7 +18,7 @@
 //! | `act`, `choice`, `copies` | the failover, the replica that it promotes, and who holds the group's data |
 //! | `restart` | a master that has restarted without its data |
 //! | `manual`, `handover` | `SENTINEL FAILOVER`, and its option `COORDINATED` |
-//! | `events`, `scripts` | events for the log, subscribers and scripts |
+//! | `events`, `scripts`, `date` | events for the log, subscribers and scripts |
 //! | `commands`, `itself`, `show`, `settings` | the `SENTINEL` command and the configuration file |
 //!
 //! The node handles the sockets, the file and the clients; see `node::sentinel`.
@@ -50,6 +50,7 @@
 //!   promotion while the old master is still reachable. If the chosen replica restarts before its promotion,
 //!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can
 //!   begin.
+//! - The time in the log line `Next failover delay` is in UTC. Redis uses the local time zone.
 //! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
 //!   own, which costs more connections but makes removing a master simple.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
@@ -70,6 +71,7 @@ mod act;
 mod choice;
 mod commands;
 mod copies;
+mod date;
 mod events;
 mod greeting;
 mod handover;

@@ -5,12 +5,14 @@
 //! - `scenes`, `answers`, `deployment`, `page`, `promises`, `quiz`, `recorded` and `translated` use the real
 //!   book in a browser (`reader`). Shared code is tested on a few sample pages, or on every page with
 //!   `HA_BOOK_ALL=1`.
+//! - `logs`: the log lines in pages and recordings are Redis's.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.
 
 mod answers;
 mod check;
 mod deployment;
 mod fixes;
+mod logs;
 mod look;
 mod page;
 mod promises;

@@ -81,7 +81,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().simple("OK");
         }
         (b"change-repl-id", 2) => {
-            node.log(LogLevel::Notice, "Changing replication IDs after receiving change-repl-id");
+            node.log(LogLevel::Notice, "Changing replication IDs after receiving DEBUG change-repl-id");
             node.in_replication(|context| context.change_replication_id());
             conn.encoder().simple("OK");
         }
