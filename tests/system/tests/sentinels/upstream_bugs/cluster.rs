@@ -123,6 +123,14 @@ pub(super) fn new_id_is_never_replaced(kind: Kind) -> bool {
 /// reads the promotion before the stale `PONG`.
 pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
     let mut nodes = form(kind, &THIRDS, &[0, 0], &NO_FAILOVER);
+    // Redis 8 recognises a late packet only within one shard, and shard IDs spread later than roles do.
+    // Servers without shard IDs all reply with the same error.
+    wait::until("the replicas to know their shard's ID", || {
+        nodes[3..].iter().all(|replica| {
+            replica.run("CLUSTER MYSHARDID") == nodes[0].run("CLUSTER MYSHARDID")
+                && matches!(replica.run("CLUSTER SHARDS"), Frame::Array(shards) if shards.len() == 3)
+        })
+    });
     write_order(&nodes[0], "{b}", &nodes[4]);
     set_node_timeout(&nodes, &[1, 2, 3], 30_000);
     nodes[0].kill();
