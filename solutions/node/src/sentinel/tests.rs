@@ -350,16 +350,3 @@ fn announce_hostnames_selects_the_name_or_the_address() {
     bench.sentinel.announce_hostnames = false;
     assert_eq!(shown(&bench), "127.0.0.1");
 }
-
-/// An operator edits the sentinels' files one by one, so the others still announce the old address.
-#[test]
-fn another_address_in_the_same_epoch_is_ignored() {
-    let mut bench = Bench::new(1);
-    bench.run(Millis(100));
-    let peer = RunId::random(&mut Rng::new(7));
-    for port in [MASTER, MASTER + 6, MASTER - 6] {
-        bench.sentinel.hear(bench.now, &format!("127.0.0.1,26380,{peer},1,{NAME},127.0.0.1,{port},1"));
-        bench.run(Millis(100));
-    }
-    assert_eq!(bench.first("+switch-master"), None);
-}

@@ -109,15 +109,16 @@ fn a_sentinel_leaves_the_file_of_a_data_node_unchanged() {
     assert_eq!((process.exit, process.disk.history), (Some(0), Vec::new()));
 }
 
+/// An operator edits the sentinels' files one by one, so the others still announce the old address.
 #[test]
-fn the_greater_address_wins_a_config_epoch_tie() {
-    for (announced, expected) in [(6999, 7000), (7001, 7001)] {
+fn another_address_in_the_same_config_epoch_is_ignored() {
+    for announced in [6999, 7001] {
         let mut process = sentinel(&format!("{MONITOR}sentinel config-epoch watched 1\n"));
         process.call_on_new_conn(&format!(
             "PUBLISH __sentinel__:hello 127.0.0.1,26380,{FIRST},1,watched,127.0.0.1,{announced},1"
         ));
         let address = process.call_on_new_conn("SENTINEL GET-MASTER-ADDR-BY-NAME watched");
-        assert!(address.ends_with(&format!("{expected}\r\n")), "{address}");
+        assert!(address.ends_with("7000\r\n"), "{address}");
     }
 }
 
