@@ -5,7 +5,7 @@ use core_types::{ArgsBuf, Endpoint, LogLevel, Machine, Millis, Offset, Role, wri
 
 use super::{Batch, Context, Output};
 use crate::layers::offsets::psync_request;
-use crate::layers::one_replica::{Link, LinkConfig, LinkInput, LinkOutput};
+use crate::layers::one_replica::{Link, LinkConfig, LinkInput, LinkOutput, LinkState};
 use crate::layers::trees;
 
 impl Context<'_> {
@@ -30,7 +30,8 @@ impl Context<'_> {
     /// Handles bytes from the master. Stream bytes are returned as a batch, which the host applies in place.
     pub fn receive_from_master<'d>(&mut self, data: &'d [u8]) -> Option<Batch<'d>> {
         if !self.replication.link_is_online() {
-            self.replication.upstream.as_mut()?.pairing.is_attaching = true;
+            let upstream = self.replication.upstream.as_mut()?;
+            upstream.pairing.is_attaching |= matches!(upstream.link.state(), LinkState::Handshake(_));
             self.drive_link(LinkInput::Received(Bytes::copy_from_slice(data)));
             return None;
         }
