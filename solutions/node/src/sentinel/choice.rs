@@ -70,12 +70,13 @@ impl Sentinel {
         {
             history.earlier = Some(Position { offset: parent.offset.min(data.offset), ..parent });
         }
+        data.keys = peers().map(|peer| peer.data.keys).fold(data.keys, u64::max);
         let is_eligible = |peer: &Instance| !peer.foreign && !peer.is_down() && peer.priority > 0;
         Replica {
             data,
             slave_repl_offset: replica.offset,
             foreign: replica.foreign && !peers().any(is_eligible),
-            linked_at: self.linked_at(replica),
+            linked_at: peers().chain([replica]).filter_map(|peer| self.linked_at(peer)).max(),
         }
     }
 

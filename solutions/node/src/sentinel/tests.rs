@@ -223,6 +223,23 @@ fn replicas_with_one_replication_id_are_ranked_by_offset() {
 }
 
 #[test]
+fn empty_replicas_with_one_replication_id_are_ranked_by_priority() {
+    let mut bench = Bench::new(1);
+    bench.extra_info.insert(MASTER, format!("master_replid:{}\r\ndb0:keys=1\r\n", "a".repeat(40)));
+    bench.run(Millis(500));
+    bench.kill();
+    bench.link_status = "master_link_status:down\r\n";
+    // The preferred replica is a demoted master, whose link has never been up.
+    for (port, since) in [(REPLICA, -1), (REPLICA + 1, 1)] {
+        let data = format!("master_replid:{}\r\nmaster_link_down_since_seconds:{since}\r\n", "b".repeat(40));
+        bench.extra_info.insert(port, data);
+        bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new");
+    }
+    bench.run(Millis::from_secs(3));
+    assert_eq!(bench.masters.get(&REPLICA), Some(&None));
+}
+
+#[test]
 fn a_slow_disk_does_not_abort_the_failover_of_a_lone_sentinel() {
     let mut bench = Bench::new(1);
     bench.sentinel.add_replica(NAME, Endpoint::new("localhost", REPLICA)).expect("it is new");
