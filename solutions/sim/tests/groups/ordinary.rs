@@ -24,7 +24,7 @@ const SEEDS: u64 = 400;
 const EXCUSED: &str = "seeds in which a difference was excused as chance";
 
 #[test]
-fn ordinary_operations_go_no_worse_than_on_redis() {
+fn ordinary_operations_go_as_well_as_on_redis() {
     let report = family::check("ordinary operations", SEEDS, |seed, trace| {
         let setting = Setting::draw(seed);
         let pair = Pair::play(&setting, 0, trace)?;
@@ -51,7 +51,6 @@ fn ordinary_operations_go_no_worse_than_on_redis() {
     report.require("failover commands that took effect", 40);
     report.require("restores that Redis kept", 15);
     report.require("seeds in which we kept writes that Redis lost", 10);
-    report.require("seeds in which we protected the only copy", 1);
 }
 
 /// Counts an operation only if Redis recovered from it, because most rules say nothing about other seeds.
@@ -64,7 +63,5 @@ fn tally(setting: &Setting, Pair { ours, redis }: &Pair) -> Tally {
     tally.count("failover commands that took effect", ours.switchovers);
     tally.count("restores that Redis kept", u64::from(redis.restore_kept == Some(true)));
     tally.count("seeds in which we kept writes that Redis lost", u64::from(ours.lost < redis.lost));
-    let protects = ours.stuck.is_some() && ours.only_copy_is_down && redis.stuck.is_none();
-    tally.count("seeds in which we protected the only copy", u64::from(protects));
     tally
 }

@@ -16,7 +16,7 @@ use sim::family::Rule;
 use super::operations;
 use super::setting::Setting;
 
-pub(super) const RECOVERS: Rule = "if Redis recovers by itself, so do we, unless the only copy is down";
+pub(super) const RECOVERS: Rule = "if Redis recovers by itself, so do we";
 pub(super) const RESTORE_KEPT: Rule = "a restore that Redis keeps is kept";
 pub(super) const TAKES_EFFECT: Rule = "a failover command that is answered with OK takes effect";
 pub(super) const NOT_REFUSED: Rule = "a failover that Redis performs is refused only if it would lose data";
@@ -36,8 +36,6 @@ const TIMINGS: u64 = 200;
 pub(super) struct Outcome {
     /// Why the deployment did not recover, if it did not.
     pub(super) stuck: Option<String>,
-    /// A node that is down had acknowledged writes that no running node has.
-    pub(super) only_copy_is_down: bool,
     pub(super) acknowledged: u64,
     pub(super) lost: u64,
     /// A running node had keys during a restart, and all are lost. However few, they were not in flight.
@@ -85,11 +83,6 @@ impl Pair {
     fn redis_succeeds(&self, rule: &str) -> bool {
         self.redis.stuck.is_none() && self.redis.failure(rule).is_none()
     }
-
-    fn our_failure(&self, rule: &str) -> Option<String> {
-        let is_protecting = self.ours.stuck.is_some() && self.ours.only_copy_is_down;
-        self.ours.failure(rule).filter(|_| !(is_protecting && [RECOVERS, KEEPS_WRITES].contains(&rule)))
-    }
 }
 
 /// Checks a seed, and returns how many differences were due to chance. `replay` plays it with another timing.
@@ -99,7 +92,7 @@ pub(super) fn check(pair: &Pair, replay: impl Fn(u64) -> Result<Pair, Broken>) -
     }
     let mut by_chance = 0;
     for rule in [RECOVERS, RESTORE_KEPT, NOT_REFUSED, KEEPS_WRITES] {
-        let Some(failure) = pair.our_failure(rule).filter(|_| pair.redis_succeeds(rule)) else { continue };
+        let Some(failure) = pair.ours.failure(rule).filter(|_| pair.redis_succeeds(rule)) else { continue };
         if is_real(rule, &replay)? {
             return Err(Broken::new(rule, failure));
         }
@@ -123,7 +116,7 @@ fn is_real(rule: &str, replay: impl Fn(u64) -> Result<Pair, Broken>) -> Result<b
         if !pair.redis_succeeds(rule) {
             return Ok(false);
         }
-        recurrences += usize::from(pair.our_failure(rule).is_some());
+        recurrences += usize::from(pair.ours.failure(rule).is_some());
         if recurrences == RECURRENCES {
             return Ok(true);
         }

@@ -84,12 +84,6 @@ fn each_case_breaks_its_rule() {
 }
 
 #[test]
-fn waiting_for_the_only_copy_is_allowed() {
-    let pair = against_redis(Outcome { only_copy_is_down: true, lost: 30, ..stuck() });
-    assert_eq!(broken_by(&pair, &pair), None);
-}
-
-#[test]
 fn the_loss_of_a_whole_data_set_counts_on_both_sides_however_small_it_is() {
     let wiped = Outcome { lost: 1, lost_a_whole_copy: true, ..Outcome::default() };
     let pair = against_redis(wiped.clone());

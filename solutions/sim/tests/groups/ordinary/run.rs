@@ -226,7 +226,6 @@ impl<'a, 't> Run<'a, 't> {
         });
         Outcome {
             stuck: stuck.map(|why| format!("{why} ({})", roles.collect::<Vec<_>>().join(", "))),
-            only_copy_is_down: self.stopped.values().any(|keys| !keys.is_disjoint(&lost)),
             acknowledged: expected.len() as u64,
             lost: lost.len() as u64,
             lost_a_whole_copy: self.copies.iter().any(|keys| !keys.is_empty() && keys.is_subset(&lost)),
