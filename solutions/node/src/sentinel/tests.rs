@@ -240,6 +240,23 @@ fn empty_replicas_with_one_replication_id_are_ranked_by_priority() {
 }
 
 #[test]
+fn an_empty_first_snapshot_does_not_outrank_an_append_only_file() {
+    let id = format!("master_replid:{}\r\n", "a".repeat(40));
+    let mut bench = Bench::new(1);
+    bench.extra_info.insert(MASTER, format!("{id}db0:keys=1\r\n"));
+    bench.run(Millis(500));
+    bench.kill();
+    bench.link_status = "master_link_status:down\r\nmaster_link_down_since_seconds:-1\r\n";
+    bench.extra_info.insert(REPLICA, "slave_repl_offset:1\r\ndb0:keys=1\r\n".into());
+    bench.extra_info.insert(REPLICA + 1, format!("{id}slave_repl_offset:0\r\n"));
+    for port in [REPLICA, REPLICA + 1] {
+        bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new");
+    }
+    bench.run(Millis::from_secs(3));
+    assert_eq!(bench.masters.get(&REPLICA), Some(&None));
+}
+
+#[test]
 fn a_slow_disk_does_not_abort_the_failover_of_a_lone_sentinel() {
     let mut bench = Bench::new(1);
     bench.sentinel.add_replica(NAME, Endpoint::new("localhost", REPLICA)).expect("it is new");
