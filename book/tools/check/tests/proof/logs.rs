@@ -12,7 +12,7 @@ use regex::{Regex, RegexSet};
 /// because Redis has no format string for a whole event.
 const SOURCES: [(&str, &str); 3] = [
     ("*.md", r"(?m)^\d+:[MSCX] \d+ \w+ \d+ [\d:.]+ [-.*#] ([^-+].*)$"),
-    ("traces/*-log.json", r#""kind":"note","label":"([^-+"][^"]*)""#),
+    ("traces/*-log.json", r#""host":"[^"]+","kind":"note","label":"([^-+"][^"]*)""#),
     ("traces/*.json", r"log: `([^-+`][^`]*)`"),
 ];
 
@@ -34,7 +34,8 @@ fn redis_program() -> Option<Vec<u8>> {
 /// The lines that no format string of `program` can produce.
 fn unknown_to<'l>(program: &[u8], lines: &[&'l str]) -> Vec<&'l str> {
     let argument = Regex::new(r"%[-\d.*]*[lzj]*[a-zA-Z]").expect("a pattern");
-    let strings = program.split(|byte| *byte == 0).filter_map(|bytes| str::from_utf8(bytes).ok());
+    let strings =
+        program.split(|byte| !(b' '..=b'~').contains(byte)).filter_map(|bytes| str::from_utf8(bytes).ok());
     let patterns = strings.filter(|text| text.contains(' ')).filter_map(|text| {
         let parts: Vec<&str> = argument.split(text).collect();
         let is_specific = parts.concat().matches(char::is_alphabetic).count() >= MIN_LETTERS;
