@@ -8,8 +8,8 @@ use std::{env, fs};
 
 use regex::{Regex, RegexSet};
 
-/// Files under `book/src`, and the pattern of a log line in them. Sentinel's events (`+sdown …`) are left out,
-/// because Redis has no format string for a whole event.
+/// Files under `book/src`, and the pattern of a log line in them. Sentinel's events (`+sdown …`) are left
+/// out, because Redis has no format string for a whole event.
 const SOURCES: [(&str, &str); 3] = [
     ("*.md", r"(?m)^\d+:[MSCX] \d+ \w+ \d+ [\d:.]+ [-.*#] ([^-+].*)$"),
     ("traces/*-log.json", r#""host":"[^"]+","kind":"note","label":"([^-+"][^"]*)""#),

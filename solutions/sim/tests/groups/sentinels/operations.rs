@@ -5,7 +5,7 @@
 //! | kind | promise |
 //! |---|---|
 //! | any faults, `REPLICAOF` and `SENTINEL FAILOVER` | all agree in the end |
-//! | `SENTINEL FAILOVER` at several sentinels, and no faults | all agree, after one more failover if two took the same epoch |
+//! | `SENTINEL FAILOVER` at several sentinels, and no faults | one more failover ends a tie |
 //! | a few faults and coordinated failovers | [`LOSSLESS`](super::play::LOSSLESS) |
 //! | the master returns at once, without its disk | [`SURVIVES`] |
 //! | the master dies, and then its successor | [`REPLACED_AGAIN`] |
