@@ -90,7 +90,10 @@ impl Context<'_> {
     }
 
     pub(super) fn follow_top(&mut self, top: NodeId) {
-        self.log(LogLevel::Warning, format!("I'm a sub-replica! Reconfiguring myself to follow {top}"));
+        self.log(
+            LogLevel::Warning,
+            format!("I'm a sub-replica! Reconfiguring myself as a replica of grandmaster {top}"),
+        );
         self.change_master(top);
     }
 
@@ -101,6 +104,9 @@ impl Context<'_> {
         let may_begin = master.is_some_and(|master| starts_sync(master, Event::Connected));
         self.cluster.upstream.unverified = !may_begin;
         if let Some(master) = master.filter(|_| !may_begin) {
+            let text =
+                format!("Waiting for master {master} on the bus. Redis would have synchronized at once.");
+            self.log(LogLevel::Verbose, text);
             self.probe(master);
             // After a restart there is no bus link yet. The cron would open one only 100 ms later, and the
             // master's failure in that time would leave the shard without a synchronised replica.

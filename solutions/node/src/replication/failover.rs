@@ -160,7 +160,7 @@ impl Context<'_> {
             let Some(to) = failover.target.clone().filter(|_| failover.force) else {
                 return self.abort_failover("Replica never caught up before timeout");
             };
-            self.notice(format!("Failover to {to} time out exceeded, failing over."));
+            self.notice(format!("FAILOVER to {to} time out exceeded, failing over."));
             return self.follow_target(to);
         }
         let is_caught_up =
@@ -217,8 +217,12 @@ impl Context<'_> {
         }
         // The offset in `PSYNC` is that of the next byte that the sender needs.
         let offered = parse_integer(&args[2]).and_then(|next| u64::try_from(next).ok()?.checked_sub(1));
-        let synced = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.pairing.has_synced);
-        if !accepts_handover(synced, self.replication.offset(), Offset(offered.unwrap_or(0))) {
+        if !accepts_handover(
+            self.replication.has_synced(),
+            self.replication.offset(),
+            Offset(offered.unwrap_or(0)),
+        ) {
+            self.warn("Refusing the failover, because writes are missing here. Redis would have taken over.");
             return Err("ERR PSYNC FAILOVER refused: this replica has restarted and is behind its master.");
         }
         let who = format!("failover request from 'id={} addr={} {}'", client.id, client.addr, client.name());

@@ -1,19 +1,16 @@
 //! A replica's connection to its master.
 
 use bytes::{Bytes, BytesMut};
-use core_types::{ArgsBuf, Endpoint, Machine, Millis, Offset, Role, write_command};
+use core_types::{ArgsBuf, Endpoint, LogLevel, Machine, Millis, Offset, Role, write_command};
 
 use super::{Batch, Context, Output};
 use crate::layers::offsets::psync_request;
-use crate::layers::one_replica::{Link, LinkConfig, LinkInput, LinkOutput};
+use crate::layers::one_replica::{Link, LinkConfig, LinkInput, LinkOutput, LinkState};
 use crate::layers::trees;
 
 impl Context<'_> {
     /// [`Output::Connect`] has succeeded.
     pub fn link_connected(&mut self) {
-        if let Some(upstream) = &mut self.replication.upstream {
-            upstream.pairing.is_attaching = true;
-        }
         self.drive_link(LinkInput::Connected);
     }
 
@@ -33,6 +30,8 @@ impl Context<'_> {
     /// Handles bytes from the master. Stream bytes are returned as a batch, which the host applies in place.
     pub fn receive_from_master<'d>(&mut self, data: &'d [u8]) -> Option<Batch<'d>> {
         if !self.replication.link_is_online() {
+            let upstream = self.replication.upstream.as_mut()?;
+            upstream.pairing.is_attaching |= matches!(upstream.link.state(), LinkState::Handshake(_));
             self.drive_link(LinkInput::Received(Bytes::copy_from_slice(data)));
             return None;
         }
@@ -173,6 +172,18 @@ impl Context<'_> {
         upstream.asked = false;
         upstream.link.ask_with(request);
         self.ask(Output::Connect(to));
+        self.log_priority();
+    }
+
+    fn log_priority(&mut self) {
+        let Some(upstream) = &self.replication.upstream else { return };
+        let (reported, configured) = (upstream.priority(self.config), self.config.replica_priority);
+        if reported != configured {
+            let text = format!(
+                "Reporting priority {reported} until synchronized. Redis would have reported {configured}."
+            );
+            self.log(LogLevel::Verbose, text);
+        }
     }
 
     fn send_to_master(&mut self, command: &ArgsBuf) {
@@ -188,6 +199,9 @@ impl Context<'_> {
         let mut bytes = BytesMut::new();
         write_command(&mut bytes, args.iter());
         self.ask(Output::SendToMaster(bytes));
+        if args.is(0, "PSYNC") {
+            self.log_priority();
+        }
     }
 
     pub(super) fn acknowledge(&mut self, offset: Offset) {

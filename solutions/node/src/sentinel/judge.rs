@@ -20,7 +20,10 @@ impl Sentinel {
         let survivor = (instance.kind == Kind::Master).then(|| self.survivor(&instance.master)).flatten();
         let loss = survivor.map(|survivor| {
             let (name, at) = (&instance.master, &survivor.at);
-            format!("Master {name} has restarted without data that its replica {at} still holds")
+            format!(
+                "Master {name} has restarted without data that its replica {at} still holds, and counts as down. \
+                 Redis would have kept this master and its new writes, and let the replicas copy it"
+            )
         });
         let down = rebooted
             || loss.is_some()
@@ -160,7 +163,7 @@ impl Sentinel {
                 // Delay our own failover attempt, because it would compete with the candidate's.
                 let attempt = Attempt::begins(self.now, &mut self.rng);
                 let master = self.master_mut(name);
-                (master.has_refused, master.attempt) = (false, attempt);
+                (master.lacked_info, master.attempt) = (false, attempt);
             }
         }
         answer

@@ -16,8 +16,9 @@
 //! | `names` | host names |
 //! | `judge` | subjectively and objectively down, and votes |
 //! | `act`, `choice`, `copies` | the failover, the replica that it promotes, and who holds the group's data |
+//! | `restart` | a master that has restarted without its data |
 //! | `manual`, `handover` | `SENTINEL FAILOVER`, and its option `COORDINATED` |
-//! | `events`, `scripts` | events for the log, subscribers and scripts |
+//! | `events`, `scripts`, `date` | events for the log, subscribers and scripts |
 //! | `commands`, `itself`, `show`, `settings` | the `SENTINEL` command and the configuration file |
 //!
 //! The node handles the sockets, the file and the clients; see `node::sentinel`.
@@ -27,20 +28,18 @@
 //! - **Replicas are chosen by their history first.** A sentinel remembers the replication IDs of its masters,
 //!   and compares offsets only within one history. The IDs are not in the file, so a sentinel that starts
 //!   while the master is down prefers the replicas whose link was up last.
-//! - **A replica that lacks the group's data is not promoted while a better copy may exist.** This is a
-//!   replica that has not synchronised with the master, or has restarted empty. A better copy may exist on a
-//!   node that had keys, unless that node has no files and rejects connections. The log names both nodes, and
-//!   the failover is repeated as soon as the refusal ends. While the master is down, `SENTINEL FAILOVER`
-//!   overrides the refusal. While it is up, the command asks the nodes for `INFO` again, and then gives the
-//!   reason in its `NOGOODSLAVE` error.
+//! - **A replica that lacks the group's data ranks last**, whatever its priority. This is a replica that has
+//!   not synchronised with the master, or has restarted empty. If no other replica is suitable, it is
+//!   promoted, as in Redis.
 //! - **A master that restarts without loading any data** is subjectively down for up to 30 seconds, while a
-//!   replica still has keys. Writes that the master takes between its restart and the failover are lost. An
-//!   `ha-server` replica that sentinels watch refuses the snapshot of such a master for 10 seconds. A Redis
-//!   replica is saved only if the failover is faster than its synchronisation, which
-//!   `repl-diskless-sync-delay` holds back for 5 seconds by default. A Redis master does not report what it
-//!   has loaded from an AOF, so with an AOF it counts as empty only if it still has no keys when the sentinel
-//!   reconnects. A master that has loaded an older snapshot is kept, as in Redis, because that may be a
-//!   restored backup. If the replicas copy the empty master before one is chosen, the failover is aborted.
+//!   read-only replica that followed it to the end still has keys and can be promoted. The sentinel may not
+//!   notice that a link broke in the master's last three seconds, or stalled after its last `INFO`. If both
+//!   nodes are `ha-server`, such a replica refuses the master's snapshot for 10 seconds. Otherwise it is
+//!   saved only if the failover is faster than its synchronisation, which `repl-diskless-sync-delay` holds
+//!   back for 5 seconds by default. A Redis master does not report what it has loaded from an AOF, so with an
+//!   AOF it counts as empty only if it still has no keys when the sentinel reconnects. A master that has
+//!   loaded an older snapshot is kept, as in Redis, because that may be a restored backup. If the replicas
+//!   copy the empty master before one is chosen, the failover is aborted.
 //! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports
 //!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 while it
 //!   has no offset at all.
@@ -48,11 +47,10 @@
 //!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
 //!   the replica has caught up.
 //! - A sentinel asks for `INFO` on each new connection, at the start of a failover, and right after a
-//!   promotion while the old master is still reachable. It also asks the master when the connection to a
-//!   replica breaks. If the chosen replica restarts before its promotion, the leader chooses again. If it
-//!   fails afterwards, the leader ends its failover, so that the next one can begin.
-//! - If two configurations have the same epoch, which `SENTINEL FAILOVER` can cause, the greater address
-//!   wins. Sentinels of Redis disagree until the next failover.
+//!   promotion while the old master is still reachable. If the chosen replica restarts before its promotion,
+//!   the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can
+//!   begin.
+//! - The time in the log line `Next failover delay` is in UTC. Redis uses the local time zone.
 //! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
 //!   own, which costs more connections but makes removing a master simple.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
@@ -73,6 +71,7 @@ mod act;
 mod choice;
 mod commands;
 mod copies;
+mod date;
 mod events;
 mod greeting;
 mod handover;
@@ -83,6 +82,7 @@ mod links;
 mod manual;
 mod names;
 mod report;
+mod restart;
 mod scripts;
 mod settings;
 mod show;
@@ -260,6 +260,7 @@ impl Sentinel {
 
     /// Ticks one master's group. A failover that ends here may replace its instances.
     fn tick_master(&mut self, name: &str) {
+        self.note_last_seen(name);
         for key in self.family(name) {
             self.keep_links(key);
             self.probe(key);
@@ -371,7 +372,8 @@ impl Sentinel {
         master.handover = None;
         master.promoted = None;
         master.restarted_at = None;
-        master.has_refused = false;
+        master.last_seen = None;
+        master.lacked_info = false;
         master.attempt = Default::default();
         key
     }

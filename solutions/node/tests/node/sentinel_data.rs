@@ -47,6 +47,10 @@ fn has(network: &mut Network, port: u16, key: &str, value: &str) -> bool {
     network.call_on_new_conn(port, &format!("GET {key}")).ends_with(&format!("\r\n{value}\r\n"))
 }
 
+fn has_logged(network: &Network, text: &str) -> bool {
+    network.log.iter().any(|line| line.contains(text))
+}
+
 /// Sends `SENTINEL FAILOVER`, and returns its reply half a second later.
 fn fail_over(network: &mut Network, option: &str) -> String {
     let client = network.send_on_new_conn(SENTINEL, &format!("SENTINEL FAILOVER shop{option}"));
@@ -71,6 +75,7 @@ fn a_master_that_restarts_without_data_is_replaced_although_it_has_taken_new_wri
         network.pass(15_000);
         assert_eq!(named_master(&mut network), REPLICA, "{persistence}");
         assert!(has(&mut network, MASTER, "order", "paid"), "{persistence}: {:#?}", network.log);
+        assert!(has_logged(&network, "Redis would have kept this master"));
     }
 }
 
@@ -150,21 +155,9 @@ fn two_restarted_nodes_that_follow_each_other_get_a_master_after_a_long_timeout(
 }
 
 #[test]
-fn an_empty_replica_is_refused_only_while_a_better_copy_may_exist() {
-    // The master's persistence, whether it had keys, whether it is only silent, and whether it is replaced.
-    let cases = [
-        (AOF, true, false, false),
-        (RDB, true, false, false),
-        (NO_FILES, true, true, false),
-        (NO_FILES, true, false, true),
-        (AOF, false, false, true),
-    ];
-    for case @ (persistence, has_keys, is_silent, is_replaced) in cases {
+fn an_empty_replica_is_promoted_if_there_is_no_other() {
+    for case @ (persistence, is_silent) in [(AOF, false), (RDB, false), (NO_FILES, true), (NO_FILES, false)] {
         let mut network = group(persistence);
-        if !has_keys {
-            network.call_on_new_conn(MASTER, "DEL order");
-            network.pass(11_000);
-        }
         empty_the_replica(&mut network, 100);
         if is_silent {
             network.hold(MASTER, SENTINEL);
@@ -172,11 +165,10 @@ fn an_empty_replica_is_refused_only_while_a_better_copy_may_exist() {
             network.kill(MASTER);
         }
         network.pass(9000);
-        assert_eq!(named_master(&mut network) == REPLICA, is_replaced, "{case:?}: {:#?}", network.log);
+        assert_eq!(named_master(&mut network), REPLICA, "{case:?}: {:#?}", network.log);
     }
 }
 
-/// The next attempt would be due only after six minutes.
 #[test]
 fn an_empty_replica_is_promoted_if_the_master_was_flushed_since_its_last_info() {
     let mut network = group(AOF);
@@ -187,18 +179,6 @@ fn an_empty_replica_is_promoted_if_the_master_was_flushed_since_its_last_info() 
     start_replica(&mut network, AOF);
     network.pass(10_000);
     assert_eq!(named_master(&mut network), REPLICA, "{:#?}", network.log);
-}
-
-#[test]
-fn a_failover_is_repeated_as_soon_as_the_refusal_ends() {
-    let mut network = group(NO_FILES);
-    empty_the_replica(&mut network, 100);
-    network.hold(MASTER, SENTINEL);
-    network.pass(9000);
-    assert!(network.log.iter().any(|line| line.contains("127.0.0.1:7000 may still have the data")));
-    network.kill(MASTER);
-    network.pass(3000);
-    assert_eq!(named_master(&mut network), REPLICA);
 }
 
 #[test]
@@ -228,18 +208,10 @@ fn a_forced_failover_announces_the_new_master_without_waiting_for_the_next_info_
 }
 
 #[test]
-fn a_refused_sentinel_failover_names_an_override_that_works() {
+fn sentinel_failover_promotes_an_empty_replica_if_there_is_no_other() {
     let mut network = group(AOF);
     empty_the_replica(&mut network, 100);
     network.pass(2000);
-    let error = fail_over(&mut network, "");
-    assert!(
-        error.starts_with("-NOGOODSLAVE") && error.contains("it has lost the data of this master"),
-        "{error}"
-    );
-    assert!(error.contains("send SENTINEL FAILOVER shop while the master is down"), "{error}");
-    network.kill(MASTER);
-    network.pass(9000);
     assert_eq!(fail_over(&mut network, ""), "+OK\r\n");
     network.pass(3000);
     assert_eq!(named_master(&mut network), REPLICA);
@@ -253,4 +225,96 @@ fn a_coordinated_failover_to_a_detached_replica_gets_an_error_instead_of_ok() {
     let error = fail_over(&mut network, " COORDINATED");
     assert!(error.starts_with("-NOGOODSLAVE") && error.contains("Without that option"), "{error}");
     assert_eq!(fail_over(&mut network, ""), "+OK\r\n");
+}
+
+#[test]
+fn an_empty_replica_ranks_last_and_the_log_names_the_choice_of_redis() {
+    let mut network = group(NO_FILES);
+    network.start(7002, &format!("replicaof 127.0.0.1 {MASTER}\nreplica-priority 200"));
+    network.pass(11_000);
+    empty_the_replica(&mut network, 100);
+    network.kill(MASTER);
+    network.pass(9000);
+    assert_eq!(named_master(&mut network), 7002);
+    assert!(has_logged(&network, "Redis would have promoted 127.0.0.1:7001"), "{:#?}", network.log);
+}
+
+/// Restarts the master without data, and checks that neither the sentinel nor the replica resists. The
+/// snapshot is delayed, so that the sentinel sees the replica's old keys.
+fn assert_empty_restart_is_accepted(network: &mut Network, meanwhile: impl FnOnce(&mut Network)) {
+    lose_disk(network, MASTER);
+    meanwhile(network);
+    network.start(MASTER, "repl-diskless-sync-delay 3");
+    network.call_on_new_conn(MASTER, "SET fresh 1");
+    network.pass(6000);
+    assert!(!has_logged(network, "Redis would have"), "{:#?}", network.log);
+    assert_eq!(named_master(network), MASTER);
+    assert!(has(network, REPLICA, "fresh", "1") && network.equal(MASTER, REPLICA), "{:#?}", network.log);
+}
+
+#[test]
+fn a_replica_that_was_locked_out_does_not_resist_an_empty_master() {
+    // The sentinel gets another `INFO` from the master only in the longer time.
+    for millis in [4000, 11_000] {
+        let mut network = group(NO_FILES);
+        network.call_on_new_conn(
+            MASTER,
+            "ACL SETUSER default -psync -sync\r\nCLIENT KILL TYPE replica\r\nFLUSHALL",
+        );
+        network.pass(millis);
+        assert_empty_restart_is_accepted(&mut network, |_| {});
+    }
+}
+
+#[test]
+fn a_replica_that_was_cut_off_for_long_does_not_resist_an_empty_master() {
+    let mut network = group(NO_FILES);
+    network.cut(MASTER, REPLICA);
+    network.pass(31_000);
+    assert_empty_restart_is_accepted(&mut network, |network| network.join(MASTER, REPLICA));
+}
+
+#[test]
+fn a_replica_that_has_restarted_too_does_not_resist_an_empty_master() {
+    let mut network = group(NO_FILES);
+    save(&mut network, REPLICA);
+    assert_empty_restart_is_accepted(&mut network, |network| {
+        network.kill(REPLICA);
+        start_replica(network, NO_FILES);
+    });
+}
+
+#[test]
+fn an_unpromotable_or_writable_replica_does_not_resist_an_empty_master() {
+    for setting in ["replica-priority 0", "replica-read-only no"] {
+        let mut network = group(NO_FILES);
+        network.call_on_new_conn(REPLICA, &format!("CONFIG SET {setting}"));
+        assert_empty_restart_is_accepted(&mut network, |_| {});
+    }
+}
+
+#[test]
+fn a_replica_whose_stream_has_stalled_does_not_depose_an_empty_master() {
+    let mut network = group(NO_FILES);
+    network.hold(MASTER, REPLICA);
+    network.call_on_new_conn(MASTER, "FLUSHALL");
+    network.pass(11_000);
+    lose_disk(&mut network, MASTER);
+    network.start(MASTER, NO_FILES);
+    network.pass(5000);
+    assert!(has(&mut network, REPLICA, "order", "paid"));
+    assert!(!has_logged(&network, "+sdown"), "{:#?}", network.log);
+}
+
+#[test]
+fn an_empty_snapshot_is_accepted_from_a_master_that_has_loaded_its_files() {
+    let mut network = group(AOF);
+    network.cut(MASTER, REPLICA);
+    network.call_on_new_conn(MASTER, "FLUSHALL");
+    network.pass(1500);
+    network.kill(MASTER);
+    network.join(MASTER, REPLICA);
+    network.start(MASTER, AOF);
+    network.pass(3000);
+    assert_eq!(network.call_on_new_conn(REPLICA, "DBSIZE"), ":0\r\n");
 }

@@ -3,7 +3,7 @@
 //! | file | what is decided there |
 //! |---|---|
 //! | [`lineage`] | which replicas hold the group's data, and whose offsets can be compared |
-//! | [`refusal`] | how long a replica that lacks those data is refused |
+//! | [`refusal`] | whether a better copy may exist (not used by the node) |
 //! | [`restart`] | what a restart invalidates, and how to handle a master that has lost its data |
 //! | [`switchover`] | replacing a healthy master without losing writes, and finishing a failover |
 
@@ -17,4 +17,6 @@ pub use lineage::{
 };
 pub use refusal::{Holder, Reach, may_hold_better_copy};
 pub use restart::{RESTART_WINDOW, master_lost_data, needs_fresh_info, outage_began, refuses_snapshot};
-pub use switchover::{Handover, HandoverStep, accepts_handover, ends_early, handover_step, wins_tie};
+#[allow(deprecated, reason = "the released path must keep working")]
+pub use switchover::wins_tie;
+pub use switchover::{Handover, HandoverStep, accepts_handover, ends_early, handover_step};
