@@ -240,7 +240,7 @@ impl Context<'_> {
                 }
             }
             FileEvent::Failed(why) => {
-                self.warn(format!("Write error saving DB on disk: {why}"));
+                self.log_save_error(&why);
                 self.cancel_job();
             }
             FileEvent::Piece(_) | FileEvent::End | FileEvent::Missing | FileEvent::Synced => {}

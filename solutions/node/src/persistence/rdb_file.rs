@@ -38,6 +38,11 @@ impl Context<'_> {
         self.begin_file_job(format!("temp-{pid}.rdb"), Purpose::Save);
     }
 
+    /// Redis's line names the C function that has failed. For a full disk, that is `rdbSaveRio`.
+    pub(super) fn log_save_error(&mut self, why: &str) {
+        self.warn(format!("Write error saving DB on disk(rdbSaveRio): {why}"));
+    }
+
     /// Handles the success or failure of a save.
     pub(super) fn save_ended(&mut self, job: Option<&Job>, outcome: Result<(), ()>) {
         // A failed final save is reported to the `SHUTDOWN` client, and does not block later writes.
@@ -110,7 +115,7 @@ impl Context<'_> {
             FileEvent::Failed(why) => {
                 self.persistence.last_try = self.now;
                 self.persistence.last_failed = true;
-                self.warn(format!("Write error saving DB on disk: {why}"));
+                self.log_save_error(why);
             }
             _ => return true,
         }

@@ -63,7 +63,7 @@ impl Context<'_> {
             }
             FileEvent::Failed(why) => {
                 (reload.saving, reload.broken) = (None, Some("ERR"));
-                self.warn(format!("Write error saving DB on disk: {why}"));
+                self.log_save_error(why);
             }
             _ => {}
         }

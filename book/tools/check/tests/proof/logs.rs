@@ -19,9 +19,6 @@ const SOURCES: [(&str, &str); 3] = [
 /// A format with fewer letters of its own, such as `%s: %s`, would match lines that Redis never writes.
 const MIN_LETTERS: usize = 8;
 
-/// Lines in the words of earlier versions. Redis 7.0.15 also names the function that has failed.
-const OF_OLDER_REDIS: [&str; 1] = ["Write error saving DB on disk: No space left on device"];
-
 /// The `redis-server` in `PATH`, if it is Redis 7.0.
 fn redis_program() -> Option<Vec<u8>> {
     let path = env::split_paths(&env::var_os("PATH")?)
@@ -68,5 +65,5 @@ fn the_log_lines_in_the_book_are_those_of_redis() {
     // A node that runs a learner's code says so.
     let lines: Vec<&str> =
         lines.iter().map(String::as_str).filter(|line| !line.contains("by your code")).collect();
-    assert_eq!(unknown_to(&program, &lines), OF_OLDER_REDIS);
+    assert_eq!(unknown_to(&program, &lines), [""; 0]);
 }
