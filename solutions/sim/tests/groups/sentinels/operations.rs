@@ -116,6 +116,7 @@ impl Run {
         if !gently {
             plan = chaos::random_faults(&mut self.rng, begin + Millis(1500), &self.roster);
         }
+        let mut unmoved = self.roster.sentinels.clone();
         for _ in 0..self.rng.below(4) {
             let at = begin + Millis(self.rng.below(BUSY.0));
             let span = (at, at + Millis(self.rng.between(20, 1500)));
@@ -125,7 +126,11 @@ impl Run {
                 0 => plan.during(span, Fault::Lag(sentinel, node, lag)),
                 1 => plan.during(span, Fault::Lag(node, sentinel, lag)),
                 2 if node != peer => plan.during(span, Fault::Lag(node, peer, lag)),
-                3 => plan.during(span, Fault::ChangeAddress(sentinel)),
+                // The client knows only the sentinels' first addresses, so one sentinel must stay.
+                3 if unmoved != [sentinel] => {
+                    unmoved.retain(|other| *other != sentinel);
+                    plan.during(span, Fault::ChangeAddress(sentinel));
+                }
                 4 if !gently => plan.during(span, Fault::ChangeAddress(node)),
                 5..=6 if !gently => plan.during(span, Fault::LoseDisk(node)),
                 _ => chaos::add_fault(&mut plan, &mut self.rng, span, &self.roster),
