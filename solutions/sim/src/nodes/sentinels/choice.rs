@@ -49,6 +49,8 @@ impl Audit {
         // data. `HAS_DATA` and `ONE_HISTORY` judge such a choice. Within one ID, Redis's order applies.
         let id = |replica: &WatchedReplica| replica.history.map(|history| history.id);
         let comparable = able.into_iter().filter(|other| id(other).is_some() && id(other) == id(replica));
+        // A master reports no `slave_repl_offset`, so its `offset` is left over from another history.
+        let comparable = comparable.filter(|other| other.says_master == replica.says_master);
         match comparable.min_by_key(|other| rank(other)) {
             Some(best) if rank(best) < rank(replica) => {
                 let detail =
