@@ -1,6 +1,6 @@
 //! Which nodes really hold the group's data, and whether a leader has chosen one of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Broken, Millis, Position, ReplId, Role, RunId};
 use node::{Node, Watched, WatchedReplica};
@@ -24,6 +24,10 @@ pub(super) struct DataRecord {
     processes: BTreeMap<HostId, (RunId, bool)>,
     /// Each node's replication ID after its last step.
     ids: BTreeMap<HostId, ReplId>,
+    /// The nodes that have keys, but not [`ORIGIN`].
+    with_other_data: BTreeSet<HostId>,
+    /// Such a node has restarted, and may have loaded those keys again.
+    other_data_was_reloaded: bool,
     /// The scenario has written [`ORIGIN`].
     has_origin: bool,
     /// A sentinel has announced a master that lacks [`ORIGIN`]. That node's data may now be the group's data.
@@ -62,6 +66,10 @@ impl DataRecord {
         let process = self.processes.entry(host).or_insert((run_id, is_master));
         let (earlier_id, was_master) = std::mem::replace(process, (run_id, is_master));
         self.may_have_lost_writes |= earlier_id != run_id && (was_master || is_master);
+        self.other_data_was_reloaded |= self.with_other_data.remove(&host) && earlier_id != run_id;
+        if !holds && !node.keyspace().is_empty() {
+            self.with_other_data.insert(host);
+        }
         let is_handover = is_master && !was_master && !self.may_have_lost_writes;
         let followed = self.ids.insert(host, node.replication_id()).filter(|_| is_handover);
         followed.map_or(Ok(()), |id| self.check_handover(world, host, node, id))
@@ -121,8 +129,14 @@ impl DataRecord {
         // A sentinel that has had no `INFO` from the master since it started cannot compare histories.
         let Some(history) = watched.history().filter(|_| !self.master_was_empty) else { return Ok(()) };
         let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
+        // An AOF has no replication ID. So if one node has restarted from its AOF, and another with the data of
+        // another group, their `INFO` does not show which is which.
+        let is_recognisable = |holder: &&&WatchedReplica| {
+            !self.other_data_was_reloaded
+                || holder.history.is_some_and(|its| its.earlier.is_some() || !holder.says_master)
+        };
         if self.holds_data(world, chosen) == Some(false)
-            && let Some(holder) = holders.clone().next()
+            && let Some(holder) = holders.clone().find(is_recognisable)
         {
             return Err(Broken::new(HAS_DATA, format!("{} was chosen, not {}", chosen.at, holder.at)));
         }
