@@ -319,6 +319,13 @@ impl Run {
                         world.order(*node, &format!("REPLICAOF {} {PORT}", world.ip(master)))?;
                     }
                 }
+                // All nodes are replicas, and by Redis's rules none may be promoted.
+                None if second == 75 => {
+                    if let Some(named) = self.named_master(world) {
+                        self.tally.count("masters promoted by hand", 1);
+                        world.order(named, "REPLICAOF NO ONE")?;
+                    }
+                }
                 None if second % 30 == 0 => {
                     self.tally.count("failovers forced for lack of an eligible replica", 1);
                     world.order(self.roster.sentinels[0], &format!("SENTINEL FAILOVER {NAME}"))?;
