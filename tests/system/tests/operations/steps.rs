@@ -128,7 +128,8 @@ impl Operator {
                 is_up(node) && (!self.is_supervised(node) || self.can_promote(1 - node))
             }
             // A sentinel's hellos advance the offset, so it is chance whether the replica of a restarted
-            // master can continue. And if that master is empty, our sentinel replaces it: a listed difference.
+            // master can continue. And if that master is empty, our sentinel replaces it: a listed
+            // difference.
             Action::Restart { node, .. } => {
                 exists(node) && !(roles.shape == Shape::Sentinel && self.is_supervised(node))
             }

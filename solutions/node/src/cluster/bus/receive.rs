@@ -56,13 +56,7 @@ impl Context<'_> {
         link.config_epoch = on_this_link.max(header.config_epoch);
         let packet = Epochs { current: header.current_epoch, config: header.config_epoch };
         let known = Known { epoch, age: self.now.since(since), on_this_link };
-        let is_stale = !applies(packet, known, self.config.cluster_node_timeout);
-        if is_stale {
-            let text =
-                format!("Ignoring the role in a late packet of {sender}. Redis would have applied it.");
-            self.log(LogLevel::Verbose, text);
-        }
-        is_stale
+        !applies(packet, known, self.config.cluster_node_timeout)
     }
 
     /// Applies the epochs and the offset that every packet carries.
@@ -146,7 +140,7 @@ impl Context<'_> {
         } else {
             self.log(
                 LogLevel::Verbose,
-                format!("Ignoring the role and slots in a stale packet from {sender}"),
+                format!("Ignoring the role and slots in a stale packet from {sender}. Redis would have applied them."),
             );
         }
         // A stale packet from a replica must not count as a failure report of the master that it now is.

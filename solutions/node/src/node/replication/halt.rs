@@ -4,8 +4,9 @@
 //! parts of Redis, so such a write is valid, and a replica that skipped it would lose data while `WAIT` still
 //! counted it. So the replica logs one line and closes the link before that write, or before its whole
 //! transaction. The link stays down until an operator sends `REPLICAOF` or restarts the node. After
-//! `REPLICAOF`, a full sync follows. Until that is complete, the node reports priority 0 to sentinels, and does
-//! not run for election in a cluster, except as the last resort with `cluster-replica-validity-factor 0`.
+//! `REPLICAOF`, a full sync follows. Until that is complete, the node reports priority 0 to sentinels, and
+//! does not run for election in a cluster, except as the last resort with `cluster-replica-validity-factor
+//! 0`.
 //!
 //! A command can also fail because the replica's data differ from its master's, with `WRONGTYPE` for example.
 //! The replica then logs the error, counts it in `unexpected_error_replies` and continues, as Redis does. To

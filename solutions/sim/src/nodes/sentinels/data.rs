@@ -129,8 +129,8 @@ impl DataRecord {
         // A sentinel that has had no `INFO` from the master since it started cannot compare histories.
         let Some(history) = watched.history().filter(|_| !self.master_was_empty) else { return Ok(()) };
         let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
-        // An AOF has no replication ID. So if one node has restarted from its AOF, and another with the data of
-        // another group, their `INFO` does not show which is which.
+        // An AOF has no replication ID. So if one node has restarted from its AOF, and another with the data
+        // of another group, their `INFO` does not show which is which.
         let is_recognisable = |holder: &&&WatchedReplica| {
             !self.other_data_was_reloaded
                 || holder.history.is_some_and(|its| its.earlier.is_some() || !holder.says_master)

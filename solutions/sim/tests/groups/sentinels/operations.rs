@@ -97,7 +97,8 @@ impl Run {
         world.order(nodes[0], &format!("SET {ORIGIN} 1"))?;
         let copied = |world: &World<'_>| nodes.iter().all(|node| Audit::has_data(world, *node));
         world.run_to(Millis::from_secs(10), "with nothing broken, a write reaches all replicas", copied)?;
-        // Otherwise a replica could restart from its first snapshot, with the group's history but no `ORIGIN`.
+        // Otherwise a replica could restart from its first snapshot, with the group's history but no
+        // `ORIGIN`.
         for replica in &nodes[1..] {
             world.order(*replica, "BGSAVE SCHEDULE")?;
         }
