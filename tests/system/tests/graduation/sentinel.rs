@@ -160,6 +160,12 @@ fn replace_a_sentinel(setup: &mut Setup) {
     // Update the clients' sentinel list before our sentinel is removed.
     setup.sentinel_ports.set(&setup.sentinels[1..]);
     drop(setup.sentinels.remove(0));
+    // Hellos are replicated, so a lagging replica could announce the removed sentinel again after a reset.
+    let offset = |server: &Server| server.client().number("master_repl_offset");
+    let last_hello = offset(&setup.theirs[0]);
+    for server in setup.ours.iter().chain(&setup.theirs) {
+        wait::until("the last hello to be replicated", || offset(server) >= last_hello);
+    }
     reset_all(setup, 5);
 }
 
