@@ -1,0 +1,4 @@
+//! Reads an RDB snapshot of string keys.
+
+/// The keys and values of a snapshot.
+pub fn read_snapshot() {}

@@ -1,0 +1,5 @@
+//! A client.
+
+// <exercise 12.3>
+fn main() {}
+// </exercise>

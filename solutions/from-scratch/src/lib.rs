@@ -1,0 +1,1 @@
+//! Chapter 12, from scratch: reference answers.

@@ -1,0 +1,5 @@
+//! A replica.
+
+// <exercise 12.1>
+fn main() {}
+// </exercise>

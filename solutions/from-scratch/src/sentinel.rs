@@ -1,0 +1,5 @@
+//! A sentinel.
+
+// <exercise 12.2>
+fn main() {}
+// </exercise>

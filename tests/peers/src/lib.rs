@@ -1,0 +1,68 @@
+//! Judges lab 12's programs by their behaviour alone.
+//!
+//! Each [`Stage`] starts the program afresh, and plays its peers on loopback sockets. The peers are small
+//! models of Redis rather than scripts: they answer any valid request, in any order and on any connection. A
+//! stage waits for what must happen, and a peer reports what must not. So the program's design, language and
+//! speed do not matter.
+
+#![expect(clippy::disallowed_methods, reason = "real processes need a real clock")]
+
+pub mod client;
+mod net;
+mod process;
+pub mod replica;
+mod run;
+pub mod sentinel;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+pub use net::{Conn, Listener};
+pub use process::Process;
+pub use run::Run;
+
+/// The error says what the program has done wrong, as whole sentences. It identifies a known mistake, so it
+/// contains nothing that varies between runs, such as a port or a time.
+pub type Result<T = ()> = std::result::Result<T, String>;
+
+/// One visible behaviour of a program.
+pub struct Stage {
+    /// The name that the chapter and the hints use, such as "handshake".
+    pub name: &'static str,
+    /// What the program must do, as one sentence.
+    pub rule: &'static str,
+    /// Starts the program and its peers, and checks the rule.
+    pub play: fn(&Run) -> Result,
+}
+
+/// How to run the program under test.
+#[derive(Clone, Debug)]
+pub struct Program {
+    /// The executable and its first arguments.
+    pub command: Vec<String>,
+    /// The working directory.
+    pub directory: PathBuf,
+    /// How long a stage waits for one thing to happen.
+    pub timeout: Duration,
+}
+
+/// Why a stage has failed.
+#[derive(Debug)]
+pub struct Failure {
+    /// What the program has done wrong.
+    pub detail: String,
+    /// The last messages in both directions, and the stage's notes, which begin with `#`.
+    pub messages: Vec<String>,
+    /// The last lines that the program has printed.
+    pub output: Vec<String>,
+}
+
+impl Stage {
+    /// Plays this stage. No process or socket of it is left afterwards.
+    pub fn judge(&self, program: &Program) -> Option<Failure> {
+        match Run::new(program) {
+            Ok(run) => run.finish((self.play)(&run)),
+            Err(detail) => Some(Failure { detail, messages: Vec::new(), output: Vec::new() }),
+        }
+    }
+}

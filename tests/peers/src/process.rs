@@ -1,0 +1,133 @@
+//! The program under test, as a process that cannot outlive its stage.
+
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::thread::{self, JoinHandle};
+
+use crate::run::POLL;
+use crate::{Result, Run};
+
+/// How many bytes a program may print on each of its two outputs in one stage.
+const MAX_OUTPUT: u64 = 16 << 20;
+
+/// A running program. Dropping it is `kill -9`, also for its children. If it exits before, the run fails.
+pub struct Process {
+    run: Run,
+    stdin: ChildStdin,
+    stdout: Receiver<String>,
+    stop: Sender<()>,
+    supervisor: Option<JoinHandle<()>>,
+}
+
+impl Run {
+    /// Starts the program with these further arguments.
+    pub fn start(&self, args: &[&str]) -> Result<Process> {
+        self.note(&format!("your program starts: {}", args.join(" ")));
+        let program = self.program();
+        let mut command = Command::new(&program.command[0]);
+        command.args(&program.command[1..]).args(args).current_dir(&program.directory);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut group = Group::spawn(command)
+            .map_err(|error| format!("`{}` cannot be started: {error}.", program.command[0]))?;
+        let (lines, stdout) = mpsc::channel();
+        self.collect(group.child.stdout.take().expect("it is piped"), Some(lines));
+        self.collect(group.child.stderr.take().expect("it is piped"), None);
+        let stdin = group.child.stdin.take().expect("it is piped");
+        let ((stop, stopped), run) = (mpsc::channel(), self.clone());
+        let supervisor = thread::spawn(move || {
+            loop {
+                let is_stopped = stopped.recv_timeout(POLL) != Err(RecvTimeoutError::Timeout);
+                if let Ok(Some(status)) = group.child.try_wait() {
+                    let how =
+                        status.code().map_or("by a signal".into(), |code| format!("with exit code {code}"));
+                    run.fail(format!("Your program has ended {how}, but it must keep running."));
+                    return;
+                } else if is_stopped {
+                    return;
+                }
+            }
+        });
+        Ok(Process { run: self.clone(), stdin, stdout, stop, supervisor: Some(supervisor) })
+    }
+
+    fn collect(&self, output: impl Read + Send + 'static, lines: Option<Sender<String>>) {
+        let run = self.clone();
+        thread::spawn(move || {
+            let mut output = output.take(MAX_OUTPUT);
+            for line in BufReader::new(&mut output).split(b'\n').map_while(io::Result::ok) {
+                let line = String::from_utf8_lossy(&line).trim_end_matches('\r').to_owned();
+                run.record_output(&line);
+                if let Some(lines) = &lines {
+                    let _ = lines.send(line);
+                }
+            }
+            if output.limit() == 0 {
+                run.fail("Your program has printed more than 16 MiB. Is there a loop that never waits?");
+            }
+        });
+    }
+}
+
+impl Process {
+    /// Writes a line to the program's standard input.
+    pub fn type_line(&mut self, line: &str) {
+        self.run.record(&format!("stdin → you: {line}"));
+        // If the program has ended, its supervisor says so.
+        let _ = self.stdin.write_all(format!("{line}\n").as_bytes());
+    }
+
+    /// Waits for the next line of standard output. If none comes, the run fails with the detail `otherwise`.
+    pub fn read_line(&mut self, otherwise: &str) -> Result<String> {
+        let line = self.run.wait_for(otherwise, || Ok(self.stdout.recv_timeout(POLL).ok()))?;
+        self.run.record(&format!("you → stdout: {line}"));
+        Ok(line)
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.stop.send(());
+        self.supervisor.take().map(JoinHandle::join);
+    }
+}
+
+/// A process and its descendants, which are all killed when this is dropped.
+struct Group {
+    child: Child,
+    /// Leads the process group, and kills it when its own input ends. So it works even if the test is killed.
+    #[cfg(unix)]
+    watchdog: Child,
+}
+
+impl Group {
+    #[cfg(unix)]
+    fn spawn(mut command: Command) -> io::Result<Group> {
+        use std::os::unix::process::CommandExt;
+        let mut shell = Command::new("sh");
+        shell
+            .args(["-c", "read -r line; kill -9 0"])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
+        let watchdog = shell.process_group(0).spawn()?;
+        Ok(Group { child: command.process_group(watchdog.id().cast_signed()).spawn()?, watchdog })
+    }
+
+    #[cfg(not(unix))]
+    fn spawn(mut command: Command) -> io::Result<Group> {
+        Ok(Group { child: command.spawn()? })
+    }
+}
+
+impl Drop for Group {
+    fn drop(&mut self) {
+        // `wait` closes the watchdog's input first.
+        #[cfg(unix)]
+        let _ = self.watchdog.wait();
+        #[cfg(not(unix))]
+        let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &self.child.id().to_string()]).output();
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
