@@ -16,6 +16,8 @@ pub struct Process {
     run: Run,
     stdin: ChildStdin,
     stdout: Receiver<String>,
+    /// Disconnects when both outputs have been read to their ends.
+    collected: Receiver<()>,
     stop: Sender<()>,
     supervisor: Option<JoinHandle<()>>,
 }
@@ -31,8 +33,9 @@ impl Run {
         let mut group = Group::spawn(command)
             .map_err(|error| format!("`{}` cannot be started: {error}.", program.command[0]))?;
         let (lines, stdout) = mpsc::channel();
-        self.collect(group.child.stdout.take().expect("it is piped"), Some(lines));
-        self.collect(group.child.stderr.take().expect("it is piped"), None);
+        let (collecting, collected) = mpsc::channel();
+        self.collect(group.child.stdout.take().expect("it is piped"), Some(lines), collecting.clone());
+        self.collect(group.child.stderr.take().expect("it is piped"), None, collecting);
         let stdin = group.child.stdin.take().expect("it is piped");
         let ((stop, stopped), run) = (mpsc::channel(), self.clone());
         let supervisor = thread::spawn(move || {
@@ -48,10 +51,15 @@ impl Run {
                 }
             }
         });
-        Ok(Process { run: self.clone(), stdin, stdout, stop, supervisor: Some(supervisor) })
+        Ok(Process { run: self.clone(), stdin, stdout, collected, stop, supervisor: Some(supervisor) })
     }
 
-    fn collect(&self, output: impl Read + Send + 'static, lines: Option<Sender<String>>) {
+    fn collect(
+        &self,
+        output: impl Read + Send + 'static,
+        lines: Option<Sender<String>>,
+        collecting: Sender<()>,
+    ) {
         let run = self.clone();
         thread::spawn(move || {
             let mut output = output.take(MAX_OUTPUT);
@@ -65,6 +73,7 @@ impl Run {
             if output.limit() == 0 {
                 run.fail("Your program has printed more than 16 MiB. Is there a loop that never waits?");
             }
+            drop(collecting);
         });
     }
 }
@@ -89,6 +98,8 @@ impl Drop for Process {
     fn drop(&mut self) {
         let _ = self.stop.send(());
         self.supervisor.take().map(JoinHandle::join);
+        // The last lines may be a panic's message. A daemon that has left the group could keep a pipe open.
+        let _ = self.collected.recv_timeout(self.run.program().timeout);
     }
 }
 
