@@ -8,6 +8,7 @@ pub mod forks;
 pub mod hints;
 pub mod labs;
 pub mod mistakes;
+pub mod programs;
 pub mod promises;
 pub mod questions;
 pub mod review;
@@ -39,6 +40,8 @@ pub enum Error {
     NoRegion(String),
     /// The question with this ID, in this chapter, has an invalid set of choices.
     Choices(String, u32),
+    /// This `commands.toml` has this problem.
+    Commands(PathBuf, String),
 }
 
 /// The result of this crate's operations.
@@ -57,6 +60,10 @@ impl fmt::Display for Error {
             Error::NoStarter(path) => write!(f, "{}: the starter has no marked region", path.display()),
             Error::NoRegion(name) => {
                 write!(f, "{name}: no region matches; set `region` if the exercise has several")
+            }
+            Error::Commands(path, problem) => {
+                let example = r#"replica = ["python3", "replica.py"]"#;
+                write!(f, "{}: {problem}. A line looks like this: {example}", path.display())
             }
             Error::Choices(id, chapter) => write!(
                 f,
