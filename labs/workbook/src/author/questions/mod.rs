@@ -21,7 +21,8 @@ const PER_EXERCISE: usize = 3;
 /// Checks the questions of all chapters.
 pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
     let mut all: Vec<Question> = Vec::new();
-    for lab in &repo.labs {
+    // A question quotes a fixed scenario, which whole programs do not have.
+    for lab in repo.labs.iter().filter(|lab| !lab.has_programs()) {
         let file = repo::slashes(&lab.solution.join("questions.toml"));
         let questions = lessons::questions::load(&repo.root, lab.id)?;
         let promises = lessons::promises::load(&repo.root, lab.id)?;
@@ -100,7 +101,7 @@ fn unclear_choices(question: &Question) -> Option<&'static str> {
     (texts.len().min(mistakes.len()) < choices.len()).then_some("two choices have the same text or mistake")
 }
 
-fn section_exists(repo: &Repo, address: &str) -> bool {
+pub(super) fn section_exists(repo: &Repo, address: &str) -> bool {
     let Some((page, fragment)) = address.split_once(".html#") else { return false };
     let text = repo::read(&repo.path(format!("book/src/{page}.md"))).unwrap_or_default();
     let mut headings = text.lines().filter(|line| line.starts_with("##"));
