@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail, ensure};
 use colored::Colorize;
 use diffy::{DiffOptions, Line};
 use formats::report::State;
+use lessons::programs::{COMMANDS, Program};
 use terminal::say;
 
 use crate::author::generate;
@@ -30,6 +31,11 @@ pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<()> {
     let what = &name.to_string();
     let (lab, exercise) = exercises::find(repo, what)?;
     let path = lab.lab.join(&exercise.file);
+    if lab.has_programs() {
+        // The whole file is the learner's, who may have removed the markers.
+        let file = generate::files(repo, &lab)?.remove_entry(&path).into_iter().collect();
+        return restore_starter(repo, &format!("exercise {what}"), &lab, vec![exercise.id], file, yes);
+    }
     let text = source::read(&repo.path(&path))?;
     let regions = region::parse(&path, &text)?;
     ensure!(regions.iter().any(|region| region.id == *what), missing_marker(&path, what));
@@ -56,6 +62,12 @@ fn restore_starter(
     files: Vec<(PathBuf, String)>,
     yes: bool,
 ) -> Result<()> {
+    for program in ids.iter().filter_map(|id| Program::of(id)) {
+        if let Ok(Some(_)) = program.command(&repo.path(&lab.lab)) {
+            let (Program { id, name, .. }, file) = (program, repo::slashes(&lab.lab.join(COMMANDS)));
+            say!("  {id} counts as started until you remove the line for `{name}` from {file}.");
+        }
+    }
     let changed: Vec<_> =
         files.into_iter().filter(|(path, text)| !source::has_text(&repo.path(path), text)).collect();
     if changed.is_empty() {

@@ -219,7 +219,7 @@ fn exit_on_broken_pipe() {
 
 /// Runs a command. Returns false if it found a failure, which gives exit code 1.
 fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {
-    update::restore_bugs(repo)?;
+    update::repair_handout(repo)?;
     let done = |()| true;
     match task {
         None => overview::overview(repo).map(done),

@@ -19,8 +19,7 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     println!();
     let here = &repo.labs[current(repo, &progress).unwrap_or(0)];
     costs(repo, here);
-    let (passed, of) = core(&exercises::load(repo, here)?, &progress);
-    let is_finished = of > 0 && passed == of;
+    let is_finished = passes(here, &exercises::load(repo, here)?, &progress);
     if is_finished {
         finished(repo, here, &progress)?;
     }
@@ -29,6 +28,7 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     match next {
         Some((lab, exercise)) => {
             let name = format!("{} {}", exercise.id, exercise.display_title);
+            let name = if lab.has_programs() { format!("{name} (optional)") } else { name };
             if is_finished && lab.id != here.id && exercise.core {
                 say!("  {}  Chapter {}: {}", "Next".bold(), lab.id, lab.title);
                 say!("        start    {name}");
@@ -61,9 +61,23 @@ fn core(exercises: &[Exercise], progress: &Progress) -> (u64, u64) {
     (core().filter(|exercise| progress.passed(&exercise.id)).count() as u64, core().count() as u64)
 }
 
+/// Whether the lab's core passes. Of whole programs, one is enough if no started one fails.
+fn passes(lab: &Lab, exercises: &[Exercise], progress: &Progress) -> bool {
+    let (passed, of) = core(exercises, progress);
+    let none_fails = !exercises.iter().any(|exercise| progress.failed(&exercise.id));
+    passed > 0 && (passed == of || lab.has_programs() && none_fails)
+}
+
 /// Suggests what else to do in a lab whose core passes.
 fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
-    say!("  {}  with the core of lab {}", "Done".green().bold(), lab.id);
+    let what = if lab.has_programs() { "a program" } else { "the core" };
+    say!("  {}  with {what} of lab {}", "Done".green().bold(), lab.id);
+    if lab.has_programs() {
+        say!("        run      cargo workbook drill {}    your programs among real servers", lab.id);
+        // A program can be written long before the end of the main path.
+        println!();
+        return Ok(());
+    }
     if lab.layer {
         say!("        run      cargo workbook drill {}    your code in real nodes", lab.id);
     }
@@ -104,8 +118,12 @@ fn labs(repo: &Repo, progress: &Progress) -> Result<()> {
         let quizzed = || exercises.iter().filter_map(|one| progress.understood(&one.id, &questions));
         let understood = format!("{} of {}", quizzed().filter(|is| *is).count(), quizzed().count());
         let (passed, all) = core(&exercises, progress);
-        let core = format!("core: {passed} of {all}");
-        let core = if all > 0 && passed == all { core.green().to_string() } else { core };
+        let (core, understood) = match lab.has_programs() {
+            true if !progress.has_begun(lab) => ("optional".to_string(), String::new()),
+            true => (format!("done: {passed} of {all}"), String::new()),
+            false => (format!("core: {passed} of {all}"), understood),
+        };
+        let core = if passes(lab, &exercises, progress) { core.green().to_string() } else { core };
         row(&lab.id.to_string(), &lab.title, &core, &score, &understood, &stars);
     }
     Ok(())

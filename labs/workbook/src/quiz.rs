@@ -45,6 +45,11 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Ques
         };
     };
     let mut pool = questions::load(&repo.root, repo.lab(name.lab)?.id)?;
+    ensure!(
+        !pool.is_empty(),
+        "lab {} has no questions. For the other labs, run: cargo workbook quiz",
+        name.lab
+    );
     if name.exercise.is_some() {
         let (_, exercise) = exercises::find(repo, &name.to_string())?;
         pool.retain(|question| question.exercise == exercise.id);

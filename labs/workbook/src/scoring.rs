@@ -5,6 +5,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result};
 use formats::report::{HISTORY, Report, State, Understanding};
+use lessons::programs::Program;
 use lessons::questions::{self, Question};
 use serde_json::Value;
 use tempfile::{NamedTempFile, TempPath};
@@ -48,9 +49,9 @@ pub(crate) fn default_lab(repo: &Repo) -> Result<Lab> {
     next.or_else(|| repo.labs.last().cloned()).context("there are no labs")
 }
 
-/// The next exercise to do. The order is: core exercises, design tasks, core exercises of optional labs, and
-/// extras. Within each kind, the current lab comes first, then later labs, then skipped ones. The current lab
-/// never counts as optional.
+/// The next exercise to do. The order is: core exercises, design tasks, core exercises of optional labs,
+/// extras, and whole programs. Within each kind, the current lab comes first, then later labs, then skipped
+/// ones. The current lab never counts as optional.
 pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>> {
     next_from(repo, progress, current(repo, progress))
 }
@@ -58,10 +59,11 @@ pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exer
 fn next_from(repo: &Repo, progress: &Progress, here: Option<usize>) -> Result<Option<(Lab, Exercise)>> {
     let (before, after) = repo.labs.split_at(here.unwrap_or(0));
     type Filter = fn(&Exercise) -> bool;
-    let passes: [(bool, Filter); 4] = [
+    let passes: [(bool, Filter); 5] = [
         (false, |exercise| exercise.core),
         (false, |exercise| exercise.world.is_some()),
-        (true, |exercise| exercise.core),
+        (true, |exercise| exercise.core && Program::of(&exercise.id).is_none()),
+        (true, |exercise| !exercise.core),
         (true, |_| true),
     ];
     for (with_detours, is_wanted) in passes {
@@ -100,6 +102,9 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
             _ if all => report.exercises.iter().all(|score| score.state != State::Failed),
             // As in `cargo test`, a design task decides the result only if it is scored alone.
             Some(task) if report.exercises.is_empty() => task.state == State::Passed,
+            _ if lab.has_programs() && named_exercises(names, lab.id).is_empty() => {
+                report.points > 0 && report.open().all(|score| score.state != State::Failed)
+            }
             _ => report.points == report.of,
         };
         passed &= good && report.error.is_none();
@@ -261,6 +266,7 @@ mod tests {
         assert_eq!(lab(after(Some(0), [])), 0, "for those who take it");
         assert_eq!(lab(after(Some(1), [1])), 2);
         assert!(after(Some(11), 1..=11).world.is_some());
+        assert_eq!(after(Some(12), []).id, "12.1");
     }
 
     #[test]

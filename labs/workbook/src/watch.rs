@@ -1,6 +1,7 @@
 //! `cargo workbook watch`: scores a lab each time a file is saved. The key `h` shows a hint, and `q` quits.
 
 use std::io::{self, IsTerminal, Read, Write};
+use std::path::Path;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::Duration;
@@ -23,6 +24,13 @@ const CLEAR: &str = "\x1b[2J\x1b[H";
 
 /// Rows below the score: a compiler warning or a blank line, the keys, and the cursor.
 const FOOTER_ROWS: usize = 3;
+
+/// The extensions of the source files of whole programs, which may be in any language.
+const SOURCES: &str = "rs toml py go js mjs cjs ts rb java kt scala clj c h cc cpp hpp cs fs swift zig \
+                       ex exs erl hs ml lua php pl tcl sh nim cr dart jl";
+
+/// The folders in which build tools write source files of their own.
+const GENERATED: [&str; 6] = ["target", "build", "_build", "dist", "obj", "node_modules"];
 
 enum Event {
     Saved,
@@ -69,14 +77,27 @@ pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<()> {
 }
 
 fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Result<RecommendedWatcher> {
+    let has_programs = lab.has_programs();
+    let folder = repo.path(if has_programs { lab.lab.clone() } else { lab.lab.join("src") });
+    let root = folder.clone();
+    let is_watched = move |path: &Path| !has_programs || is_source(path.strip_prefix(&root).unwrap_or(path));
     let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
-        if event.is_ok_and(|event| event.kind.is_create() || event.kind.is_modify() || event.kind.is_remove())
+        let Ok(notify::Event { kind, paths, .. }) = event else { return };
+        if (kind.is_create() || kind.is_modify() || kind.is_remove())
+            && paths.iter().any(|path| is_watched(path))
         {
             let _ = sender.send(Event::Saved);
         }
     })?;
-    watcher.watch(&repo.path(&lab.lab).join("src"), RecursiveMode::Recursive)?;
+    watcher.watch(&folder, RecursiveMode::Recursive)?;
     Ok(watcher)
+}
+
+/// A program runs in its lab's folder. If its logs and caches counted, each score would cause another.
+fn is_source(path: &Path) -> bool {
+    let is_generated = |name: &str| name.starts_with('.') || GENERATED.contains(&name);
+    path.extension().is_some_and(|extension| SOURCES.split(' ').any(|known| extension == known))
+        && !path.iter().any(|name| is_generated(&name.to_string_lossy()))
 }
 
 /// Waits for an event, and debounces file changes. Keys other than `q` are dropped while debouncing.
@@ -194,4 +215,19 @@ mod single_keys {
 #[cfg(not(unix))]
 mod single_keys {
     pub(super) fn enable() {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_that_a_program_writes_cause_no_score() {
+        for path in ["src/replica.rs", "commands.toml", "replica.py", "client/main.go"] {
+            assert!(is_source(path.as_ref()), "{path}");
+        }
+        for path in ["__pycache__/resp.pyc", "replica.log", "client", "obj/Info.cs", ".venv/a.py"] {
+            assert!(!is_source(path.as_ref()), "{path}");
+        }
+    }
 }

@@ -1,1 +1,11 @@
-//! Chapter 12, from scratch: reference answers.
+//! Chapter 12: three whole programs, written from scratch. They are independent, so begin with any of them.
+//!
+//! | exercise | file | program |
+//! |---|---|---|
+//! | 12.1 | `replica.rs` | a read-only replica |
+//! | 12.2 | `sentinel.rs` | a sentinel |
+//! | 12.3 | `client.rs` | a client for Redis Cluster |
+//!
+//! The crate `kit` (`labs/given/kit`) has their arguments, a RESP connection and a reader for snapshots.
+
+// Code that several programs share can go here. They import it from `solution_12`.

@@ -14,8 +14,9 @@ use crate::{Failure, Program, Result};
 /// Below the ephemeral range, so that no outgoing connection can take a port while its owner is down.
 const PORTS: Range<u16> = 10_000..12_000;
 
-/// How many messages and how many lines of output are kept, and how many characters of each.
-const MAX_LINES: usize = 200;
+/// How many messages and how many lines of output are kept, and how many characters of each. The messages
+/// must reach back beyond the pings of a whole timeout.
+const MAX_LINES: usize = 20_000;
 const MAX_CHARS: usize = 200;
 
 /// The longest time between two checks of a condition.
@@ -92,6 +93,11 @@ impl Run {
 
     pub(crate) fn record_output(&self, line: &str) {
         push_line(&mut self.state().output, line);
+    }
+
+    /// Whether the program's last lines of output contain `word`, in any letter case.
+    pub(crate) fn has_printed(&self, word: &str) -> bool {
+        self.state().output.iter().any(|line| line.to_lowercase().contains(&word.to_lowercase()))
     }
 
     /// Fails the run from any thread. Only the first error counts, and it is returned.

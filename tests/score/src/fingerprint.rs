@@ -15,6 +15,11 @@ pub(crate) fn of_broken(broken: &Broken) -> String {
     shorten(format!("broken | {} | {}", broken.rule, broken.detail))
 }
 
+/// The fingerprint of a program's failing stage.
+pub(crate) fn of_stage(name: &str, detail: &str) -> String {
+    shorten(format!("stage {name} | {detail}"))
+}
+
 /// The fingerprint of a divergence between two runs.
 pub(crate) fn of_divergence(divergence: &Divergence) -> String {
     let line = |line: &Option<String>| line.clone().unwrap_or_else(|| "(end)".to_string());

@@ -303,6 +303,7 @@ mod tests {
             id: "9.1",
             scenario,
             family: Some(crate::Family { seeds: 0, run: |_, _| Ok(()), agree }),
+            program: None,
         };
         let outcome = |scenario, agree| {
             let (subject, reference) = (check(scenario, agree), check(theirs, agree));

@@ -2,8 +2,8 @@ use core_types::Broken;
 use formats::catalog::Catalog;
 use trace::Trace;
 
-use crate::Task;
 use crate::error::Error;
+use crate::{Program, Task};
 
 /// A lab to score, as described by its `tests/score.rs`.
 pub struct Lab {
@@ -26,6 +26,11 @@ impl Lab {
         Catalog::parse(self.catalog).map_err(|error| Error::Catalog(self.id, error))
     }
 
+    /// Whether the exercises are whole programs.
+    pub(crate) fn has_programs(&self) -> bool {
+        self.subject.iter().any(|check| check.program.is_some())
+    }
+
     /// Whether the answers under test are a learner's, rather than the reference.
     pub(crate) fn is_learners(&self) -> bool {
         self.package.starts_with("lab-")
@@ -44,12 +49,19 @@ pub struct Check {
     pub scenario: fn(&mut Trace) -> Result<(), Broken>,
     /// Many small scenarios, each generated from a seed.
     pub family: Option<Family>,
+    /// If the exercise is a whole program, its stages replace the scenarios.
+    pub program: Option<Program>,
 }
 
 impl Check {
     /// An exercise with a fixed scenario only.
     pub fn fixed(id: &'static str, scenario: fn(&mut Trace) -> Result<(), Broken>) -> Check {
-        Check { id, scenario, family: None }
+        Check { id, scenario, family: None, program: None }
+    }
+
+    /// An exercise that is a whole program.
+    pub fn program(id: &'static str, program: Program) -> Check {
+        Check { program: Some(program), ..Check::fixed(id, |_| Ok(())) }
     }
 
     /// An exercise with a fixed scenario and `seeds` random ones. Each run must equal the reference's.
@@ -59,7 +71,7 @@ impl Check {
         run: fn(u64, &mut Trace) -> Result<(), Broken>,
         seeds: u64,
     ) -> Check {
-        Check { id, scenario, family: Some(Family { seeds, run, agree: true }) }
+        Check { id, scenario, family: Some(Family { seeds, run, agree: true }), program: None }
     }
 
     /// Allows several correct answers: a run need not [`agree`](Family::agree) with the reference's.

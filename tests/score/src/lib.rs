@@ -17,7 +17,7 @@
 //!
 //! A lab passes if its core exercises and all started extras pass. The other extras are ignored, unless a
 //! filter, `--ignored` or `--include-ignored` selects them. The design task affects the result only if it is
-//! scored alone.
+//! scored alone. A lab of whole [`Program`]s passes if one of them passes and no started one fails.
 //!
 //! Tools can set these environment variables: `SCORE_JSON=file`, `SCORE_TIMEOUT_MS`, `SCORE_MEMORY_MB`,
 //! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`, `SCORE_ROWS`, `SCORE_HISTORY=directory`.
@@ -34,6 +34,7 @@ mod offer;
 mod own_tests;
 mod parent;
 mod printed;
+mod program;
 mod report;
 mod runs;
 mod screen;
@@ -52,6 +53,7 @@ use formats::catalog::Exercise;
 
 pub use allocator::peak_bytes;
 pub use lab::{Check, Family, Lab};
+pub use program::{Failure, Program, Stage};
 pub use storm;
 pub use task::Task;
 use verdict::Outcome;
@@ -114,7 +116,9 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     #[expect(clippy::disallowed_methods, reason = "only for `finished in 0.21s`")]
     let begun = Instant::now();
     let echo = arguments.nocapture;
-    let threads = arguments.test_threads.or_else(|| thread::available_parallelism().ok().map(usize::from));
+    let cores = thread::available_parallelism().ok().map(usize::from);
+    // Programs mostly wait for their timers, so they need no core each.
+    let threads = arguments.test_threads.or(if lab.has_programs() { Some(chosen.len()) } else { cores });
     let full = arguments.seed.is_some() || chosen.len() == 1;
     let options = parent::Options {
         job: child::Job { seed: arguments.seed, full, ..child::Job::default() },
@@ -130,6 +134,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     let (waiting, scored): (Vec<usize>, Vec<usize>) = chosen.iter().partition(|index| waits(**index));
     let ids: Vec<String> = scored.iter().map(|&index| exercises[index].id.clone()).collect();
     let outcomes = parent::score_all(lab, &ids, &options);
+    let is_any_started = outcomes.iter().any(|outcome| !matches!(outcome, Outcome::NotStarted { .. }));
     let row = |(index, outcome): (usize, Outcome)| {
         let exercise = exercises[index].clone();
         let (outcome, bug) = match outcome {
@@ -139,8 +144,10 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
             outcome => (outcome, None),
         };
         let is_unfinished = matches!(outcome, Outcome::NotStarted { .. });
-        let is_ignored = is_unfinished && !arguments.demands_extras() && is_untouched_extra(index);
-        let is_started = is_unfinished && index < lab.subject.len() && source::is_started(&exercise);
+        let is_optional = if lab.has_programs() { is_any_started } else { is_untouched_extra(index) };
+        let is_ignored = is_unfinished && !arguments.demands_extras() && is_optional;
+        let is_function = index < lab.subject.len() && !lab.has_programs();
+        let is_started = is_unfinished && is_function && source::is_started(&exercise);
         screen::Row { exercise, outcome, bug, is_started, is_ignored }
     };
     let mut rows: Vec<_> = scored.into_iter().zip(outcomes).map(row).collect();
@@ -153,10 +160,11 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         lab: lab.id,
         package: lab.package,
         catalog,
+        has_programs: lab.has_programs(),
         own_tests,
         rows: &rows,
         task: task.as_ref(),
-        offers_quiz: arguments.seed.is_none() && offer::make_once(lab, catalog, &rows),
+        offers_quiz: arguments.seed.is_none() && !lab.has_programs() && offer::make_once(lab, catalog, &rows),
         filtered_out: exercises.len() - chosen.len(),
         seed: arguments.seed,
         seconds: begun.elapsed().as_secs_f64(),

@@ -23,7 +23,8 @@ pub(crate) fn run(lab: &Lab, catalog: &Catalog, arguments: &Arguments) -> Option
     let file = snapshot::root(lab.id)?.join(&catalog.exercises.first()?.file);
     let sources = file.ancestors().find(|folder| folder.ends_with("src")).filter(|src| has_tests(src))?;
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.current_dir(sources).args(["test", "--quiet", "--package", lab.package, "--lib", "--"]);
+    cargo.current_dir(sources).args(["test", "--quiet", "--package", lab.package, "--lib"]);
+    cargo.args(lab.has_programs().then_some("--bins")).arg("--");
     cargo.args(&arguments.filters).args(arguments.skip.iter().flat_map(|name| ["--skip", name]));
     let flags = [
         ("--exact", arguments.exact),
@@ -40,7 +41,8 @@ fn has_tests(path: &Path) -> bool {
     match fs::read_dir(path) {
         Ok(entries) => entries.flatten().any(|entry| has_tests(&entry.path())),
         Err(_) if path.extension().is_some_and(|extension| extension == "rs") => {
-            fs::read_to_string(path).is_ok_and(|text| crate::source::code(&text).contains("#[test]"))
+            let code = crate::source::code(&fs::read_to_string(path).unwrap_or_default());
+            code.contains("#[test]") || code.contains("#[tokio::test")
         }
         Err(_) => false,
     }

@@ -15,7 +15,7 @@ use crate::compare::{self, Window};
 use crate::error::Error;
 use crate::printed::Printed;
 use crate::verdict::{Outcome, Verdict};
-use crate::{Check, Lab, fingerprint, settings, snapshot};
+use crate::{Check, Lab, fingerprint, program, settings, snapshot};
 
 /// How to run the children.
 pub(crate) struct Options {
@@ -54,6 +54,10 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Out
 }
 
 fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
+    let check = lab.subject.iter().find(|check| check.id == id);
+    if let Some(program) = check.and_then(|check| check.program.as_ref()) {
+        return Ok(program::judge(lab, id, program, options));
+    }
     let first = attempt(lab, id, options.job.clone(), options.echo)?;
     let events = match first.report.end {
         Some(End::Scored(mut outcome)) => {

@@ -31,6 +31,20 @@ pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: 
     let _ = fs::write(path, run.to_json());
 }
 
+/// Writes the output and the messages of a program's failing stage to `SCORE_RUNS`.
+pub(crate) fn keep_stage(exercise: &str, verdict: &Verdict, messages: Vec<String>, output: Vec<String>) {
+    let Some(path) = env::var_os(settings::RUNS) else { return };
+    let run = FailedRun {
+        exercise: exercise.to_string(),
+        title: verdict.stage.as_ref().map(ToString::to_string).unwrap_or_default(),
+        rule: verdict.rule.clone(),
+        happened: verdict.happened.clone(),
+        yours: output.iter().map(|line| format!("your output: {line}")).chain(messages).collect(),
+        ..FailedRun::default()
+    };
+    let _ = fs::write(path, run.to_json());
+}
+
 fn recorded(trace: &Trace) -> Value {
     serde_json::from_str(&trace.to_json()).unwrap_or_default()
 }

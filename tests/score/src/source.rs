@@ -67,6 +67,12 @@ pub(crate) fn is_started(exercise: &Exercise) -> bool {
     })
 }
 
+/// Whether a whole program is still its `starter`, which is given without the `todo!`.
+pub(crate) fn is_starter(exercise: &Exercise, starter: &str) -> bool {
+    let todo = format!("todo!(\"lab {}: {}\")", exercise.id, exercise.title);
+    read(&exercise.id, &exercise.file).is_some_and(|text| design(&text).replace(&todo, "") == code(starter))
+}
+
 /// Whether the exercise is a bug to fix, and its bodies are still the starter's.
 pub(crate) fn is_unfixed(exercise: &Exercise) -> bool {
     // With a known mistake switched in, the code that runs is not the learner's file.

@@ -1,5 +1,7 @@
 //! The result of one exercise, as the child process reports it to the parent.
 
+use std::fmt;
+
 use formats::report::{Stars, State};
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +50,24 @@ pub(crate) struct Verdict {
     pub(crate) case: Case,
     /// What the answer printed during `case`.
     pub(crate) printed: Printed,
+    /// Where the exercise fails, if it is a whole program.
+    pub(crate) stage: Option<FailedStage>,
+}
+
+/// The first stage that a program fails.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FailedStage {
+    pub(crate) name: String,
+    /// The names of the stages before it.
+    pub(crate) passed: Vec<String>,
+    /// How many stages the program has.
+    pub(crate) total: usize,
+}
+
+impl fmt::Display for FailedStage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "stage {} of {}: {}", self.passed.len() + 1, self.total, self.name)
+    }
 }
 
 impl Verdict {

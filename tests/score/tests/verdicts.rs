@@ -171,8 +171,8 @@ fn task<const BUG: u8>() -> Option<score::Task> {
 fn suite<const IS_SUBJECT: bool>() -> Vec<score::Check> {
     let family = score::Family { seeds: 50, run: any_number::<IS_SUBJECT>, agree: true };
     vec![
-        score::Check { id: "9.1", scenario: table::<IS_SUBJECT>, family: Some(family) },
-        score::Check { id: "9.2", scenario: conversation::<IS_SUBJECT>, family: None },
+        score::Check { id: "9.1", scenario: table::<IS_SUBJECT>, family: Some(family), program: None },
+        score::Check::fixed("9.2", conversation::<IS_SUBJECT>),
     ]
 }
 

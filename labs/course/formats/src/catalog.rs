@@ -93,6 +93,11 @@ pub struct Promise {
     pub address: String,
 }
 
+/// The section of the book for a stage of the program whose section is `chapter`.
+pub fn stage_section(chapter: &str, stage: &str) -> String {
+    format!("{chapter}-{}", stage.to_lowercase().replace(' ', "-"))
+}
+
 fn is_zero(points: &u64) -> bool {
     *points == 0
 }
@@ -125,15 +130,22 @@ impl Exercise {
         self.chapter.replacen(".html", ".md", 1)
     }
 
-    /// Finds the known mistake with this fingerprint.
+    /// Finds the known mistake with this fingerprint, unless several have it.
     pub fn mistake(&self, fingerprint: &str) -> Option<&Mistake> {
-        self.mistakes.iter().find(|mistake| mistake.fingerprint == fingerprint && !fingerprint.is_empty())
+        let mut found = self.mistakes.iter().filter(|mistake| mistake.fingerprint == fingerprint);
+        found.next().filter(|_| !fingerprint.is_empty() && found.next().is_none())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_shared_fingerprint_names_no_mistake() {
+        let mistake = Mistake { name: "a".into(), why: String::new(), breaks: None, fingerprint: "f".into() };
+        assert!(Exercise { mistakes: vec![mistake; 2], ..Exercise::default() }.mistake("f").is_none());
+    }
 
     #[test]
     fn fingerprint_lookup_works_in_an_incomplete_catalog() {

@@ -13,7 +13,7 @@ use regions::{files, region};
 use serde::{Deserialize, Serialize};
 
 use crate::mistakes::{Mistake, REDIS_7_0};
-use crate::{Error, Result, read_toml};
+use crate::{Error, Result, patches, read_toml};
 
 /// An exercise or a design task.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -101,6 +101,7 @@ pub fn load(solution: &Path) -> Result<Vec<Exercise>> {
         if exercise.world.is_some() {
             exercise.starter = Some(starter(&path.with_extension("rs"))?);
         }
+        exercise.mistakes.extend(patches::load(solution, &exercise.id)?.into_iter().map(Mistake::from));
         let bug = solution.join(REDIS_7_0).join(format!("{}.toml", exercise.id));
         exercise.bug = bug.is_file().then(|| read_toml(&bug)).transpose()?;
         exercise.display_title = titles.remove(&exercise.id).unwrap_or_else(|| exercise.title.clone());

@@ -27,6 +27,11 @@ pub struct Lab {
 }
 
 impl Lab {
+    /// Whether the lab's exercises are whole [programs](crate::programs).
+    pub fn has_programs(&self) -> bool {
+        self.id == crate::programs::LAB
+    }
+
     /// The lab's package name, such as `lab-0`.
     pub fn package(&self) -> String {
         format!("lab-{}", self.id)

@@ -8,6 +8,7 @@ pub mod forks;
 pub mod hints;
 pub mod labs;
 pub mod mistakes;
+pub mod patches;
 pub mod programs;
 pub mod promises;
 pub mod questions;

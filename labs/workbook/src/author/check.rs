@@ -23,6 +23,7 @@ pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool> {
     for lab in &repo.labs {
         generated(repo, lab, &mut problems)?;
         declared(&exercises::load(repo, lab)?, lab, with_code, &mut problems);
+        patches_fit(repo, lab, &mut problems)?;
         topics::check(repo, lab, &mut problems)?;
         if let Some(task) = exercises::task(repo, lab)? {
             declared_task(&task, lab, &mut problems);
@@ -124,6 +125,24 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut P
             report("belongs to another lab");
         }
     }
+}
+
+/// Checks that each patch still applies, and that the section to which its verdict links exists.
+fn patches_fit(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
+    let solution = repo.path(&lab.solution);
+    for Exercise { id, file, chapter, .. } in exercises::load(repo, lab)? {
+        for patch in lessons::patches::load(&solution, &id)? {
+            let name = format!("{}/patches/{id}.toml, {}", repo::slashes(&lab.solution), patch.name);
+            if patch.apply(&source::read(&solution.join(&file))?).is_none() {
+                problems.push(format!("{name}: `old` must occur exactly once in {file}"));
+            }
+            let section = formats::catalog::stage_section(&chapter, &patch.stage);
+            if !questions::section_exists(repo, &section) {
+                problems.push(format!("{name}: the book has no section {section}"));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Checks the declaration of a design task, which has neither points nor mistakes.

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use lessons::programs::Program;
 
 use crate::author::catalog;
 use crate::exercises::{self, Exercise};
@@ -116,11 +117,17 @@ pub(crate) fn first_body(exercise: &Exercise, region: &Region) -> String {
     }
 }
 
-/// The body of an unwritten exercise: a `todo!`, or the starter design of a task.
+/// The body of an unwritten exercise: a `todo!`, an almost empty program, or the starter design of a task.
 pub(crate) fn unwritten(exercise: &Exercise) -> String {
     if let Some(starter) = &exercise.starter {
         return starter.clone();
     }
+    let todo = todo(exercise);
+    Program::of(&exercise.id).map(|program| program.starter(&todo)).unwrap_or(todo)
+}
+
+/// The `todo!` that names an exercise.
+pub(crate) fn todo(exercise: &Exercise) -> String {
     let title =
         exercise.title.replace('\\', "\\\\").replace('"', "\\\"").replace('{', "{{").replace('}', "}}");
     format!("todo!(\"lab {}: {title}\")", exercise.id)

@@ -126,6 +126,7 @@ fn solution(
             }
             // The score's shim is added later, with the generated files.
             Some(folder) if ["src", "tests"].iter().any(|name| folder.as_os_str() == *name) => None,
+            _ if inside.starts_with(lessons::patches::FOLDER) => None,
             _ if inside == Path::new("Cargo.toml") => Some(with_dependency(&repo::read(&repo.path(path))?)),
             _ => continue,
         };
@@ -249,6 +250,7 @@ mod tests {
         assert!(count.sealed >= declared && declared > 0, "{} of {declared}", count.sealed);
         assert_eq!(leaks::find(&repo, folder.path()).unwrap(), Vec::new());
         assert!(!folder.path().join(".git").exists() && !folder.path().join(".ci").exists());
+        assert!(!folder.path().join("solutions/from-scratch/patches").exists());
         // An existing handout is not overwritten.
         assert!(make(&repo, &files, folder.path(), &Handout::with_key(None)).is_err());
         // The handout is a valid workbook with the same exercises and starters.

@@ -16,7 +16,7 @@ use regions::copy::{Choice, Source};
 
 use crate::author::choices::{self, Runner};
 use crate::author::questions::wrong_choices;
-use crate::author::{catalog, core_only};
+use crate::author::{catalog, core_only, patches};
 use crate::copies::Purpose;
 use crate::exercises;
 use crate::repo::{self, Lab, Repo};
@@ -29,6 +29,9 @@ const TIMEOUT_MS: &str = "60000";
 pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
     let exercises = exercises::load(repo, lab)?;
     println!("\n  Lab {} · {}", lab.id, lab.title);
+    if lab.has_programs() {
+        return patches::mistakes(repo, lab, record);
+    }
     let sources = regions::copy::reference(&repo.path(&lab.solution))?;
     let unwritten = core_only::choices(&exercises, &sources);
     let runner = build(repo, lab, &sources, &unwritten)?;
@@ -85,18 +88,28 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
         }
     }
     if record {
-        let fingerprint = |id: &str, name: &str| {
-            found.get(&(id.to_string(), name.to_string())).cloned().unwrap_or_default()
-        };
-        let path = lab.suite().join("catalog.json");
-        repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, fingerprint)?)?;
-        println!("  Recorded {} fingerprints in {}.", found.len(), repo::slashes(&path));
+        write_catalog(repo, lab, needs, &found)?;
     }
     Ok(good)
 }
 
+/// Records these fingerprints, which are keyed by exercise and mistake.
+pub(super) fn write_catalog(
+    repo: &Repo,
+    lab: &Lab,
+    needs: impl Fn(&str) -> Option<Vec<String>>,
+    found: &BTreeMap<(String, String), String>,
+) -> Result<()> {
+    let fingerprint =
+        |id: &str, name: &str| found.get(&(id.to_string(), name.to_string())).cloned().unwrap_or_default();
+    let path = lab.suite().join("catalog.json");
+    repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, fingerprint)?)?;
+    println!("  Recorded {} fingerprints in {}.", found.len(), repo::slashes(&path));
+    Ok(())
+}
+
 /// The fingerprint of the failure, if exactly this exercise failed.
-fn caught(report: &Report, id: &str) -> Result<String> {
+pub(super) fn caught(report: &Report, id: &str) -> Result<String> {
     let own =
         report.exercises.iter().find(|score| score.id == id).context("the exercise is not in the suite")?;
     if let Some(other) = report.open().find(|score| score.id != id) {
@@ -111,7 +124,7 @@ fn caught(report: &Report, id: &str) -> Result<String> {
 }
 
 /// Reports another mistake of the exercise that has the same fingerprint.
-fn same_fingerprint(
+pub(super) fn same_fingerprint(
     found: &BTreeMap<(String, String), String>,
     id: &str,
     fingerprint: &str,
@@ -120,7 +133,7 @@ fn same_fingerprint(
     same.map(|((_, name), _)| format!("has the same fingerprint as {name}: \"{fingerprint}\""))
 }
 
-fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
+pub(super) fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
     if expected.is_empty() {
         return "its fingerprint is not recorded; run `cargo workbook author mistakes --record`".to_string();
     }

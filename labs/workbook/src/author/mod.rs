@@ -12,6 +12,7 @@ mod leaks;
 mod mistakes;
 mod mutants;
 mod pasted_runs;
+mod patches;
 mod questions;
 mod releases;
 mod topics;
@@ -120,7 +121,11 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
             let is_wanted =
                 |one: &Exercise| (one.core || !core) && exercise.as_ref().is_none_or(|id| *id == one.id);
             for lab in chosen(repo, name.as_ref())? {
-                mutants::mutants(repo, &lab, &is_wanted)?;
+                if lab.has_programs() {
+                    println!("\n  Lab {} is skipped: each mutant of a program would need a build.", lab.id);
+                } else {
+                    mutants::mutants(repo, &lab, &is_wanted)?;
+                }
             }
             Ok(true)
         }

@@ -23,7 +23,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::report::State;
-pub(crate) use new::{new, restore_bugs};
+pub(crate) use new::{new, repair_handout};
 use terminal::say;
 
 use self::copies::Copies;

@@ -19,7 +19,7 @@ pub(crate) struct Row {
     pub(crate) bug: Option<Box<Verdict>>,
     /// Whether the learner has written part of the exercise, although its run reaches a `todo!`.
     pub(crate) is_started: bool,
-    /// Whether this is an extra that is neither started nor explicitly requested.
+    /// Whether this is an extra or a further program that is neither started nor explicitly requested.
     pub(crate) is_ignored: bool,
 }
 
@@ -28,6 +28,8 @@ pub(crate) struct Screen<'a> {
     pub(crate) lab: u32,
     pub(crate) package: &'a str,
     pub(crate) catalog: &'a Catalog,
+    /// Whether the exercises are whole programs, of which the learner chooses any.
+    pub(crate) has_programs: bool,
     /// Whether the learner's own `#[test]` functions pass, if any were run.
     pub(crate) own_tests: Option<bool>,
     pub(crate) rows: &'a [Row],
@@ -137,9 +139,10 @@ impl Screen<'_> {
         if self.own_tests == Some(false) {
             let _ = writeln!(
                 out,
-                "  {} Your own tests fail:  cargo test -p {} --lib",
+                "  {} Your own tests fail:  cargo test -p {} --lib{}",
                 "✗".red().bold(),
-                self.package
+                self.package,
+                if self.has_programs { " --bins" } else { "" }
             );
         }
         if !out.ends_with("\n\n") {
@@ -157,7 +160,8 @@ impl Screen<'_> {
     fn header(&self, out: &mut String) {
         let points: u64 = self.rows.iter().filter(|row| passed(row)).map(|row| row.exercise.points).sum();
         let of: u64 = self.rows.iter().map(|row| row.exercise.points).sum();
-        let core = self.core().map_or(String::new(), |(passed, all)| format!("core: {passed} of {all} · "));
+        let kind = if self.has_programs { "programs" } else { "core" };
+        let core = self.core().map_or(String::new(), |(passed, all)| format!("{kind}: {passed} of {all} · "));
         let score = match self.core() {
             _ if self.rows.is_empty() => String::new(),
             // Beside a complete core, a share of all points would look like a failing grade.
@@ -200,6 +204,11 @@ impl Screen<'_> {
         let exercise = &row.exercise;
         let is_narrow = self.columns < NARROW;
         let note = match &row.outcome {
+            Outcome::Failed(verdict) => verdict
+                .stage
+                .as_ref()
+                .map_or(String::new(), |stage| format!("{} of {} stages", stage.passed.len(), stage.total)),
+            _ if row.is_ignored && self.has_programs => "optional".to_string(),
             _ if row.is_ignored => "extra, optional".to_string(),
             Outcome::NotStarted { missing: Some(function), .. } => {
                 format!("started, `{function}` is not written yet")

@@ -46,6 +46,10 @@ impl Screen<'_> {
                     "This is expected: every lab starts red. Each · is working code with a bug of Redis 7.0. \
                      The lab passes when you have fixed its core exercises."
                 }
+                None if self.has_programs => {
+                    "Nothing is broken: every lab starts red. Each · is a program whose main is still a todo!(). \
+                     Choose any: the lab passes when one program passes and no started one fails."
+                }
                 None => {
                     "Nothing is broken: every lab starts red. Each · is a function whose body is still a todo!(). \
                      The lab passes when you have written its core exercises."
@@ -111,7 +115,9 @@ impl Screen<'_> {
     }
 
     fn drill(&self, out: &mut String, layout: Layout) {
-        if self.catalog.layer && layout == Layout::Full {
+        if self.has_programs {
+            field(out, "Drill", &format!("cargo workbook drill {}  (among real servers)", self.lab));
+        } else if self.catalog.layer && layout == Layout::Full {
             field(out, "Drill", &format!("cargo workbook drill {}  (your code in real nodes)", self.lab));
         }
     }
@@ -128,6 +134,7 @@ impl Screen<'_> {
     fn finished(&self, out: &mut String) {
         let extra = self.rows.iter().find(|row| row.is_ignored);
         let result = match extra {
+            Some(_) if self.has_programs => "Every program that you have started passes.".to_string(),
             Some(_) => "All core exercises pass.".to_string(),
             None => format!("All {} exercises pass.", self.rows.len()),
         };
@@ -150,10 +157,10 @@ impl Screen<'_> {
     }
 }
 
-/// The name and the page of a chapter, if it has a lab.
+/// The name and the page of a chapter, if it has a lab on the main path.
 fn chapter(lab: u32) -> Option<(String, String)> {
     let file = snapshot::root(lab)?.join(format!("tests/lab-{lab}/catalog.json"));
-    let catalog = Catalog::parse(&fs::read_to_string(file).ok()?).ok()?;
+    let catalog = Catalog::parse(&fs::read_to_string(file).ok()?).ok().filter(|catalog| !catalog.detour)?;
     let page = catalog.exercises.first()?.chapter.split('#').next()?;
     Some((format!("Chapter {lab}: {}", catalog.title), page.to_string()))
 }

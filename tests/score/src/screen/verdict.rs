@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use colored::Colorize;
-use formats::catalog::{Exercise, Promise};
+use formats::catalog::{Exercise, Promise, stage_section};
 
 use super::{Layout, Screen, field, indented};
 use crate::compare::{Gutter, Timeline};
@@ -53,8 +53,17 @@ impl Screen<'_> {
         context: usize,
     ) {
         let rule = if verdict.rule.is_empty() { &exercise.rule } else { &verdict.rule };
-        let heading = format!("{} {}", exercise.id, exercise.display_title());
+        let mut heading = format!("{} {}", exercise.id, exercise.display_title());
+        let mut section = exercise.chapter.clone();
+        if let Some(stage) = &verdict.stage {
+            let _ = write!(heading, ", {stage}");
+            section = stage_section(&section, &stage.name);
+        }
         let _ = writeln!(out, "  {} {}", "✗".red().bold(), heading.bold());
+        if let Some(stage) = verdict.stage.as_ref().filter(|stage| !stage.passed.is_empty()) {
+            let names = stage.passed.join(", ");
+            self.paragraph(out, "Passed", &names.green().to_string(), &names);
+        }
         if !rule.is_empty() {
             let name = if self.is_task(exercise) { "Promise" } else { "Rule" };
             self.paragraph(out, name, &rule.bold().to_string(), rule);
@@ -85,7 +94,7 @@ impl Screen<'_> {
         }
         let helps = !verdict.blames_workbook();
         if helps && !exercise.chapter.is_empty() && (layout == Layout::Full || context > 2) {
-            field(out, "Read", &format!("the book, {}", exercise.chapter));
+            field(out, "Read", &format!("the book, {section}"));
         }
         // The command that the learner has just typed would only show this screen again.
         if verdict.seed != self.seed || layout == Layout::Full && !self.is_alone() {
@@ -182,7 +191,8 @@ fn printed(out: &mut String, verdict: &Verdict, limit: usize) {
         _ => format!("Your output {scope}"),
     };
     let end = if printed.lines.is_empty() { '.' } else { ':' };
-    let _ = writeln!(out, "\n  {}", format!("{heading} (`-- --nocapture` shows all){end}").dimmed());
+    let amount = if verdict.stage.is_some() { "more" } else { "all" };
+    let _ = writeln!(out, "\n  {}", format!("{heading} (`-- --nocapture` shows {amount}){end}").dimmed());
     let lines = printed.lines.iter().skip(printed.lines.len().saturating_sub(limit));
     lines.for_each(|line| indented(out, "      ", &cut(line)));
 }

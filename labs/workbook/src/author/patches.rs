@@ -1,0 +1,152 @@
+//! `cargo workbook author mistakes` for whole programs, whose known mistakes are [patches].
+//!
+//! Each patched program gets a folder under `target/mistakes`, with a `commands.toml` that names it, and the
+//! solution's suite runs there. The compiler is called directly, because cargo builds only the sources in the
+//! tree. It builds one patch after another incrementally, while the earlier ones are being scored.
+
+use std::collections::BTreeMap;
+use std::env::{self, consts::EXE_SUFFIX};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{fs, thread};
+
+use anyhow::{Context, Result, ensure};
+use formats::report::Report;
+use lessons::patches::{self, Patch};
+use lessons::programs::{self, COMMANDS, Program};
+use serde_json::Value;
+
+use crate::author::{catalog, mistakes};
+use crate::copies::Purpose;
+use crate::nodes::building;
+use crate::repo::{self, Lab, Repo};
+use crate::{scoring, source};
+
+/// Many mistakes show only as a timeout, so the long `SCORE_TIMEOUT_MS` of CI does not apply here.
+const TIMEOUT_MS: &str = "5000";
+
+/// Returns true if every patched program fails first at its stage, with the recorded fingerprint.
+pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
+    let build = Build::new(repo, lab)?;
+    let recorded = catalog::read(repo, lab)?;
+    let mut found = BTreeMap::new();
+    let mut good = true;
+    for program @ Program { id, .. } in programs::ALL {
+        let solution = repo.path(&lab.solution);
+        let reference = source::read(&solution.join(format!("src/{}.rs", program.name)))?;
+        let patches = patches::load(&solution, id)?;
+        for (Patch { name, .. }, outcome) in
+            patches.iter().zip(build.score_all(program, &reference, &patches))
+        {
+            let expected = catalog::fingerprint(&recorded, id, name);
+            let outcome = outcome.and_then(|fingerprint| {
+                ensure!(
+                    record || fingerprint == expected,
+                    mistakes::changed_fingerprint(expected, &fingerprint)
+                );
+                Ok(fingerprint)
+            });
+            good &= outcome.is_ok();
+            match outcome {
+                Ok(fingerprint) => {
+                    // Seen from outside, two mistakes may behave alike. The verdict then names neither.
+                    let same = mistakes::same_fingerprint(&found, id, &fingerprint);
+                    println!("  ✓ {id}/{name}{}", same.map_or(String::new(), |same| format!(" ({same})")));
+                    found.insert((id.to_string(), name.clone()), fingerprint);
+                }
+                Err(error) => println!("  ✗ {id}/{name}: {error:#}"),
+            }
+        }
+    }
+    if record {
+        mistakes::write_catalog(repo, lab, |_| None, &found)?;
+    }
+    Ok(good)
+}
+
+/// The solution's suite and libraries, as cargo has built them.
+struct Build {
+    suite: PathBuf,
+    /// The compiler's options for the solution's dependencies.
+    options: Vec<String>,
+    folder: PathBuf,
+}
+
+impl Build {
+    fn new(repo: &Repo, lab: &Lab) -> Result<Build> {
+        let mut cargo = scoring::suite(repo, &lab.solution_package());
+        cargo.args(["--no-run", "--message-format=json-render-diagnostics"]).stderr(Stdio::inherit());
+        let output = cargo.output().context("cannot run cargo")?;
+        ensure!(output.status.success(), "{} does not compile", lab.solution_package());
+        let messages = String::from_utf8_lossy(&output.stdout);
+        let manifest: toml::Table = repo::read_toml(&repo.path(&lab.solution).join("Cargo.toml"))?;
+        let mut options = Vec::new();
+        for (name, file) in messages.lines().filter_map(library) {
+            options.extend(file.parent().map(|folder| format!("-Ldependency={}", folder.display())));
+            if manifest["dependencies"].get(&name).is_some() {
+                options.push(format!("--extern={name}={}", file.display()));
+            }
+        }
+        options.sort();
+        options.dedup();
+        let suite = building::executable(&messages, "score")?;
+        Ok(Build { suite, options, folder: Purpose::Mistakes.folder(repo, lab) })
+    }
+
+    /// The fingerprint of each patch. The runs mostly wait, so each gets a thread.
+    fn score_all(&self, program: Program, reference: &str, patches: &[Patch]) -> Vec<Result<String>> {
+        thread::scope(|scope| {
+            let mut runs = Vec::new();
+            for patch in patches {
+                let folder = self.compile(program, reference, patch);
+                runs.push(scope.spawn(move || self.score(program, patch, &folder?)));
+            }
+            runs.into_iter().map(|run| run.join().expect("scoring does not panic")).collect()
+        })
+    }
+
+    /// Returns the folder with the patched program.
+    fn compile(&self, program: Program, reference: &str, patch: &Patch) -> Result<PathBuf> {
+        let patched = patch.apply(reference).context("`old` must occur exactly once in the reference")?;
+        let (source, binary) = (format!("{}.rs", program.name), format!("{}{EXE_SUFFIX}", program.name));
+        repo::write(&self.folder.join(&source), &patched)?;
+        let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
+        rustc.args([
+            &source,
+            "--edition=2024",
+            "--cap-lints=allow",
+            "-Cincremental=cache",
+            "-Cstrip=symbols",
+        ]);
+        let output =
+            rustc.args(&self.options).current_dir(&self.folder).output().context("cannot run rustc")?;
+        ensure!(output.status.success(), "does not compile:\n{}", String::from_utf8_lossy(&output.stderr));
+        let folder = self.folder.join(program.id).join(&patch.name);
+        repo::write(&folder.join(COMMANDS), &format!("{} = ['./{binary}']\n", program.name))?;
+        fs::rename(self.folder.join(&binary), folder.join(&binary)).context("cannot move the program")?;
+        Ok(folder)
+    }
+
+    /// Scores a patched program, and leaves the screen in its folder for the author to read.
+    fn score(&self, program: Program, patch: &Patch, folder: &Path) -> Result<String> {
+        let json = scoring::temporary_file()?;
+        let mut suite = Command::new(&self.suite);
+        suite.arg(program.id).current_dir(folder).stdout(fs::File::create(folder.join("screen.txt"))?);
+        suite.env("SCORE_JSON", &json).env("SCORE_TIMEOUT_MS", TIMEOUT_MS).env("COLUMNS", "80");
+        suite.status().context("cannot run the suite")?;
+        let fingerprint =
+            mistakes::caught(&Report::read(&json).context("the suite wrote no score")?, program.id)?;
+        let stage = &patch.stage;
+        ensure!(
+            fingerprint.starts_with(&format!("stage {stage} |")),
+            "should fail at \"{stage}\", but fails at {fingerprint}"
+        );
+        Ok(fingerprint)
+    }
+}
+
+/// The name and the file of the crate that a message from cargo reports as built.
+fn library(line: &str) -> Option<(String, PathBuf)> {
+    let message: Value = serde_json::from_str(line).ok()?;
+    Some((message["target"]["name"].as_str()?.into(), message["filenames"][0].as_str()?.into()))
+}

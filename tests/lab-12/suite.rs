@@ -1,0 +1,48 @@
+// The suite of lab 12. The stages are in the crate `peers`; this file says which command they run.
+
+use std::path::Path;
+
+use lessons::programs::{self, Program};
+use score::{Check, Failure, Stage};
+
+#[expect(unused_imports, reason = "the programs are run, so nothing in their library is called")]
+use self::lab as _;
+
+/// The path of a program in the package under test, which is either the lab or the solution.
+macro_rules! binary {
+    ($name:literal) => {
+        option_env!(concat!("CARGO_BIN_EXE_my-", $name))
+            .or(option_env!(concat!("CARGO_BIN_EXE_mini-", $name)))
+    };
+}
+
+pub(crate) fn suite() -> Vec<Check> {
+    vec![
+        check(programs::REPLICA, binary!("replica"), peers::replica::STAGES),
+        check(programs::SENTINEL, binary!("sentinel"), peers::sentinel::STAGES),
+        check(programs::CLIENT, binary!("client"), peers::client::STAGES),
+    ]
+}
+
+fn check(program: Program, binary: Option<&str>, stages: &'static [peers::Stage]) -> Check {
+    // Cargo starts a test in its package's folder. `author mistakes` starts it in another one, whose setting
+    // names a patched program.
+    let directory = std::env::current_dir().unwrap_or_default();
+    let setting = program.command(&directory).map_err(|error| error.to_string());
+    let starter = (setting == Ok(None)).then(|| program.starter(""));
+    let stages = setting.map(|command| {
+        let command = command.unwrap_or_else(|| vec![binary.map_or_else(|| program.binary(), String::from)]);
+        stages.iter().map(|stage| adapted(stage, command.clone(), &directory)).collect()
+    });
+    Check::program(program.id, score::Program { starter, stages })
+}
+
+fn adapted(stage: &'static peers::Stage, command: Vec<String>, directory: &Path) -> Stage {
+    let directory = directory.to_path_buf();
+    let play = move |timeout| {
+        let program = peers::Program { command: command.clone(), directory: directory.clone(), timeout };
+        let peers::Failure { detail, messages, output } = stage.judge(&program)?;
+        Some(Failure { detail, messages, output })
+    };
+    Stage { name: stage.name, rule: stage.rule, play: Box::new(play) }
+}

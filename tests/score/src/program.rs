@@ -1,0 +1,172 @@
+//! Exercises that are whole programs, and are judged stage by stage.
+//!
+//! Such an answer is a process of its own already, so it needs no child of the harness. The suite starts it
+//! and plays its peers, which keeps sockets and their dependencies out of the other labs' builds.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+use crate::compare::{Gutter, Timeline};
+use crate::parent::Options;
+use crate::printed::Printed;
+use crate::verdict::{FailedStage, Outcome, Verdict};
+use crate::{Lab, fingerprint, runs, settings, source};
+
+/// A line that occurs this often between two notes is periodic, and is shown once.
+const PERIODIC: usize = 5;
+/// How many lines of the program's output a verdict shows.
+const OUTPUT_LINES: usize = 4;
+
+/// A program to judge.
+pub struct Program {
+    /// The starter's code without its `todo!`, or `None` if a command replaces the Rust program.
+    pub starter: Option<String>,
+    /// The stages in order, or what is wrong with the setting that names the command.
+    pub stages: Result<Vec<Stage>, String>,
+}
+
+/// One visible behaviour of a program.
+pub struct Stage {
+    /// The name that the chapter and the hints use.
+    pub name: &'static str,
+    /// What the program must do, as one sentence.
+    pub rule: &'static str,
+    /// Runs the program, and waits at most this long for each thing that must happen.
+    pub play: Box<dyn Fn(Duration) -> Option<Failure> + Send + Sync>,
+}
+
+/// Why a stage has failed.
+pub struct Failure {
+    /// What the program has done wrong. It is part of the fingerprint, so it must not vary between runs.
+    pub detail: String,
+    /// The messages in both directions, and the stage's notes, which begin with `#`.
+    pub messages: Vec<String>,
+    /// The last lines that the program has printed.
+    pub output: Vec<String>,
+}
+
+/// Plays the stages up to the first that fails.
+pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -> Outcome {
+    let failed = |verdict| Outcome::Failed(Box::new(verdict));
+    let refuse = |rule: &str, happened: &str| {
+        failed(Verdict { rule: rule.into(), happened: happened.into(), ..Verdict::default() })
+    };
+    let stages = match &program.stages {
+        Ok(stages) => stages,
+        Err(error) => return refuse("The setting for other languages must be valid.", error),
+    };
+    if options.job.seed.is_some() {
+        return refuse("There is nothing to replay.", "A program's stages have no seeds. Leave out --seed.");
+    }
+    let catalog = lab.parse_catalog().unwrap_or_default();
+    if let Some((exercise, starter)) = catalog.exercise(id).zip(program.starter.as_ref())
+        && lab.is_learners()
+        && source::is_starter(exercise, starter)
+    {
+        return Outcome::NotStarted { reached: id.into(), missing: None };
+    }
+    for (index, stage) in stages.iter().enumerate() {
+        let Ok(failure) = catch_unwind(AssertUnwindSafe(|| (stage.play)(settings::timeout()))) else {
+            return failed(Verdict::workbook(format!("The stage \"{}\" panicked.", stage.name), Vec::new()));
+        };
+        let Some(failure) = failure else { continue };
+        if options.echo {
+            let _ = writeln!(io::stdout(), "---- {id}, {} ----\n{}", stage.name, failure.output.join("\n"));
+        }
+        let messages = folded(&failure.messages);
+        let passed = stages[..index].iter().map(|stage| stage.name.into()).collect();
+        let verdict = Verdict {
+            stage: Some(FailedStage { name: stage.name.into(), passed, total: stages.len() }),
+            rule: stage.rule.into(),
+            fingerprint: fingerprint::of_stage(stage.name, &failure.detail),
+            happened: failure.detail,
+            timeline: timeline(&messages),
+            printed: excerpt(&failure.output),
+            ..Verdict::default()
+        };
+        runs::keep_stage(id, &verdict, messages, folded(&failure.output));
+        return failed(verdict);
+    }
+    Outcome::Passed { timeline: Timeline::new() }
+}
+
+fn is_note(line: &str) -> bool {
+    line.starts_with('#')
+}
+
+/// Keeps only the first occurrence of each periodic line after a note, with its count. Otherwise, a stage
+/// that times out would show nothing but pings.
+fn folded(lines: &[String]) -> Vec<String> {
+    let mut kept = Vec::new();
+    for section in lines.chunk_by(|_, next| !is_note(next)) {
+        let mut counts = BTreeMap::new();
+        for line in section {
+            *counts.entry(line).or_insert(0) += 1;
+        }
+        for line in section {
+            match counts.get(line) {
+                Some(count @ PERIODIC..) => {
+                    kept.push(format!("{line} ({count} times)"));
+                    counts.remove(line);
+                }
+                Some(_) => kept.push(line.clone()),
+                None => {}
+            }
+        }
+    }
+    kept
+}
+
+/// The last note says what the stage is testing, so it stays when the screen drops other lines.
+fn timeline(messages: &[String]) -> Timeline {
+    let situation = messages.iter().rposition(|line| is_note(line));
+    let gutter = |index| if Some(index) == situation { Gutter::Situation } else { Gutter::Plain };
+    let lines = messages.iter().enumerate().map(|(index, line)| (gutter(index), with_short_ids(line)));
+    lines.chain([(Gutter::Here, "(the stage fails here)".into())]).collect()
+}
+
+/// Abbreviates IDs of 40 hexadecimal digits, so that a message fits a row.
+fn with_short_ids(line: &str) -> String {
+    let ids = line.split(|ch: char| !ch.is_ascii_hexdigit()).filter(|digits| digits.len() == 40);
+    ids.fold(line.into(), |line, id| line.replace(id, &format!("{}…{}", &id[..4], &id[38..])))
+}
+
+/// The last lines of the output, or those up to the first panic's message: tokio keeps running after a task
+/// has panicked, so later lines would hide the cause.
+fn excerpt(output: &[String]) -> Printed {
+    let panic = output.iter().position(|line| line.contains(" panicked at "));
+    let mut lines = output[..panic.map_or(output.len(), |index| output.len().min(index + 2))].to_vec();
+    lines.retain(|line| !line.trim().is_empty());
+    let mut lines = folded(&lines);
+    let dropped = lines.len().saturating_sub(OUTPUT_LINES);
+    Printed { lines: lines.split_off(dropped).into(), dropped, any: false }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(text: &str) -> Vec<String> {
+        text.split(',').map(String::from).collect()
+    }
+
+    #[test]
+    fn periodic_messages_are_folded_between_notes() {
+        let messages = lines(&format!("OK,OK,PING,# down,{}vote,PING", "PING,INFO,".repeat(6)));
+        assert_eq!(folded(&messages), lines("OK,OK,PING,# down,PING (7 times),INFO (6 times),vote"));
+    }
+
+    #[test]
+    fn later_output_does_not_hide_a_panic() {
+        assert_eq!(excerpt(&lines("a,b,c,,d,e")).lines, lines("b,c,d,e"));
+        assert_eq!(excerpt(&lines("x panicked at y,why,a,b,c,d")).lines, lines("x panicked at y,why"));
+    }
+
+    #[test]
+    fn only_whole_ids_are_abbreviated() {
+        assert_eq!(with_short_ids(&format!("→ {}1,7", "a".repeat(39))), "→ aaaa…a1,7");
+        assert_eq!(with_short_ids(&"a".repeat(41)), "a".repeat(41));
+    }
+}
