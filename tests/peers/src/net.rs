@@ -103,6 +103,11 @@ impl Conn {
         self.0.is_closed.load(Ordering::SeqCst)
     }
 
+    /// Whether more input arrived together with the last frame. Only the reading thread may ask.
+    pub(crate) fn has_input(&self) -> bool {
+        !self.0.input.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
+
     /// Closes the connection.
     pub fn close(&self) {
         self.0.is_closed.store(true, Ordering::SeqCst);

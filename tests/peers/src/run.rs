@@ -40,7 +40,10 @@ struct State {
     error: Option<String>,
     is_over: bool,
     reserved_ports: Vec<UdpSocket>,
+    filter: Option<MessageFilter>,
 }
+
+type MessageFilter = Box<dyn FnMut(&str) -> bool + Send>;
 
 impl Run {
     pub(crate) fn new(program: &Program) -> Result<Run> {
@@ -83,10 +86,15 @@ impl Run {
         self.record(&format!("# {text}"));
     }
 
+    /// From now on, records only the messages and notes that `keep` accepts.
+    pub(crate) fn filter_messages(&self, keep: impl FnMut(&str) -> bool + Send + 'static) {
+        self.state().filter = Some(Box::new(keep));
+    }
+
     /// Adds a line to the messages, unless the run has failed already.
     pub(crate) fn record(&self, line: &str) {
         let mut state = self.state();
-        if state.error.is_none() {
+        if state.error.is_none() && state.filter.as_mut().is_none_or(|keep| keep(line)) {
             push_line(&mut state.messages, line);
         }
     }
