@@ -7,9 +7,12 @@
 //! whether the promises allow what is lost.
 //!
 //! No verdict depends on the nodes' speed, except that each wait has a generous timeout.
+//!
+//! Lab 12's answers are whole programs, so they have [their own drill](from_scratch).
 
 mod client;
 mod driver;
+mod from_scratch;
 mod health;
 mod narration;
 mod record;
@@ -17,12 +20,14 @@ mod report;
 mod script;
 
 use std::env;
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use formats::report::{Score, State};
+use lessons::programs::{self, Program};
 use terminal::say;
 
 use super::mine::{self, Author};
@@ -46,6 +51,8 @@ fn is_interrupted() -> bool {
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Options {
     /// The lab, or `all`: all your code, first with sentinels and then in a cluster
+    ///
+    /// Lab 12 runs each of your finished programs among real nodes. 12.1, 12.2 or 12.3 selects one.
     #[arg(value_name = "LAB", value_parser = scope)]
     scope: Scope,
     /// Leave the nodes running
@@ -54,17 +61,28 @@ pub(crate) struct Options {
     /// The port of the first node (default: 7000); the others use the following ports
     #[arg(long, value_parser = first_port)]
     port: Option<u16>,
+    /// Run lab 12's reference programs instead of the learner's (used by tests)
+    #[arg(long, hide = true)]
+    reference: bool,
+    /// The path of the redis-server, valkey-server or ha-server for lab 12's nodes (used by tests)
+    #[arg(long, hide = true)]
+    server: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Scope {
     Lab(u32),
+    /// One of lab 12's programs.
+    Program(Program),
     All,
 }
 
 fn scope(text: &str) -> Result<Scope> {
     if text.eq_ignore_ascii_case("all") {
         return Ok(Scope::All);
+    }
+    if let Some(program) = Program::of(text) {
+        return Ok(Scope::Program(program));
     }
     name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all")
 }
@@ -73,9 +91,12 @@ fn scope(text: &str) -> Result<Scope> {
 pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let port = options.port.unwrap_or(Plan::default().port);
     let stages = match options.scope {
+        Scope::Lab(programs::LAB) => return from_scratch::run(repo, &programs::ALL, port, options),
+        Scope::Program(program) => return from_scratch::run(repo, &[program], port, options),
         Scope::Lab(lab) => vec![script::of_lab(lab, port)?],
         Scope::All => script::capstone(&mine::begun(repo)?, port),
     };
+    ensure!(!options.reference && options.server.is_none(), "--reference and --server are only for lab 12");
     let mut authors = Vec::new();
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
         if [Scope::All, Scope::Lab(lab.id)].contains(&options.scope) {
@@ -84,11 +105,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     }
     let programs = prepare(repo, &stages, options.scope)?;
     let narration = narration(repo, options.scope)?;
-    ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::SeqCst)).context("cannot listen for Ctrl-C")?;
-    let mut janitor = start_janitor(repo)?;
-    let records = play(repo, &programs, &stages, options, &narration);
-    let _ = janitor.kill();
-    let _ = janitor.wait();
+    let records = with_cleanup(repo, || play(repo, &programs, &stages, options, &narration))?;
     if is_interrupted() {
         say!("\n  Interrupted. The nodes are stopped.\n");
         return Ok(false);
@@ -115,7 +132,7 @@ fn prepare(repo: &Repo, stages: &[Stage], scope: Scope) -> Result<Programs> {
     let nodes: Vec<&Node> = nodes.iter().collect();
     ports::require_free(&nodes, false)?;
     match scope {
-        Scope::Lab(_) => Programs::make(repo, &nodes),
+        Scope::Lab(_) | Scope::Program(_) => Programs::make(repo, &nodes),
         // The report lists the authors of all labs.
         Scope::All => Programs::make_without_listing_authors(repo, &nodes),
     }
@@ -129,6 +146,16 @@ fn narration(repo: &Repo, scope: Scope) -> Result<Narration> {
     let narration = Narration::to_file(&path)?;
     say!("  What the nodes do, step by step: {}", path.display());
     Ok(narration)
+}
+
+/// Runs `play`, which must stop its nodes after Ctrl-C. If this process is killed, the janitor stops them.
+fn with_cleanup<T>(repo: &Repo, play: impl FnOnce() -> T) -> Result<T> {
+    ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::SeqCst)).context("cannot listen for Ctrl-C")?;
+    let mut janitor = start_janitor(repo)?;
+    let result = play();
+    let _ = janitor.kill();
+    let _ = janitor.wait();
+    Ok(result)
 }
 
 /// Starts a process that stops the nodes when this one ends, even after `kill -9` or a closed pipe.

@@ -42,7 +42,7 @@ fn is_live_node(line: &[u8]) -> bool {
 
 fn is_node(command_line: &[u8]) -> bool {
     let text = String::from_utf8_lossy(command_line);
-    ["ha-server", "redis-server"].iter().any(|program| text.contains(program))
+    ["ha-server", "redis-server", "valkey-server"].iter().any(|program| text.contains(program))
 }
 
 /// Kills a process, as a crash would. Check [`is_ours`] first.
@@ -68,6 +68,7 @@ mod tests {
     fn zombies_and_other_programs_are_not_mistaken_for_nodes() {
         assert!(is_live_node(b"Sl   /x/target/debug/ha-server --port 7000\n"));
         assert!(is_live_node(b"T    redis-server 127.0.0.1:7001 [cluster]\n"));
+        assert!(is_live_node(b"Sl   valkey-server 127.0.0.1:7001\n"));
         assert!(!is_live_node(b"Z    [ha-server] <defunct>\n"));
         assert!(!is_live_node(b"Z+   (ha-server)\n"));
         assert!(!is_live_node(b"Ss   bash\n"));

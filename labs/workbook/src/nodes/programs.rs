@@ -161,13 +161,16 @@ pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<()> {
     Ok(())
 }
 
+/// Finds a program in `PATH`.
+pub(super) fn find_in_path(name: &str) -> Option<PathBuf> {
+    let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&path).map(|directory| directory.join(&name)).find(|path| path.is_file())
+}
+
 /// Finds the real `redis-server` in `PATH`.
 pub(super) fn find_redis() -> Result<PathBuf> {
-    let name = format!("redis-server{}", std::env::consts::EXE_SUFFIX);
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found =
-        std::env::split_paths(&path).map(|directory| directory.join(&name)).find(|path| path.is_file());
-    found.context(
+    find_in_path("redis-server").context(
         "--with-redis needs a real redis-server, and there is none in PATH. Install Redis 7 \
          (`apt install redis-server`, `brew install redis`), or omit the flag to run ha-server on all nodes",
     )

@@ -4,10 +4,13 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use core_types::NotRedis;
 
 const TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The timeout of [`request`]. It is long, because a command such as `INCR` cannot be sent again.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Sends one inline command. Returns the content of a bulk string reply, or the first line of any other
 /// reply.
@@ -61,6 +64,32 @@ pub(super) fn ask_list_read_only(port: u16, command: &str) -> Result<Vec<String>
     read_list(&mut reader)
 }
 
+/// Sends commands as RESP arrays, which lab 12's programs also understand. Returns the last reply as text:
+/// `OK`, `3`, `(nil)`, `(error) TEXT`, or an array's elements with spaces between them.
+pub(super) fn request(port: u16, commands: &[&str]) -> Result<String> {
+    let mut lines = Vec::new();
+    for command in commands {
+        lines.push(format!("*{}", command.split(' ').count()));
+        lines.extend(command.split(' ').map(|word| format!("${}\r\n{word}", word.len())));
+    }
+    let mut reader = send_with_timeout(port, &lines.join("\r\n"), REQUEST_TIMEOUT)?;
+    commands.iter().try_fold(String::new(), |_, _| read_reply(&mut reader))
+}
+
+fn read_reply(reader: &mut BufReader<TcpStream>) -> Result<String> {
+    let line = read_line(reader)?;
+    Ok(match line.split_at_checked(1) {
+        Some(("+" | ":", text)) => text.to_owned(),
+        Some(("-", text)) => format!("(error) {text}"),
+        Some(("$" | "*", "-1")) => "(nil)".to_owned(),
+        Some(("$", length)) => read_bulk(reader, length.parse()?)?,
+        Some(("*", count)) => {
+            (0..count.parse::<u32>()?).map(|_| read_reply(reader)).collect::<Result<Vec<_>>>()?.join(" ")
+        }
+        _ => bail!("invalid reply: {line}"),
+    })
+}
+
 fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>> {
     let head = read_text(reader)?;
     let count = head.strip_prefix('*').and_then(|count| count.parse::<usize>().ok());
@@ -69,26 +98,38 @@ fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>> {
 }
 
 fn send(port: u16, command: &str) -> Result<BufReader<TcpStream>> {
+    send_with_timeout(port, command, TIMEOUT)
+}
+
+fn send_with_timeout(port: u16, command: &str, timeout: Duration) -> Result<BufReader<TcpStream>> {
     let address = SocketAddr::from(([127, 0, 0, 1], port));
-    let mut stream = TcpStream::connect_timeout(&address, TIMEOUT)?;
-    stream.set_read_timeout(Some(TIMEOUT))?;
-    stream.set_write_timeout(Some(TIMEOUT))?;
+    let mut stream = TcpStream::connect_timeout(&address, timeout)?;
+    stream.set_read_timeout(Some(timeout))?;
+    stream.set_write_timeout(Some(timeout))?;
     stream.write_all(format!("{command}\r\n").as_bytes())?;
     Ok(BufReader::new(stream))
 }
 
-fn read_text(reader: &mut BufReader<TcpStream>) -> Result<String> {
+fn read_line(reader: &mut BufReader<TcpStream>) -> Result<String> {
     let mut line = String::new();
     reader.read_line(&mut line)?;
     let line = line.trim_end();
     ensure!(!line.is_empty(), "no reply");
+    Ok(line.to_owned())
+}
+
+fn read_text(reader: &mut BufReader<TcpStream>) -> Result<String> {
+    let line = read_line(reader)?;
     ensure!(!line.starts_with('-'), "{line}");
     let invalid = || anyhow!("invalid reply: {line}");
     let Some(length) = line.strip_prefix('$') else {
         // The program on this port may not be a Redis server.
-        return if line.starts_with(['+', ':', '*']) { Ok(line.to_string()) } else { Err(invalid()) };
+        return if line.starts_with(['+', ':', '*']) { Ok(line) } else { Err(invalid()) };
     };
-    let length: u64 = length.parse().map_err(|_| invalid())?;
+    read_bulk(reader, length.parse().map_err(|_| invalid())?)
+}
+
+fn read_bulk(reader: &mut BufReader<TcpStream>, length: u64) -> Result<String> {
     let mut bulk = String::new();
     reader.take(length.min(1 << 20)).read_to_string(&mut bulk)?;
     // Consume the line ending after the bulk string.

@@ -24,14 +24,14 @@ use crate::repo::Repo;
 
 /// The timeouts of one step. Each allows three elections: after a split vote, a cluster retries in 20 s, and
 /// sentinels in 40 s.
-const LIMIT: Duration = Duration::from_secs(70);
+pub(super) const LIMIT: Duration = Duration::from_secs(70);
 const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
 
 /// A reshard saves `nodes.conf` hundreds of times, which takes long on a slow disk.
 const RESHARD_LIMIT: Duration = Duration::from_secs(300);
 
 /// The minimum number of polls before a timeout. It extends the wait on an overloaded or suspended machine.
-const MIN_POLLS: u32 = 100;
+pub(super) const MIN_POLLS: u32 = 100;
 
 /// The client has one list in each slot range of this size, so a reshard moves one list.
 const MOVED_SLOTS: usize = 16384 / LISTS;

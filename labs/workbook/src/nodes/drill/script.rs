@@ -91,7 +91,7 @@ pub(super) fn of_lab(lab: u32, port: u16) -> Result<Stage> {
                 "A master comes back with an empty disk. Its replica has to keep the data, and take over.",
             ),
         ],
-        _ => bail!("there is no lab {lab}. Labs 0 to 9 and lab 11 have a drill"),
+        _ => bail!("there is no lab {lab}. Labs 0 to 9, 11 and 12 have a drill"),
     };
     let plan = Plan { shape: Shape::of_chapter(lab), mine: vec![lab], port, ..Plan::default() };
     Ok(Stage { plan, redis: None, incidents })

@@ -1,0 +1,132 @@
+//! `cargo workbook drill 12`: runs each of the learner's finished programs among real nodes.
+//!
+//! The other drills run the learner's functions inside `ha-server`. Here the learner has written a whole
+//! program, which is judged only by its replies and by what the real nodes report. Each program has a
+//! scenario that requires no more than the chapter specifies.
+
+mod client;
+mod program;
+mod replica;
+mod sentinel;
+mod testbed;
+
+use std::path::{self, Path, PathBuf};
+
+use anyhow::{Context, Result, bail, ensure};
+use colored::Colorize;
+use formats::report::State;
+use lessons::programs::{LAB, Program, REPLICA, SENTINEL};
+use terminal::say;
+
+use super::{Options, is_interrupted, with_cleanup};
+use crate::nodes::shape::{Plan, Shape};
+use crate::nodes::{building, cluster, nodes_folder, ports, programs};
+use crate::repo::Repo;
+use crate::scoring;
+use program::Executable;
+use testbed::Testbed;
+
+/// Drills the finished ones among these programs. Returns false if one fails, or if none is finished.
+pub(super) fn run(repo: &Repo, selected: &[Program], port: u16, options: &Options) -> Result<bool> {
+    ensure!(
+        !options.keep,
+        "this drill stops each program together with its nodes, so it has no --keep. Chapter {LAB} shows how \
+         to run your program among real nodes by hand"
+    );
+    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+        bail!("{} is running. Stop it first: cargo workbook cluster down", running.describe());
+    }
+    // The ports of a cluster include those of the other two scenarios.
+    let nodes = Plan { shape: Shape::Cluster, port, ..Plan::default() }.nodes();
+    ports::require_free(&Vec::from_iter(&nodes), false)?;
+
+    let finished = if options.reference { selected.to_vec() } else { finished(repo, selected)? };
+    if finished.is_empty() {
+        say!("\n  The drill needs a program that passes all its stages. To see what to write next:\n");
+        say!("      cargo test -p lab-{LAB}\n");
+        return Ok(false);
+    }
+    let executables = finished.iter().map(|program| executable(repo, *program, options.reference));
+    let executables = executables.collect::<Result<Vec<_>>>()?;
+    let server = server(repo, options)?;
+    // Stop at the first failure, because the next scenario would overwrite the logs.
+    let passes = with_cleanup(repo, || executables.iter().all(|each| play(repo, each, &server, port)))?;
+    if is_interrupted() {
+        say!("\n  Interrupted. The nodes are stopped.\n");
+        return Ok(false);
+    }
+    say!("\n  Logs: {}\n", nodes_folder(repo).display());
+    Ok(passes)
+}
+
+/// The programs that pass the lab's tests. Prints why the others are skipped.
+fn finished(repo: &Repo, selected: &[Program]) -> Result<Vec<Program>> {
+    say!("  Running the tests of lab {LAB} …");
+    let package = repo.lab(LAB)?.package();
+    let ids: Vec<String> = selected.iter().map(|program| program.id.to_owned()).collect();
+    let report = scoring::run_suite(repo, &package, &ids, false)?;
+    let report = report.with_context(|| format!("`cargo test -p {package}` gives no score"))?;
+    let mut finished = Vec::new();
+    for program @ Program { id, name, .. } in selected {
+        match report.exercises.iter().find(|score| score.id == *id).map(|score| score.state) {
+            Some(State::Passed) => finished.push(*program),
+            Some(State::Failed) => {
+                say!("  Skipping your {name}, which fails a stage: cargo test -p {package} -- {id}");
+            }
+            Some(State::NotStarted) | None => say!("  Skipping the {name} ({id}), which is not started."),
+        }
+    }
+    Ok(finished)
+}
+
+/// The learner's command for a program, or else the binary that the tests run.
+fn executable(repo: &Repo, program: Program, is_reference: bool) -> Result<Executable> {
+    let lab = repo.lab(LAB)?;
+    let directory = repo.path(&lab.lab);
+    let (package, binary) = if is_reference {
+        (lab.solution_package(), program.reference_binary())
+    } else if let Some(command) = program.command(&directory)? {
+        return Ok(Executable { program, command, directory });
+    } else {
+        (lab.package(), program.binary())
+    };
+    let mut cargo = scoring::suite(repo, &package);
+    cargo.args(["--no-run", "--message-format", "json-render-diagnostics"]);
+    let output = cargo.output().context("cannot run cargo")?;
+    ensure!(output.status.success(), "cannot build {binary}:\n{}", String::from_utf8_lossy(&output.stderr));
+    let path = building::executable(&String::from_utf8_lossy(&output.stdout), &binary)?;
+    Ok(Executable { program, command: vec![path.display().to_string()], directory })
+}
+
+/// The program of the real nodes.
+fn server(repo: &Repo, options: &Options) -> Result<PathBuf> {
+    let installed = || ["redis-server", "valkey-server"].into_iter().find_map(programs::find_in_path);
+    match options.server.clone().or_else(installed) {
+        // Each node has its own working directory.
+        Some(server) => Ok(path::absolute(server)?),
+        None => {
+            say!("  Neither redis-server nor valkey-server is in PATH, so the nodes run ha-server.");
+            Ok(programs::build_reference(repo)?.0)
+        }
+    }
+}
+
+/// Runs one program's scenario, stops the nodes, and prints the verdict.
+fn play(repo: &Repo, executable: &Executable, server: &Path, port: u16) -> bool {
+    let Program { id, name, .. } = executable.program;
+    let server_name = server.file_stem().unwrap_or_default().display();
+    say!("\n  {}\n", format!("{id}  Your {name}, with {server_name}").bold());
+    let mut testbed = Testbed::new(repo, executable, server, port);
+    let result = match executable.program {
+        REPLICA => replica::play(&mut testbed),
+        SENTINEL => sentinel::play(&mut testbed),
+        _ => client::play(&mut testbed),
+    };
+    testbed.stop();
+    match &result {
+        _ if is_interrupted() => return false,
+        Ok(()) => say!("\n  {} Your {name} works with {server_name}.", "Passed.".green().bold()),
+        Err(error) => testbed.print_failure(error),
+    }
+    result.is_ok()
+}

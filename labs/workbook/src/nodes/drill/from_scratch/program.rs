@@ -1,0 +1,93 @@
+//! The learner's program, as a process that cannot outlive the drill.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
+
+use lessons::programs::Program;
+
+use crate::nodes::PAUSE;
+
+/// How to start a program.
+pub(super) struct Executable {
+    pub(super) program: Program,
+    pub(super) command: Vec<String>,
+    pub(super) directory: PathBuf,
+}
+
+/// A running program. Dropping it also kills its children, because a command such as `go run` is only the
+/// parent of the real program.
+pub(super) struct Running {
+    child: Child,
+    stdout: Receiver<String>,
+    /// Leads the program's process group, and kills the group when its own input closes. That happens even
+    /// if the drill is killed.
+    #[cfg(unix)]
+    watchdog: Child,
+}
+
+impl Running {
+    /// Starts a program, and appends both of its outputs to `log`.
+    pub(super) fn start(executable: &Executable, args: &[&str], log: &Path) -> io::Result<Running> {
+        let log = File::options().create(true).append(true).open(log)?;
+        writeln!(&log, "(started with {})", args.join(" "))?;
+        let mut command = Command::new(&executable.command[0]);
+        command.args(&executable.command[1..]).args(args).current_dir(&executable.directory);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.try_clone()?);
+        #[cfg(unix)]
+        let watchdog = {
+            use std::os::unix::process::CommandExt;
+            let mut shell = Command::new("sh");
+            shell.args(["-c", "read -r line; kill -9 0"]).process_group(0);
+            let watchdog = shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
+            command.process_group(watchdog.id().cast_signed());
+            watchdog
+        };
+        let mut child = command.spawn()?;
+        let output = BufReader::new(child.stdout.take().expect("standard output is piped"));
+        let (sender, stdout) = mpsc::channel();
+        thread::spawn(move || {
+            for line in output.split(b'\n').map_while(Result::ok) {
+                let line = String::from_utf8_lossy(&line).trim_end().to_owned();
+                let _ = (&log).write_all(format!("{line}\n").as_bytes());
+                let _ = sender.send(line);
+            }
+        });
+        Ok(Running {
+            child,
+            stdout,
+            #[cfg(unix)]
+            watchdog,
+        })
+    }
+
+    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+        self.child.try_wait().ok().flatten()
+    }
+
+    pub(super) fn type_line(&self, line: &str) {
+        let mut stdin = self.child.stdin.as_ref().expect("standard input is piped");
+        // If the program has exited, the wait for its reply reports that.
+        let _ = stdin.write_all(format!("{line}\n").as_bytes());
+    }
+
+    /// The next line of standard output, if it arrives within one poll interval.
+    pub(super) fn read_line(&self) -> Option<String> {
+        self.stdout.recv_timeout(PAUSE).ok()
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // `wait` closes the watchdog's input first.
+        #[cfg(unix)]
+        let _ = self.watchdog.wait();
+        #[cfg(not(unix))]
+        let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &self.child.id().to_string()]).output();
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}

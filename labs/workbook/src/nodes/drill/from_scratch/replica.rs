@@ -1,0 +1,86 @@
+//! The learner's replica at the end of a chain: master ── replica ── the learner's program.
+//!
+//! The program cannot be pointed at another master. By following a replica, it can still witness a promotion.
+
+use anyhow::{Result, ensure};
+
+use super::testbed::{Testbed, address, ask, execute, info};
+use crate::nodes::cluster;
+use crate::nodes::shape::{Node, Shape};
+
+pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
+    testbed.step("start", "A master and its replica start. Your program follows that replica.");
+    let nodes = testbed.plan(Shape::Pair)?;
+    let (master, relay) = (&nodes[0], &nodes[1]);
+    let mine = &Node { name: "your replica".into(), port: relay.port + 1, ..relay.clone() };
+    testbed.start_nodes(&nodes)?;
+
+    testbed.step("snapshot", "Three keys were written before your program connects.");
+    // A snapshot has a plain, an integer and a compressed encoding for strings.
+    let keys = [("colour", "blue"), ("visits", "41"), ("banner", &"sale!".repeat(10))];
+    for (key, value) in keys {
+        execute(master, &format!("SET {key} {value}"))?;
+        testbed.wait_for_reply(relay, &format!("GET {key}"), value)?;
+    }
+    let port = mine.port.to_string();
+    testbed.start_program(&[["--port", &port], ["--master", &address(relay)], ["--period", "200"]])?;
+    for (key, value) in keys {
+        testbed.wait_for_reply(mine, &format!("GET {key}"), value)?;
+    }
+    testbed.observe("GET finds all three on your replica.");
+
+    testbed.step("stream", "The master executes SET, INCR and DEL.");
+    for (write, read, expected) in [
+        ("SET colour green", "GET colour", "green"),
+        ("INCR visits", "GET visits", "42"),
+        ("DEL banner", "GET banner", "(nil)"),
+    ] {
+        execute(master, write)?;
+        testbed.wait_for_reply(mine, read, expected)?;
+    }
+    testbed.observe("Your replica has applied them.");
+
+    testbed.step("read-only", "A client sends SET to your replica.");
+    let reply = ask(mine, "SET colour red")?;
+    ensure!(reply.starts_with("(error) READONLY"), "your replica answers `{reply}`, not a READONLY error");
+    testbed.wait_for_reply(mine, "GET colour", "green")?;
+    testbed.observe(&reply);
+
+    testbed.step("resume", "CLIENT KILL breaks your link, and the writes continue.");
+    execute(relay, "CLIENT KILL TYPE replica")?;
+    execute(master, "INCR visits")?;
+    testbed.wait_for_reply(mine, "GET visits", "43")?;
+    require_partial_resync(testbed, relay)?;
+
+    testbed.step("promotion", "The master crashes, and the node that you follow is promoted.");
+    cluster::crash(testbed.repo, master)?;
+    execute(relay, "REPLICAOF NO ONE")?;
+    execute(relay, "INCR visits")?;
+    testbed.wait_for_reply(mine, "GET visits", "44")?;
+    require_partial_resync(testbed, relay)?;
+
+    testbed.step("new ID", "Your link breaks again. Only the new replication ID can resume it.");
+    execute(relay, "CLIENT KILL TYPE replica")?;
+    execute(relay, "INCR visits")?;
+    testbed.wait_for_reply(mine, "GET visits", "45")?;
+    require_partial_resync(testbed, relay)?;
+
+    testbed.step("WAIT", "A client writes to the new master, and waits for one replica.");
+    testbed.wait_for_replica(relay, "paid")?;
+    testbed.wait_for_reply(mine, "GET paid", "yes")?;
+    testbed.observe("WAIT returns 1, which is your replica.");
+    Ok(())
+}
+
+/// Fails if the node has sent another snapshot since the first one.
+fn require_partial_resync(testbed: &Testbed<'_>, relay: &Node) -> Result<()> {
+    let (full, partial) = (info(relay, "stats", "sync_full")?, info(relay, "stats", "sync_partial_ok")?);
+    ensure!(
+        full == "1",
+        "your replica needed another snapshot (sync_full:{full}). Check the replication ID and the offset in \
+         its PSYNC"
+    );
+    testbed
+        .observe(&format!("It caught up without a snapshot: sync_full:{full}, sync_partial_ok:{partial}."));
+    Ok(())
+}

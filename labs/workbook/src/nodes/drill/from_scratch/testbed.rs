@@ -1,0 +1,154 @@
+//! What the three scenarios share: the real nodes, the learner's program, named steps, and waiting.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use colored::Colorize;
+use terminal::say;
+
+use super::program::{Executable, Running};
+use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
+use crate::nodes::drill::{health, is_interrupted};
+use crate::nodes::shape::{Node, Plan, Shape};
+use crate::nodes::{cluster, log_tail, nodes_folder, now, pause, talk};
+use crate::repo::Repo;
+
+pub(super) struct Testbed<'a> {
+    pub(super) repo: &'a Repo,
+    executable: &'a Executable,
+    server: &'a Path,
+    /// The first node's port.
+    port: u16,
+    running: Option<Running>,
+    step: &'static str,
+}
+
+impl<'a> Testbed<'a> {
+    pub(super) fn new(repo: &'a Repo, executable: &'a Executable, server: &'a Path, port: u16) -> Self {
+        let testbed = Testbed { repo, executable, server, port, running: None, step: "start" };
+        let _ = fs::remove_file(testbed.file("log"));
+        testbed
+    }
+
+    /// Begins a step, and says what happens in it.
+    pub(super) fn step(&mut self, name: &'static str, text: &str) {
+        self.step = name;
+        say!("    {name:<11}{text}");
+    }
+
+    /// Says what the current step has shown.
+    pub(super) fn observe(&self, text: &str) {
+        say!("    {:<11}{}", "", text.green());
+    }
+
+    /// A file of the learner's program, beside the nodes' logs.
+    pub(super) fn file(&self, extension: &str) -> PathBuf {
+        nodes_folder(self.repo).join(self.executable.program.binary()).with_extension(extension)
+    }
+
+    /// The nodes of a shape, not yet started. The plan is saved, so that the cleanup process finds them.
+    pub(super) fn plan(&self, shape: Shape) -> Result<Vec<Node>> {
+        let plan = Plan { shape, port: self.port, ..Plan::default() };
+        plan.save(self.repo)?;
+        // `ha-server` accepts Redis's options, so it is started in the same way.
+        let nodes: Vec<Node> = plan.nodes().into_iter().map(|node| Node { is_redis: true, ..node }).collect();
+        cluster::forget_logs(self.repo, &nodes);
+        Ok(nodes)
+    }
+
+    pub(super) fn start_nodes(&self, nodes: &[Node]) -> Result<()> {
+        for node in nodes {
+            ensure!(!is_interrupted(), "interrupted");
+            cluster::forget_state(self.repo, node);
+            cluster::start(self.repo, self.server, node)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn start_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
+        let running = Running::start(self.executable, options.as_flattened(), &self.file("log"));
+        self.running = Some(running.with_context(|| format!("cannot start {}", self.executable.command[0]))?);
+        Ok(())
+    }
+
+    pub(super) fn program(&self) -> &Running {
+        self.running.as_ref().expect("the scenario has started the program")
+    }
+
+    /// Stops the program first, so that its log does not end in connection errors.
+    pub(super) fn stop(&mut self) {
+        self.running = None;
+        cluster::stop_all(self.repo, |_| ());
+    }
+
+    /// Repeats `check` until it succeeds. After a generous timeout, returns its last error.
+    pub(super) fn wait<T>(&mut self, mut check: impl FnMut(&Self) -> Result<T>) -> Result<T> {
+        let (began, mut polls) = (now(), 0);
+        loop {
+            ensure!(!is_interrupted(), "interrupted");
+            if let Some(status) = self.running.as_mut().and_then(Running::exit_status) {
+                bail!("your program has exited ({status})");
+            }
+            let result = check(self);
+            polls += 1;
+            // Each poll of a program that hangs takes seconds, so the minimum number cannot always be met.
+            let limit = if polls < MIN_POLLS { 2 * LIMIT } else { LIMIT };
+            if result.is_ok() || now() - began > limit {
+                return result;
+            }
+            pause();
+        }
+    }
+
+    pub(super) fn wait_for_reply(&mut self, node: &Node, command: &str, expected: &str) -> Result<()> {
+        self.wait(|_| {
+            let reply = ask(node, command)?;
+            ensure!(reply == expected, "{} answers `{command}` with `{reply}`, not `{expected}`", node.name);
+            Ok(())
+        })
+    }
+
+    /// Writes a key, and waits until one replica has acknowledged it, and therefore all earlier writes.
+    pub(super) fn wait_for_replica(&mut self, master: &Node, key: &str) -> Result<()> {
+        self.wait(|_| {
+            // `WAIT` refers to the writes of its own connection.
+            let count = talk::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
+            ensure!(count == "1", "{} answers `WAIT 1 500` with `{count}`, not `1`", master.name);
+            Ok(())
+        })
+    }
+
+    pub(super) fn wait_until_healthy(&mut self, nodes: &[Node]) -> Result<()> {
+        self.wait(|_| health::check(nodes).map(drop).map_err(|problem| anyhow!("{problem}")))
+    }
+
+    pub(super) fn print_failure(&self, error: &Error) {
+        say!("\n  {} in the step \"{}\": {error:#}", "Failed".red().bold(), self.step);
+        if self.file("log").exists() {
+            say!("\n{}", log_tail(&self.file("log")).trim_end());
+        }
+    }
+}
+
+pub(super) fn address(node: &Node) -> String {
+    format!("127.0.0.1:{}", node.port)
+}
+
+/// Sends a command, and returns its reply, which may be an error reply.
+pub(super) fn ask(node: &Node, command: &str) -> Result<String> {
+    talk::request(node.port, &[command]).with_context(|| format!("{} does not answer `{command}`", node.name))
+}
+
+/// Sends a command that must succeed.
+pub(super) fn execute(node: &Node, command: &str) -> Result<String> {
+    let reply = ask(node, command)?;
+    ensure!(!reply.starts_with("(error)"), "{} answers `{command}` with `{reply}`", node.name);
+    Ok(reply)
+}
+
+/// A field of a node's `INFO`. Empty if the node does not report it.
+pub(super) fn info(node: &Node, section: &str, field: &str) -> Result<String> {
+    let info = execute(node, &format!("INFO {section}"))?;
+    Ok(talk::field(&info, field).unwrap_or_default().to_owned())
+}
