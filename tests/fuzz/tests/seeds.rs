@@ -29,6 +29,7 @@ fn seeds(target: &str) -> Vec<(PathBuf, Vec<u8>)> {
 fn is_good(target: &str, bytes: &[u8]) -> bool {
     match target {
         "rdb" => load(bytes, 4, 1, Options::default()).is_ok(),
+        "kit_snapshot" => kit::read_snapshot(bytes).is_ok(),
         "dump" => {
             let mut payload = [bytes, &VERSION.to_le_bytes()].concat();
             payload.extend_from_slice(&crc64(&payload).to_le_bytes());
