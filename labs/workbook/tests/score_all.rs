@@ -28,7 +28,7 @@ fn untouched_copy() -> TempDir {
     }
     // With `CARGO=sh`, `cargo test --quiet --package lab-N` runs this file.
     fs::write(copy.path().join("test"), "cp \"$3.json\" \"$SCORE_JSON\"; exit 101").unwrap();
-    (0..=11).for_each(|lab| set_first_exercise(&copy, lab, State::NotStarted));
+    (0..=12).for_each(|lab| set_first_exercise(&copy, lab, State::NotStarted));
     copy
 }
 
@@ -53,7 +53,7 @@ fn score_all_on_an_untouched_copy_succeeds_without_side_effects() {
     assert!(overview.contains("Next  1."), "{overview}");
     let (code, json) = workbook(&copy, &["score", "--all", "--json"]);
     assert_eq!(code, Some(0), "{json}");
-    assert_eq!(serde_json::from_str::<Vec<Report>>(&json).unwrap().len(), 12);
+    assert_eq!(serde_json::from_str::<Vec<Report>>(&json).unwrap().len(), 13);
     assert_eq!(workbook(&copy, &[]).1, overview);
 }
 
