@@ -93,7 +93,7 @@ impl Answers {
                 let text = repo::read(&repo.path(&path))?;
                 for region in region::parse(&path, &text)? {
                     let body = region.body(&text);
-                    // A design task's interface, and the lines that its starter also has, are not secret.
+                    // Imports, signatures, and the lines that a design's starter also has, are not secret.
                     let is_given = |line: &&&str| {
                         region.indent.is_empty() && (is_signature(line) || starter.contains(line.trim()))
                     };
@@ -142,7 +142,7 @@ impl Answers {
 }
 
 fn is_signature(line: &str) -> bool {
-    ["fn ", "type ", "impl ", "#[derive"].iter().any(|begin| line.trim_start().starts_with(begin))
+    ["use ", "fn ", "type ", "impl ", "#[derive"].iter().any(|begin| line.trim_start().starts_with(begin))
 }
 
 fn is_distinctive(first: &str, second: &str) -> bool {
