@@ -50,7 +50,7 @@ impl World {
             return Ok(());
         }
         let fields = Vec::from_iter(hello.split(','));
-        let [ip, port, id, epoch, name, master_ip, master_port, config_epoch] = fields[..] else {
+        let [ip, port, id, epoch, name, master_host, master_port, config_epoch] = fields[..] else {
             return Err("Your hello does not have eight fields separated by commas.".into());
         };
         require(
@@ -58,7 +58,7 @@ impl World {
             "Your hello does not begin with 127.0.0.1, your --port and your --id.",
         )?;
         let (Ok(epoch), "shop", IP, Ok(master_port), Ok(config_epoch)) =
-            (epoch.parse(), name, master_ip, master_port.parse(), config_epoch.parse())
+            (epoch.parse(), name, master_host, master_port.parse(), config_epoch.parse())
         else {
             return Err("Your hello does not end with your current epoch and the master's name, \
                         IP address, port and configuration epoch."

@@ -58,7 +58,9 @@ impl Group {
         let mut group = Group { run: run.clone(), args, program: None, world, listeners: BTreeMap::new() };
         group.listen("master", Peer { port: master_port, ..Peer::default() })?;
         names.iter().try_for_each(|name| group.add(name, "master"))?;
-        hide_repeats(run, checks > Checks::None);
+        if checks > Checks::None {
+            hide_routine(run);
+        }
         group.restart()?;
         Ok(group)
     }
@@ -222,21 +224,13 @@ impl Group {
     }
 }
 
-/// A sentinel repeats itself in every period, which would push what matters out of the verdict. So a message
-/// is recorded once after each note or, if it is routine, only once at all.
-fn hide_repeats(run: &Run, hides_routine: bool) {
-    let is_routine = |line: &str| {
-        ["PING", "+PONG", "INFO", CHANNEL].iter().any(|word| line.contains(word))
-            || line.rsplit_once("you: :").is_some_and(|(_, count)| !count.contains(' '))
-    };
+/// Records each routine message only once, because a single round of them would fill the verdict.
+fn hide_routine(run: &Run) {
+    run.note("repeated pings, INFO requests and hellos are not shown");
     let mut seen = BTreeSet::<String>::new();
     run.filter_messages(move |line| {
-        if line.starts_with('#') {
-            seen.retain(|line| hides_routine && is_routine(line));
-        } else if line.starts_with("client") && !seen.contains(line) {
-            // A new question is shown with its reply, even if an earlier one had the same reply.
-            seen.retain(|line| !line.starts_with("you → client"));
-        }
-        seen.insert(line.into())
+        let is_routine = ["PING", "+PONG", "INFO", CHANNEL].iter().any(|word| line.contains(word))
+            || line.rsplit_once("you: :").is_some_and(|(_, receivers)| !receivers.contains(' '));
+        !is_routine || seen.insert(line.into())
     });
 }

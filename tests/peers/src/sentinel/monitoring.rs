@@ -7,7 +7,9 @@ use super::group::{DEFAULTS, Group, NEVER, Options};
 use super::model::{Health, ID, Peer};
 use crate::{Conn, Result, Run};
 
-const UNCHECKED: Options = Options { checks: Checks::None, ..DEFAULTS };
+/// The quorum cannot be reached, so that a mistake in counting does not start a failover in an earlier stage.
+const NO_QUORUM: Options = Options { quorum: 9, ..DEFAULTS };
+const UNCHECKED: Options = Options { checks: Checks::None, ..NO_QUORUM };
 const NO_PING: &str = "Your program does not send the master PING in every period.";
 
 pub(super) fn sdown(run: &Run) -> Result {
@@ -100,7 +102,7 @@ pub(super) fn replicas(run: &Run) -> Result {
 }
 
 pub(super) fn hello(run: &Run) -> Result {
-    let group = Group::start(run, &["r1", "s1", "s2", "s3", "s4", "s5", "s6"], DEFAULTS)?;
+    let group = Group::start(run, &["r1", "s1", "s2", "s3", "s4", "s5", "s6"], NO_QUORUM)?;
     let otherwise = "Your program does not publish a hello on the master and the replica in every period.";
     group.rounds(&["master", "r1"], "PUBLISH", 2, otherwise)?;
     let hello = |sender| group.hello(sender, 0, "master", 0);
@@ -137,9 +139,9 @@ pub(super) fn hello(run: &Run) -> Result {
 
 pub(super) fn quorum(run: &Run) -> Result {
     let mut group = Group::start(run, &["r1", "s1", "s2"], Options { quorum: 3, ..DEFAULTS })?;
-    group.meet(7)?;
     group.world().audit.early_candidacy =
         Some("Your program asks for votes when two sentinels consider the master down, but the quorum is 3.");
+    group.meet(7)?;
     group.kill("master");
     let change = |name, is_down, rounds| {
         run.note(&format!("{name} considers the master {}", if is_down { "down" } else { "up" }));
