@@ -32,17 +32,32 @@ fn check(program: Program, binary: Option<&str>, stages: &'static [peers::Stage]
     let starter = (setting == Ok(None)).then(|| program.starter(""));
     let stages = setting.map(|command| {
         let command = command.unwrap_or_else(|| vec![binary.map_or_else(|| program.binary(), String::from)]);
-        stages.iter().map(|stage| adapted(stage, command.clone(), &directory)).collect()
+        stages.iter().map(|stage| adapted(program, stage, command.clone(), &directory)).collect()
     });
     Check::program(program.id, score::Program { starter, stages })
 }
 
-fn adapted(stage: &'static peers::Stage, command: Vec<String>, directory: &Path) -> Stage {
+fn adapted(exercise: Program, stage: &'static peers::Stage, command: Vec<String>, directory: &Path) -> Stage {
     let directory = directory.to_path_buf();
     let play = move |timeout| {
         let program = peers::Program { command: command.clone(), directory: directory.clone(), timeout };
         let peers::Failure { detail, messages, output } = stage.judge(&program)?;
-        Some(Failure { detail, messages, output })
+        let routine = routine(exercise, &format!("{} {detail}", stage.rule));
+        Some(Failure { detail, messages, routine, output })
     };
     Stage { name: stage.name, rule: stage.rule, play: Box::new(play) }
+}
+
+/// One round of a sentinel fills the screen, and would hide the votes. So a verdict shows pings and hellos
+/// only if it is about them.
+fn routine(exercise: Program, verdict: &str) -> Vec<&'static str> {
+    let is_about = |words: [&str; 2]| words.iter().any(|word| verdict.contains(word));
+    let mut texts = Vec::new();
+    if exercise == programs::SENTINEL && !is_about(["PING", "ping"]) {
+        texts.extend([": PING", ": +PONG"]);
+    }
+    if exercise == programs::SENTINEL && !is_about(["hello", "configuration"]) {
+        texts.extend(["__sentinel__:hello", "(receivers)"]);
+    }
+    texts
 }

@@ -83,6 +83,20 @@ fn passing_core_exercises_is_enough_for_the_next_chapter() {
 }
 
 #[test]
+fn one_program_is_enough_unless_another_fails() {
+    let copy = untouched_copy();
+    for (state, code) in [(State::NotStarted, 0), (State::Failed, 1)] {
+        let passing =
+            Score { id: "12.1".into(), points: 30, of: 30, state: State::Passed, ..Score::default() };
+        let other = Score { id: "12.2".into(), of: 40, state, ..Score::default() };
+        let report = Report::new(12, vec![passing, other], None);
+        fs::write(copy.path().join("lab-12.json"), report.to_json().to_string()).unwrap();
+        assert_eq!(workbook(&copy, &["score", "12"]).0, Some(code), "{state}");
+        assert_eq!(workbook(&copy, &[]).1.contains("Done  with a program"), code == 0, "{state}");
+    }
+}
+
+#[test]
 fn scoring_a_single_design_task_sets_the_exit_code() {
     let copy = untouched_copy();
     for (state, code) in [(State::Failed, 1), (State::Passed, 0)] {

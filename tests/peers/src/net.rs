@@ -198,7 +198,7 @@ impl Conn {
 }
 
 /// A frame without its outer brackets, so that a command looks as it is typed.
-fn show(frame: &Frame) -> String {
+pub(crate) fn show(frame: &Frame) -> String {
     match frame.elements() {
         [] => frame.to_string(),
         elements => Vec::from_iter(elements.iter().map(Frame::to_string)).join(" "),

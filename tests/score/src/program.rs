@@ -43,6 +43,8 @@ pub struct Failure {
     pub detail: String,
     /// The messages in both directions, and the stage's notes, which begin with `#`.
     pub messages: Vec<String>,
+    /// Messages that contain one of these texts have no bearing on the failure, so only `show` lists them.
+    pub routine: Vec<&'static str>,
     /// The last lines that the program has printed.
     pub output: Vec<String>,
 }
@@ -82,7 +84,7 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
             rule: stage.rule.into(),
             fingerprint: fingerprint::of_stage(stage.name, &failure.detail),
             happened: failure.detail,
-            timeline: timeline(&messages),
+            timeline: timeline(&messages, &failure.routine),
             printed: excerpt(&failure.output),
             ..Verdict::default()
         };
@@ -120,7 +122,9 @@ fn folded(lines: &[String]) -> Vec<String> {
 }
 
 /// The last note says what the stage is testing, so it stays when the screen drops other lines.
-fn timeline(messages: &[String]) -> Timeline {
+fn timeline(messages: &[String], routine: &[&str]) -> Timeline {
+    let is_shown = |line: &&String| is_note(line) || !routine.iter().any(|text| line.contains(text));
+    let messages: Vec<_> = messages.iter().filter(is_shown).collect();
     let situation = messages.iter().rposition(|line| is_note(line));
     let gutter = |index| if Some(index) == situation { Gutter::Situation } else { Gutter::Plain };
     let lines = messages.iter().enumerate().map(|(index, line)| (gutter(index), with_short_ids(line)));

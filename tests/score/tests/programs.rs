@@ -32,7 +32,13 @@ fn program(behaviour: &'static str) -> Program {
         assert_ne!(behaviour, "panics");
         let mut messages = vec!["# down".to_string()];
         messages.extend((0..50).map(|number| number.to_string()).chain(vec!["PING".into(); 99]));
-        (behaviour == "fails").then(|| Failure { detail: "No vote.".into(), messages, output: Vec::new() })
+        messages.extend((0..50).map(|number| format!("hello {number}")));
+        (behaviour == "fails").then(|| Failure {
+            detail: "No vote.".into(),
+            messages,
+            routine: vec!["hello"],
+            output: Vec::new(),
+        })
     };
     let stages = vec![
         Stage { name: "ping", rule: "It pings.", play: Box::new(|_| None) },

@@ -204,7 +204,7 @@ mod tests {
             "{error}"
         );
         assert!(
-            require_layers(&repo, &[12]).is_err_and(|error| error.to_string().contains("there is no lab 12"))
+            require_layers(&repo, &[99]).is_err_and(|error| error.to_string().contains("there is no lab 99"))
         );
     }
 }

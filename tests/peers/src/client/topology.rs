@@ -16,7 +16,8 @@ pub(super) const NODES: usize = 5;
 pub(super) fn key_slot(key: &str) -> usize {
     let tag = key.split_once('{').and_then(|(_, rest)| rest.split_once('}')).map(|(tag, _)| tag);
     let hashed = tag.filter(|tag| !tag.is_empty()).unwrap_or(key);
-    usize::from(crc16::State::<crc16::XMODEM>::calculate(hashed.as_bytes())) % SLOTS
+    let checksum = crc16::State::<crc16::XMODEM>::calculate(hashed.as_bytes());
+    usize::from(checksum) % SLOTS
 }
 
 pub(super) fn node_id(node: usize) -> String {

@@ -56,8 +56,7 @@ impl History {
                 let number: i64 = text(value).parse().expect("the stages increment only numbers");
                 *value = (number + 1).to_string().into();
             }
-            ("MULTI", []) => self.in_transaction = true,
-            ("EXEC", []) => self.in_transaction = false,
+            (name @ ("MULTI" | "EXEC"), []) => self.in_transaction = name == "MULTI",
             _ => {}
         }
         self.backlog.extend(Frame::strings(words).encode());

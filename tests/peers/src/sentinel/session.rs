@@ -63,6 +63,9 @@ pub(super) fn serve(world: &Mutex<World>, name: Name, conn: &Conn) -> Result {
         let Some(reply) = reply else { break };
         match reply.as_text() {
             Some(info) if info.starts_with('#') => conn.send_bytes(&reply.encode(), &summary(info)),
+            _ if words[0] == "PUBLISH" => {
+                conn.send_bytes(&reply.encode(), &format!("{} (receivers)", crate::net::show(&reply)));
+            }
             _ => conn.send(&reply),
         }
     }
