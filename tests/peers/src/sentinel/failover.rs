@@ -18,7 +18,7 @@ impl Group {
 }
 
 pub(super) fn vote(run: &Run) -> Result {
-    let mut group = Group::start(run, &["r1", "s1"], DEFAULTS)?;
+    let mut group = Group::start(run, &["r1", "s1"], Options { down_after: NEVER, ..DEFAULTS })?;
     group.ask("master", 5, "*")?;
     require(group.grants(RIVAL, 5)?, "Your program does not vote for the first candidate of an epoch.")?;
     require(!group.grants(OTHER_RIVAL, 5)?, "Your program votes for two candidates in one epoch.")?;

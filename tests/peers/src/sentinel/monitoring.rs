@@ -8,13 +8,13 @@ use super::model::{Health, ID, Peer};
 use crate::{Conn, Result, Run};
 
 /// The quorum cannot be reached, so that a mistake in counting does not start a failover in an earlier stage.
-const NO_QUORUM: Options = Options { quorum: 9, ..DEFAULTS };
+const NO_QUORUM: Options = Options { quorum: 9, down_after: NEVER, ..DEFAULTS };
 const UNCHECKED: Options = Options { checks: Checks::None, ..NO_QUORUM };
 const NO_PING: &str = "Your program does not send the master PING in every period.";
 
 pub(super) fn sdown(run: &Run) -> Result {
     before_the_timeout(run)?;
-    let group = Group::start(run, &["r1"], UNCHECKED)?;
+    let group = Group::start(run, &["r1"], Options { down_after: DEFAULTS.down_after, ..UNCHECKED })?;
     let change = |note, health, is_down, otherwise| {
         run.note(note);
         group.world()["master"].health = health;
@@ -52,7 +52,7 @@ pub(super) fn sdown(run: &Run) -> Result {
 }
 
 fn before_the_timeout(run: &Run) -> Result {
-    let group = Group::start(run, &[], Options { down_after: NEVER, ..UNCHECKED })?;
+    let group = Group::start(run, &[], UNCHECKED)?;
     // A real sentinel opens its connection with these two commands, and does not wait between them.
     let conn = group.connect("s1")?;
     conn.send(&Frame::strings(&["CLIENT", "SETNAME", "sentinel-cmd"]));
