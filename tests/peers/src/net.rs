@@ -130,7 +130,6 @@ impl Conn {
             if (&self.0.stream).write_all(part).is_err() {
                 return self.close();
             }
-            thread::yield_now();
         }
     }
 
