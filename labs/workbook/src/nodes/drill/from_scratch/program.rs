@@ -23,6 +23,7 @@ pub(super) struct Executable {
 pub(super) struct Running {
     child: Child,
     stdout: Receiver<String>,
+    log: File,
     /// Leads the program's process group, and kills the group when its own input closes. That happens even
     /// if the drill is killed.
     #[cfg(unix)]
@@ -30,10 +31,11 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Starts a program, and appends both of its outputs to `log`.
+    /// Starts a program, and appends its input and both of its outputs to `log`.
     pub(super) fn start(executable: &Executable, args: &[&str], log: &Path) -> io::Result<Running> {
         let log = File::options().create(true).append(true).open(log)?;
         writeln!(&log, "(started with {})", args.join(" "))?;
+        let mut stdout_log = log.try_clone()?;
         let mut command = Command::new(&executable.command[0]);
         command.args(&executable.command[1..]).args(args).current_dir(&executable.directory);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.try_clone()?);
@@ -52,13 +54,14 @@ impl Running {
         thread::spawn(move || {
             for line in output.split(b'\n').map_while(Result::ok) {
                 let line = String::from_utf8_lossy(&line).trim_end().to_owned();
-                let _ = (&log).write_all(format!("{line}\n").as_bytes());
+                let _ = stdout_log.write_all(format!("{line}\n").as_bytes());
                 let _ = sender.send(line);
             }
         });
         Ok(Running {
             child,
             stdout,
+            log,
             #[cfg(unix)]
             watchdog,
         })
@@ -69,6 +72,7 @@ impl Running {
     }
 
     pub(super) fn type_line(&self, line: &str) {
+        let _ = (&self.log).write_all(format!("> {line}\n").as_bytes());
         let mut stdin = self.child.stdin.as_ref().expect("standard input is piped");
         // If the program has exited, the wait for its reply reports that.
         let _ = stdin.write_all(format!("{line}\n").as_bytes());
