@@ -15,7 +15,7 @@ const CATALOG: &str = r#"{"exercises": [
 const CASES: [(&str, &[&str], bool, &[&str]); 7] = [
     ("untouched untouched", &[], false, &["every lab starts red"]),
     ("passes untouched", &[], true, &["1 passed; 0 failed; 1 ignored", "drill 9"]),
-    ("untouched passes", &["9.1"], false, &["not started"]),
+    ("untouched passes", &["9.1"], false, &["Start     9.1"]),
     ("passes fails", &[], false, &["1 of 2 stages"]),
     (
         "fails passes",

@@ -22,6 +22,9 @@ pub struct Patch {
     pub stage: String,
     /// The misconception and its consequence.
     pub why: String,
+    /// Whether a program that lacks the stage fails in the same way, so that no verdict may name this cause.
+    #[serde(default)]
+    pub ambiguous: bool,
     /// Text that occurs exactly once in the reference.
     pub old: String,
     /// The text that replaces it.

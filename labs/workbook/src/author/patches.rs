@@ -48,6 +48,7 @@ pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
             });
             good &= outcome.is_ok();
             match outcome {
+                Ok(fingerprint) if fingerprint.is_empty() => println!("  ✓ {id}/{name}"),
                 Ok(fingerprint) => {
                     // Seen from outside, two mistakes may behave alike. The verdict then names neither.
                     let same = mistakes::same_fingerprint(&found, id, &fingerprint);
@@ -141,7 +142,7 @@ impl Build {
             fingerprint.starts_with(&format!("stage {stage} |")),
             "should fail at \"{stage}\", but fails at {fingerprint}"
         );
-        Ok(fingerprint)
+        Ok(if patch.ambiguous { String::new() } else { fingerprint })
     }
 }
 

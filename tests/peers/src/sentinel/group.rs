@@ -229,8 +229,8 @@ fn hide_routine(run: &Run) {
     run.note("repeated pings, INFO requests and hellos are not shown");
     let mut seen = BTreeSet::<String>::new();
     run.filter_messages(move |line| {
-        let is_routine = ["PING", "+PONG", "INFO", CHANNEL].iter().any(|word| line.contains(word))
-            || line.rsplit_once("you: :").is_some_and(|(_, receivers)| !receivers.contains(' '));
+        let is_routine =
+            ["PING", "+PONG", "INFO", CHANNEL, "(receivers)"].iter().any(|word| line.contains(word));
         !is_routine || seen.insert(line.into())
     });
 }
