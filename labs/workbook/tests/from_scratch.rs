@@ -13,6 +13,7 @@ use lessons::programs::{self, Program};
 const PORTS: u16 = 6;
 
 #[test]
+#[ignore = "builds the programs again, and waits for real failovers"]
 fn the_reference_programs_work_with_redis() {
     let path = env::var_os("PATH").unwrap_or_default();
     let redis = env::split_paths(&path).map(|folder| folder.join("redis-server")).find(|path| path.is_file());
