@@ -141,7 +141,10 @@ fn with_short_ids(line: &str) -> String {
 /// has panicked, so later lines would hide the cause.
 fn excerpt(output: &[String]) -> Printed {
     let panic = output.iter().position(|line| line.contains(" panicked at "));
-    let mut lines = output[..panic.map_or(output.len(), |index| output.len().min(index + 2))].to_vec();
+    // With `RUST_BACKTRACE` set, an error that `main` returns is followed by its backtrace.
+    let backtrace = || output.iter().position(|line| line == "Stack backtrace:");
+    let end = panic.map(|index| index + 2).or_else(backtrace).unwrap_or(output.len());
+    let mut lines = Vec::from_iter(output.iter().take(end).cloned());
     lines.retain(|line| !line.trim().is_empty());
     let mut lines = folded(&lines);
     let dropped = lines.len().saturating_sub(OUTPUT_LINES);
@@ -166,6 +169,7 @@ mod tests {
     fn later_output_does_not_hide_a_panic() {
         assert_eq!(excerpt(&lines("a,b,c,,d,e")).lines, lines("b,c,d,e"));
         assert_eq!(excerpt(&lines("x panicked at y,why,a,b,c,d")).lines, lines("x panicked at y,why"));
+        assert_eq!(excerpt(&lines("Error: why,,Stack backtrace:,a,b,c,d")).lines, lines("Error: why"));
     }
 
     #[test]
