@@ -148,7 +148,7 @@ pub(super) fn promotion(run: &Run) -> Result {
             "r4" => break group,
             "r1" => return Err("Your program promotes a replica with priority 0.".into()),
             _ if has_stalled && retries.next().is_some() => {
-                run.note("your pings were late, so we start again")
+                run.note("your pings were late, so we start again");
             }
             "r2" => {
                 return Err("Your program promotes a replica with priority 100, but others have 20.".into());
