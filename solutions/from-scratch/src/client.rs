@@ -81,7 +81,7 @@ struct Client {
     args: ClientArgs,
     /// The master of each slot. This is only a cache: a node redirects a command that it must not serve.
     owners: Vec<Option<SocketAddr>>,
-    /// Every node that we have heard of, in the order in which we will ask them for the slot map.
+    /// Every node that we have heard of, in the order in which we will ask them for the slot table.
     nodes: VecDeque<SocketAddr>,
     /// Connections on which no reply is pending.
     idle: HashMap<SocketAddr, Connection>,
@@ -97,7 +97,7 @@ impl Client {
         let deadline = Instant::now() + self.args.give_up_after;
         loop {
             if self.owners[slot].is_none() {
-                self.reload_map().await;
+                self.reload_table().await;
             }
             let outcome = self.route(slot, command).await;
             if outcome.is_err() {
@@ -126,12 +126,12 @@ impl Client {
             let Frame::Error(error) = &reply else { return Ok(reply) };
             match (error.split(' ').next(), redirection_target(error, node)) {
                 (Some("MOVED"), Some(owner)) => {
-                    // Slots rarely move alone, so we take the whole map from the node that knows better. If
+                    // Slots rarely move alone, so we take the whole table from the node that knows better. If
                     // that fails, it only costs another redirection.
-                    let _ = self.load_map(node).await;
+                    let _ = self.load_table(node).await;
                     (node, asking) = (owner, false);
                 }
-                // The map stays as it is, because the slot's other keys may not have migrated yet.
+                // The table stays as it is, because the slot's other keys may not have migrated yet.
                 (Some("ASK"), Some(target)) => (node, asking) = (target, true),
                 (Some("CLUSTERDOWN" | "LOADING"), _) => return Err(Failure::Retryable(anyhow!("{error}"))),
                 _ => return Ok(reply),
@@ -161,20 +161,20 @@ impl Client {
         }
     }
 
-    /// Loads the slot map from the first node that answers. The nodes take turns, because one that is cut off
-    /// from the others would give us the same stale map forever.
-    async fn reload_map(&mut self) {
+    /// Loads the slot table from the first node that answers. The nodes take turns, because one that is cut
+    /// off from the others would give us the same stale table forever.
+    async fn reload_table(&mut self) {
         for _ in 0..self.nodes.len() {
             self.nodes.rotate_left(1);
             let node = self.nodes[0];
-            match self.load_map(node).await {
+            match self.load_table(node).await {
                 Ok(()) => return,
-                Err(error) => eprintln!("no slot map from {node}: {error:#}"),
+                Err(error) => eprintln!("no slot table from {node}: {error:#}"),
             }
         }
     }
 
-    async fn load_map(&mut self, node: SocketAddr) -> Result<()> {
+    async fn load_table(&mut self, node: SocketAddr) -> Result<()> {
         let mut connection = self.connect(node).await?;
         let reply = self.call(&mut connection, &["CLUSTER", "SLOTS"]).await?;
         self.idle.insert(node, connection);

@@ -157,5 +157,6 @@ fn push_line(lines: &mut VecDeque<String>, line: &str) {
     if lines.len() == MAX_LINES {
         lines.pop_front();
     }
-    lines.push_back(line.chars().take(MAX_CHARS).map(|ch| if ch.is_control() { ' ' } else { ch }).collect());
+    let shown = line.chars().take(MAX_CHARS).map(|ch| if ch.is_control() { ' ' } else { ch });
+    lines.push_back(shown.chain(line.chars().nth(MAX_CHARS).map(|_| '…')).collect());
 }

@@ -20,7 +20,7 @@ pub const STAGES: &[Stage] = &[
     },
     Stage {
         name: "routing",
-        rule: "Cache the slot map, send each command straight to its slot's master, and print the reply.",
+        rule: "Cache the slot table, send each command straight to its slot's master, and print the reply.",
         play: routing,
     },
     Stage {
@@ -30,12 +30,12 @@ pub const STAGES: &[Stage] = &[
     },
     Stage {
         name: "ask",
-        rule: "After ASK, send ASKING and this one command to the target, and leave the map unchanged.",
+        rule: "After ASK, send ASKING and this one command to the target, and leave the table unchanged.",
         play: ask,
     },
     Stage {
         name: "failover",
-        rule: "While a slot is unavailable, pause, reload the map and retry, until --give-up-after.",
+        rule: "While a slot is unavailable, pause, reload the table and retry, until --give-up-after.",
         play: failover,
     },
     Stage {
@@ -50,7 +50,8 @@ const CLUSTERDOWN: &str = "CLUSTERDOWN The cluster is down";
 
 /// Any request may time out with these on a slow machine, so no write is expected to succeed.
 const SHORT_TIMEOUT: Timers = Timers { timeout: 400, ..TIMERS };
-/// With these, a client that reloads its map once a period still finishes most commands between two reloads.
+/// With these, a client that reloads its table once a period still finishes most commands between two
+/// reloads.
 const LONG_PERIOD: Timers = Timers { period: 200, ..TIMERS };
 
 fn slots(run: &Run) -> Result {
@@ -95,7 +96,7 @@ fn routing(run: &Run) -> Result {
         }
         compare(situation, command, &line, expected)?;
     }
-    session.expect_cached("GET bar", "1", "Your client reloads the slot map for every command.")
+    session.expect_cached("GET bar", "1", "Your client reloads the slot table for every command.")
 }
 
 fn moved(run: &Run) -> Result {

@@ -50,8 +50,8 @@ impl Session {
         compare(situation, command, &line, expected)
     }
 
-    /// Repeats a read until it takes a single request. A client may reload its map in the background, so the
-    /// first few may take more.
+    /// Repeats a read until it takes a single request. A client may reload its table in the background, so
+    /// the first few may take more.
     pub(super) fn expect_cached(&mut self, command: &str, expected: &str, otherwise: &str) -> Result {
         for _ in 0..50 {
             self.expect("When a read is repeated", command, expected)?;

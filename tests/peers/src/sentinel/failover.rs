@@ -142,6 +142,8 @@ pub(super) fn promotion(run: &Run) -> Result {
     let group = loop {
         let group = start_promotion(run)?;
         let chosen = run.wait_for(NO_PROMOTION, || Ok(group.world().audit.chosen))?;
+        let ranks = REPLICAS.map(|(name, priority, offset)| format!("{name} {priority}/{offset}"));
+        run.note(&format!("priority/offset: {}", ranks.join(", ")));
         // After a stall, the program may rightly have considered the best replica down.
         let has_stalled = group.world()["r4"].ping_gap() > DEFAULTS.down_after / 2;
         match chosen {

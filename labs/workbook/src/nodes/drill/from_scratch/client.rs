@@ -107,7 +107,7 @@ fn migrate(testbed: &mut Testbed<'_>, nodes: &[Node], first: &mut Counter) -> Re
     for node in [target, source, &nodes[0]] {
         execute(node, &format!("CLUSTER SETSLOT {slot} NODE {target_id}"))?;
     }
-    // The client may reload its slot map from any node.
+    // The client may reload its slot table from any node.
     testbed.wait_until_healthy(nodes)?;
     first.increment(testbed)?;
     without_moved(nodes, || second.increment(testbed))?;
