@@ -131,9 +131,10 @@ impl DataRecord {
         let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
         // An AOF has no replication ID. So if one node has restarted from its AOF, and another with the data
         // of another group, their `INFO` does not show which is which.
+        let is_shared = |id: ReplId| self.held.keys().filter(|(_, other)| *other == id).count() > 1;
         let is_recognisable = |holder: &&&WatchedReplica| {
             !self.other_data_was_reloaded
-                || holder.history.is_some_and(|its| its.earlier.is_some() || !holder.says_master)
+                || holder.history.is_some_and(|its| its.earlier.is_some() || is_shared(its.id))
         };
         if self.holds_data(world, chosen) == Some(false)
             && let Some(holder) = holders.clone().find(is_recognisable)
