@@ -116,7 +116,9 @@ pub(super) fn hello(run: &Run) -> Result {
     run.note("your subscription is closed; then s3 publishes, s4 with your ID, and s5 for another name");
     group.world()["master"].subscribers.iter().for_each(Conn::close);
     let id = group.world()["s4"].id();
-    let hellos = [hello("s4").replace(&id, ID), hello("s5").replace("shop", "other"), hello("s3")];
+    // The program's next own hello may overwrite this address, but an adopted epoch would stay.
+    let with_own_id = group.hello("s4", 99, "master", 0).replace(&id, ID);
+    let hellos = [with_own_id, hello("s5").replace("shop", "other"), hello("s3")];
     let otherwise = "Your program does not subscribe again after its connection is closed.";
     group.publish_until("master", &hellos, otherwise, |world| world["s3"].count("PUBLISH") > 0)?;
 
@@ -126,7 +128,10 @@ pub(super) fn hello(run: &Run) -> Result {
     group.rounds(&["s6"], "PUBLISH", 3, otherwise)?;
     group.wait_for_epoch(7)?;
     let world = group.world();
-    require(world["s4"].received.is_empty(), "Your program does not ignore a hello with its own ID.")?;
+    require(
+        world["s4"].received.is_empty() && world.audit.announced_epoch < 99,
+        "Your program does not ignore a hello with its own ID.",
+    )?;
     require(
         world["s5"].received.is_empty(),
         "Your program does not ignore a hello for another master's name.",
