@@ -65,6 +65,8 @@ fn crates_depend_only_on_lower_layers() {
         let name = entry.expect("a folder").file_name().into_string().expect("a plain name");
         if name.starts_with("lab-") {
             let others = dependencies(&format!("labs/{name}"));
+            // `kit` has sockets, so only whole programs may use it.
+            let given = if name == "lab-12-from-scratch" { &["kit"][..] } else { &given };
             let allowed = |name: &String| given.contains(&name.as_str());
             assert!(others.iter().all(allowed), "labs/{name} is built with {others:?}");
         }
