@@ -53,8 +53,6 @@ impl Opinions {
 
     /// How many other sentinels consider the master down at `now`. An opinion still counts at exactly its
     /// maximum age (see [`OPINION_LIFE`]).
-    ///
-    /// [`Millis`] has no `*`, so multiply the number inside it: `Millis(period.0 * n)`.
     pub fn down(&self, now: Millis, periods: &Periods) -> usize {
         // <exercise 4.7 down>
         todo!("lab 4.7: Objectively down")

@@ -9,8 +9,6 @@ use crate::schedule::Kind;
 ///
 /// `claims_replica_since` is when the instance began to report the role of a replica; `None` if it does not.
 /// It may be set for any kind of instance. An instance is down only after a time limit, not exactly at it.
-///
-/// [`Millis`] has `+` but no `*`, so write two periods as `periods.info + periods.info`.
 pub fn subjectively_down(
     now: Millis,
     kind: Kind,

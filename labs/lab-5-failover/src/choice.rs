@@ -51,7 +51,7 @@ pub struct Situation {
 /// tie the smallest run ID. A replica without a run ID comes last.
 ///
 /// Times can be added, subtracted and compared. `now - info_at` is an age, and zero if `info_at` is in the
-/// future. Five ping periods are `Millis(5 * periods.ping.0)`.
+/// future. Five ping periods are `5 * periods.ping`.
 pub fn choose(
     now: Millis,
     situation: &Situation,

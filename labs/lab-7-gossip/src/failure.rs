@@ -39,8 +39,7 @@ pub fn agreed(opinion: &Opinion) -> bool {
 /// Whether the `FAIL` flag is cleared from a member that has just answered a ping. `failed_for` is how long
 /// it has been flagged, and `timeout` is the node timeout.
 ///
-/// After exactly [`UNDO_AFTER`] node timeouts, the waiting time is not over yet. [`Millis`] has no `*`, so
-/// multiply the number inside: `Millis(timeout.0 * n)`.
+/// After exactly [`UNDO_AFTER`] node timeouts, the waiting time is not over yet.
 pub fn lifted(owns_slots: bool, failed_for: Millis, timeout: Millis) -> bool {
     // <exercise 7.7 lifted>
     todo!("lab 7.7: From doubt to certainty, and back")

@@ -48,8 +48,6 @@ pub struct Due {
 /// Several actions can be due at once. A time limit is exceeded only when *more* than that time has passed.
 /// Half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
 /// first ping.
-///
-/// [`Millis`] has no `/`, so divide the number inside: `Millis(timeout.0 / 2)`.
 pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
     todo!("lab 7.2: Silence")

@@ -159,8 +159,7 @@ impl Candidate {
     /// postponed, and the request is forced. Once the failover is [`Ready`](ByHand::Ready), the replica runs
     /// an election whenever there are slots to take over.
     ///
-    /// An [`Epoch`] has no `+`, so write `epoch.next()` for the following epoch. [`Millis`] has `+` and `-`
-    /// but no `*`, so multiply the number inside: `Millis(RANK_DELAY.0 * n as u64)`.
+    /// An [`Epoch`] has no `+`, so write `epoch.next()` for the following epoch.
     pub fn step(&mut self, now: Millis, view: &View) -> Option<Act> {
         // <exercise 9.5 step>
         todo!("lab 9.5: Waiting, asking, counting")

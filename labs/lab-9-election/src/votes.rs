@@ -136,8 +136,7 @@ impl fmt::Display for Refusal {
 /// `owner_epoch` returns the configuration epoch of a slot's owner in the voter's table, or `None` if the
 /// slot has no owner (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`).
 ///
-/// [`Millis`] has `+` and `-` but no `*`, so write `time + time` to double a time. `now.since(earlier)` is
-/// the elapsed time.
+/// `now.since(earlier)` is the elapsed time.
 pub fn answer(
     now: Millis,
     voter: &Voter,

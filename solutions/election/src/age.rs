@@ -55,6 +55,6 @@ pub fn too_old(now: Millis, link: MasterLink, validity: &Validity) -> bool {
         MasterLink::Never => return true,
     };
     let age = silent - validity.node_timeout;
-    age > validity.ping_period + Millis(validity.node_timeout.0.saturating_mul(validity.factor))
+    age > validity.ping_period + validity.node_timeout * validity.factor
     // </exercise>
 }

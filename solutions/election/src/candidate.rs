@@ -159,8 +159,7 @@ impl Candidate {
     /// postponed, and the request is forced. Once the failover is [`Ready`](ByHand::Ready), the replica runs
     /// an election whenever there are slots to take over.
     ///
-    /// An [`Epoch`] has no `+`, so write `epoch.next()` for the following epoch. [`Millis`] has `+` and `-`
-    /// but no `*`, so multiply the number inside: `Millis(RANK_DELAY.0 * n as u64)`.
+    /// An [`Epoch`] has no `+`, so write `epoch.next()` for the following epoch.
     pub fn step(&mut self, now: Millis, view: &View) -> Option<Act> {
         // <exercise 9.5 step>
         let (begun, ready) = (view.by_hand != ByHand::No, view.by_hand == ByHand::Ready);
@@ -177,7 +176,7 @@ impl Candidate {
             return Some(Act::Schedule { at, rank });
         };
         if self.asked.is_none() && !begun && view.rank > self.rank {
-            let by = Millis(RANK_DELAY.0.saturating_mul((view.rank - self.rank) as u64));
+            let by = RANK_DELAY * (view.rank - self.rank) as u64;
             self.at = Some(at + by);
             self.rank = view.rank;
             return Some(Act::Postpone { by, rank: view.rank });

@@ -175,7 +175,7 @@ pub struct Pause {
 /// [`PAUSE_FACTOR`] × [`TIMEOUT`].
 pub fn pause(now: Millis, sender: NodeId, is_my_replica: bool) -> Option<Pause> {
     // <exercise 9.9 pause>
-    let writes_until = now + Millis(TIMEOUT.0 * PAUSE_FACTOR);
+    let writes_until = now + TIMEOUT * PAUSE_FACTOR;
     is_my_replica.then_some(Pause { replica: sender, until: now + TIMEOUT, writes_until })
     // </exercise>
 }

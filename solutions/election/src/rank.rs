@@ -32,6 +32,6 @@ pub fn rank(mine: Offset, siblings: impl IntoIterator<Item = (Offset, bool)>) ->
 /// than [`RANDOM_DELAY`].
 pub fn delay(rank: usize, random: Millis) -> Millis {
     // <exercise 9.1 delay>
-    FIXED_DELAY + random + Millis(RANK_DELAY.0.saturating_mul(rank as u64))
+    FIXED_DELAY + random + RANK_DELAY * rank as u64
     // </exercise>
 }

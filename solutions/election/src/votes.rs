@@ -136,8 +136,7 @@ impl fmt::Display for Refusal {
 /// `owner_epoch` returns the configuration epoch of a slot's owner in the voter's table, or `None` if the
 /// slot has no owner (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`).
 ///
-/// [`Millis`] has `+` and `-` but no `*`, so write `time + time` to double a time. `now.since(earlier)` is
-/// the elapsed time.
+/// `now.since(earlier)` is the elapsed time.
 pub fn answer(
     now: Millis,
     voter: &Voter,
@@ -164,7 +163,7 @@ pub fn answer(
         }
         Asker::Replica { voted_at, .. } => voted_at,
     };
-    let pause = voter.node_timeout + voter.node_timeout;
+    let pause = voter.node_timeout * 2;
     if let Some(at) = voted_at
         && now.since(at) < pause
     {

@@ -51,7 +51,7 @@ pub fn may_start(
     timing: &Timing,
 ) -> bool {
     // <exercise 5.3 may_start>
-    let wait = Millis(timing.failover_timeout.0.saturating_mul(2));
+    let wait = timing.failover_timeout * 2;
     objectively_down && !in_progress && last.at.is_none_or(|at| now >= at + wait)
     // </exercise>
 }

@@ -51,7 +51,7 @@ pub struct Situation {
 /// tie the smallest run ID. A replica without a run ID comes last.
 ///
 /// Times can be added, subtracted and compared. `now - info_at` is an age, and zero if `info_at` is in the
-/// future. Five ping periods are `Millis(5 * periods.ping.0)`.
+/// future. Five ping periods are `5 * periods.ping`.
 pub fn choose(
     now: Millis,
     situation: &Situation,
@@ -59,11 +59,11 @@ pub fn choose(
     periods: &Periods,
 ) -> Option<usize> {
     // <exercise 5.4>
-    let alive_within = Millis(periods.ping.0 * 5);
+    let alive_within = periods.ping * 5;
     let master_is_up = situation.master_down_since.is_none();
-    let info_within = if master_is_up { Millis(periods.info.0 * 3) } else { alive_within };
+    let info_within = if master_is_up { periods.info * 3 } else { alive_within };
     let down_for = situation.master_down_since.map_or(Millis::ZERO, |since| now.since(since));
-    let max_disconnection = down_for + Millis(situation.down_after.0.saturating_mul(10));
+    let max_disconnection = down_for + situation.down_after * 10;
     let suitable = |candidate: &Candidate| {
         !candidate.down
             && candidate.connected

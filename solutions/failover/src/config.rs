@@ -89,7 +89,7 @@ pub struct Standing {
 pub fn correction(now: Millis, reported: &Reported, standing: &Standing) -> Correction {
     // <exercise 5.8>
     let (since, grace_period, correction) = match reported {
-        Reported::Master { since } => (*since, Millis(standing.hello_period.0 * 4), Correction::Convert),
+        Reported::Master { since } => (*since, standing.hello_period * 4, Correction::Convert),
         Reported::ReplicaOf { master, since } if *master != standing.master => {
             (*since, standing.failover_timeout, Correction::Fix)
         }

@@ -33,6 +33,6 @@ pub fn is_too_soon(request: Request, last: LastVote, node_timeout: Millis) -> bo
     // <exercise 11.2>
     // The wait lets a winner announce itself. It is pointless once the candidate has spoken or failed.
     let may_be_taking_over = last.candidate_heard.is_some_and(|heard| heard < last.at + TAKEOVER_TIME);
-    !request.forced && may_be_taking_over && request.at.since(last.at) < node_timeout + node_timeout
+    !request.forced && may_be_taking_over && request.at.since(last.at) < node_timeout * 2
     // </exercise>
 }

@@ -48,11 +48,9 @@ pub struct Due {
 /// Several actions can be due at once. A time limit is exceeded only when *more* than that time has passed.
 /// Half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
 /// first ping.
-///
-/// [`Millis`] has no `/`, so divide the number inside: `Millis(timeout.0 / 2)`.
 pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
-    let half = Millis(timeout.0 / 2);
+    let half = timeout / 2;
     let waiting = contact.ping_sent != Millis::ZERO;
     let (ping_age, silent) = (now.since(contact.ping_sent), now.since(contact.data_received));
     // Only a connection older than the node timeout is replaced, so a new one gets time to work.

@@ -49,7 +49,7 @@ impl<N: Ord> Reports<N> {
     /// exactly that age still counts, and so does one from the future (after the clock was set back).
     pub fn count(&mut self, now: Millis, timeout: Millis) -> usize {
         // <exercise 7.6 count>
-        let validity = Millis(timeout.0.saturating_mul(HOLDS));
+        let validity = timeout * HOLDS;
         self.said.retain(|_, at| now.since(*at) <= validity);
         self.said.len()
         // </exercise>

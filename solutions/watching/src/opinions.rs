@@ -53,11 +53,9 @@ impl Opinions {
 
     /// How many other sentinels consider the master down at `now`. An opinion still counts at exactly its
     /// maximum age (see [`OPINION_LIFE`]).
-    ///
-    /// [`Millis`] has no `*`, so multiply the number inside it: `Millis(period.0 * n)`.
     pub fn down(&self, now: Millis, periods: &Periods) -> usize {
         // <exercise 4.7 down>
-        let max_age = Millis(periods.ask.0 * OPINION_LIFE);
+        let max_age = periods.ask * OPINION_LIFE;
         self.by.values().filter(|opinion| opinion.down && now.since(opinion.at) <= max_age).count()
         // </exercise>
     }

@@ -64,7 +64,7 @@ pub fn due(
         }
     }
     let period = periods.ping.min(down_after);
-    if now.since(contact.heard_at) > period && now.since(contact.pinged_at) > Millis(period.0 / 2) {
+    if now.since(contact.heard_at) > period && now.since(contact.pinged_at) > period / 2 {
         probes.push(Probe::Ping);
     }
     if now.since(contact.hello_at) > periods.hello {

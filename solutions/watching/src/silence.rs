@@ -9,8 +9,6 @@ use crate::schedule::Kind;
 ///
 /// `claims_replica_since` is when the instance began to report the role of a replica; `None` if it does not.
 /// It may be set for any kind of instance. An instance is down only after a time limit, not exactly at it.
-///
-/// [`Millis`] has `+` but no `*`, so write two periods as `periods.info + periods.info`.
 pub fn subjectively_down(
     now: Millis,
     kind: Kind,
@@ -25,7 +23,7 @@ pub fn subjectively_down(
         (None, None) => now.since(contact.alive_at),
         (None, Some(_)) => Millis::ZERO,
     };
-    let role_timeout = down_after + periods.info + periods.info;
+    let role_timeout = down_after + periods.info * 2;
     let wrong_role = claims_replica_since.is_some_and(|since| now.since(since) > role_timeout);
     silence > down_after || (kind == Kind::Master && wrong_role)
     // </exercise>
@@ -40,7 +38,7 @@ pub fn subjectively_down(
 /// - No reply of any kind has come for longer than half of `down_after`.
 pub fn command_link_is_dead(now: Millis, contact: &Contact, down_after: Millis, periods: &Periods) -> bool {
     // <exercise 4.6 commands>
-    let half = Millis(down_after.0 / 2);
+    let half = down_after / 2;
     contact.connected_at.is_some_and(|at| now.since(at) > periods.link_min_age)
         && contact.unanswered_since.is_some_and(|since| now.since(since) > half)
         && now.since(contact.heard_at) > half
@@ -53,6 +51,6 @@ pub fn command_link_is_dead(now: Millis, contact: &Contact, down_after: Millis, 
 /// three [`Periods::hello`].
 pub fn hello_link_is_dead(now: Millis, connected_at: Millis, heard_at: Millis, periods: &Periods) -> bool {
     // <exercise 4.6 hellos>
-    now.since(connected_at) > periods.link_min_age && now.since(heard_at) > Millis(periods.hello.0 * 3)
+    now.since(connected_at) > periods.link_min_age && now.since(heard_at) > periods.hello * 3
     // </exercise>
 }
