@@ -5,6 +5,7 @@ pub(crate) mod cluster;
 mod credit;
 mod drawing;
 pub(crate) mod drill;
+mod excerpt;
 mod members;
 mod mine;
 mod partition;
@@ -29,6 +30,7 @@ use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use excerpt::log_tail;
 use shape::Node;
 
 use crate::repo::Repo;
@@ -127,12 +129,4 @@ fn pause() {
 /// Reads and discards standard input until it closes.
 fn end_of_input() {
     let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
-}
-
-fn log_tail(path: &Path) -> String {
-    let text = fs::read_to_string(path).unwrap_or_default();
-    let lines: Vec<_> = text.lines().collect();
-    let tail: String =
-        lines[lines.len().saturating_sub(8)..].iter().map(|line| format!("      {line}\n")).collect();
-    format!("  The end of {}:\n{tail}", path.display())
 }

@@ -10,8 +10,9 @@ use terminal::say;
 use super::program::{Executable, Running};
 use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
 use crate::nodes::drill::{health, is_interrupted};
+use crate::nodes::excerpt::program_log_tail;
 use crate::nodes::shape::{Node, Plan, Shape};
-use crate::nodes::{cluster, log_tail, nodes_folder, now, pause, talk};
+use crate::nodes::{cluster, nodes_folder, now, pause, talk};
 use crate::repo::Repo;
 
 pub(super) struct Testbed<'a> {
@@ -126,7 +127,7 @@ impl<'a> Testbed<'a> {
     pub(super) fn print_failure(&self, error: &Error) {
         say!("\n  {} in the step \"{}\": {error:#}", "Failed".red().bold(), self.step);
         if self.file("log").exists() {
-            say!("\n{}", log_tail(&self.file("log")).trim_end());
+            say!("\n{}", program_log_tail(&self.file("log")).trim_end());
         }
     }
 }
