@@ -49,8 +49,15 @@ fn read(text: &str) -> Option<Name> {
         let is_end = end.chars().all(|ch| !ch.is_alphanumeric());
         return is_end.then_some(Name { lab, exercise: Some(exercise) });
     }
-    // The rest of the lab's folder name may follow.
-    let is_end = rest.is_empty() || rest.starts_with(['-', '_', ' ', '.', ':']);
+    // The rest of a folder's or a chapter's name may follow, but not a mistyped exercise such as `5.x`.
+    let is_end = match rest.strip_prefix('.') {
+        Some(extension) => ["", "md", "html"].contains(&extension),
+        None => {
+            let separators = ['-', '_', ' ', ':'];
+            let title = rest.trim_start_matches(separators);
+            title.is_empty() || rest.starts_with(separators) && title.starts_with(char::is_alphabetic)
+        }
+    };
     is_end.then_some(Name { lab, exercise: None })
 }
 
@@ -80,6 +87,9 @@ mod tests {
             ("5.1:", "5.1"),
         ] {
             assert_eq!(text.parse::<Name>().unwrap().to_string(), expected, "{text:?}");
+        }
+        for text in ["0.x", "5.*", "5..1", "5.-1", "5. 1", "5-1", "5_1", "5:1", "5.99999999999"] {
+            assert!(text.parse::<Name>().is_err(), "{text:?} is not the whole lab");
         }
         for text in ["", "x", "five", "solutions", "5x", "5.1x", "5.1.2", "99999999999", "tests"] {
             let name: Result<Name> = text.parse();
