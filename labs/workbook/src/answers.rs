@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use colored::Colorize;
 use diffy::{DiffOptions, Line};
-use formats::report::State;
 use lessons::programs::{COMMANDS, Program};
 use terminal::say;
 
@@ -14,7 +13,7 @@ use crate::author::generate;
 use crate::exercises;
 use crate::handout::{self, Handout};
 use crate::name::Name;
-use crate::progress::{self, LastScore, Progress};
+use crate::progress::{self, Progress};
 use crate::region;
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, source};
@@ -86,12 +85,16 @@ fn restore_starter(
         repo::write(&repo.path(path), text)?;
     }
     Progress::edit(repo, |progress| {
-        for id in ids {
-            progress.exercise(&id).state = LastScore::Was(State::NotStarted);
+        for id in &ids {
+            progress.exercise(id).restart();
         }
         progress.current_lab = Some(lab.id);
         // Discard the last score, which no longer applies.
         let _ = std::fs::remove_file(progress::last_score(repo, lab));
+    })?;
+    progress::history::edit(repo, lab, |history| {
+        history.digests.retain(|id, _| !ids.contains(id));
+        history.selection.clear();
     })?;
     say!("  Reset {what}. Your code is backed up in {}", backup.display());
     Ok(())

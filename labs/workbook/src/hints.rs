@@ -8,7 +8,7 @@ use terminal::say;
 
 use crate::exercises::{self, Exercise};
 use crate::name::Name;
-use crate::progress::{self, Progress};
+use crate::progress::{self, Progress, history};
 use crate::repo::{Lab, Repo};
 use crate::{region, scoring, source};
 
@@ -16,24 +16,34 @@ const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 /// The labels of a design task's hints. They are questions, because a design has no rule except its promise.
 const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
 
-/// Shows one more hint, or `all` of them. For a lab, by default the current one, shows those of its next
-/// exercise.
+/// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
 pub(crate) fn hint(repo: &Repo, name: Option<Name>, all: bool) -> Result<()> {
     let (lab, exercise) = match name {
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?,
         Some(name) => next_in(repo, repo.lab(name.lab)?.clone())?,
-        None => next_in(repo, current_lab(repo)?)?,
+        None => current_exercise(repo)?,
     };
     let id = &exercise.id;
     let topic = current_topic(repo, &lab, &exercise)?;
     let hints = topic.as_ref().map_or(&exercise.hints, |topic| &topic.hints);
     let count = hints.len();
-    let progress = Progress::edit(repo, |progress| {
-        let entry = progress.exercise(id);
-        entry.hints = if all { count } else { (entry.hints + 1).min(count) };
-    })?;
-    let shown = progress.exercises[id].hints;
+    let progress = Progress::load(repo)?;
+    let read = progress.exercises.get(id).map_or(0, |entry| entry.hints);
+    let one_more = |read: usize| if all { count } else { (read + 1).min(count) };
+    let shown = match &topic {
+        // Each stage is a new problem, so it starts with the nudge. The progress keeps the highest count.
+        Some(stage) if lab.has_programs() => history::edit(repo, &lab, |history| {
+            let shown = history.stage_hints.entry(format!("{id} {}", stage.name())).or_default();
+            *shown = one_more(read.min(*shown));
+            *shown
+        })?,
+        _ => one_more(read),
+    };
+    Progress::edit(repo, |progress| progress.exercise(id).hints = shown.max(read))?;
     say!("\n  {}\n", format!("{} {}", exercise.id, exercise.display_title).bold());
+    if topic.is_some() && progress.failed(id) && history::stale(repo, &lab, &progress)?.contains(id) {
+        say!("  These hints are about your last score. The code has changed since then.\n");
+    }
     let labels = if exercise.world.is_some() { QUESTIONS } else { HINTS };
     let about = topic.as_ref().map(Topic::name).filter(|name| !name.is_empty());
     let about = about.map_or(String::new(), |name| format!("About {name}: "));
@@ -52,6 +62,23 @@ pub(crate) fn hint(repo: &Repo, name: Option<Name>, all: bool) -> Result<()> {
     Ok(())
 }
 
+/// The exercise that was scored last. If it passes, or if a whole lab was scored, the next one to work on.
+fn current_exercise(repo: &Repo) -> Result<(Lab, Exercise)> {
+    let progress = Progress::load(repo)?;
+    if let Some(lab) = scoring::current(repo, &progress).map(|index| &repo.labs[index]) {
+        let selection = history::read(repo, lab).selection;
+        let mut scored = exercises::load_all(repo, lab)?;
+        scored.retain(|exercise| selection.contains(&exercise.id));
+        if let Some(exercise) = first_open(scored, &progress) {
+            return Ok((lab.clone(), exercise));
+        }
+        if let [id] = &selection[..] {
+            say!("\n  {id} passed its last score, so this hint is about your next exercise.");
+        }
+    }
+    next_in(repo, current_lab(repo)?)
+}
+
 /// The lab that `score` would take, unless an extra of the lab that was scored last still fails.
 fn current_lab(repo: &Repo) -> Result<Lab> {
     match scoring::failing(repo, None)? {
@@ -60,11 +87,16 @@ fn current_lab(repo: &Repo) -> Result<Lab> {
     }
 }
 
-/// The lab's first failing exercise, or else the first open one of its core, its design task and its extras.
+/// The first failing exercise, or else the first open one of the core, the design task and the extras. A
+/// design that only lacks its third star is open, but not failing.
+fn first_open(exercises: Vec<Exercise>, progress: &Progress) -> Option<Exercise> {
+    let is_failing = |id: &str| progress.failed(id) && !progress.done(id);
+    let open = exercises.into_iter().filter(|exercise| !progress.passed(&exercise.id));
+    open.min_by_key(|one| (!is_failing(&one.id), !one.core, one.world.is_none()))
+}
+
 fn next_in(repo: &Repo, lab: Lab) -> Result<(Lab, Exercise)> {
-    let progress = Progress::load(repo)?;
-    let open = exercises::load_all(repo, &lab)?.into_iter().filter(|exercise| !progress.done(&exercise.id));
-    let next = open.min_by_key(|one| (!progress.failed(&one.id), !one.core, one.world.is_none()));
+    let next = first_open(exercises::load_all(repo, &lab)?, &Progress::load(repo)?);
     let id = lab.id;
     next.map(|exercise| (lab, exercise))
         .with_context(|| format!("lab {id} is done. To see a hint again, name the exercise, as in {id}.1"))

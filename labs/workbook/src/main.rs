@@ -76,7 +76,7 @@ enum Task {
     },
     /// Show the next hint for your current exercise: a nudge, then the rule, then a sketch
     Hint {
-        /// An exercise, or a lab to select its next exercise (default: your current exercise)
+        /// An exercise, or a lab to select its next exercise (default: the exercise scored last)
         exercise: Option<Name>,
         /// Show all hints
         #[arg(long)]

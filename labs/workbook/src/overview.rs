@@ -7,7 +7,7 @@ use lessons::questions;
 use terminal::say;
 
 use crate::exercises::{self, Exercise};
-use crate::progress::{self, Progress};
+use crate::progress::{self, Progress, history};
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{current, next};
 
@@ -15,12 +15,18 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
     let progress = Progress::edit(repo, |_| ())?;
     say!("\n  {}\n", "Redis High Availability by Hand".bold());
-    labs(repo, &progress)?;
+    let mut stale = Vec::new();
+    for lab in &repo.labs {
+        stale.extend(history::stale(repo, lab, &progress)?);
+    }
+    labs(repo, &progress, &stale)?;
     println!();
+    explain_stale(&stale);
     let here = &repo.labs[current(repo, &progress).unwrap_or(0)];
-    costs(repo, here);
-    let is_finished = passes(here, &exercises::load(repo, here)?, &progress);
-    if is_finished {
+    costs(repo, here, &stale);
+    let exercises = exercises::load(repo, here)?;
+    let is_finished = passes(here, &exercises, &progress);
+    if is_finished && !exercises.iter().any(|exercise| exercise.core && stale.contains(&exercise.id)) {
         finished(repo, here, &progress)?;
     }
     let next = next(repo, &progress)?;
@@ -40,7 +46,8 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
             say!("        score    cargo test -p {}", lab.package());
             say!("        stuck?   cargo workbook hint {}\n", exercise.id);
         }
-        None => say!("  All exercises pass.\n"),
+        None if stale.is_empty() => say!("  All exercises pass.\n"),
+        None => say!("  All exercises passed when they were last scored.\n"),
     }
     say!("  Commands");
     for (label, command, what) in [
@@ -53,6 +60,17 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     }
     println!();
     Ok(())
+}
+
+/// The footnote for results whose code has changed.
+fn explain_stale(stale: &[String]) {
+    if stale.is_empty() {
+        return;
+    }
+    let mut labs: Vec<_> = stale.iter().map(|id| exercises::number(id).0.to_string()).collect();
+    labs.dedup();
+    say!("  {} {}", "* Changed since the last score:".yellow().bold(), stale.join(", "));
+    say!("        score    cargo workbook score {}\n", labs.join(" "));
 }
 
 /// How many core exercises pass, and how many there are.
@@ -91,29 +109,35 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
     Ok(())
 }
 
-/// A row for each lab: its core, its points, its understood exercises and its stars.
-fn labs(repo: &Repo, progress: &Progress) -> Result<()> {
+/// A row for each lab: its core, its extras, its points, its understood exercises and its stars. The points
+/// have no total, because the share that a finished core earns would look like a failing grade.
+fn labs(repo: &Repo, progress: &Progress, stale: &[String]) -> Result<()> {
     let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
-    // A row is 49 columns wide without its title.
-    let width = terminal::columns().map_or(widest, |columns| columns.saturating_sub(49).min(widest));
-    let row = |number: &str, title: &str, core: &str, points: &str, understood: &str, stars: &str| {
+    // A row is 56 columns wide without its title.
+    let width = terminal::columns().map_or(widest, |columns| columns.saturating_sub(56).min(widest));
+    let row = |number: &str, title: &str, [core, extras, points, understood, stars]: [&str; 5]| {
         let title = match title.chars().count() > width {
             true => title.chars().take(width.saturating_sub(1)).chain(['…']).collect(),
             false => title.to_string(),
         };
-        let line =
-            format!("  {number:>2}  {title:<width$}  {core:12}  {points:>10}  {understood:>10}  {stars}");
+        let line = format!(
+            "  {number:>2}  {title:<width$}  {core:14}  {extras:7} {points:>6}  {understood:>10}  {stars}"
+        );
         say!("{}", line.trim_end());
     };
-    row("", "", "written", "points", "understood", "");
+    row("", "", ["written", "extras", "points", "understood", ""]);
     for lab in &repo.labs {
         let exercises = exercises::load(repo, lab)?;
-        let of: u64 = exercises.iter().map(|exercise| exercise.points).sum();
         let passing = exercises.iter().filter(|exercise| progress.passed(&exercise.id));
         let points: u64 = passing.map(|exercise| exercise.points).sum();
         let task = exercises::task(repo, lab)?;
-        let stars = task.as_ref().map_or(String::new(), |task| stars(progress, &task.id));
-        let score = format!("{points} of {of}");
+        let stars = task.map_or(String::new(), |task| stars(progress, &task.id) + mark(stale, &task.id));
+        let is_stale = |core: bool| exercises.iter().any(|one| one.core == core && stale.contains(&one.id));
+        let extras = || exercises.iter().filter(|exercise| !exercise.core);
+        let extras = match (extras().filter(|extra| progress.passed(&extra.id)).count(), extras().count()) {
+            (_, 0) => String::new(),
+            (passed, all) => format!("{passed} of {all}{}", if is_stale(false) { "*" } else { "" }),
+        };
         let questions = questions::load(&repo.root, lab.id)?;
         let quizzed = || exercises.iter().filter_map(|one| progress.understood(&one.id, &questions));
         let understood = format!("{} of {}", quizzed().filter(|is| *is).count(), quizzed().count());
@@ -123,10 +147,18 @@ fn labs(repo: &Repo, progress: &Progress) -> Result<()> {
             true => (format!("done: {passed} of {all}"), String::new()),
             false => (format!("core: {passed} of {all}"), understood),
         };
-        let core = if passes(lab, &exercises, progress) { core.green().to_string() } else { core };
-        row(&lab.id.to_string(), &lab.title, &core, &score, &understood, &stars);
+        let core = match passes(lab, &exercises, progress) {
+            _ if is_stale(true) => format!("{core}* ").yellow().to_string(),
+            true => format!("{core} ✓").green().to_string(),
+            false => core,
+        };
+        row(&lab.id.to_string(), &lab.title, [&core, &extras, &points.to_string(), &understood, &stars]);
     }
     Ok(())
+}
+
+fn mark(stale: &[String], id: &str) -> &'static str {
+    if stale.iter().any(|other| other == id) { "*" } else { "" }
 }
 
 /// The stars that a design task has earned.
@@ -137,10 +169,11 @@ fn stars(progress: &Progress, id: &str) -> String {
 }
 
 /// Prints the costs of the learner's design next to the reference's.
-fn costs(repo: &Repo, lab: &Lab) {
+fn costs(repo: &Repo, lab: &Lab, stale: &[String]) {
     let task = Report::read(&progress::last_score(repo, lab)).and_then(|report| report.task);
     let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };
-    say!("  Your design {} {}", task.id, exercises::display_title(repo, &task.id, &task.title));
+    let title = exercises::display_title(repo, &task.id, &task.title);
+    say!("  Your design {} {title}{}", task.id, mark(stale, &task.id));
     for Cost { name, unit, yours, reference, .. } in &task.stars.costs {
         say!("        {name}: {} (reference: {reference})", format!("{yours} {unit}").trim_end());
     }

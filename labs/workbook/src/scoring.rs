@@ -12,8 +12,9 @@ use tempfile::{NamedTempFile, TempPath};
 
 use crate::exercises::{self, Exercise};
 use crate::name::Name;
-use crate::progress::{self, Progress};
-use crate::repo::{self, Lab, Repo};
+use crate::progress::Progress;
+use crate::progress::history::{self, Digests};
+use crate::repo::{Lab, Repo};
 
 /// The cargo that started this program, so that a toolchain override also applies to child processes.
 pub(crate) fn cargo() -> Command {
@@ -26,14 +27,18 @@ pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
     scored.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab)))
 }
 
-/// The first failing exercise in this lab, or by default in the learner's current lab.
+/// The first failing exercise in this lab, or by default in the learner's current lab. The exercises that
+/// were scored last take precedence.
 pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>> {
     let progress = Progress::load(repo)?;
     let lab = match lab {
         Some(lab) => repo.lab(lab)?,
         None => &repo.labs[current(repo, &progress).unwrap_or(0)],
     };
-    Ok(exercises::load_all(repo, lab)?.into_iter().find(|exercise| progress.failed(&exercise.id)))
+    let selection = history::read(repo, lab).selection;
+    let failing =
+        exercises::load_all(repo, lab)?.into_iter().filter(|exercise| progress.failed(&exercise.id));
+    Ok(failing.min_by_key(|exercise| !selection.contains(&exercise.id)))
 }
 
 /// The default lab of `score` and `watch`: the current one until its core and design are done, then the next.
@@ -143,12 +148,13 @@ fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
 /// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
 /// `error` instead of exercises.
 fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report> {
-    let Some(report) = run_suite(repo, &lab.package(), &named_exercises(names, lab.id), show)? else {
+    let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
+    let Some(report) = run_suite(repo, &lab.package(), &only, show)? else {
         let of: u64 = exercises::load(repo, lab)?.iter().map(|exercise| exercise.points).sum();
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
         return Ok(Report { lab: lab.id, of, error: Some(error), ..Report::default() });
     };
-    remember(repo, lab, &report, all)?;
+    remember(repo, lab, &report, &digests, (!all).then_some(&only))?;
     Ok(report)
 }
 
@@ -156,21 +162,33 @@ fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Resul
 pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: Name, rows: Option<usize>) -> Result<Output> {
     let mut command = suite_for_reader(repo, &lab.package());
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
-    let output = capture(command, &named_exercises(&[name], lab.id))?;
-    output.report.iter().try_for_each(|report| remember(repo, lab, report, false))?;
+    let (only, digests) = (named_exercises(&[name], lab.id), history::digests(repo, lab)?);
+    let output = capture(command, &only)?;
+    output.report.iter().try_for_each(|report| remember(repo, lab, report, &digests, Some(&only)))?;
     Ok(output)
 }
 
-/// Saves a result. Scoring `all` labs does not change the current lab.
-fn remember(repo: &Repo, lab: &Lab, report: &Report, all: bool) -> Result<()> {
+/// Saves a result. The `digests` are from before the build, so an edit during the run makes the result stale.
+/// Scoring all labs has no `selection`, and changes neither the current lab nor the current exercise.
+fn remember(
+    repo: &Repo,
+    lab: &Lab,
+    report: &Report,
+    digests: &Digests,
+    selection: Option<&[String]>,
+) -> Result<()> {
     let change = |progress: &mut Progress| {
         progress.absorb(report);
-        if !all {
+        if selection.is_some() {
             progress.current_lab = Some(lab.id);
         }
         // Also update the stored `cargo test` result, which the harness reads to see whether the core passes.
-        let path = progress::last_score(repo, lab);
-        let _ = repo::write(&path, &report.clone().merged(Report::read(&path)).to_json().to_string());
+        let _ = history::edit(repo, lab, |history| {
+            if let Some(selection) = selection {
+                history.selection = selection.to_vec();
+            }
+            history.add(&repo.path(HISTORY), report, digests)
+        });
     };
     Progress::edit(repo, change).map(drop)
 }
@@ -248,6 +266,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::progress;
 
     /// The next exercise for a learner in lab `here`, who has passed the core of these labs.
     fn after(here: Option<usize>, finished: impl IntoIterator<Item = usize>) -> Exercise {

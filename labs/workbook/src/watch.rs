@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use colored::Colorize;
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
+use regions::digest::is_source;
 use terminal::say;
 
 use crate::hints;
@@ -24,13 +25,6 @@ const CLEAR: &str = "\x1b[2J\x1b[H";
 
 /// Rows below the score: a compiler warning or a blank line, the keys, and the cursor.
 const FOOTER_ROWS: usize = 3;
-
-/// The extensions of the source files of whole programs, which may be in any language.
-const SOURCES: &str = "rs toml py go js mjs cjs ts rb java kt scala clj c h cc cpp hpp cs fs swift zig \
-                       ex exs erl hs ml lua php pl tcl sh nim cr dart jl";
-
-/// The folders in which build tools write source files of their own.
-const GENERATED: [&str; 6] = ["target", "build", "_build", "dist", "obj", "node_modules"];
 
 enum Event {
     Saved,
@@ -80,6 +74,7 @@ fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Resul
     let has_programs = lab.has_programs();
     let folder = repo.path(if has_programs { lab.lab.clone() } else { lab.lab.join("src") });
     let root = folder.clone();
+    // A program runs in its lab's folder. If its logs and caches counted, each score would cause another.
     let is_watched = move |path: &Path| !has_programs || is_source(path.strip_prefix(&root).unwrap_or(path));
     let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
         let Ok(notify::Event { kind, paths, .. }) = event else { return };
@@ -91,13 +86,6 @@ fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Resul
     })?;
     watcher.watch(&folder, RecursiveMode::Recursive)?;
     Ok(watcher)
-}
-
-/// A program runs in its lab's folder. If its logs and caches counted, each score would cause another.
-fn is_source(path: &Path) -> bool {
-    let is_generated = |name: &str| name.starts_with('.') || GENERATED.contains(&name);
-    path.extension().is_some_and(|extension| SOURCES.split(' ').any(|known| extension == known))
-        && !path.iter().any(|name| is_generated(&name.to_string_lossy()))
 }
 
 /// Waits for an event, and debounces file changes. Keys other than `q` are dropped while debouncing.

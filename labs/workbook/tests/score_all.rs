@@ -4,6 +4,8 @@
 //! untouched lab really reports "not started" for every exercise.
 #![cfg(unix)]
 
+#[path = "score_all/progress.rs"]
+mod progress;
 #[cfg(target_os = "linux")]
 #[path = "score_all/watch.rs"]
 mod watch;

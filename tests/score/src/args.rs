@@ -6,15 +6,16 @@ use lexopt::prelude::*;
 use regions::region::is_id;
 
 use crate::error::Error;
+use crate::source::Functions;
 
 pub(crate) const USAGE: &str = "\
 Options and filters follow `--`, as in `cargo test -p lab-5 -- 5.2 --seed 7`.
-A filter is an exercise's ID, or part of its title.
+A filter is an exercise's ID, the name of one of its functions, or part of its title.
 
   --seed N             Replay the random scenario with this seed
   --list               List the exercises
   --skip FILTER        Leave out the exercises that match
-  --exact              Match filters only against whole IDs
+  --exact              Match filters only against whole IDs and function names
   --ignored            Score only the extras that are not started
   --include-ignored    Score these extras, too
   --nocapture          Show what your code prints
@@ -92,27 +93,59 @@ fn parse_color(text: &str) -> Result<Option<bool>, &'static str> {
     }
 }
 
+/// The names by which a filter can select an exercise.
+pub(crate) struct Names {
+    pub(crate) id: String,
+    /// The frozen title and the displayed one.
+    pub(crate) titles: String,
+    pub(crate) functions: Functions,
+}
+
+/// How a filter matches an exercise, from the best match to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Match {
+    Id,
+    Function,
+    PartOfTitle,
+    PartOfFunction,
+}
+
+impl Names {
+    fn find(&self, filter: &str) -> Option<Match> {
+        let Names { id, titles, functions: Functions { outer, inner } } = self;
+        // A function may be named by its path, as in `Backlog::trim`.
+        let function = filter.rsplit("::").next().filter(|name| !name.is_empty()).unwrap_or(filter);
+        if id == filter {
+            Some(Match::Id)
+        } else if outer.iter().any(|name| name == function) {
+            Some(Match::Function)
+        } else if format!("{id} {titles}").to_lowercase().contains(&filter.to_lowercase()) {
+            Some(Match::PartOfTitle)
+        } else {
+            outer.iter().chain(inner).any(|name| name.contains(function)).then_some(Match::PartOfFunction)
+        }
+    }
+}
+
+/// The indexes of the exercises that match a filter best. So `1.1` does not select 1.10, and `step` does not
+/// select `wait_step` if there is also a function `step`.
+pub(crate) fn matching(filter: &str, exact: bool, exercises: &[Names]) -> Vec<usize> {
+    let best = exercises.iter().filter_map(|names| names.find(filter)).min();
+    let best = best.filter(|best| !exact || *best <= Match::Function);
+    (0..exercises.len()).filter(|&index| best.is_some() && exercises[index].find(filter) == best).collect()
+}
+
 /// The indexes of the exercises that the arguments select.
-///
-/// A filter that is an exercise's ID selects only that exercise (`1.1` is not `1.10`). Any other filter is a
-/// case-insensitive search in the ID and title.
-pub(crate) fn select(arguments: &Arguments, exercises: &[(String, String)]) -> Vec<usize> {
+pub(crate) fn select(arguments: &Arguments, exercises: &[Names]) -> Vec<usize> {
     if arguments.bench {
         return Vec::new();
     }
-    let names_one = |filter: &str| exercises.iter().any(|(id, _)| id == filter);
-    let matches = |filter: &str, (id, title): &(String, String)| {
-        if arguments.exact || names_one(filter) {
-            return id == filter;
-        }
-        format!("{id} {title}").to_lowercase().contains(&filter.to_lowercase())
+    let all = |filters: &[String]| {
+        Vec::from_iter(filters.iter().flat_map(|filter| matching(filter, arguments.exact, exercises)))
     };
-    let filters = &arguments.filters;
-    let wanted = |exercise: &(String, String)| {
-        (filters.is_empty() || filters.iter().any(|filter| matches(filter, exercise)))
-            && !arguments.skip.iter().any(|filter| matches(filter, exercise))
-    };
-    (0..exercises.len()).filter(|&index| wanted(&exercises[index])).collect()
+    let (wanted, skipped) = (all(&arguments.filters), all(&arguments.skip));
+    let is_wanted = |index: &usize| arguments.filters.is_empty() || wanted.contains(index);
+    (0..exercises.len()).filter(|index| is_wanted(index) && !skipped.contains(index)).collect()
 }
 
 #[cfg(test)]
@@ -135,9 +168,27 @@ mod tests {
     }
 
     fn selected(line: &str) -> Vec<usize> {
-        let exercises = [("1.1", "Six steps"), ("1.2", "The answer"), ("1.10", "Steps back")];
-        let exercises = exercises.map(|(id, title)| (id.to_string(), title.to_string()));
+        let exercises = [
+            ("1.1", "Six steps", "wait"),
+            ("1.2", "The answer", "step"),
+            ("1.10", "Steps back", "wait_step"),
+        ];
+        let exercises = exercises.map(|(id, title, function)| Names {
+            id: id.into(),
+            titles: title.into(),
+            functions: Functions { outer: vec![function.into()], inner: Vec::new() },
+        });
         select(&parse(line).unwrap(), &exercises)
+    }
+
+    #[test]
+    fn a_whole_function_name_selects_only_its_exercise() {
+        assert_eq!(selected("step"), [1]);
+        assert_eq!(selected("Handshake::step"), [1]);
+        assert_eq!(selected("--exact wait_step"), [2]);
+        assert_eq!(selected("--skip wait"), [1, 2]);
+        assert_eq!(selected("wai"), [0, 2]);
+        assert!(selected("tests::").is_empty());
     }
 
     #[test]

@@ -58,7 +58,7 @@ pub use storm;
 pub use task::Task;
 use verdict::Outcome;
 
-use crate::args::Arguments;
+use crate::args::{Arguments, Names};
 use crate::error::Error;
 
 /// Scores `lab` according to the command line, and prints one screen. Succeeds if no exercise fails.
@@ -89,12 +89,15 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     let mut exercises: Vec<_> = lab.subject.iter().map(exercise).collect();
     exercises.extend(lab.task.as_ref().and(catalog.task.clone()));
-    // A filter may match the frozen title or the displayed one.
-    let titles = |exercise: &Exercise| format!("{} {}", exercise.title, exercise.display_title());
-    let names: Vec<_> = exercises.iter().map(|exercise| (exercise.id.clone(), titles(exercise))).collect();
-    // Reject unknown IDs. Otherwise the other exercises would pass and hide the typo.
-    let unknown = arguments.ids().find(|id| names.iter().all(|(known, _)| known != *id));
-    if let Some(id) = unknown.filter(|_| arguments.filters.len() > 1) {
+    let names = Vec::from_iter(exercises.iter().map(|exercise| Names {
+        id: exercise.id.clone(),
+        titles: format!("{} {}", exercise.title, exercise.display_title()),
+        functions: source::functions(exercise),
+    }));
+    // Reject unknown IDs. Otherwise the run would pass and hide the typo. The solutions accept a single one,
+    // because `cargo test 5.2` at the root passes it to all of them.
+    let unknown = arguments.ids().find(|id| names.iter().all(|known| known.id != **id));
+    if let Some(id) = unknown.filter(|_| arguments.filters.len() > 1 || lab.is_learners()) {
         return Err(Error::NoExercise(lab.id, id.clone()));
     }
     let has_core = catalog.exercises.iter().any(|exercise| exercise.core);
@@ -103,16 +106,35 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         let is_extra = has_core && !exercise.core && index < lab.subject.len();
         lab.is_learners() && is_extra && !source::is_started(exercise)
     };
+    // Nextest runs each test alone, and skips those that `--list --ignored` names. To agree with
+    // `cargo test`, that list needs everything that does not affect the result of the whole lab.
+    let is_ignored = |index: usize| match lab.subject.get(index) {
+        None => lab.is_learners() && (arguments.list || !arguments.filters.is_empty()),
+        Some(_) if lab.has_programs() => is_optional_program(lab, &exercises, index),
+        Some(_) => is_untouched_extra(index),
+    };
     let mut chosen = args::select(arguments, &names);
-    chosen.retain(|&index| !arguments.ignored || is_untouched_extra(index));
+    chosen.retain(|&index| !arguments.ignored || is_ignored(index));
     if arguments.list {
-        return Ok(list(arguments, &names, &chosen));
+        let mut tests: Vec<_> = chosen.iter().map(|&index| names[index].id.as_str()).collect();
+        if arguments.filters.is_empty() && !arguments.ignored && own_tests::folder(lab, catalog).is_some() {
+            tests.push(own_tests::NAME);
+        }
+        return Ok(list(arguments, &tests));
     }
+    // Read the code first, because the learner may edit it during a long run.
+    let digests = source::digests(&exercises);
     match arguments.color {
         Some(color) => colored::control::set_override(color),
         None => terminal::init_colors(),
     }
     let own_tests = own_tests::run(lab, catalog, arguments);
+    if lab.is_learners() && own_tests.is_none() && !chosen.is_empty() {
+        let is_unknown = |filter: &&String| args::matching(filter, arguments.exact, &names).is_empty();
+        for filter in arguments.filters.iter().filter(is_unknown) {
+            eprintln!("warning: no exercise matches `{filter}`");
+        }
+    }
     #[expect(clippy::disallowed_methods, reason = "only for `finished in 0.21s`")]
     let begun = Instant::now();
     let echo = arguments.nocapture;
@@ -173,8 +195,17 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     // `print!` would panic when the pipe closes, as in `cargo test -p lab-0 | head`.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
-    report::write(&screen)?;
+    report::write(&screen, &digests)?;
     Ok(if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) })
+}
+
+/// Whether this whole program is untouched, while another one is started.
+fn is_optional_program(lab: &Lab, exercises: &[Exercise], index: usize) -> bool {
+    let is_untouched = |index: usize| {
+        let starter = lab.subject[index].program.as_ref().and_then(|program| program.starter.as_ref());
+        starter.is_some_and(|starter| source::is_starter(&exercises[index], starter))
+    };
+    lab.is_learners() && is_untouched(index) && !(0..lab.subject.len()).all(is_untouched)
 }
 
 /// The screen's width: from `COLUMNS`, which `cargo workbook` sets, or else from the terminal.
@@ -188,12 +219,12 @@ fn columns() -> usize {
 }
 
 /// Lists the exercises in the format that IDEs and nextest expect.
-fn list(arguments: &Arguments, names: &[(String, String)], chosen: &[usize]) -> ExitCode {
-    for &index in chosen {
-        println!("{}: test", names[index].0);
+fn list(arguments: &Arguments, tests: &[&str]) -> ExitCode {
+    for name in tests {
+        println!("{name}: test");
     }
     if !arguments.terse {
-        println!("\n{} tests, 0 benchmarks", chosen.len());
+        println!("\n{} tests, 0 benchmarks", tests.len());
     }
     ExitCode::SUCCESS
 }

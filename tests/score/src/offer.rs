@@ -27,7 +27,8 @@ pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
 fn history(lab: &Lab) -> Option<PathBuf> {
     match env::var_os(settings::HISTORY) {
         Some(folder) => Some(folder.into()),
-        None if !settings::has_reader() => None,
+        // Nextest hides the screen of a test that passes.
+        None if !settings::has_reader() || settings::nextest_run().is_some() => None,
         None => Some(snapshot::root(lab.id)?.join(HISTORY)),
     }
 }

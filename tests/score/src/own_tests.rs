@@ -4,28 +4,40 @@
 //! start libtest first, which rejects `--seed`. So the harness calls cargo itself, and only if there are such
 //! tests.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
 use formats::catalog::Catalog;
 
 use crate::args::Arguments;
-use crate::{Lab, settings, snapshot};
+use crate::{Lab, settings, source};
+
+/// The name under which `--list` shows all of these tests, so that nextest runs them too.
+pub(crate) const NAME: &str = "own-tests";
+
+/// The lab's `src` folder, if the learner has written tests in it.
+pub(crate) fn folder(lab: &Lab, catalog: &Catalog) -> Option<PathBuf> {
+    source::folder(catalog.exercises.first()?).filter(|src| lab.is_learners() && has_tests(src))
+}
 
 /// Runs the learner's tests with libtest's usual output, and returns whether they pass. Returns `None` if
 /// there are none, or if only exercises were requested.
 pub(crate) fn run(lab: &Lab, catalog: &Catalog, arguments: &Arguments) -> Option<bool> {
     let is_selection = arguments.ids().next().is_some() || arguments.seed.is_some();
-    if !lab.is_learners() || !settings::has_reader() || is_selection {
+    let has_name = |filters: &[String]| filters.iter().any(|filter| filter == NAME);
+    let wants_all = has_name(&arguments.filters);
+    if !settings::has_reader() || is_selection && !wants_all || has_name(&arguments.skip) {
         return None;
     }
-    let file = snapshot::root(lab.id)?.join(&catalog.exercises.first()?.file);
-    let sources = file.ancestors().find(|folder| folder.ends_with("src")).filter(|src| has_tests(src))?;
+    let sources = folder(lab, catalog)?;
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.current_dir(sources).args(["test", "--quiet", "--package", lab.package, "--lib"]);
     cargo.args(lab.has_programs().then_some("--bins")).arg("--");
-    cargo.args(&arguments.filters).args(arguments.skip.iter().flat_map(|name| ["--skip", name]));
+    if !wants_all {
+        cargo.args(&arguments.filters);
+    }
+    cargo.args(arguments.skip.iter().flat_map(|name| ["--skip", name]));
     let flags = [
         ("--exact", arguments.exact),
         ("--nocapture", arguments.nocapture),
@@ -41,7 +53,7 @@ fn has_tests(path: &Path) -> bool {
     match fs::read_dir(path) {
         Ok(entries) => entries.flatten().any(|entry| has_tests(&entry.path())),
         Err(_) if path.extension().is_some_and(|extension| extension == "rs") => {
-            let code = crate::source::code(&fs::read_to_string(path).unwrap_or_default());
+            let code = regions::code::normalised(&fs::read_to_string(path).unwrap_or_default());
             code.contains("#[test]") || code.contains("#[tokio::test")
         }
         Err(_) => false,

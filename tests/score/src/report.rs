@@ -1,8 +1,10 @@
 //! The result as JSON, for `cargo workbook` and the author tool.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::{env, fs};
 
+use formats::history::History;
 use formats::report::{CURRENT_LAB, Design, Diagnosis, HISTORY, Report, Score, Stars};
 
 use crate::error::Error;
@@ -11,7 +13,8 @@ use crate::verdict::Outcome;
 use crate::{settings, snapshot};
 
 /// Writes the result to `SCORE_JSON`, or else to `target/score/lab-N.json`, where `cargo workbook` finds it.
-pub(crate) fn write(screen: &Screen<'_>) -> Result<(), Error> {
+/// `digests` identifies the code that was scored.
+pub(crate) fn write(screen: &Screen<'_>, digests: &BTreeMap<String, u64>) -> Result<(), Error> {
     let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
     if let Some(path) = env::var_os(settings::JSON) {
         let path = PathBuf::from(path);
@@ -20,16 +23,24 @@ pub(crate) fn write(screen: &Screen<'_>) -> Result<(), Error> {
     }
     // The result of a single seed is not saved.
     if screen.seed.is_none()
+        && !screen.is_empty()
         && screen.package == format!("lab-{}", screen.lab)
         && let Some(root) = snapshot::root(screen.lab)
     {
         // Ignore errors: scoring must also work in a read-only checkout.
         let directory = root.join(HISTORY);
-        let _ = fs::create_dir_all(&directory);
-        let path = directory.join(format!("lab-{}.json", screen.lab));
-        let report = report.merged(Report::read(&path).filter(|_| screen.filtered_out > 0));
-        let _ = fs::write(path, format!("{:#}\n", report.to_json()));
-        let _ = fs::write(directory.join(CURRENT_LAB), screen.lab.to_string());
+        let _ = History::edit(&directory, screen.lab, |history| {
+            let run = settings::nextest_run();
+            if run.is_none() || run != history.run {
+                history.selection.clear();
+            }
+            if screen.filtered_out > 0 {
+                history.selection.extend(report.ids());
+            }
+            history.run = run;
+            history.add(&directory, &report, digests)?;
+            fs::write(directory.join(CURRENT_LAB), screen.lab.to_string())
+        });
     }
     Ok(())
 }

@@ -24,6 +24,11 @@ pub(crate) fn has_reader() -> bool {
     env::var_os(HISTORY).is_some() || [JSON, RUNS].iter().all(|name| env::var_os(name).is_none())
 }
 
+/// The ID of nextest's run, which starts one process for each exercise.
+pub(crate) fn nextest_run() -> Option<String> {
+    env::var("NEXTEST_RUN_ID").ok()
+}
+
 /// The number of storms in which a design is tested (`STORM_SEEDS`).
 pub(crate) fn storms() -> u64 {
     number("STORM_SEEDS").unwrap_or(200)

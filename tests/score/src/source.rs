@@ -1,67 +1,33 @@
-//! Finds out from the learner's source files which exercises are started, regardless of formatting.
+//! Finds out from the learner's source files which exercises are started, regardless of formatting, and
+//! which functions they consist of.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use formats::catalog::Exercise;
-use regions::code::without_comments;
+use regions::code::{function, is_todo, normalised};
 use regions::copy::CHOSEN;
+use regions::digest::Sources;
 use regions::region::{self, Region};
 
 use crate::snapshot;
 
-/// The regions of a file, each with its normalised [`code`]. There are none if a marker is broken.
+/// The regions of a file, each with its [`normalised`] code. There are none if a marker is broken.
 fn regions(text: &str) -> Vec<(Region, String)> {
     let regions = region::parse(Path::new(""), text).unwrap_or_default();
-    regions.into_iter().map(|region| (region.clone(), code(&region.body(text).join("\n")))).collect()
-}
-
-/// Whether a body's normalised code is only the starter's `todo!`.
-fn is_untouched(code: &str) -> bool {
-    let message =
-        code.trim_end_matches(';').strip_prefix("todo!(\"").and_then(|rest| rest.strip_suffix("\")"));
-    message.is_some_and(|message| !message.replace("\\\"", "").contains('"'))
-}
-
-/// Normalises code by removing comments and everything that rustfmt may change: white space, commas, and the
-/// braces around the body of a closure or match arm.
-pub(crate) fn code(text: &str) -> String {
-    let text = without_comments(text);
-    let (mut code, mut rest) = (String::new(), text.as_str());
-    // For each open brace, whether it is omitted.
-    let mut braces = Vec::new();
-    let mut in_string = false;
-    while let Some(ch) = rest.chars().next() {
-        // An escape sequence, or a quote as a `char`, neither opens nor closes a string.
-        let whole = ["\\\\", "\\\"", "'\"'"].into_iter().find(|whole| rest.starts_with(whole));
-        let (token, after) = rest.split_at(whole.map_or(ch.len_utf8(), str::len));
-        rest = after;
-        in_string ^= token == "\"";
-        let is_layout = match token {
-            _ if in_string => false,
-            "{" => {
-                braces.push(code.ends_with('|') || code.ends_with("=>"));
-                braces.last() == Some(&true)
-            }
-            "}" => braces.pop() == Some(true),
-            _ => ch == ',' || ch.is_whitespace(),
-        };
-        if !is_layout {
-            code += token;
-        }
-    }
-    code
+    regions.into_iter().map(|region| (region.clone(), normalised(&region.body(text).join("\n")))).collect()
 }
 
 /// The code of a design task: its region, or the whole file if the markers are gone.
 pub(crate) fn design(text: &str) -> String {
-    regions(text).into_iter().next().map_or_else(|| code(text), |(_, code)| code)
+    regions(text).into_iter().next().map_or_else(|| normalised(text), |(_, code)| code)
 }
 
 /// Whether the learner has written or changed any code in the exercise.
 pub(crate) fn is_started(exercise: &Exercise) -> bool {
-    let buggy = Vec::from_iter(exercise.bug.iter().flat_map(|bug| &bug.starter).map(|body| code(body)));
-    let is_own = |code: &String| !is_untouched(code) && !buggy.contains(code);
+    let buggy = Vec::from_iter(exercise.bug.iter().flat_map(|bug| &bug.starter).map(|body| normalised(body)));
+    let is_own = |code: &String| !is_todo(code) && !buggy.contains(code);
     read(&exercise.id, &exercise.file).is_some_and(|text| {
         regions(&text).iter().any(|(region, code)| region.id == exercise.id && is_own(code))
     })
@@ -70,7 +36,8 @@ pub(crate) fn is_started(exercise: &Exercise) -> bool {
 /// Whether a whole program is still its `starter`, which is given without the `todo!`.
 pub(crate) fn is_starter(exercise: &Exercise, starter: &str) -> bool {
     let todo = format!("todo!(\"lab {}: {}\")", exercise.id, exercise.title);
-    read(&exercise.id, &exercise.file).is_some_and(|text| design(&text).replace(&todo, "") == code(starter))
+    read(&exercise.id, &exercise.file)
+        .is_some_and(|text| design(&text).replace(&todo, "") == normalised(starter))
 }
 
 /// Whether the exercise is a bug to fix, and its bodies are still the starter's.
@@ -92,6 +59,44 @@ fn missing_in(id: &str, text: &str, line: usize) -> Option<String> {
         own.partition(|(region, _)| (region.open + 1..=region.close).contains(&line));
     let any_written = others.iter().any(|(_, code)| !code.contains("todo!("));
     reached.first().filter(|_| any_written).map(|(region, _)| region.label.clone().unwrap_or_default())
+}
+
+/// The names of an exercise's functions.
+#[derive(Default)]
+pub(crate) struct Functions {
+    /// The functions whose bodies are the exercise's regions.
+    pub(crate) outer: Vec<String>,
+    /// The functions inside the regions: helpers, and those of a design or a whole program.
+    pub(crate) inner: Vec<String>,
+}
+
+pub(crate) fn functions(exercise: &Exercise) -> Functions {
+    let text = read(&exercise.id, &exercise.file).unwrap_or_default();
+    let mut functions = Functions::default();
+    for (region, _) in regions(&text).into_iter().filter(|(region, _)| region.id == exercise.id) {
+        functions.inner.extend(region.body(&text).into_iter().filter_map(function).map(String::from));
+        if !region.indent.is_empty() {
+            functions
+                .outer
+                .extend(text.lines().take(region.open).filter_map(function).last().map(String::from));
+        }
+        functions.outer.extend(region.label);
+    }
+    functions
+}
+
+/// The `src` folder of the exercise's lab.
+pub(crate) fn folder(exercise: &Exercise) -> Option<PathBuf> {
+    let src = Path::new(&exercise.file).ancestors().find(|folder| folder.ends_with("src"))?;
+    Some(snapshot::root(exercise.lab()?)?.join(src))
+}
+
+/// The digest of each exercise's current code.
+pub(crate) fn digests(exercises: &[Exercise]) -> BTreeMap<String, u64> {
+    let sources =
+        exercises.iter().find_map(|one| folder(one)?.parent().map(Sources::read)).unwrap_or_default();
+    let digest = |one: &Exercise| sources.digest(&one.id, one.needs.as_deref().unwrap_or_default());
+    exercises.iter().map(|exercise| (exercise.id.clone(), digest(exercise))).collect()
 }
 
 /// Reads a file of the lab of exercise `id`. `file` is relative to the repository root.
@@ -127,6 +132,18 @@ fn trim() {
     }
 
     #[test]
+    fn every_exercise_of_the_book_has_a_function_name() {
+        for lab in 0..=12 {
+            let text = read(&format!("{lab}.1"), &format!("tests/lab-{lab}/catalog.json")).unwrap();
+            let catalog = formats::catalog::Catalog::parse(&text).unwrap();
+            for exercise in catalog.exercises.iter().chain(&catalog.task) {
+                let Functions { outer, inner } = functions(exercise);
+                assert!(!outer.is_empty() || !inner.is_empty(), "{}", exercise.id);
+            }
+        }
+    }
+
+    #[test]
     fn comments_and_formatting_do_not_mark_an_exercise_as_started() {
         for (body, expected) in [
             ("todo!(\"lab 2.1: Say \\\"a // b\\\"\")", true),
@@ -136,7 +153,7 @@ fn trim() {
             ("", false),
         ] {
             let text = format!("// <exercise 2.1>\n{body}\n// </exercise>\n");
-            assert_eq!(is_untouched(&regions(&text)[0].1), expected, "{body}");
+            assert_eq!(is_todo(&regions(&text)[0].1), expected, "{body}");
         }
     }
 

@@ -225,7 +225,7 @@ fn main() -> ExitCode {
         ("exits", "exits", &[], 101),
         ("aborts", "aborts", &[], 101),
         ("one_exercise", "squares", &["9.2"], 0),
-        ("no_such_exercise", "right", &["9.7"], 0),
+        ("no_such_exercise", "right", &["9.7"], 2),
         ("a_typo_among_several_exercises", "right", &["9.1", "9.22"], 2),
         ("list", "right", &["--list"], 0),
         ("list_for_tools", "right", &["--list", "--format", "terse"], 0),

@@ -3,6 +3,7 @@
 //! Every lab's test depends on this crate, so the crate only uses dependencies that a lab builds anyway.
 
 pub mod catalog;
+pub mod history;
 pub mod report;
 pub mod run;
 

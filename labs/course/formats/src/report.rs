@@ -188,6 +188,12 @@ impl Report {
         Report::new(self.lab, exercises, self.task.or(task))
     }
 
+    /// The IDs of the exercises and of the design task.
+    pub fn ids(&self) -> Vec<String> {
+        let task = self.task.iter().map(|task| &task.id);
+        self.exercises.iter().map(|score| &score.id).chain(task).cloned().collect()
+    }
+
     /// The exercises that do not pass.
     pub fn open(&self) -> impl Iterator<Item = &Score> {
         self.exercises.iter().filter(|score| score.state != State::Passed)

@@ -61,17 +61,60 @@ impl Code {
 
 /// Removes all comments from a source file.
 pub fn without_comments(text: &str) -> String {
-    let mut out = String::new();
-    let mut rest = text;
-    while !rest.is_empty() {
-        let at = text.len() - rest.len();
-        let (token, after) = rest.split_at(end_of_token(text, at).map_or(rest.len(), |end| end - at));
-        if !token.starts_with("//") && !token.starts_with("/*") {
-            out.push_str(token);
+    tokens(text).collect()
+}
+
+/// Normalises code by removing comments and everything that rustfmt may change: white space, commas, and the
+/// braces around the body of a closure or match arm.
+pub fn normalised(text: &str) -> String {
+    let mut code = String::new();
+    // For each open brace, whether it is omitted.
+    let mut braces = Vec::new();
+    for token in tokens(text) {
+        let is_layout = match token {
+            "{" => {
+                braces.push(code.ends_with('|') || code.ends_with("=>"));
+                braces.last() == Some(&true)
+            }
+            "}" => braces.pop() == Some(true),
+            _ => token == "," || token.trim().is_empty(),
+        };
+        if !is_layout {
+            code += token;
         }
-        rest = after;
     }
-    out
+    code
+}
+
+/// Whether a body's normalised code is only the starter's `todo!`.
+pub fn is_todo(code: &str) -> bool {
+    let message =
+        code.trim_end_matches(';').strip_prefix("todo!(\"").and_then(|rest| rest.strip_suffix("\")"));
+    message.is_some_and(|message| !message.replace("\\\"", "").contains('"'))
+}
+
+/// The function's name, if the line is a signature such as `pub(crate) const fn name(`.
+pub fn function(line: &str) -> Option<&str> {
+    let line = line.trim_start();
+    let before = line.find("fn ").filter(|_| !line.starts_with("//"))?;
+    let is_word = |word: &str| {
+        ["pub", "const", "async", "unsafe", "extern"].iter().any(|known| word.starts_with(known))
+            || word == "\"C\""
+    };
+    let name = &line[before + 3..];
+    let length = name.find(|ch: char| !ch.is_alphanumeric() && ch != '_')?;
+    line[..before].split_whitespace().all(is_word).then_some(&name[..length])
+}
+
+/// The literals and the other single characters of a source file, without its comments.
+fn tokens(text: &str) -> impl Iterator<Item = &str> {
+    let mut end = 0;
+    let all = std::iter::from_fn(move || {
+        let start = end;
+        end = end_of_token(text, start).unwrap_or(text.len());
+        (start < end).then(|| &text[start..end])
+    });
+    all.filter(|token| !token.starts_with("//") && !token.starts_with("/*"))
 }
 
 /// The end of the string, comment or character that starts at `at`. `None` if it is unterminated.

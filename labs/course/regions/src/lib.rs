@@ -5,6 +5,7 @@
 
 pub mod code;
 pub mod copy;
+pub mod digest;
 pub mod files;
 pub mod region;
 pub mod seals;

@@ -2,6 +2,7 @@
 //! it.
 
 mod file;
+pub(crate) mod history;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -51,6 +52,14 @@ pub(crate) struct Exercise {
     /// Whether the learner looked at the reference before the exercise passed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) gave_up: bool,
+}
+
+impl Exercise {
+    /// Forgets the result, because the answer was replaced by the starter.
+    pub(crate) fn restart(&mut self) {
+        self.state = LastScore::Was(State::NotStarted);
+        self.stars.clear();
+    }
 }
 
 /// The result of an exercise's last score.

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow};
 
-use crate::code::Code;
+use crate::code::{Code, function};
 use crate::region::{self, Marker, Region};
 
 /// A source file with folded regions: each region is reduced to its opening marker.
@@ -142,19 +142,6 @@ fn by_function(
     let body = body.trim_start_matches([' ', '\t']).trim_start_matches('\n').trim_end();
     let body = if body.is_empty() { String::new() } else { format!("{body}\n") };
     Some(Found { name: region.name(), indent: region.indent.clone(), range, body, by_function: true })
-}
-
-/// The function's name, if the line is a signature such as `pub(crate) const fn name(`.
-fn function(line: &str) -> Option<&str> {
-    let line = line.trim_start();
-    let before = line.find("fn ").filter(|_| !line.starts_with("//"))?;
-    let is_word = |word: &str| {
-        ["pub", "const", "async", "unsafe", "extern"].iter().any(|known| word.starts_with(known))
-            || word == "\"C\""
-    };
-    let name = &line[before + 3..];
-    let length = name.find(|ch: char| !ch.is_alphanumeric() && ch != '_')?;
-    line[..before].split_whitespace().all(is_word).then_some(&name[..length])
 }
 
 fn folded(lines: &Lines<'_>, markers: &BTreeMap<usize, Marker>, found: &[Found]) -> String {

@@ -22,7 +22,6 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use colored::Colorize;
-use formats::report::State;
 pub(crate) use new::{new, repair_handout};
 use terminal::say;
 
@@ -32,7 +31,7 @@ use self::plan::Plan;
 use self::releases::{Base, Releases};
 use self::tree::Tree;
 use crate::handout::Handout;
-use crate::progress::{LastScore, Progress};
+use crate::progress::Progress;
 use crate::repo::Repo;
 
 /// How to update without a remote.
@@ -181,7 +180,7 @@ fn renumber(progress: &mut Progress, plan: &Plan) {
         let now = plan.renamed.get(&id).cloned().unwrap_or(Some(id));
         if let Some(now) = now {
             if plan.again.contains(&now) {
-                entry.state = LastScore::Was(State::NotStarted);
+                entry.restart();
             }
             progress.exercises.insert(now, entry);
         }

@@ -78,6 +78,11 @@ impl Screen<'_> {
         self.rows.iter().chain(self.task.filter(|_| self.rows.is_empty()))
     }
 
+    /// Whether the arguments have selected no exercise.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows.is_empty() && self.task.is_none()
+    }
+
     /// Whether a single exercise or the design task was scored.
     fn is_alone(&self) -> bool {
         self.rows.len() + usize::from(self.task.is_some()) == 1
@@ -167,6 +172,9 @@ impl Screen<'_> {
             // Beside a complete core, a share of all points would look like a failing grade.
             Some((passed, all)) if passed == all && points < of => {
                 format!("{core}{points} points, {} more in extras", of - points)
+            }
+            Some(_) if self.has_programs && self.passes() && points < of => {
+                format!("{core}{points} points, {} more optional", of - points)
             }
             _ => format!("{core}{points} of {of} points"),
         };
@@ -281,7 +289,12 @@ impl Screen<'_> {
         let passed = self.deciding().filter(|row| passed(row)).count();
         let ignored = self.deciding().filter(|row| row.is_ignored).count();
         let failed = self.deciding().count() - passed - ignored + usize::from(self.own_tests == Some(false));
-        let word = if self.passes() { "ok".green() } else { "FAILED".red() };
+        let word = match self.passes() {
+            // The exit code stays 0, as in libtest, because the filter may be meant for another test program.
+            true if self.is_empty() && self.package.starts_with("lab-") => "NOTHING SCORED".yellow(),
+            true => "ok".green(),
+            false => "FAILED".red(),
+        };
         let _ = writeln!(
             out,
             "test result: {word}. {passed} passed; {failed} failed; {ignored} ignored; 0 measured; {} filtered out; \

@@ -16,7 +16,10 @@ impl Screen<'_> {
         let next = open().find(|row| row.is_started).or_else(|| open().find(|row| row.exercise.core));
         match next.or_else(|| open().next()) {
             Some(next) => self.next_exercise(out, next, layout),
-            None if self.rows.is_empty() && self.task.is_none() && self.own_tests.is_none() => {
+            None if self.is_empty() && self.own_tests.is_some() => {
+                indented(out, "  ", "No exercise matches. The result of your own tests is above.\n");
+            }
+            None if self.is_empty() => {
                 indented(out, "  ", "No exercise of this lab matches. `-- --list` lists all exercises.\n");
             }
             None if self.filtered_out == 0 && self.seed.is_none() && self.passes() => self.finished(out),
