@@ -64,13 +64,16 @@ pub fn without_comments(text: &str) -> String {
     tokens(text).collect()
 }
 
-/// Normalises code by removing comments and everything that rustfmt may change: white space, commas, and the
-/// braces around the body of a closure or match arm.
+/// Normalises code by removing comments and everything that rustfmt may change: white space, commas, the
+/// semicolon at the end of a block, and the braces around the body of a closure or match arm.
 pub fn normalised(text: &str) -> String {
     let mut code = String::new();
     // For each open brace, whether it is omitted.
     let mut braces = Vec::new();
     for token in tokens(text) {
+        if token == "}" && code.ends_with(';') {
+            code.pop();
+        }
         let is_layout = match token {
             "{" => {
                 braces.push(code.ends_with('|') || code.ends_with("=>"));
@@ -197,6 +200,11 @@ fn char_or_lifetime(text: &str) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_semicolon_that_rustfmt_adds_is_layout() {
+        assert_eq!(normalised("let A = a else { return };"), normalised("let A = a else {\n    return;\n};"));
+    }
 
     #[test]
     fn braces_in_strings_and_comments_are_ignored() {
