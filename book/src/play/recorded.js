@@ -19,12 +19,14 @@ export async function ask(address, request) {
     return request.scenes ? [scene] : { ...run, until: request.until };
 }
 
-function read({ exercise, details, trace, whole }) {
+function read({ exercise, happened, details, trace, whole }) {
     const { title, hosts: names, events } = whole ?? trace;
     const hosts = names.map(name => ({ name, kind: kind(name) }));
     const moments = story(trace);
     const length = Math.max(events.at(-1)?.at ?? 0, moments.at(-1)?.at ?? 0);
-    moments.push({ at: length, name: "broken", host: null, text: `Here the rule is broken: ${details.join(" ")}.` });
+    // The details of a cost go on with a table, which only the terminal can show.
+    const seen = happened === "Where the cost goes:" ? details[0] : details.join(" ");
+    moments.push({ at: length, name: "broken", host: null, text: `Here the rule is broken: ${seen}.` });
     const about = `This is a recorded run of exercise ${exercise}: you can watch it and step through it, but not change it.`;
     const scene = { name: exercise, title, about, hosts, settings: [], length, isRecorded: true };
     const run = { hosts, events: visible(events), links: links(names, events), writes: writes(events), answers: [], moments, states: states(hosts, events) };

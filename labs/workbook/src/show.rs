@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result};
 use colored::Colorize;
-use formats::run::FailedRun;
+use formats::run::{FailedRun, OVER_BUDGET};
 use terminal::say;
 
 use crate::exercises;
@@ -45,13 +45,19 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     };
     let seed = run.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
     say!("\n  {} {}{seed}", exercise.id.bold(), exercise.display_title);
-    if !run.title.is_empty() && run.title != exercise.title && run.title != exercise.display_title {
+    let is_cost = run.happened == OVER_BUDGET;
+    if !is_cost && !run.title.is_empty() && run.title != exercise.title && run.title != exercise.display_title
+    {
         say!("  {}", run.title);
     }
     println!();
     let width = terminal::columns().unwrap_or(120).max(40);
     if let Some(reference) = &run.reference {
         for line in side_by_side(&run.yours, reference, run.divergence, width, all) {
+            println!("{line}");
+        }
+    } else if is_cost {
+        for line in cost(&run, width) {
             println!("{line}");
         }
     } else {
@@ -66,7 +72,11 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
             split_to_width(line, width - 2).iter().for_each(|piece| println!("  {piece}"));
         }
     }
-    say!("\n  Why it fails    cargo test -p {} -- {}", lab.package(), exercise.id);
+    let test = format!("cargo test -p {} -- {}", lab.package(), exercise.id);
+    match run.seed {
+        Some(seed) if is_cost => say!("\n  Replay          {test} --seed {seed}"),
+        _ => say!("\n  Why it fails    {test}"),
+    }
     say!("  Next hint       cargo workbook hint {}\n", exercise.id);
     if !can_be_watched(&run) {
         return Ok(());
@@ -77,6 +87,15 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         return Ok(());
     }
     watch(repo, &file, open)
+}
+
+/// Lays out where a design's cost goes, and then the stretch of its most expensive run.
+fn cost(run: &FailedRun, width: usize) -> Vec<String> {
+    let mut lines = vec![format!("  Rule: {}", run.rule), String::new(), format!("  {}", run.happened)];
+    lines.extend(run.details.iter().map(|line| format!("    {line}")));
+    lines.extend([String::new(), format!("  {}:", run.title)]);
+    lines.extend(run.yours.iter().map(|line| format!("    {line}")));
+    lines.iter().flat_map(|line| split_to_width(line, width)).collect()
 }
 
 /// Whether the player can show the run. That needs hosts and times, which a table or an early panic lacks.
@@ -163,6 +182,22 @@ mod tests {
 
     fn run(lines: &[&str]) -> Vec<String> {
         lines.iter().map(|line| (*line).to_owned()).collect()
+    }
+
+    #[test]
+    fn a_cost_is_explained_before_its_stretch_is_shown() {
+        let run = FailedRun {
+            rule: "Be lean.".into(),
+            happened: OVER_BUDGET.into(),
+            details: run(&["Ping 9"]),
+            title: "The peak".into(),
+            yours: run(&["1ms Ping"]),
+            ..FailedRun::default()
+        };
+        assert_eq!(
+            cost(&run, 80).join("\n"),
+            "  Rule: Be lean.\n\n  Where the cost goes:\n    Ping 9\n\n  The peak:\n    1ms Ping"
+        );
     }
 
     #[test]

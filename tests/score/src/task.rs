@@ -2,6 +2,7 @@
 
 use core_types::Broken;
 use formats::report::{Cost, Stars};
+use formats::run::OVER_BUDGET;
 use storm::{Figure, Judgement, Request, Shown};
 
 use crate::child::Job;
@@ -47,11 +48,28 @@ pub(crate) fn judge(
     });
     let stars = Stars { safe, live, lean, costs: costs.collect() };
     let verdict = shown.map(|shown| {
-        let verdict = verdict(&shown, window);
+        let verdict = match &shown.broken {
+            Some(broken) if safe && live => cost_verdict(&shown, broken),
+            _ => verdict(&shown, window),
+        };
         runs::keep(id, &verdict, &shown.story, None);
         verdict
     });
     (stars, verdict)
+}
+
+/// The verdict on a design that is not lean. No single event is at fault, so the timeline has no arrow.
+fn cost_verdict(shown: &Shown, broken: &Broken) -> Verdict {
+    let mut timeline = compare::whole_timeline(&shown.story, Window::FULL);
+    timeline.insert(0, (Gutter::Remark, format!("{}:", shown.story.title)));
+    Verdict {
+        rule: broken.rule.clone(),
+        happened: OVER_BUDGET.into(),
+        details: broken.detail.lines().map(str::to_string).collect(),
+        seed: Some(shown.seed),
+        timeline,
+        ..Verdict::default()
+    }
 }
 
 fn verdict(shown: &Shown, window: Window) -> Verdict {

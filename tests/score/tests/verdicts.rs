@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::{env, fs, hint};
 
 use core_types::{Broken, Millis, Rng};
-use design::one_leader::OneLeader;
+use design::one_leader::{Leader, OneLeader};
 use design::{Id, Io, Member, launch};
 use libtest_mimic::{Arguments, Failed, Trial};
 use trace::Trace;
@@ -161,9 +161,46 @@ impl<const BUG: u8> Member for Design<BUG> {
     }
 }
 
-fn task<const BUG: u8>() -> Option<score::Task> {
+/// A safe and live design with a heartbeat every `BEAT` ms. The members lead the epochs in turn.
+struct Turns<const BEAT: u64> {
+    epoch: u64,
+}
+
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
+struct Beat(u64);
+
+impl<const BEAT: u64> Member for Turns<BEAT> {
+    type Task = OneLeader;
+    type Message = Beat;
+    type Disk = ();
+
+    fn start(_: Option<()>, io: &mut Io<Self>) -> Self {
+        io.alarm(Millis(BEAT));
+        Turns { epoch: 0 }
+    }
+
+    fn message(&mut self, id: Id, Beat(epoch): Beat, io: &mut Io<Self>) {
+        if epoch >= self.epoch {
+            self.epoch = epoch;
+            io.report(Leader { epoch, id });
+            io.alarm(Millis(4 * BEAT));
+        }
+    }
+
+    fn alarm(&mut self, io: &mut Io<Self>) {
+        if self.epoch as usize % io.members() == io.me() {
+            io.report(Leader { epoch: self.epoch, id: io.me() });
+            io.others().for_each(|other| io.send(other, Beat(self.epoch)));
+        } else {
+            self.epoch += 1;
+        }
+        io.alarm(Millis(BEAT));
+    }
+}
+
+fn task<M: Member<Task = OneLeader> + 'static>() -> Option<score::Task> {
     let judge = |request, begin: &mut dyn FnMut(u64)| {
-        score::storm::judge::<score::storm::tasks::Sentinels>(launch::<Design<BUG>>, request, begin)
+        score::storm::judge::<score::storm::tasks::Sentinels>(launch::<M>, request, begin)
     };
     Some(score::Task { judge, yours: "mine", starter: "given" })
 }
@@ -178,12 +215,14 @@ fn suite<const IS_SUBJECT: bool>() -> Vec<score::Check> {
 
 fn fake(kind: &str) -> ExitCode {
     let task = match kind {
-        "design_panics" => task::<PANICS>(),
-        "design_loops" => task::<LOOPS>(),
-        "design_talks" => task::<TALKS>(),
-        "design_hoards" => task::<HOARDS>(),
-        "design_remembers" => task::<REMEMBERS>(),
-        "design_dives" => task::<DIVES>(),
+        "design_panics" => task::<Design<PANICS>>(),
+        "design_loops" => task::<Design<LOOPS>>(),
+        "design_talks" => task::<Design<TALKS>>(),
+        "design_hoards" => task::<Design<HOARDS>>(),
+        "design_remembers" => task::<Design<REMEMBERS>>(),
+        "design_is_chatty" => task::<Turns<50>>(),
+        "design_is_slow" => task::<Turns<400>>(),
+        "design_dives" => task::<Design<DIVES>>(),
         _ => None,
     };
     // Only a reference package may write snapshots. To update `fake/*.snap`, run `SCORE_FAKE=author
@@ -236,6 +275,9 @@ fn main() -> ExitCode {
         ("design_writes_too_much", "design_hoards", &["9.3"], 101),
         ("design_keeps_a_static", "design_remembers", &["9.3"], 101),
         ("design_overflows_the_stack", "design_dives", &["9.3"], 101),
+        ("design_sends_too_much", "design_is_chatty", &["9.3"], 101),
+        ("design_waits_too_long", "design_is_slow", &["9.3"], 101),
+        ("design_replays_its_cost", "design_is_slow", &["9.3", "--seed", "1"], 101),
         ("bad_seed", "right", &["--seed", "seven"], 2),
     ];
     let mut trials: Vec<Trial> = screens

@@ -35,13 +35,21 @@ pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
 }
 
 /// Asserts that `star` is the first star that the answer loses, and that the verdict contains `text`.
+/// For *lean*, the verdict must show a short stretch of a run, and its replay the same one.
 ///
 /// # Panics
 /// If the assertion fails, or the verdict is not deterministic. The message includes the trace.
 pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
     let judgement = judged_to_lose::<W>(name, launch, star, text);
     // Skip the determinism check for *lean*: it would rerun all storms, and `compare` covers it.
-    if star != Star::Lean {
+    if star == Star::Lean {
+        let shown = judgement.shown.expect("a missing star is explained");
+        let lines = shown.story.text_lines();
+        assert!((2..=10).contains(&lines.len()), "{name} needs a short stretch of its run: {lines:#?}");
+        let request = Request { seeds: SEEDS, only: Some(shown.seed), until: None };
+        let replayed = judge::<W>(launch, request, &mut |_| ()).shown.map(|shown| shown.story.text_lines());
+        assert_eq!(replayed, Some(lines), "the replay of {name} shows another stretch");
+    } else {
         assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
     }
 }

@@ -9,6 +9,7 @@ use core_types::{Broken, Rng};
 use design::Launch;
 use trace::Trace;
 
+use crate::cost::{self, Explanation, Traced};
 use crate::disruption::Described;
 use crate::run::{End, Run, run};
 use crate::shrink::shrink;
@@ -63,7 +64,7 @@ pub struct Shown {
     pub broken: Option<Broken>,
     /// Descriptions of the faults that cause the failure.
     pub faults: Vec<String>,
-    /// A summary of the run's trace.
+    /// A summary of the run's trace or, for a cost, a stretch of it with a title.
     pub story: Trace,
 }
 
@@ -83,6 +84,10 @@ const TRIES: u32 = 150;
 const FLOOD: u64 = 50_000;
 /// The maximum number of message floods during shrinking.
 const FLOODS: u32 = 10;
+
+/// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
+const SAMPLE: usize = 16;
+const SAMPLE_CALLS: u64 = 60_000;
 
 /// Runs the storms. `begin` is called with the seed before each run.
 pub fn judge<W: World>(launch: Launch<W::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
@@ -146,7 +151,7 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
     let shown = match () {
         () if !safe => Some(bench.shortest(&unsafe_seeds, Some(Star::Safe), begin)),
         () if !live => Some(bench.shortest(&late, Some(Star::Live), begin)),
-        () if !lean => Some(bench.waste(&runs, &figures)),
+        () if !lean => Some(bench.explain_cost(&runs, &figures, begin)),
         () => request.only.map(|seed| bench.show(seed, &bench.schedule(seed), None)),
     };
     Judgement { safe, live, lean, figures, shown: shown.map(Box::new) }
@@ -275,33 +280,60 @@ impl Bench<'_> {
         Shown { seed, broken, faults: faults.collect(), story: summary(trace, &about, self.is_lossy) }
     }
 
-    /// Reports the exceeded budgets, and the most expensive message types in the most expensive run.
-    fn waste(&self, runs: &[(u64, Run)], figures: &[(Figure, u64)]) -> Shown {
-        let over = |(figure, spent): &(Figure, u64)| *spent > figure.most;
-        let first = figures.iter().position(over).unwrap_or_default();
-        let worst = runs.iter().max_by_key(|(_, run)| run.figures[first]);
-        let seed = worst.map_or(0, |(seed, _)| *seed);
+    /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.
+    fn traced(&self, seed: u64, figure: usize, begin: &mut dyn FnMut(u64)) -> Option<Traced> {
+        begin(seed);
         let mut trace = Trace::default();
         let run = (self.play)(seed, &self.schedule(seed), None, Some(&mut trace));
-        let mut kinds: Vec<_> = run.kinds.into_iter().collect();
-        kinds.sort_by_key(|(_, (_, bytes))| std::cmp::Reverse(*bytes));
-        let kinds = kinds.iter().take(4).map(|(kind, (messages, bytes))| {
-            let size =
-                if *bytes < 10_000 { format!("{bytes} bytes") } else { format!("{} KB", bytes / 1000) };
-            format!("{messages} `{kind}` with {size}")
-        });
-        let kinds: Vec<String> = kinds.collect();
-        let sent = format!("messages in the run with seed {seed}: {}", kinds.join(", "));
-        let sent = Some(sent).filter(|_| !kinds.is_empty());
-        let over = figures.iter().filter(|figure| over(figure)).map(|(figure, spent)| {
-            let spent = format!("{spent} {}", figure.unit);
-            format!("{}: {} on average; the limit is {}", figure.name, spent.trim_end(), figure.most)
-        });
-        let costly = run.costly.lines().map(str::to_string);
-        let seen = over.chain(costly).chain(sent).collect::<Vec<_>>().join("\n");
-        Shown {
-            broken: Some(Broken::new("A lean design stays within its budget.", seen)),
-            ..Shown::empty(seed)
+        let evidence = run.evidence.get(figure)?.clone();
+        Some(Traced { seed, spent: run.figures[figure], evidence, ledger: run.ledger, trace })
+    }
+
+    /// Explains the first cost that is over its budget, and names the others.
+    fn explain_cost(
+        &self,
+        runs: &[(u64, Run)],
+        figures: &[(Figure, u64)],
+        begin: &mut dyn FnMut(u64),
+    ) -> Shown {
+        let index = figures.iter().position(|(figure, spent)| *spent > figure.most).unwrap_or_default();
+        let (figure, average) = &figures[index];
+        // A replay judges its run alone, so prefer a run in which it will explain the same figure.
+        let rank = |run: &Run| {
+            let first = run.figures.iter().zip(self.figures).position(|(spent, figure)| *spent > figure.most);
+            (first == Some(index), run.figures[index])
+        };
+        let seed = runs.iter().max_by_key(|(_, run)| rank(run)).map_or(0, |(seed, _)| *seed);
+        let Some(worst) = self.traced(seed, index, begin) else { return Shown::empty(seed) };
+        let above = |limit: u64| runs.iter().filter(|(_, run)| run.figures[index] > limit).count();
+        let is_replay = runs.len() == 1;
+        let intro = if is_replay {
+            "The star depends on the average of all runs. In this one:".into()
+        } else {
+            let which = if above(worst.spent) == 0 { "the most expensive" } else { "one of them" };
+            format!("{} of {} runs are over budget. In {which}, seed {seed}:", above(figure.most), runs.len())
+        };
+        let mut explanation = Explanation::new(worst);
+        let mut calls = 0;
+        for (seed, run) in runs.iter().take(SAMPLE) {
+            if is_replay || !explanation.has_parts() || calls > SAMPLE_CALLS {
+                break;
+            }
+            calls += run.calls;
+            if let Some(run) = self.traced(*seed, index, begin) {
+                explanation.add_to_sample(&run);
+            }
         }
+        let (text, story) = explanation.finish(figure, *average, &intro);
+        let line = |(figure, spent): &(Figure, u64)| {
+            let spent = format!("{spent} {}", figure.unit);
+            format!("{}: {} (budget: {})", figure.name, spent.trim_end(), figure.most)
+        };
+        let mut seen = format!("{}\n{text}", line(&figures[index]));
+        for other in figures.iter().filter(|(other, spent)| other.name != figure.name && *spent > other.most)
+        {
+            seen += &format!("\nAlso over budget: {}", line(other));
+        }
+        Shown { seed, broken: Some(Broken::new(cost::RULE, seen)), faults: Vec::new(), story }
     }
 }

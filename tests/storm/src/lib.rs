@@ -3,11 +3,12 @@
 //! A task is a [`World`], which defines the members, their requests, the faults and the promise. [`judge`]
 //! runs a design with hundreds of seeds, then in a few [targeted](FIRST_TARGETED) storms, and awards three
 //! stars: *safe* (the promise is never broken), *live* (the group recovers in time) and *lean* (costs are
-//! low). For the first missing star, it shrinks the faults to a minimal failing run.
+//! low). For the first missing star, it shrinks the faults to a minimal failing run, or explains the cost.
 //!
 //! This crate does not depend on a design's types, so a changed design compiles quickly; see `design::Actor`.
 
 pub mod answers;
+mod cost;
 mod disruption;
 mod judge;
 mod mix;
@@ -17,9 +18,9 @@ mod shrink;
 mod summary;
 mod targeted;
 pub mod tasks;
-mod waste;
 mod world;
 
+pub use cost::{Evidence, Measured, Span};
 pub use disruption::{Act, Disruption, Members, Timed};
 pub use judge::{Figure, Judgement, Request, Shown, judge};
 pub use mix::DisruptionMix;

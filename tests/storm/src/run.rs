@@ -1,12 +1,12 @@
 //! Simulates one design in one storm.
 
-use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use core_types::{Millis, Rng};
 use design::{Actor, Call, Effect, Id, Launch, Place, Task};
 use trace::Trace;
 
+use crate::cost::{Evidence, Ledger, Message, Trigger};
 use crate::disruption::Described;
 use crate::queue::Queue;
 use crate::world::Intent;
@@ -55,14 +55,14 @@ pub struct Run {
     pub end: End,
     /// The result of [`World::figures`].
     pub figures: Vec<u64>,
-    /// The result of [`World::costly`], if the run is traced.
-    pub costly: String,
+    /// The result of [`World::evidence`] for each figure, if the run is traced and completes.
+    pub(crate) evidence: Vec<Evidence>,
     /// A checksum of all messages and saves, for detecting nondeterminism.
     pub sum: u64,
     /// The number of calls to members.
     pub calls: u64,
-    /// Message and byte counts by message type (the first word of the text). Only a traced run has them.
-    pub kinds: BTreeMap<String, (u64, u64)>,
+    /// Empty unless the run is traced.
+    pub(crate) ledger: Ledger,
 }
 
 /// Runs the schedule, up to call number `until` if given. The same seed and schedule give the same run.
@@ -84,6 +84,8 @@ pub fn run<W: World>(
             is_targeted: seed >= FIRST_TARGETED,
             up: vec![false; W::MEMBERS],
             still: vec![Millis::ZERO; W::MEMBERS],
+            paused_at: vec![Millis::ZERO; W::MEMBERS],
+            reports: 0,
             meter: Meter::default(),
             lines: vec![Line::default(); W::MEMBERS],
             rng: Rng::new(seed ^ 0x5ca1_ab1e),
@@ -96,7 +98,7 @@ pub fn run<W: World>(
         sequence: 0,
         sum: 0,
         calls: 0,
-        kinds: BTreeMap::new(),
+        ledger: Ledger::default(),
         trace,
         names,
     };
@@ -105,8 +107,13 @@ pub fn run<W: World>(
         Err(end) => end,
     };
     let figures = play.world.figures(&play.context.meter);
-    let costly = play.trace.map_or(String::new(), |_| play.world.costly());
-    Run { end, figures, costly, sum: play.sum, calls: play.calls, kinds: play.kinds }
+    let mut evidence = Vec::new();
+    if play.trace.is_some() && end == End::Kept {
+        for figure in 0..figures.len() {
+            evidence.push(play.world.evidence(figure));
+        }
+    }
+    Run { end, figures, evidence, sum: play.sum, calls: play.calls, ledger: play.ledger }
 }
 
 /// A member's machine.
@@ -185,7 +192,7 @@ struct Play<'t, W: World> {
     sequence: u64,
     sum: u64,
     calls: u64,
-    kinds: BTreeMap<String, (u64, u64)>,
+    ledger: Ledger,
     trace: Option<&'t mut Trace>,
     names: Vec<String>,
 }
@@ -256,6 +263,7 @@ impl<W: World> Play<'_, W> {
                 let until = self.until(lasts);
                 self.hosts[member].paused = until;
                 self.context.still[member] = until;
+                self.context.paused_at[member] = now;
             }
             Disruption::Cut { lasts, .. }
             | Disruption::Slow { lasts, .. }
@@ -388,11 +396,11 @@ impl<W: World> Play<'_, W> {
     }
 
     fn call(&mut self, member: Id, call: Call<'_, RequestOf<W>>) -> Result<(), End> {
-        let occasion = match call {
-            Call::Start(_) => "at startup",
-            Call::Message(..) => "on this message",
-            Call::Alarm => "when its alarm goes off",
-            Call::Request(_) => "on this request",
+        let (trigger, occasion) = match call {
+            Call::Start(_) => (Trigger::Start, "at startup"),
+            Call::Message(..) => (Trigger::Message, "on this message"),
+            Call::Alarm => (Trigger::Alarm, "when its alarm goes off"),
+            Call::Request(_) => (Trigger::Request, "on this request"),
         };
         if self.calls + 1 == self.until {
             self.remark(member, &format!("{occasion} it never returns"));
@@ -400,6 +408,9 @@ impl<W: World> Play<'_, W> {
         }
         self.calls += 1;
         trace::happened();
+        if let Some(trace) = &self.trace {
+            self.ledger.called(self.context.now, member, trigger, trace.events.len());
+        }
         let host = &mut self.hosts[member];
         host.calls += 1;
         let place = Place {
@@ -450,6 +461,7 @@ impl<W: World> Play<'_, W> {
         match effect {
             Effect::Send { to, bytes, text } => self.send(member, to, bytes, text),
             Effect::Alarm { after } => {
+                self.ledger.alarm_set();
                 let host = &mut self.hosts[member];
                 host.alarms += 1;
                 // An alarm takes at least 1 ms, so that time always advances.
@@ -469,9 +481,11 @@ impl<W: World> Play<'_, W> {
             }
             Effect::Report(report) => {
                 if let Some(trace) = &mut self.trace {
+                    self.ledger.reported(trace.events.len());
                     trace.state(self.context.now, &self.names[member], format!("reports {report:?}"));
                 }
                 self.world.reported(member, report, &mut self.context).map_err(End::Lost)?;
+                self.context.reports += 1;
                 self.perform()
             }
         }
@@ -481,13 +495,6 @@ impl<W: World> Play<'_, W> {
         let size = HEADER + bytes.len() as u64;
         self.context.meter.messages += 1;
         self.context.meter.bytes += size;
-        self.world.sent(from, to, size, self.context.now);
-        if self.trace.is_some() {
-            let end = text.find(|ch: char| !ch.is_alphanumeric()).unwrap_or(text.len());
-            let (messages, bytes) = self.kinds.entry(text[..end].to_owned()).or_default();
-            *messages += 1;
-            *bytes += size;
-        }
         if self.context.meter.messages > MAX_MESSAGES {
             let seen = format!("{MAX_MESSAGES} messages after {}", self.context.now);
             return Err(End::Lost(Lost::live("The number of messages stays bounded.", seen)));
@@ -499,6 +506,11 @@ impl<W: World> Play<'_, W> {
         let mut rng = Rng::new(mix(&[self.seed, from as u64, to as u64, *link]));
         let now = self.context.now;
         let line = &mut self.context.lines[from];
+        if let Some(trace) = &self.trace {
+            let (id, queued, lacked) =
+                (trace.events.len(), line.busy.since(now), self.world.lacked(from, to));
+            self.ledger.sent(Message { id, at: now, from, to, bytes: size, queued, lacked });
+        }
         line.bytes += size;
         line.busy = line.busy.max(now) + Millis(W::LINE.map_or(0, |speed| size.div_ceil(speed)));
         let leaves = line.busy;

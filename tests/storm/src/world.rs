@@ -7,7 +7,7 @@ use design::{Id, Launch, Task};
 
 use crate::judge::play;
 use crate::targeted::harden;
-use crate::{Figure, Judgement, Meter, Request, Timed};
+use crate::{Evidence, Figure, Judgement, Meter, Request, Timed};
 
 /// What a design can earn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -100,8 +100,10 @@ pub trait World: Default {
         context: &mut Context<RequestOf<Self>>,
     ) -> Result<(), Lost>;
 
-    /// Called when a member sends a message.
-    fn sent(&mut self, _from: Id, _to: Id, _bytes: u64, _now: Millis) {}
+    /// How many bytes of `from`'s data `to` lacks now, if the task is about that. It explains a cost.
+    fn lacked(&self, _from: Id, _to: Id) -> Option<u64> {
+        None
+    }
 
     /// Called when a member has crashed. Its earlier reports no longer count.
     fn crashed(&mut self, _member: Id, _context: &mut Context<RequestOf<Self>>) {}
@@ -128,10 +130,8 @@ pub trait World: Default {
     /// What this run has cost, in the order of [`World::FIGURES`].
     fn figures(&self, meter: &Meter) -> Vec<u64>;
 
-    /// Describes the main cause of this run's cost. It is shown when a design is not lean.
-    fn costly(&self) -> String {
-        String::new()
-    }
+    /// How this run arrived at the figure with this index. It is shown when a design is not lean.
+    fn evidence(&self, figure: usize) -> Evidence;
 
     /// Runs the storms. Override this method with the same body to compile it once in this optimised crate,
     /// instead of with each change of a design. The storms then run three times as fast.
@@ -159,6 +159,10 @@ pub struct Context<R> {
     pub up: Vec<bool>,
     /// When each member's last pause ended or will end. Zero if it was never paused.
     pub still: Vec<Millis>,
+    /// When each member's last pause began. Zero if it was never paused.
+    pub paused_at: Vec<Millis>,
+    /// The number of earlier reports, which identifies the current one in [`World::reported`].
+    pub reports: usize,
     /// The resources used so far.
     pub meter: Meter,
     /// The outgoing link of each member.

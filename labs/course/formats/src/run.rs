@@ -7,6 +7,10 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+/// [`FailedRun::happened`] for a design that is safe and live, but not lean. Its transcript is a stretch
+/// of an expensive run, and its title says which.
+pub const OVER_BUDGET: &str = "Where the cost goes:";
+
 /// The contents of the `SCORE_RUNS` file.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct FailedRun {

@@ -28,7 +28,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<Copies>("a late message counts", launch::<Votes<LAST_COUNTS>>, Safe, twice);
     loses::<Copies>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
     loses::<Copies>("all must have written", launch::<Votes<ALL_MUST_WRITE>>, Live, "has died");
-    loses::<Copies>("sold with the next beat", launch::<Votes<ON_THE_BEAT>>, Lean, "`Own`");
+    loses::<Copies>(
+        "sold with the next beat",
+        launch::<Votes<ON_THE_BEAT>>,
+        Lean,
+        "alarm after 100ms: sends `Own`",
+    );
 }
 
 #[test]

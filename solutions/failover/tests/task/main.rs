@@ -25,7 +25,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<Sentinels>("two votes are enough", launch::<Wrong<TWO_VOTES>>, Safe, two);
     loses::<Sentinels>("all wait equally long", launch::<Wrong<IN_STEP>>, Live, "a new one");
     loses::<Sentinels>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
-    loses::<Sentinels>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead`");
+    loses::<Sentinels>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead` messages");
 }
 
 #[test]

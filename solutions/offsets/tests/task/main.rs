@@ -41,8 +41,8 @@ fn a_replica_that_never_catches_up_fails_the_liveness_criterion() {
 
 #[test]
 fn excess_traffic_fails_the_cost_criterion() {
-    loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next`");
-    loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have`");
+    loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next` messages of");
+    loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have` messages");
 }
 
 #[test]

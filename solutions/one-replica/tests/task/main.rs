@@ -39,8 +39,8 @@ fn a_replica_that_never_catches_up_fails_the_liveness_criterion() {
 
 #[test]
 fn excess_traffic_fails_the_cost_criterion() {
-    loses::<Pair>("everything each time", launch::<Wrong<ALL_EACH_TIME>>, Lean, "`Copy`");
-    loses::<Pair>("a question every 40 ms", launch::<Wrong<RESTLESS>>, Lean, "`Confirm`");
+    loses::<Pair>("everything each time", launch::<Wrong<ALL_EACH_TIME>>, Lean, "`Copy` messages of");
+    loses::<Pair>("a question every 40 ms", launch::<Wrong<RESTLESS>>, Lean, "`Confirm` messages");
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<Houses>("taken back after a while", launch::<Wrong<TAKEN_BACK>>, Safe, once);
     loses::<Houses>("sent once", launch::<Wrong<SENT_ONCE>>, Live, at_last);
     loses::<Houses>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Live, at_last);
-    loses::<Houses>("all keys in one message", launch::<Wrong<ALL_AT_ONCE>>, Lean, "`Take`");
+    loses::<Houses>("all keys in one message", launch::<Wrong<ALL_AT_ONCE>>, Lean, "`Take` in transit");
 }
 
 #[test]

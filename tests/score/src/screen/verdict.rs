@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use colored::Colorize;
 use formats::catalog::{Exercise, Promise, stage_section};
+use formats::run::OVER_BUDGET;
 
 use super::{Layout, Screen, field, indented};
 use crate::compare::{Gutter, Timeline};
@@ -70,7 +71,11 @@ impl Screen<'_> {
         }
         out.push('\n');
         indented(out, "  ", &verdict.happened);
-        let limit = if layout == Layout::Full { 12 } else { context.clamp(3, 12) };
+        let limit = match layout {
+            Layout::Full if verdict.happened == OVER_BUDGET => usize::MAX,
+            Layout::Full => 12,
+            Layout::Compact(_) => context.clamp(3, 12),
+        };
         verdict.details.iter().take(limit).for_each(|detail| indented(out, "      ", &cut(detail)));
         if self.is_task(exercise) && !verdict.timeline.is_empty() {
             out.push('\n');

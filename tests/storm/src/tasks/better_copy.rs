@@ -6,6 +6,7 @@ use core_types::{Millis, Rng};
 use design::better_copy::{Answer, BetterCopy, Client, Incr};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::{fault, harden};
@@ -22,9 +23,10 @@ pub struct Copies {
     requests: u64,
     /// After the storm, one client per live node. Each retries at its node until it has a ticket.
     probes: Vec<(Id, Client)>,
-    waited: Millis,
+    /// How long each probe client waited before the owner was killed.
+    waits: Vec<Span>,
     killed_at: Option<Millis>,
-    outage: Option<Millis>,
+    outage: Option<Span>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,6 +34,8 @@ struct Sale {
     by: Id,
     to: Client,
     at: Millis,
+    /// The number of its report.
+    report: usize,
 }
 
 /// The progress of one client's purchase.
@@ -87,7 +91,7 @@ impl Copies {
         let first = *self.sales.entry(ticket).or_insert(sale);
         if (first.by, first.to) != (by, to) {
             let describe =
-                |Sale { by, to, at }| format!("{at}: node {by} sold ticket {ticket} to client {to}");
+                |Sale { by, to, at, .. }| format!("{at}: node {by} sold ticket {ticket} to client {to}");
             return Err(Lost::safe(
                 "No ticket is sold twice.",
                 format!("{}\n{}", describe(first), describe(sale)),
@@ -188,9 +192,9 @@ impl World for Copies {
     fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Incr>) -> Result<(), Lost> {
         match answer {
             Answer::Ticket(to, ticket) => {
-                self.sell(ticket, Sale { by, to, at: context.now })?;
+                self.sell(ticket, Sale { by, to, at: context.now, report: context.reports })?;
                 if let (Some(killed_at), Some(_)) = (self.killed_at, self.owner()) {
-                    self.outage = Some(context.now.since(killed_at));
+                    self.outage = Some(Span::new(killed_at, context.now).ended_by(context.reports));
                     context.finish();
                 }
             }
@@ -224,9 +228,11 @@ impl World for Copies {
                         "Once the faults have stopped, one node owns the slot, and all clients find it.";
                     return Err(Lost::live(promise, self.seen()));
                 };
-                let purchases = self.probes.iter().map(|(_, client)| &self.clients[client]);
-                let waits = purchases.filter_map(|purchase| Some(purchase.sale?.at.since(purchase.since).0));
-                self.waited = Millis(waits.sum::<u64>() / self.probes.len() as u64);
+                for (_, client) in &self.probes {
+                    if let Purchase { since, sale: Some(sale), .. } = self.clients[client] {
+                        self.waits.push(Span::new(since, sale.at).ended_by(sale.report));
+                    }
+                }
                 context.note("now the owner crashes permanently");
                 context.kill(owner);
                 self.killed_at = Some(context.now);
@@ -259,7 +265,19 @@ impl World for Copies {
     }
 
     fn figures(&self, _: &Meter) -> Vec<u64> {
-        vec![self.waited.0, self.outage.map_or(0, |outage| outage.0)]
+        let waited: u64 = self.waits.iter().map(|span| span.length().0).sum();
+        vec![waited / self.waits.len().max(1) as u64, self.outage.map_or(0, |outage| outage.length().0)]
+    }
+
+    fn evidence(&self, figure: usize) -> Evidence {
+        if figure == 0 {
+            return Measured::Waits(self.waits.clone())
+                .with("after the storm, one client asks each node; the slowest is shown");
+        }
+        let outage = self.outage.unwrap_or_default();
+        let (killed, served) = (outage.start, outage.end);
+        Measured::Waits(vec![outage])
+            .with(format!("the owner died at {killed}; all clients had tickets again at {served}"))
     }
 
     fn judge(launch: Launch<BetterCopy>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {

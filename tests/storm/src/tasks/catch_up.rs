@@ -6,10 +6,10 @@ use core_types::{Millis, Rng};
 use design::catch_up::{CatchUp, Request, Write};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
-use crate::waste::Waste;
 use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
 /// Three members, one of them the master. An operator sometimes promotes another member, and reconfigures the
@@ -28,7 +28,6 @@ pub struct Promotions {
     /// All (write, member) pairs that were ever reported.
     had: BTreeSet<(u32, Id)>,
     quiet: Quiet,
-    waste: Waste,
 }
 
 /// The writes after the storm.
@@ -39,7 +38,7 @@ struct Quiet {
     /// When each write was requested.
     asked: Vec<Millis>,
     /// How long each write took to reach all members.
-    took: Vec<u64>,
+    took: Vec<Span>,
 }
 
 /// Most of the data is written in the first second, before any fault.
@@ -144,15 +143,14 @@ impl World for Promotions {
         if by == self.master {
             self.check_master()?;
         }
-        self.measure(context.now);
+        self.measure(context.reports, context.now);
         Ok(())
     }
 
-    fn sent(&mut self, from: Id, to: Id, bytes: u64, now: Millis) {
+    fn lacked(&self, from: Id, to: Id) -> Option<u64> {
         let [has, copy] = [from, to].map(|member| &self.shown[member]);
         let known = has.iter().zip(copy).take_while(|(one, other)| one.number() == other.number()).count();
-        let lacked = ((has.len() - known) * Write::BYTES) as u64;
-        self.waste.sent(now, [&Self::name(from), &Self::name(to)], bytes, lacked);
+        Some(((has.len() - known) * Write::BYTES) as u64)
     }
 
     fn crashed(&mut self, member: Id, context: &mut Context<Request>) {
@@ -195,12 +193,18 @@ impl World for Promotions {
         let quiet = &self.quiet.took;
         vec![
             meter.bytes * 100 / (lacked.max(1) * Write::BYTES as u64),
-            quiet.iter().sum::<u64>() / quiet.len().max(1) as u64,
+            quiet.iter().map(|span| span.length().0).sum::<u64>() / quiet.len().max(1) as u64,
         ]
     }
 
-    fn costly(&self) -> String {
-        self.waste.describe()
+    fn evidence(&self, figure: usize) -> Evidence {
+        if figure == 0 {
+            let lacked = self.had.len() - self.before.len();
+            let finding = format!("the replicas lacked {lacked} writes of {} bytes in all", Write::BYTES);
+            return Measured::Bytes(Span::new(Millis::ZERO, Self::STORM + Self::CALM)).with(finding);
+        }
+        Measured::Waits(self.quiet.took.clone())
+            .with("the writes after the storm are timed; the slowest is shown")
     }
 
     fn judge(launch: Launch<CatchUp>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {
@@ -284,11 +288,11 @@ impl Promotions {
 
     /// Records replication latency. After the storm all lists get the same writes, so only lengths are
     /// compared.
-    fn measure(&mut self, now: Millis) {
+    fn measure(&mut self, report: usize, now: Millis) {
         let everywhere =
             self.shown.iter().map(Vec::len).min().unwrap_or_default().saturating_sub(self.quiet.base);
         while self.quiet.took.len() < everywhere.min(self.quiet.asked.len()) {
-            self.quiet.took.push(now.since(self.quiet.asked[self.quiet.took.len()]).0);
+            self.quiet.took.push(Span::new(self.quiet.asked[self.quiet.took.len()], now).ended_by(report));
         }
     }
 }

@@ -4,6 +4,7 @@ use core_types::{Millis, Rng};
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
 use design::{Id, Launch, Task};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::fault;
@@ -19,8 +20,8 @@ pub struct Watchers {
     /// Which members report the master as dead.
     down: [bool; Watchers::MEMBERS],
     false_alarms: u64,
-    /// A description of the last false alarm.
-    false_alarm: String,
+    /// The span from the start of the master's pause to the last false alarm, and the end of that pause.
+    false_alarm: (Span, Millis),
     /// The number of messages sent in the quiet period. Until the period ends, holds the count at its start.
     messages: u64,
     killed_at: Option<Millis>,
@@ -112,11 +113,9 @@ impl World for Watchers {
         }
         if was_quiet {
             self.false_alarms += 1;
-            let back = context.still[MASTER];
-            self.false_alarm = format!(
-                "in that run, {} reported the master dead at {}; the master was paused until {back}",
-                Self::name(by),
-                context.now
+            self.false_alarm = (
+                Span::new(context.paused_at[MASTER], context.now).of(by).ended_by(context.reports),
+                context.still[MASTER],
             );
         }
         Ok(())
@@ -182,8 +181,27 @@ impl World for Watchers {
         vec![100 * self.false_alarms, self.messages * 1000 / QUIET.0]
     }
 
-    fn costly(&self) -> String {
-        self.false_alarm.clone()
+    fn evidence(&self, figure: usize) -> Evidence {
+        if figure == 1 {
+            let start = Self::STORM + SETTLES;
+            return Measured::Messages(Span::new(start, start + QUIET))
+                .with(format!("messages are counted for {QUIET} after the storm, from {start}"));
+        }
+        let (span, back) = self.false_alarm;
+        let (name, after) = (Self::name(span.member.unwrap_or_default()), span.length());
+        let mut finding = format!("{name} reported the master dead at {}, {after} ", span.end);
+        finding += &match back {
+            Millis::ZERO => "after the start".into(),
+            _ => format!(
+                "after the pause began\nthe master was paused until {back}, for {} in all",
+                back.since(span.start)
+            ),
+        };
+        if let (Some(killed), Some((noticed, _))) = (self.killed_at, self.noticed) {
+            let took = noticed.since(killed);
+            finding += &format!("\nits real death was noticed after {took}; up to {IN_TIME} are allowed");
+        }
+        Measured::Report(span).with(finding)
     }
 
     fn judge(launch: Launch<DeadOrSlow>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {

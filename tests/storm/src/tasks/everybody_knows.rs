@@ -6,6 +6,7 @@ use core_types::{Broken, Millis, Rng};
 use design::everybody_knows::{Dead, EverybodyKnows};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::harden;
@@ -24,6 +25,9 @@ pub struct Hundred {
     late: Option<Lost>,
     /// The bytes sent by the busiest node.
     bytes: u64,
+    busiest: Id,
+    /// The bytes sent by all nodes.
+    all_bytes: u64,
 }
 
 const IN_TIME: Millis = Millis(5000);
@@ -120,6 +124,8 @@ impl World for Hundred {
     fn woken(&mut self, token: u64, context: &mut Context<Dead>) -> Result<(), Lost> {
         if token == ALL_SHOULD_KNOW {
             self.bytes = context.lines.iter().map(|line| line.bytes).max().unwrap_or_default();
+            self.busiest = context.lines.iter().position(|line| line.bytes == self.bytes).unwrap_or_default();
+            self.all_bytes = context.meter.bytes;
             self.late = self.unaware(context);
             if self.late.is_none() {
                 context.finish();
@@ -149,6 +155,13 @@ impl World for Hundred {
 
     fn figures(&self, _: &Meter) -> Vec<u64> {
         vec![self.bytes * 1000 / (Self::STORM + IN_TIME).0]
+    }
+
+    fn evidence(&self, _: usize) -> Evidence {
+        let (end, name) = (Self::STORM + IN_TIME, Self::name(self.busiest));
+        let mean = self.all_bytes * 1000 / end.0 / Self::MEMBERS as u64;
+        Measured::Bytes(Span::new(Millis::ZERO, end).of(self.busiest))
+            .with(format!("the average node sent {mean} bytes/s; the busiest was {name}, with"))
     }
 
     fn judge(launch: Launch<EverybodyKnows>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {

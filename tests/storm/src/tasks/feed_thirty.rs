@@ -4,6 +4,7 @@ use core_types::{Millis, Rng};
 use design::feed_thirty::{FeedThirty, MASTER, Write};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::judge::play;
 use crate::targeted::harden;
 use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
@@ -30,6 +31,8 @@ struct Written {
     last: Millis,
     /// The last member that received the write.
     by: Id,
+    /// The number of that member's report.
+    report: usize,
     /// How many writes there were since the storm, this one included.
     calm: u32,
 }
@@ -90,11 +93,12 @@ impl World for Replicas {
                 .about([by]));
         }
         if by == MASTER {
-            self.history.push(Written { write, at: now, last: now, by, calm: self.calm_writes });
+            self.history.push(Written { write, at: now, last: now, by, report: 0, calm: self.calm_writes });
         } else if known != Some(index) {
             return Err(Lost::safe(COPY, self.gap(by, write)).about([by]));
         }
         (self.history[index].last, self.history[index].by) = (now, by);
+        self.history[index].report = context.reports;
         self.copies[by] += 1;
         Ok(())
     }
@@ -135,25 +139,17 @@ impl World for Replicas {
     }
 
     fn figures(&self, _: &Meter) -> Vec<u64> {
-        let slowest = |calm: std::ops::RangeInclusive<u32>| {
-            let writes = self.history.iter().filter(|written| calm.contains(&written.calm));
-            writes.map(|written| written.last.since(written.at).0).max().unwrap_or_default()
-        };
-        vec![slowest(1..=MEASURED), slowest(MEASURED + 1..=2 * MEASURED)]
+        let took = |figure| self.slowest(figure).map_or(0, |written| written.last.since(written.at).0);
+        vec![took(0), took(1)]
     }
 
-    fn costly(&self) -> String {
-        let measured = self.history.iter().filter(|written| written.calm > 0);
-        let slowest = measured.max_by_key(|written| written.last.since(written.at));
-        slowest.map_or(String::new(), |written| {
-            format!(
-                "{:?} was written at {}; the last to get it was {}, at {}",
-                written.write,
-                written.at,
-                Self::name(written.by),
-                written.last
-            )
-        })
+    fn evidence(&self, figure: usize) -> Evidence {
+        let Some(Written { write, at, last, by, report, .. }) = self.slowest(figure) else {
+            return Measured::Waits(Vec::new()).with("");
+        };
+        let name = Self::name(*by);
+        Measured::Waits(vec![Span::new(*at, *last).ended_by(*report)])
+            .with(format!("{write:?} was written at {at}; the last to get it was {name}, at {last}"))
     }
 
     fn judge(launch: Launch<FeedThirty>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
@@ -162,6 +158,13 @@ impl World for Replicas {
 }
 
 impl Replicas {
+    /// The slowest measured write before a replica dies (figure 0), or after that (figure 1).
+    fn slowest(&self, figure: usize) -> Option<&Written> {
+        let first = 1 + figure as u32 * MEASURED;
+        let writes = self.history.iter().filter(|written| (first..first + MEASURED).contains(&written.calm));
+        writes.max_by_key(|written| written.last.since(written.at))
+    }
+
     /// Explains why this write is not the member's next one.
     fn gap(&self, member: Id, write: Write) -> String {
         let name = Self::name(member);

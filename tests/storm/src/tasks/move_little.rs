@@ -4,6 +4,7 @@ use core_types::{Millis, Rng};
 use design::move_little::{KEYS, MoveLittle, Places, Server};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::judge::play;
 use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
@@ -122,10 +123,21 @@ impl World for Clients {
         vec![moved.saturating_sub(needed) * 100 / needed.max(1), over / self.quiet.len().max(1) as u64]
     }
 
-    fn costly(&self) -> String {
-        let changes = self.quiet.iter().zip(self.quiet.iter().skip(1));
-        let worst = changes.max_by_key(|(before, after)| before.strayed(after));
-        worst.map_or(String::new(), |(before, after)| before.describe(after))
+    fn evidence(&self, figure: usize) -> Evidence {
+        // The settled state with index `n` is reached between `at(n)` and `at(n + 1)`.
+        let at = |index: usize| Self::STORM + Millis(QUIET.0 * index as u64);
+        let (first, last, finding) = if figure == 0 {
+            let needless = |index: &usize| {
+                let (before, after) = (&self.quiet[index - 1], &self.quiet[*index]);
+                (before.moved(after).len() as u64).saturating_sub(before.needed(after))
+            };
+            let worst = (1..=CHANGES).max_by_key(needless).unwrap_or(1);
+            (worst - 1, worst, self.quiet[worst - 1].describe(&self.quiet[worst]))
+        } else {
+            let worst = (0..=CHANGES).max_by_key(|index| self.quiet[*index].fullest()).unwrap_or(0);
+            (worst, worst, self.quiet[worst].describe_load())
+        };
+        Measured::Reports(Span::new(at(first), at(last + 1)).of(0)).with(finding)
     }
 
     fn judge(launch: Launch<MoveLittle>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
@@ -295,6 +307,26 @@ impl Quiet {
                 "\nof these, {} moved between servers that were there before and after",
                 self.strayed(after)
             );
+        }
+        let (moved, mut servers) = (self.moved(after), self.servers.clone());
+        servers.extend(after.servers.iter().filter(|server| self.share(server.id) == 0));
+        text += "\nserver        gained   lost   change of its share";
+        for server in servers {
+            let gained = moved.iter().filter(|(_, to)| *to == server.id).count();
+            let lost = moved.iter().filter(|(from, _)| *from == server.id).count();
+            let change = after.share(server.id) as i64 - self.share(server.id) as i64;
+            text += &format!("\n{:<14}{gained:>6}{lost:>7}{change:>+22}", format!("{server:?}"));
+        }
+        text
+    }
+
+    /// Lists the keys of each server beside its share.
+    fn describe_load(&self) -> String {
+        let mut text = "server          keys   share   excess".to_string();
+        for server in &self.servers {
+            let (has, share) = (self.has(server.id), self.share(server.id));
+            let excess = (has * 100 / share) as i64 - 100;
+            text += &format!("\n{:<14}{has:>6}{share:>8}{excess:>+7} %", format!("{server:?}"));
         }
         text
     }

@@ -6,6 +6,7 @@ use core_types::{Millis, Rng};
 use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::harden;
@@ -24,8 +25,8 @@ pub struct Houses {
     asked_for: usize,
     /// When the second migration began.
     left_at: Option<Millis>,
-    /// The longest wait of a client during the second migration, with a description.
-    waited: (Millis, String),
+    /// The longest wait of a client during the second migration, with the client and its key.
+    waited: (Span, Client, Key),
     /// When node 1 last incremented a key.
     empty_at: Millis,
 }
@@ -88,7 +89,7 @@ impl Houses {
         context.ask(self.addresses().0, Request::Incr(client, key));
     }
 
-    fn value(&mut self, value: u64, reply: Reply) -> Result<(), Lost> {
+    fn value(&mut self, value: u64, reply: Reply, report: usize) -> Result<(), Lost> {
         let Reply { by, to, at } = reply;
         let Some(visit) = self.clients.get_mut(&to) else { return Ok(()) };
         let (key, requests) = (visit.key, self.requests[&visit.key]);
@@ -106,10 +107,9 @@ impl Houses {
             return Err(Lost::safe("No key is lost or duplicated.", seen));
         }
         if self.left_at.is_some() && visit.reply.is_none() {
-            let waited = at.since(visit.since);
-            if waited > self.waited.0 {
-                self.waited =
-                    (waited, format!("client {to} waited {waited} for key {key}, from {}", visit.since));
+            let span = Span::new(visit.since, at).ended_by(report);
+            if span.length() > self.waited.0.length() {
+                self.waited = (span, to, key);
             }
         }
         if by == 1 {
@@ -178,7 +178,9 @@ impl World for Houses {
 
     fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Request>) -> Result<(), Lost> {
         match answer {
-            Answer::Value(to, value) => self.value(value.number(), Reply { by, to, at: context.now })?,
+            Answer::Value(to, value) => {
+                self.value(value.number(), Reply { by, to, at: context.now }, context.reports)?
+            }
             Answer::Ask(client, to) => {
                 let visit = self.clients.get_mut(&client).filter(|visit| visit.sent_to.len() < MAX_HOPS);
                 if let Some(visit) = visit
@@ -250,11 +252,17 @@ impl World for Houses {
     }
 
     fn figures(&self, _: &Meter) -> Vec<u64> {
-        vec![self.waited.0.0]
+        vec![self.waited.0.length().0]
     }
 
-    fn costly(&self) -> String {
-        self.waited.1.clone()
+    fn evidence(&self, _: usize) -> Evidence {
+        let (span, client, key) = self.waited;
+        let finding = format!("client {client} waited {} for key {key}, from {}", span.length(), span.start);
+        Evidence {
+            measured: Measured::Waits(vec![span]),
+            finding,
+            request: format!("{:?}", Request::Incr(client, key)),
+        }
     }
 
     fn judge(launch: Launch<MovingHouse>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {

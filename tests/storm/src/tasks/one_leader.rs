@@ -6,6 +6,7 @@ use core_types::{Millis, Rng};
 use design::one_leader::{Leader, OneLeader};
 use design::{Id, Launch, Task};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::judge::play;
 use crate::targeted::{fault, harden};
 use crate::{
@@ -27,6 +28,8 @@ pub struct Sentinels {
     is_second_death: bool,
     messages_before: u64,
     agreed: Option<(Millis, Leader)>,
+    /// The number of the report that completed the agreement.
+    agreed_by: usize,
 }
 
 const SETTLES: Millis = Millis(3000);
@@ -49,7 +52,10 @@ impl Sentinels {
     fn update_agreement(&mut self, context: &Context<Nothing>) {
         match (self.agreed(&context.up), self.agreed) {
             (Some(leader), Some((_, before))) if leader == before => {}
-            (leader, _) => self.agreed = leader.map(|leader| (context.now, leader)),
+            (leader, _) => {
+                self.agreed = leader.map(|leader| (context.now, leader));
+                self.agreed_by = context.reports;
+            }
         }
     }
 }
@@ -159,6 +165,18 @@ impl World for Sentinels {
     fn figures(&self, _: &Meter) -> Vec<u64> {
         let took = self.agreed.zip(self.killed_at).map_or(0, |((at, _), killed)| at.since(killed).0);
         vec![took, self.messages_before * 1000 / SETTLES.0]
+    }
+
+    fn evidence(&self, figure: usize) -> Evidence {
+        let killed = Self::STORM + SETTLES;
+        match self.agreed {
+            Some((at, Leader { id, .. })) if figure == 0 => {
+                Measured::Waits(vec![Span::new(killed, at).ended_by(self.agreed_by)])
+                    .with(format!("the leader died at {killed}; all agreed on node {id} at {at}"))
+            }
+            _ => Measured::Messages(Span::new(Self::STORM, killed))
+                .with(format!("messages are counted in the first {SETTLES} after the storm")),
+        }
     }
 
     fn judge(launch: Launch<OneLeader>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {

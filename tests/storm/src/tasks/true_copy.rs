@@ -4,10 +4,10 @@ use core_types::{Millis, Rng};
 use design::true_copy::{Data, MASTER, REPLICA, Request, TrueCopy, Value};
 use design::{Id, Launch};
 
+use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::{harden, isolate};
-use crate::waste::Waste;
 use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
 /// A master that never crashes, and a replica that sometimes does.
@@ -22,9 +22,8 @@ pub struct Pair {
     /// The time of the last write after the storm, if the replica does not have it yet.
     waiting: Option<Millis>,
     /// How long each write after the storm took to reach the replica.
-    took: Vec<u64>,
+    took: Vec<Span>,
     quiet_writes: u32,
-    waste: Waste,
 }
 
 /// Most keys are written in the first second, before any fault.
@@ -126,19 +125,18 @@ impl World for Pair {
         if self.copy == self.now()
             && let Some(since) = self.waiting.take()
         {
-            self.took.push(context.now.since(since).0);
+            self.took.push(Span::new(since, context.now).ended_by(context.reports));
         }
         Ok(())
     }
 
-    fn sent(&mut self, from: Id, to: Id, bytes: u64, now: Millis) {
+    fn lacked(&self, from: Id, _: Id) -> Option<u64> {
         let data = self.now();
         let lacked = match from {
             MASTER => data.iter().filter(|(key, value)| self.copy.get(key) != Some(value)).count(),
             _ => 0,
         };
-        let lacked = (lacked * Value::BYTES) as u64;
-        self.waste.sent(now, [&Self::name(from), &Self::name(to)], bytes, lacked);
+        Some((lacked * Value::BYTES) as u64)
     }
 
     fn calm(&mut self, context: &mut Context<Request>) {
@@ -163,12 +161,16 @@ impl World for Pair {
     fn figures(&self, meter: &Meter) -> Vec<u64> {
         vec![
             meter.bytes * 100 / (self.values.max(1) * Value::BYTES as u64),
-            self.took.iter().sum::<u64>() / self.took.len().max(1) as u64,
+            self.took.iter().map(|span| span.length().0).sum::<u64>() / self.took.len().max(1) as u64,
         ]
     }
 
-    fn costly(&self) -> String {
-        self.waste.describe()
+    fn evidence(&self, figure: usize) -> Evidence {
+        if figure == 0 {
+            let finding = format!("clients wrote {} values of {} bytes", self.values, Value::BYTES);
+            return Measured::Bytes(Span::new(Millis::ZERO, Self::STORM + Self::CALM)).with(finding);
+        }
+        Measured::Waits(self.took.clone()).with("the writes after the storm are timed; the slowest is shown")
     }
 
     fn judge(launch: Launch<TrueCopy>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {
