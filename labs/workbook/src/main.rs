@@ -8,6 +8,7 @@ mod author;
 mod backup;
 mod checkpoint;
 mod copies;
+mod cost_hints;
 mod exercises;
 #[cfg(test)]
 mod fixture;

@@ -1,4 +1,5 @@
 //! Checks `hints.toml`: each failure of a core exercise must lead to hints about the function that fails.
+//! The topics of a design task are about its costs.
 
 use anyhow::Result;
 use lessons::hints::{self, Topic};
@@ -10,7 +11,7 @@ use crate::{region, source};
 
 pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
     let topics = hints::load(&repo.path(&lab.solution))?;
-    let exercises = exercises::load(repo, lab)?;
+    let exercises = exercises::load_all(repo, lab)?;
     let mut report = |id: &str, what: String| {
         problems.push(format!("{}/hints.toml, {id}: {what}", repo::slashes(&lab.solution)));
     };
@@ -20,7 +21,9 @@ pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<(
     }
     for exercise in &exercises {
         let own: Vec<&Topic> = topics.iter().filter(|topic| topic.exercise == exercise.id).collect();
-        if exercise.core || !own.is_empty() {
+        if exercise.world.is_some() {
+            cost_faults(&own).into_iter().for_each(|what| report(&exercise.id, what));
+        } else if exercise.core || !own.is_empty() {
             let path = lab.lab.join(&exercise.file);
             let regions = region::parse(&path, &source::read(&repo.path(&path))?)?;
             let labels = regions.into_iter().filter(|region| region.id == exercise.id);
@@ -59,9 +62,26 @@ fn faults(exercise: &Exercise, labels: &[String], topics: &[&Topic]) -> Vec<Stri
     faults
 }
 
+/// What is wrong with the topics of a design task.
+fn cost_faults(topics: &[&Topic]) -> Vec<String> {
+    if topics.is_empty() {
+        return vec!["a design task needs a topic for each cost".into()];
+    }
+    let is_question = |hint: &String| hint.ends_with('?') && !hint.contains('`');
+    let faulty = topics.iter().filter(|topic| topic.hints.len() != 3 || !topic.hints.iter().all(is_question));
+    faulty.map(|topic| format!("the topic \"{}\" needs three questions without code", topic.name())).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn hints_about_a_cost_are_questions_without_code() {
+        let faults =
+            |hint: &str| cost_faults(&[&Topic { hints: vec![hint.into(); 3], ..Topic::default() }]).len();
+        assert_eq!(["How often?", "Send less.", "Why not `io.alarm(BEAT)`?"].map(faults), [0, 1, 1]);
+    }
 
     #[test]
     fn a_topic_must_fit_its_exercise() {

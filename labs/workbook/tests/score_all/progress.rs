@@ -3,7 +3,7 @@
 use std::fs;
 
 use formats::catalog::Catalog;
-use formats::report::{Design, Diagnosis, Report, Score, Stars, State};
+use formats::report::{Cost, Design, Diagnosis, Report, Score, Stars, State};
 use tempfile::TempDir;
 
 use super::{untouched_copy, workbook};
@@ -104,5 +104,22 @@ fn each_stage_of_a_program_has_its_own_count_of_hints() {
         let failure = Score { id: "12.1".into(), state: State::Failed, diagnosis, ..Score::default() };
         score(&copy, "12.1", &Report::new(12, vec![failure], None));
         assert_says(&copy, &["hint"], expected);
+    }
+}
+
+#[test]
+fn each_cost_has_new_hints_after_those_of_the_design_are_used_up() {
+    let copy = untouched_copy();
+    assert_says(&copy, &["hint", "2.10", "--all"], "That was the last hint");
+    for (name, topic, left) in [
+        ("bytes sent", "About the bytes sent", "Hints left: 2"),
+        ("bytes sent", "About the bytes sent", "Hints left: 1"),
+        ("time until all members have a write", "About the replication delay", "Hints left: 2"),
+    ] {
+        let mut report = two_stars();
+        let cost = Cost { name: name.into(), unit: String::new(), yours: 2, most: 1, reference: 1 };
+        report.task.as_mut().unwrap().stars.costs.push(cost);
+        score(&copy, "2.10", &report);
+        assert!(assert_says(&copy, &["hint", "2.10"], topic).contains(left));
     }
 }
