@@ -7,7 +7,6 @@
 use std::fs::File;
 use std::io::Write;
 use std::ops::Range;
-use std::panic;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -22,7 +21,7 @@ use crate::compare::Window;
 use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
-use crate::{Lab, printed, settings, snapshot, task};
+use crate::{Lab, panic, printed, settings, snapshot, task};
 
 /// Rust's default thread stack size. It is small, so unbounded recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
@@ -43,6 +42,8 @@ pub(crate) struct Job {
     pub(crate) seed: Option<u64>,
     /// Show whole timelines.
     pub(crate) full: bool,
+    /// Capture the stack frames of a panic.
+    pub(crate) backtrace: bool,
     /// Write a line for each event, to find out where the process dies.
     pub(crate) log_events: bool,
     /// Run a design only up to this call.
@@ -83,7 +84,7 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
         EVENT_LOG.get_or_init(|| Arc::clone(&report));
     }
     trace::watch(count_event);
-    panic::set_hook(Box::new(judge::remember_panic));
+    panic::set_hook(job.backtrace);
     let end = supervise(lab, id, job, &report);
     line(&report, &format!("end {}", serde_json::to_string(&end).unwrap_or_default()));
     // Exit instead of returning: the answer's thread may be in an endless loop.

@@ -1,15 +1,12 @@
 //! Runs the scenarios of one exercise in the child process, and gives the verdict.
 
-use std::any::Any;
-use std::backtrace::Backtrace;
-use std::cell::RefCell;
-use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::path::Path;
 
 use core_types::Broken;
 use trace::Trace;
 
 use crate::compare::{self, Gutter, Timeline, Window};
+use crate::panic::{self, Panic};
 use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, child, difference, fingerprint, runs, snapshot, source};
@@ -38,7 +35,7 @@ impl Plan<'_> {
 /// How a run ended. The trace is complete only after `Ended(Ok)`.
 enum End {
     Ended(Result<(), Broken>),
-    Panicked { message: String, location: String },
+    Panicked(Panic),
 }
 
 /// Judges one exercise. `starting` is called before each run of the answer.
@@ -107,7 +104,7 @@ fn compare_runs(
     let divergence = expected.filter(|_| agree).and_then(|expected| {
         let divergence = compare::first_divergence(&yours.lines(), &expected.lines())?;
         let ended = match end {
-            End::Panicked { .. } => "(panicked here)",
+            End::Panicked(_) => "(panicked here)",
             End::Ended(_) => "(nothing more)",
         };
         let timeline = compare::diverged_timeline(yours, expected, divergence.index, ended, Window::SHORT);
@@ -116,22 +113,26 @@ fn compare_runs(
     // A run that is not compared with the reference gets a larger window.
     let last = if agree { Window::SHORT } else { Window::SHORT.without_reference() };
     let case = failing_case(yours, expected.filter(|_| agree), &end);
-    let mut verdict = Verdict { seed, case, ..Verdict::default() };
+    let run = agree.then(|| fingerprint::of_run(yours));
+    let mut verdict = Verdict { seed, case, run, ..Verdict::default() };
+    // A divergence before the run ended. Whatever follows may be only its consequence.
+    let wrong = divergence.as_ref().map(|(divergence, _)| divergence).filter(|found| found.yours.is_some());
     match end {
-        End::Panicked { message, location } => {
-            match unwritten(&message) {
+        End::Panicked(caught) => {
+            match unwritten(&caught.message) {
                 Some(reached) if plan.may_call(reached) => {
-                    let missing = source::missing(reached, &location);
+                    let missing = source::missing(reached, &caught.location);
                     // Report a divergence before the `todo!`, because the code written so far must be
                     // correct.
-                    let wrong = divergence.as_ref().filter(|(divergence, _)| divergence.yours.is_some());
-                    let (Some(function), Some((divergence, _))) = (&missing, wrong) else {
+                    let (Some(function), Some(divergence)) = (&missing, wrong) else {
                         return Some(Outcome::NotStarted { reached: reached.to_string(), missing });
                     };
                     verdict.happened = format!(
                         "`{function}` is not written yet. Before your run comes to it, the two runs diverge:"
                     );
                     verdict.fingerprint = fingerprint::of_divergence(divergence);
+                    // An unfinished run equals no known mistake's run, so the fingerprint alone must do.
+                    verdict.run = None;
                 }
                 // The reference never calls this unwritten exercise, so the call itself is the learner's bug.
                 Some(reached) => {
@@ -142,15 +143,25 @@ fn compare_runs(
                     )];
                 }
                 None => {
-                    explain_panic(&mut verdict, "code", &message, &location);
-                    verdict.fingerprint = fingerprint::of_panic(&message);
+                    caught.explain(&mut verdict, "code");
+                    let input =
+                        caught.input.or_else(|| panic::next_input(yours, expected.filter(|_| agree)?));
+                    let case = fingerprint::case(yours, wrong, input.as_deref()).filter(|_| agree);
+                    verdict.fingerprint = fingerprint::of_panic(&caught.message, case);
+                    // The timeline shows the divergence instead of the end, so the last event is named here.
+                    let last_event =
+                        || Some(format!("Last event: {}", wrong.and(yours.lines().pop())?.trim()));
+                    verdict.details.extend(input.map(|input| format!("Input: {input}")).or_else(last_event));
+                    verdict.diverged_earlier = wrong.is_some();
                 }
             }
         }
         End::Ended(Err(broken)) => {
             verdict.happened = "What happened:".to_string();
             verdict.details = broken.detail.lines().map(str::to_string).collect();
-            verdict.fingerprint = fingerprint::of_broken(&broken);
+            let case = fingerprint::case(yours, wrong, None).filter(|_| agree);
+            verdict.fingerprint = fingerprint::of_broken(&broken, case);
+            verdict.diverged_earlier = wrong.is_some_and(|wrong| wrong.index + 1 < yours.lines().len());
             verdict.rule = broken.rule;
         }
         End::Ended(Ok(())) => {
@@ -187,7 +198,7 @@ fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
     match (yours.timeless, end, differs) {
         (false, End::Ended(_), Some(event)) => Case::UpTo(event),
         (false, ..) => Case::Run,
-        (true, End::Panicked { .. }, _) => Case::Row(vec![counted]),
+        (true, End::Panicked(_), _) => Case::Row(vec![counted]),
         (true, _, Some(row)) => Case::Row(vec![row]),
         // Try two rows, because a suite may check a rule before or after writing its row.
         (true, _, None) => Case::Row(vec![counted, counted.saturating_sub(1)]),
@@ -200,7 +211,7 @@ fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
     let details = match end {
         End::Ended(Ok(())) => return None,
         End::Ended(Err(broken)) => vec![broken.to_string()],
-        End::Panicked { message, location } => vec![format!("panicked at {location}: {message}")],
+        End::Panicked(Panic { message, location, .. }) => vec![format!("panicked at {location}: {message}")],
     };
     let happened = format!("The reference answer itself fails in {during}:");
     Some(Outcome::Failed(Box::new(Verdict::workbook(happened, details))))
@@ -208,41 +219,8 @@ fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
 
 fn run(scenario: impl FnOnce(&mut Trace) -> Result<(), Broken>) -> (Trace, End) {
     let mut trace = Trace::default();
-    let end = match catch_unwind(AssertUnwindSafe(|| scenario(&mut trace))) {
-        Ok(result) => End::Ended(result),
-        Err(payload) => {
-            let (message, location) = last_panic().unwrap_or_else(|| {
-                // The hook did not run: this is `resume_unwind`, or a panic passed on from another thread.
-                (text_of(payload.as_ref()), "an unknown place".into())
-            });
-            End::Panicked { message, location }
-        }
-    };
+    let end = panic::catch(|| scenario(&mut trace)).map_or_else(End::Panicked, End::Ended);
     (trace, end)
-}
-
-thread_local! {
-    static LAST_PANIC: RefCell<Option<(String, String)>> = const { RefCell::new(None) };
-}
-
-/// Takes the message and location of this thread's last panic.
-pub(crate) fn last_panic() -> Option<(String, String)> {
-    LAST_PANIC.take()
-}
-
-/// A panic hook that prints nothing, and stores the message and the location.
-pub(crate) fn remember_panic(info: &PanicHookInfo<'_>) {
-    let message = text_of(info.payload());
-    let location = info.location().map_or("an unknown place".into(), |at| at.to_string().replace('\\', "/"));
-    // For a panic inside a library, report the code that called it. `{:#}` prints absolute paths.
-    let caller = || caller_in(&allocator::without_cap(|| format!("{:#}", Backtrace::force_capture())));
-    LAST_PANIC.set(Some((message, in_repository(&location).or_else(caller).unwrap_or(location))));
-}
-
-fn text_of(payload: &(dyn Any + Send)) -> String {
-    let literal = payload.downcast_ref::<&str>().map(|text| (*text).to_string());
-    let text = literal.or_else(|| payload.downcast_ref::<String>().cloned());
-    text.unwrap_or_else(|| "a panic without a message".to_string())
 }
 
 /// The exercise ID in the panic message of an unwritten body: `todo!("lab 1.3: Six steps")`.
@@ -250,35 +228,6 @@ fn unwritten(message: &str) -> Option<&str> {
     let (_, rest) = message.split_once("not yet implemented: lab ")?;
     let id = &rest[..rest.find(':').unwrap_or(rest.len())];
     regions::region::is_id(id).then_some(id)
-}
-
-/// Describes a panic in a verdict. `subject` is what the learner wrote: "code" or "design".
-///
-/// A lab never calls into `solutions/`. So a panic there, in the simulator or the node, is the workbook's
-/// bug.
-pub(crate) fn explain_panic(verdict: &mut Verdict, subject: &str, message: &str, location: &str) {
-    verdict.details = message.lines().map(str::to_string).collect();
-    if location.starts_with(SOLUTIONS) {
-        verdict.rule = Verdict::WORKBOOK.into();
-        verdict.happened = format!("The workbook's code panicked at {location}:");
-    } else {
-        verdict.happened = format!("Your {subject} panicked at {location}:");
-    }
-}
-
-const SOLUTIONS: &str = "solutions/";
-
-/// The location relative to the repository root, if it is in a lab, in a known mistake or in `solutions/`.
-fn in_repository(location: &str) -> Option<String> {
-    let location = location.trim().replace('\\', "/");
-    // Try `solutions/` last, because the repository itself may be in a folder of that name.
-    let start = ["labs/lab-", "mistakes/", SOLUTIONS].iter().find_map(|folder| location.rfind(folder))?;
-    Some(location[start..].to_string())
-}
-
-/// The first frame of a printed backtrace that is [`in_repository`].
-fn caller_in(backtrace: &str) -> Option<String> {
-    backtrace.lines().filter_map(|line| line.trim().strip_prefix("at ")).find_map(in_repository)
 }
 
 #[cfg(test)]
@@ -329,31 +278,5 @@ mod tests {
         assert_eq!(unwritten("not yet implemented"), None);
         assert_eq!(unwritten("not yet implemented: lab report"), None);
         assert_eq!(unwritten("index out of bounds"), None);
-    }
-
-    #[test]
-    fn a_panic_in_the_simulator_or_the_node_is_not_blamed_on_the_answer() {
-        for (location, blames_workbook) in [
-            ("solutions/sim/src/world.rs:3:4", true),
-            ("/home/x/repo/solutions/node/src/lib.rs:3:4", true),
-            ("/home/x/solutions/repo/labs/lab-0-wire/src/a.rs:3:4", false),
-        ] {
-            let mut verdict = Verdict::default();
-            explain_panic(&mut verdict, "code", "message", &in_repository(location).unwrap());
-            assert_eq!(verdict.blames_workbook(), blames_workbook, "{location}");
-            assert_eq!(verdict.happened.starts_with("Your code"), !blames_workbook, "{location}");
-        }
-    }
-
-    #[test]
-    fn panic_locations_are_relative_to_the_repository() {
-        assert_eq!(
-            in_repository(r"C:\x\labs\lab-0-wire\src\a.rs:3:4").unwrap(),
-            "labs/lab-0-wire/src/a.rs:3:4"
-        );
-        assert_eq!(in_repository("/elsewhere/bytes/src/b.rs:1:2"), None);
-        let backtrace = "   0: bytes::panic\n             at /x/bytes/src/b.rs:1:2\n   1: lab_0::f\n             \
-            at ./labs/lab-0-wire/src/a.rs:9:5\n   2: lab_0::g\n             at ./labs/lab-0-wire/src/g.rs:1:1\n";
-        assert_eq!(caller_in(backtrace).as_deref(), Some("labs/lab-0-wire/src/a.rs:9:5"));
     }
 }

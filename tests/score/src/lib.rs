@@ -32,6 +32,7 @@ mod judge;
 mod lab;
 mod offer;
 mod own_tests;
+mod panic;
 mod parent;
 mod printed;
 mod program;
@@ -53,6 +54,7 @@ use formats::catalog::Exercise;
 
 pub use allocator::peak_bytes;
 pub use lab::{Check, Family, Lab};
+pub use panic::with_input;
 pub use program::{Failure, Program, Stage};
 pub use storm;
 pub use task::Task;

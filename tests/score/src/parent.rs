@@ -163,7 +163,8 @@ impl Report {
 fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> {
     let spawn_error = |error: io::Error| Error::Spawn(id.into(), error);
     let report = NamedTempFile::new().map_err(spawn_error)?.into_temp_path();
-    let job = serde_json::to_string(&Job { report: report.to_path_buf(), ..job });
+    let backtrace = env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
+    let job = serde_json::to_string(&Job { report: report.to_path_buf(), backtrace, ..job });
     let (output, writer) = io::pipe().map_err(spawn_error)?;
     let mut command = Command::new(env::current_exe().map_err(spawn_error)?);
     command

@@ -49,7 +49,7 @@ fn score(Row { exercise, outcome, .. }: &Row) -> Score {
         score.details = Some(verdict.details.clone());
         score.diagnosis = (!verdict.fingerprint.is_empty()).then(|| Diagnosis {
             fingerprint: verdict.fingerprint.clone(),
-            mistake: exercise.mistake(&verdict.fingerprint).map(|mistake| mistake.name.clone()),
+            mistake: verdict.cause(exercise).map(|mistake| mistake.name.clone()),
         });
     }
     score

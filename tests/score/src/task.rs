@@ -6,8 +6,9 @@ use storm::{Figure, Judgement, Request, Shown};
 
 use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
+use crate::panic::Panic;
 use crate::verdict::Verdict;
-use crate::{judge, runs, settings, source};
+use crate::{runs, settings, source};
 
 /// How a design is judged.
 pub struct Task {
@@ -65,15 +66,13 @@ fn verdict(shown: &Shown, window: Window) -> Verdict {
         timeline.insert(0, (Gutter::Remark, "Repeated messages are omitted.".into()));
     }
     let mut verdict = Verdict { seed: Some(shown.seed), timeline, ..Verdict::default() };
-    match (&shown.broken, judge::last_panic()) {
+    match (&shown.broken, Panic::take()) {
         (Some(Broken { rule, detail }), _) => {
             verdict.rule.clone_from(rule);
             verdict.happened = "What happened:".into();
             verdict.details = detail.lines().map(str::to_string).collect();
         }
-        (None, Some((message, location))) => {
-            judge::explain_panic(&mut verdict, "design", &message, &location);
-        }
+        (None, Some(panic)) => panic.explain(&mut verdict, "design"),
         (None, None) => {}
     }
     if !shown.faults.is_empty() {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use formats::catalog::{Exercise, Mistake};
 use formats::report::{Stars, State};
 use serde::{Deserialize, Serialize};
 
@@ -38,6 +39,10 @@ pub(crate) struct Verdict {
     pub(crate) happened: String,
     /// Further lines, such as a panic message or the values observed.
     pub(crate) details: Vec<String>,
+    /// The learner's stack frames at a panic, if `RUST_BACKTRACE` is set.
+    pub(crate) backtrace: Vec<String>,
+    /// Whether `timeline` shows a divergence that came before what `happened`.
+    pub(crate) diverged_earlier: bool,
     /// How the first differing lines differ, as one sentence. Empty if `details` say what is wrong.
     pub(crate) difference: String,
     /// The failing seed, or `None` for the fixed scenario.
@@ -46,6 +51,8 @@ pub(crate) struct Verdict {
     pub(crate) timeline: Timeline,
     /// Identifies a known mistake. Empty if this failure cannot be one.
     pub(crate) fingerprint: String,
+    /// The checksum of the failing run, if every answer with the same mistake has this run.
+    pub(crate) run: Option<String>,
     /// The part of the run that fails.
     pub(crate) case: Case,
     /// What the answer printed during `case`.
@@ -76,6 +83,13 @@ impl Verdict {
     /// Whether the failure is a bug in the workbook, so that neither a hint nor the chapter helps.
     pub(crate) fn blames_workbook(&self) -> bool {
         self.rule == Verdict::WORKBOOK
+    }
+
+    /// The known mistake that fails in this way.
+    pub(crate) fn cause<'a>(&self, exercise: &'a Exercise) -> Option<&'a Mistake> {
+        let mistake = exercise.mistake(&self.fingerprint)?;
+        let runs = self.run.as_ref().zip(mistake.run.as_ref());
+        runs.is_none_or(|(yours, known)| yours == known).then_some(mistake)
     }
 
     /// A failure for which the workbook is to blame, not the answer.

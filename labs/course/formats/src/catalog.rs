@@ -82,6 +82,9 @@ pub struct Mistake {
     pub breaks: Option<Promise>,
     /// The fingerprint of the mistake's failure. Empty until `author mistakes --record` has run.
     pub fingerprint: String,
+    /// The checksum of the mistake's failing run, if runs are compared with the reference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub run: Option<String>,
 }
 
 /// A promise of the book.
@@ -143,7 +146,13 @@ mod tests {
 
     #[test]
     fn a_shared_fingerprint_names_no_mistake() {
-        let mistake = Mistake { name: "a".into(), why: String::new(), breaks: None, fingerprint: "f".into() };
+        let mistake = Mistake {
+            name: "a".into(),
+            why: String::new(),
+            breaks: None,
+            fingerprint: "f".into(),
+            run: None,
+        };
         assert!(Exercise { mistakes: vec![mistake; 2], ..Exercise::default() }.mistake("f").is_none());
     }
 

@@ -32,11 +32,18 @@ fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<S
     Ok(broken)
 }
 
-/// The recorded fingerprint of a mistake, or an empty string.
-pub(crate) fn fingerprint<'a>(catalog: &'a Catalog, id: &str, mistake: &str) -> &'a str {
+/// How a known mistake fails. See the fields of [`Mistake`].
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct Failure {
+    pub(crate) fingerprint: String,
+    pub(crate) run: Option<String>,
+}
+
+/// The recorded failure of a mistake, or an empty one.
+pub(crate) fn failure(catalog: &Catalog, id: &str, mistake: &str) -> Failure {
     let known =
         catalog.exercise(id).and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
-    known.map_or("", |known| &known.fingerprint)
+    known.cloned().map(|Mistake { fingerprint, run, .. }| Failure { fingerprint, run }).unwrap_or_default()
 }
 
 /// Reads a lab's catalog. A missing file counts as empty.
@@ -51,12 +58,7 @@ pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog> {
 /// The expected contents of the catalog: the declarations, plus the recorded dependencies and fingerprints.
 pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String> {
     let old = read(repo, lab)?;
-    text_with(
-        repo,
-        lab,
-        |id| old.exercise(id)?.needs.clone(),
-        |id, name| fingerprint(&old, id, name).to_string(),
-    )
+    text_with(repo, lab, |id| old.exercise(id)?.needs.clone(), |id, name| failure(&old, id, name))
 }
 
 /// Like [`text`], with dependencies and fingerprints supplied by the caller.
@@ -64,7 +66,7 @@ pub(crate) fn text_with(
     repo: &Repo,
     lab: &Lab,
     needs: impl Fn(&str) -> Option<Vec<String>>,
-    fingerprint: impl Fn(&str, &str) -> String,
+    failure: impl Fn(&str, &str) -> Failure,
 ) -> Result<String> {
     let exercises = exercises::load_all(repo, lab)?;
     let promises = promises(repo, lab, &exercises)?;
@@ -79,11 +81,10 @@ pub(crate) fn text_with(
     let (tasks, exercises): (Vec<&Exercise>, Vec<&Exercise>) =
         exercises.iter().partition(|exercise| exercise.world.is_some());
     let task = tasks.first().map(|task| common(task));
-    let entry = |id: &str, mistake: &lessons::mistakes::Mistake| Mistake {
-        name: mistake.name.clone(),
-        why: mistake.why.clone(),
-        breaks: promises.get(&format!("{id}/{}", mistake.name)).cloned(),
-        fingerprint: fingerprint(id, &mistake.name),
+    let entry = |id: &str, mistake: &lessons::mistakes::Mistake| {
+        let Failure { fingerprint, run } = failure(id, &mistake.name);
+        let breaks = promises.get(&format!("{id}/{}", mistake.name)).cloned();
+        Mistake { name: mistake.name.clone(), why: mistake.why.clone(), breaks, fingerprint, run }
     };
     let entries = exercises.iter().map(|exercise| catalog::Exercise {
         points: exercise.points,

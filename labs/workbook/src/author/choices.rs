@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use formats::report::Report;
+use formats::run::FailedRun;
 use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
 use serde_json::Value;
@@ -84,12 +85,18 @@ impl Runner {
         self.report().with_file_name("failed-run.json")
     }
 
+    /// The checksum of that run as the harness calculates it, if the run was compared with the reference.
+    pub(crate) fn failed_run_checksum(&self) -> Option<String> {
+        let run: FailedRun = serde_json::from_str(&fs::read_to_string(self.failed_run()).ok()?).ok()?;
+        run.reference.map(|_| regions::seals::checksum(&run.yours.join("\n")))
+    }
+
     fn command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command.current_dir(&self.crate_dir).env("SCORE_JSON", self.report());
         command.env("SCORE_SNAPSHOTS", &self.snapshots);
         command.env("SCORE_TIMEOUT_MS", env::var_os("SCORE_TIMEOUT_MS").unwrap_or(self.timeout_ms.into()));
-        command.env_remove(CHOSEN);
+        command.env_remove(CHOSEN).env_remove("RUST_BACKTRACE");
         command.stdin(Stdio::null()).stdout(Stdio::null());
         command
     }
@@ -163,7 +170,10 @@ pub(crate) fn build(
 fn compile_error(line: &str) -> Option<CompileError> {
     let message: Value = serde_json::from_str(line).ok()?;
     let message = Some(&message["message"]).filter(|message| message["level"] == "error")?;
-    let mut spans = message["spans"].as_array()?.iter().filter(|span| span["is_primary"] == true);
+    let primary = message["spans"].as_array()?.iter().filter(|span| span["is_primary"] == true);
+    // An error inside a macro belongs to the code that calls the macro.
+    let mut spans =
+        primary.flat_map(|span| std::iter::successors(Some(span), |span| span["expansion"].get("span")));
     let choice = spans.find_map(|span| copy::choice_in(span["file_name"].as_str()?.as_ref()));
     Some(CompileError { text: message["rendered"].as_str()?.to_string(), choice })
 }

@@ -11,9 +11,10 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, bail};
-use formats::report::{Report, State};
+use formats::report::{Report, Score, State};
 use regions::copy::{Choice, Source};
 
+use crate::author::catalog::Failure;
 use crate::author::choices::{self, Runner};
 use crate::author::questions::wrong_choices;
 use crate::author::{catalog, core_only, patches};
@@ -58,19 +59,24 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
         }
     }
     let questions = lessons::questions::load(&repo.root, lab.id)?;
-    let mut found: BTreeMap<(String, String), String> = BTreeMap::new();
+    let mut found: BTreeMap<(String, String), Failure> = BTreeMap::new();
     for exercise in &exercises {
         for mistake in &exercise.mistakes {
             let name = format!("{}/{}", exercise.id, mistake.name);
             let untouched = exercises.iter().map(|other| other.id.as_str()).filter(|other| {
                 *other != exercise.id && !reached.contains(&((*other).to_string(), exercise.id.clone()))
             });
-            let outcome = caught(&runner.run_with(&name, untouched)?, &exercise.id);
-            let expected = catalog::fingerprint(&recorded, &exercise.id, &mistake.name);
+            let report = runner.run_with(&name, untouched)?;
+            let outcome = caught(&report, &exercise.id)
+                .map(|fingerprint| Failure { fingerprint, run: runner.failed_run_checksum() });
+            let expected = catalog::failure(&recorded, &exercise.id, &mistake.name);
+            let is_named = report.open().any(|score| cause(score) == Some(&mistake.name));
             let problem = match &outcome {
                 Err(error) => Some(error.to_string()),
-                Ok(fingerprint) => same_fingerprint(&found, &exercise.id, fingerprint).or_else(|| {
-                    (!record && fingerprint != expected).then(|| changed_fingerprint(expected, fingerprint))
+                Ok(failure) => same_fingerprint(&found, &exercise.id, &failure.fingerprint).or_else(|| {
+                    let is_recorded = *failure == expected && is_named;
+                    (!record && !is_recorded)
+                        .then(|| changed_fingerprint(&expected.fingerprint, &failure.fingerprint))
                 }),
             };
             let mut problems = Vec::from_iter(problem);
@@ -82,8 +88,8 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
                 println!("  ✗ {name}: {problem}");
                 good = false;
             }
-            if let Ok(fingerprint) = outcome {
-                found.insert((exercise.id.clone(), mistake.name.clone()), fingerprint);
+            if let Ok(failure) = outcome {
+                found.insert((exercise.id.clone(), mistake.name.clone()), failure);
             }
         }
     }
@@ -98,12 +104,12 @@ pub(super) fn write_catalog(
     repo: &Repo,
     lab: &Lab,
     needs: impl Fn(&str) -> Option<Vec<String>>,
-    found: &BTreeMap<(String, String), String>,
+    found: &BTreeMap<(String, String), Failure>,
 ) -> Result<()> {
-    let fingerprint =
+    let failure =
         |id: &str, name: &str| found.get(&(id.to_string(), name.to_string())).cloned().unwrap_or_default();
     let path = lab.suite().join("catalog.json");
-    repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, fingerprint)?)?;
+    repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, failure)?)?;
     println!("  Recorded {} fingerprints in {}.", found.len(), repo::slashes(&path));
     Ok(())
 }
@@ -123,13 +129,18 @@ pub(super) fn caught(report: &Report, id: &str) -> Result<String> {
     }
 }
 
+/// The name of the known mistake that the verdict gives as the cause.
+pub(super) fn cause(score: &Score) -> Option<&String> {
+    score.diagnosis.as_ref()?.mistake.as_ref()
+}
+
 /// Reports another mistake of the exercise that has the same fingerprint.
 pub(super) fn same_fingerprint(
-    found: &BTreeMap<(String, String), String>,
+    found: &BTreeMap<(String, String), Failure>,
     id: &str,
     fingerprint: &str,
 ) -> Option<String> {
-    let same = found.iter().find(|((other, _), seen)| other == id && *seen == fingerprint);
+    let same = found.iter().find(|((other, _), seen)| other == id && seen.fingerprint == fingerprint);
     same.map(|((_, name), _)| format!("has the same fingerprint as {name}: \"{fingerprint}\""))
 }
 
@@ -138,7 +149,7 @@ pub(super) fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
         return "its fingerprint is not recorded; run `cargo workbook author mistakes --record`".to_string();
     }
     format!(
-        "its fingerprint has changed; review it, then record again\n      was {expected}\n      is  {fingerprint}"
+        "its fingerprint or its run has changed; review it, then record again\n      was {expected}\n      is  {fingerprint}"
     )
 }
 
@@ -151,7 +162,7 @@ fn build(repo: &Repo, lab: &Lab, sources: &[Source], unwritten: &[Choice]) -> Re
 
 #[cfg(test)]
 mod tests {
-    use formats::report::{Diagnosis, Score};
+    use formats::report::Diagnosis;
 
     use super::*;
 

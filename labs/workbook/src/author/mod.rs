@@ -48,7 +48,7 @@ pub(crate) enum Task {
         #[arg(long)]
         record: bool,
     },
-    /// List small changes to the answers that go undetected, or get poor help (needs cargo-mutants)
+    /// Check that small changes to the answers are detected, and get help that fits (needs cargo-mutants)
     Mutants {
         /// Only this lab, or this exercise
         name: Option<Name>,
@@ -120,14 +120,15 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
             let exercise = name.filter(|name| name.exercise.is_some()).map(|name| name.to_string());
             let is_wanted =
                 |one: &Exercise| (one.core || !core) && exercise.as_ref().is_none_or(|id| *id == one.id);
+            let mut good = true;
             for lab in chosen(repo, name.as_ref())? {
                 if lab.has_programs() {
                     println!("\n  Lab {} is skipped: each mutant of a program would need a build.", lab.id);
                 } else {
-                    mutants::mutants(repo, &lab, &is_wanted)?;
+                    good &= mutants::mutants(repo, &lab, &is_wanted)?;
                 }
             }
-            Ok(true)
+            Ok(good)
         }
         Task::Releases { folder } => {
             releases::check(repo, &folder.clone().unwrap_or_else(|| releases::default_folder(repo)))

@@ -38,11 +38,11 @@ pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
         for (Patch { name, .. }, outcome) in
             patches.iter().zip(build.score_all(program, &reference, &patches))
         {
-            let expected = catalog::fingerprint(&recorded, id, name);
+            let expected = catalog::failure(&recorded, id, name).fingerprint;
             let outcome = outcome.and_then(|fingerprint| {
                 ensure!(
                     record || fingerprint == expected,
-                    mistakes::changed_fingerprint(expected, &fingerprint)
+                    mistakes::changed_fingerprint(&expected, &fingerprint)
                 );
                 Ok(fingerprint)
             });
@@ -53,7 +53,7 @@ pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
                     // Seen from outside, two mistakes may behave alike. The verdict then names neither.
                     let same = mistakes::same_fingerprint(&found, id, &fingerprint);
                     println!("  ✓ {id}/{name}{}", same.map_or(String::new(), |same| format!(" ({same})")));
-                    found.insert((id.to_string(), name.clone()), fingerprint);
+                    found.insert((id.to_string(), name.clone()), catalog::Failure { fingerprint, run: None });
                 }
                 Err(error) => println!("  ✗ {id}/{name}: {error:#}"),
             }

@@ -19,7 +19,7 @@ const MAX_CONTEXT: usize = 18;
 const WIDEST: usize = 150;
 
 impl Screen<'_> {
-    /// Prints the verdict with as much context as fits. What the learner's code has printed comes on top of
+    /// Prints the verdict with as much context as fits. Printed output and a backtrace come on top of
     /// that. A design's verdict is not shortened, because the whole storm explains it.
     pub(super) fn verdict(&self, out: &mut String, exercise: &Exercise, verdict: &Verdict, layout: Layout) {
         let render = |verdict: &Verdict, context: usize| {
@@ -27,7 +27,7 @@ impl Screen<'_> {
             self.verdict_with(&mut text, exercise, verdict, layout, context);
             text
         };
-        let silent = Verdict { printed: Printed::default(), ..verdict.clone() };
+        let silent = Verdict { printed: Printed::default(), backtrace: Vec::new(), ..verdict.clone() };
         let fits = |context: &usize| {
             terminal::fit(&render(&silent, *context), Some(self.columns)).trim_end().lines().count()
                 <= MAX_ROWS
@@ -72,14 +72,21 @@ impl Screen<'_> {
         indented(out, "  ", &verdict.happened);
         let limit = if layout == Layout::Full { 12 } else { context.clamp(3, 12) };
         verdict.details.iter().take(limit).for_each(|detail| indented(out, "      ", &cut(detail)));
+        if !verdict.backtrace.is_empty() {
+            indented(out, "  ", "Backtrace of your code, innermost call first:");
+            verdict.backtrace.iter().for_each(|frame| indented(out, "      ", frame));
+        }
+        if verdict.diverged_earlier {
+            indented(out, "  ", "Before that, your run had already diverged from the reference's run:");
+        }
         if self.is_task(exercise) && !verdict.timeline.is_empty() {
             out.push('\n');
         }
         self.timeline(out, &shortened(&verdict.timeline, context));
         printed(out, verdict, if layout == Layout::Full { usize::MAX } else { context.max(3) });
         out.push('\n');
-        // Other mistakes can have the same fingerprint, so the cause is only a suggestion.
-        if let Some(mistake) = exercise.mistake(&verdict.fingerprint) {
+        // Other mistakes can fail in the same way, so the cause is only a suggestion.
+        if let Some(mistake) = verdict.cause(exercise) {
             let known = format!("This often means: {}.", mistake.why.trim().trim_end_matches('.'));
             self.paragraph(out, "Cause", &known.yellow().to_string(), &known);
             if let Some(Promise { name, address }) =
