@@ -224,7 +224,7 @@ fn run(scenario: impl FnOnce(&mut Trace) -> Result<(), Broken>) -> (Trace, End) 
 }
 
 /// The exercise ID in the panic message of an unwritten body: `todo!("lab 1.3: Six steps")`.
-fn unwritten(message: &str) -> Option<&str> {
+pub(crate) fn unwritten(message: &str) -> Option<&str> {
     let (_, rest) = message.split_once("not yet implemented: lab ")?;
     let id = &rest[..rest.find(':').unwrap_or(rest.len())];
     regions::region::is_id(id).then_some(id)

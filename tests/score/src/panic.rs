@@ -8,6 +8,7 @@ use std::panic::{self, AssertUnwindSafe};
 
 use trace::{Kind, Trace};
 
+use crate::judge;
 use crate::verdict::Verdict;
 
 const SOLUTIONS: &str = "solutions/";
@@ -60,8 +61,11 @@ pub(crate) fn set_hook(with_backtrace: bool) {
         let capture = || allocator::without_cap(|| frames(&format!("{:#}", Backtrace::force_capture())));
         // For a panic inside a library, report the code that called it.
         let caller = || capture().into_iter().find_map(|frame| frame.location);
+        let message = text_of(info.payload());
+        // Resolving symbols is slow, and every unwritten exercise ends in such a panic.
+        let with_backtrace = with_backtrace && judge::unwritten(&message).is_none();
         LAST.set(Some(Panic {
-            message: text_of(info.payload()),
+            message,
             location: in_repository(&location).or_else(caller).unwrap_or(location),
             input: None,
             backtrace: if with_backtrace { learners_frames(capture()) } else { Vec::new() },
@@ -119,6 +123,15 @@ fn in_repository(location: &str) -> Option<String> {
     Some(location[start..].to_string())
 }
 
+/// The learner's frames in the first backtrace that a program has printed. `file` is the program's source.
+pub(crate) fn printed_frames(output: &[String], file: &str) -> Vec<String> {
+    let lines = output.iter().skip_while(|line| !line.eq_ignore_ascii_case("stack backtrace:")).skip(1);
+    let text = Vec::from_iter(lines.take_while(|line| line.starts_with(' ')).cloned()).join("\n");
+    // The program runs in its lab's folder, and prints paths relative to that.
+    let lab = file.split("/src/").next().unwrap_or_default();
+    learners_frames(frames(&text.replace('\\', "/").replace("at ./src/", &format!("at {lab}/src/"))))
+}
+
 struct Frame {
     function: String,
     /// The location, if it is [`in_repository`].
@@ -132,7 +145,8 @@ fn frames(backtrace: &str) -> Vec<Frame> {
         match (line.strip_prefix("at "), frames.last_mut()) {
             (Some(location), Some(frame)) => frame.location = in_repository(location),
             _ => {
-                let symbol = line.split_once(" - ").map_or(line, |(_, symbol)| symbol);
+                let symbol =
+                    line.split_once(" - ").or(line.split_once(": ")).map_or(line, |(_, symbol)| symbol);
                 frames.push(Frame { function: without_hashes(symbol), location: None });
             }
         }
@@ -197,6 +211,16 @@ mod tests {
         assert_eq!(
             learners_frames(frames(backtrace)),
             ["lab_0::head at labs/lab-0-wire/src/a.rs:9:5", "<lab_0::Parser<[u8]>>::head"]
+        );
+    }
+
+    #[test]
+    fn a_programs_backtrace_is_found_in_its_output() {
+        let output =
+            ["stack backtrace:", " 0: core::panic", " 1: my_replica::main", "  at ./src/a.rs:3:4", "log"];
+        assert_eq!(
+            printed_frames(&output.map(String::from), "labs/lab-12-x/src/a.rs"),
+            ["my_replica::main at labs/lab-12-x/src/a.rs:3:4"]
         );
     }
 

@@ -12,7 +12,7 @@ use crate::compare::{Gutter, Timeline};
 use crate::parent::Options;
 use crate::printed::Printed;
 use crate::verdict::{FailedStage, Outcome, Verdict};
-use crate::{Lab, fingerprint, runs, settings, source};
+use crate::{Lab, fingerprint, panic, runs, settings, source};
 
 /// A line that occurs this often between two notes is periodic, and is shown once.
 const PERIODIC: usize = 5;
@@ -69,6 +69,7 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
     {
         return Outcome::NotStarted { reached: id.into(), missing: None };
     }
+    let file = catalog.exercise(id).map_or("", |exercise| &exercise.file);
     for (index, stage) in stages.iter().enumerate() {
         let Ok(failure) = catch_unwind(AssertUnwindSafe(|| (stage.play)(settings::timeout()))) else {
             return failed(Verdict::workbook(format!("The stage \"{}\" panicked.", stage.name), Vec::new()));
@@ -86,6 +87,7 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
             happened: failure.detail,
             timeline: timeline(&messages, &failure.routine),
             printed: excerpt(&failure.output),
+            backtrace: panic::printed_frames(&failure.output, file),
             ..Verdict::default()
         };
         runs::keep_stage(id, &verdict, messages, folded(&failure.output));

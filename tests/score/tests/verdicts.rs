@@ -30,6 +30,9 @@ fn twice(kind: &str, number: u64) -> u64 {
         // A bug that calls the unwritten 9.2.
         "strays" if number == 3 => todo!("lab 9.2: Whoever asks gets an answer"),
         "squares" => number * number,
+        // Begins to fail as "squares" does.
+        "unchanged" => number,
+        "wrong_then_panics" => [0, 7, 4][number as usize],
         "unlucky" if number > 900 => 0,
         // Prints in every case, and is wrong in one.
         "chatty" => {
@@ -218,6 +221,8 @@ fn main() -> ExitCode {
         ("replays_without_family", "right", &["9.2", "--seed", "7"], 101),
         ("rule_broken", "forgets", &[], 101),
         ("panics", "panics", &[], 101),
+        ("panics_after_a_wrong_row", "wrong_then_panics", &["9.1"], 101),
+        ("shares_only_its_fingerprint_with_a_known_mistake", "unchanged", &["9.1"], 101),
         ("loops", "loops", &[], 101),
         ("overflows_the_stack", "deep", &[], 101),
         ("eats_memory", "hungry", &[], 101),
@@ -259,6 +264,7 @@ fn command(kind: &str) -> Result<Command, Failed> {
     // Do not write to `target/score`: it has the learner's results, and lab 9 also exists there.
     command.env("SCORE_JSON", Path::new(env!("CARGO_TARGET_TMPDIR")).join("score-of-a-fake.json"));
     command.env("SCORE_MEMORY_MB", MEMORY_MB.to_string()).env_remove("CLICOLOR_FORCE").env_remove("COLUMNS");
+    command.env_remove("RUST_BACKTRACE");
     if kind.ends_with("loops") {
         command.env("SCORE_TIMEOUT_MS", "2000");
     }
