@@ -19,13 +19,14 @@ impl<'a> Server<'a> {
     /// Receives one piece, traced as `shown`, and runs every command that is now complete.
     fn receive_as(&mut self, shown: String, piece: &[u8]) -> Result<(), Broken> {
         self.now += Millis(1);
-        self.trace.message(self.now, "client", "server", shown);
+        self.trace.message(self.now, "client", "server", &shown);
         self.buffer.extend_from_slice(piece);
         loop {
             if self.closed {
                 return Ok(());
             }
-            match self.decoder.decode(&self.buffer, &self.limits) {
+            let decode = || self.decoder.decode(&self.buffer, &self.limits);
+            match score::with_input(format_args!("decode, after {shown} has arrived"), decode) {
                 Ok(None) => break,
                 Ok(Some(taken)) => self.run(taken)?,
                 Err(error) => {
@@ -48,7 +49,13 @@ impl<'a> Server<'a> {
     }
 
     fn run(&mut self, taken: usize) -> Result<(), Broken> {
-        if taken == 0 || taken > self.buffer.len() {
+        if taken == 0 {
+            return broken(
+                "When a command is complete, `position` is after its last argument.",
+                "decode returned a command of 0 bytes",
+            );
+        }
+        if taken > self.buffer.len() {
             return broken(
                 "A command is complete when the CR LF after its last argument has arrived.",
                 format!(

@@ -24,14 +24,15 @@ impl<'a> Client<'a> {
     /// Receives one piece, traced as `shown`, and takes every reply that is now complete.
     fn receive_as(&mut self, shown: String, piece: &[u8]) -> Result<(), Broken> {
         self.now += Millis(1);
-        self.trace.message(self.now, "server", "client", shown);
+        self.trace.message(self.now, "server", "client", &shown);
         self.buffer.extend_from_slice(piece);
         // Every reply consumes bytes, so only a decoder that makes no progress exhausts this loop.
         for _ in 0..=self.buffer.len() {
             if self.closed {
                 return Ok(());
             }
-            match self.decoder.decode(&mut self.buffer) {
+            let decode = || self.decoder.decode(&mut self.buffer);
+            match score::with_input(format_args!("decode, after {shown} has arrived"), decode) {
                 Ok(None) => return Ok(()),
                 Ok(Some(reply)) => self.trace.note(self.now, Some("client"), show_frame(&reply)),
                 Err(error) => {
@@ -118,6 +119,10 @@ fn replies(trace: &mut Trace) -> Result<(), Broken> {
     client.trace.note(client.now, None, "another connection: a verbatim string without its format");
     let mut client = Client::new(trace);
     client.receive(b"=2\r\nab\r\n")?;
+
+    client.trace.note(client.now, None, "another connection: attributes, which are not part of the reply");
+    let mut client = Client::new(trace);
+    client.receive(b"*2\r\n|1\r\n+ttl\r\n:9\r\n+first\r\n+second\r\n")?;
     Ok(())
 }
 
