@@ -18,15 +18,22 @@ impl<'t> Master<'t> {
     }
 
     /// Makes one call, and traces its phase change and output. How the output is split does not matter.
-    fn act(&mut self, call: impl FnOnce(&mut Attachment, &mut Vec<Bytes>)) {
+    fn act(&mut self, function: &str, call: impl FnOnce(&mut Attachment, &mut Vec<Bytes>)) {
         let (before, at) = (self.replica.phase(), self.trace.now());
         let mut out = Vec::new();
-        call(&mut self.replica, &mut out);
+        let held = self.replica.held_bytes();
+        score::with_input(format_args!("{function} in the phase {before:?}"), || {
+            call(&mut self.replica, &mut out);
+        });
         let after = self.replica.phase();
         if before != after {
             self.trace.state(at, "master", format!("{before:?} ⇨ {after:?}"));
         }
         let bytes = out.concat();
+        // Without this note, writes that were never sent would look like writes that were never buffered.
+        if before != after && after == Phase::Online && bytes.len() < held {
+            self.trace.note(at, Some("master"), format!("{function} has not sent all buffered writes"));
+        }
         if !bytes.is_empty() {
             self.trace.message(at, "master", "replica", show_bytes(&bytes));
             self.sent.extend_from_slice(&bytes);
@@ -41,14 +48,14 @@ impl<'t> Master<'t> {
     fn write(&mut self, text: &str) {
         self.note(&format!("the stream grows: {text}"));
         self.stream.extend_from_slice(text.as_bytes());
-        self.act(|replica, out| replica.written(&Bytes::copy_from_slice(text.as_bytes()), out));
+        self.act("written", |replica, out| replica.written(&Bytes::copy_from_slice(text.as_bytes()), out));
     }
 
     fn start_snapshot(&mut self) {
         self.note("a snapshot is started");
         self.start = self.stream.len();
         let offset = Offset(self.start as u64);
-        self.act(|replica, out| {
+        self.act("snapshot_started", |replica, out| {
             replica.snapshot_started(ID.parse().expect("it has 40 characters"), offset, out);
         });
     }
@@ -56,19 +63,19 @@ impl<'t> Master<'t> {
     fn complete_snapshot(&mut self, payload: &str) {
         self.note("the snapshot is complete");
         let payload = Bytes::copy_from_slice(payload.as_bytes());
-        self.act(|replica, out| replica.snapshot_ready(MARK, payload, out));
+        self.act("snapshot_ready", |replica, out| replica.snapshot_ready(MARK, payload, out));
     }
 
     fn payload_sent(&mut self) {
         self.note("the last byte of the snapshot has left");
-        self.act(Attachment::payload_sent);
+        self.act("payload_sent", Attachment::payload_sent);
     }
 
     fn ack(&mut self, offset: u64) -> Result<(), Broken> {
         let at = later(self.trace);
         self.trace.message(at, "replica", "master", format!("REPLCONF ACK {offset}"));
         let before = self.replica.acked();
-        self.act(|replica, out| replica.ack(Offset(offset), out));
+        self.act("ack", |replica, out| replica.ack(Offset(offset), out));
         let (wanted, got) = (before.max(Offset(offset)), self.replica.acked());
         if got != wanted {
             return Err(Broken::new(

@@ -47,6 +47,12 @@ fn append(
     );
 }
 
+fn forget_db(trace: &mut Trace, writer: &mut StreamWriter) {
+    writer.forget_db();
+    let db = writer.db().map_or("the database is unknown".to_string(), |db| format!("db {db} is selected"));
+    trace.call("forget_db", format!("{db}; offset {}", writer.offset()));
+}
+
 fn stream_is_written(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "commands become the stream".into();
     trace.timeless = true;
@@ -59,8 +65,7 @@ fn stream_is_written(trace: &mut Trace) -> Result<(), Broken> {
     append(trace, &mut writer, &mut out, Some(12), &["SET", "b", "two words"]);
     append(trace, &mut writer, &mut out, None, &["REPLCONF", "GETACK", "*"]);
     append(trace, &mut writer, &mut out, Some(12), &["INCR", "c"]);
-    writer.forget_db();
-    trace.call("forget_db", format!("offset {}", writer.offset()));
+    forget_db(trace, &mut writer);
     append(trace, &mut writer, &mut out, None, &["PING"]);
     append(trace, &mut writer, &mut out, Some(12), &["INCR", "c"]);
     append(trace, &mut writer, &mut out, Some(0), &["INCR", "a"]);
@@ -74,10 +79,7 @@ fn stream_is_written_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broke
     let mut out = BytesMut::new();
     for _ in 0..20 {
         match rng.below(10) {
-            0 => {
-                writer.forget_db();
-                trace.call("forget_db", format!("offset {}", writer.offset()));
-            }
+            0 => forget_db(trace, &mut writer),
             1 => append(trace, &mut writer, &mut out, None, &["PING"]),
             2 => out.clear(),
             _ => {

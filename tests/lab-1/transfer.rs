@@ -11,12 +11,15 @@ fn brief(bytes: &[u8]) -> String {
 /// Feeds `chunks` to a transfer. Only the snapshot's boundaries are checked, not how the payload is split.
 fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result<(), Broken> {
     let (mut transfer, mut buffer, mut snapshot) = (Transfer::new(), BytesMut::new(), Vec::new());
+    let mut announced = None;
     for chunk in chunks {
         let at = later(trace);
-        trace.message(at, "master", "replica", brief(chunk));
+        let shown = brief(chunk);
+        trace.message(at, "master", "replica", &shown);
         buffer.extend_from_slice(chunk);
         loop {
-            match transfer.next(&mut buffer) {
+            let next = || transfer.next(&mut buffer);
+            match score::with_input(format_args!("next, after \"{shown}\" has arrived"), next) {
                 Ok(Some(Chunk::Payload(bytes))) if bytes.is_empty() => {
                     return Err(Broken::new(
                         "A part of the snapshot is never empty.",
@@ -25,6 +28,7 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
                 }
                 Ok(Some(Chunk::Payload(bytes))) => snapshot.extend_from_slice(&bytes),
                 Ok(Some(Chunk::Begin(Framing::Length(length)))) => {
+                    announced = Some(length);
                     trace.note(at, Some("replica"), format!("a snapshot of {length} bytes begins"));
                 }
                 Ok(Some(Chunk::Begin(Framing::Mark(mark)))) => {
@@ -47,17 +51,10 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
                             "the replica's snapshot differs from the one that the master sent",
                         ));
                     }
-                    let left = buffer.len();
-                    return match transfer.next(&mut buffer) {
-                        Ok(None) if buffer.len() == left => Ok(()),
-                        other => Err(Broken::new(
-                            "After Done, a transfer takes nothing more from the buffer.",
-                            format!(
-                                "the call after Done returned {other:?}, and took {} bytes of the stream",
-                                left - buffer.len()
-                            ),
-                        )),
-                    };
+                    check_done(&mut transfer, &mut buffer)?;
+                    // A transfer that still looks for the delimiter would hold back a short stream.
+                    buffer.extend_from_slice(&b"*1\r\n$4\r\nPING\r\n".repeat(4));
+                    return check_done(&mut transfer, &mut buffer);
                 }
                 Ok(None) => break,
                 Err(why) => {
@@ -75,8 +72,34 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
         }
     }
     let at = trace.now();
-    trace.note(at, Some("replica"), "waits for more");
+    let progress = match buffer.len() {
+        _ if announced.is_some_and(|length| snapshot.len() as u64 >= length) => {
+            format!(", although it has returned {} bytes", snapshot.len())
+        }
+        held if held >= MARK.len() => format!(", and holds back {held} bytes (the limit is 39)"),
+        _ => String::new(),
+    };
+    trace.note(at, Some("replica"), format!("waits for more{progress}"));
     Ok(())
+}
+
+/// Checks that a finished transfer leaves the stream in `buffer`.
+fn check_done(transfer: &mut Transfer, buffer: &mut BytesMut) -> Result<(), Broken> {
+    let left = buffer.len();
+    let next = || transfer.next(buffer);
+    let result = score::with_input(format_args!("next after Done, with {left} bytes of the stream"), next);
+    let returned = match result {
+        Ok(None) if buffer.len() == left => return Ok(()),
+        Ok(Some(Chunk::Payload(_))) => "a Payload".to_string(),
+        other => format!("{other:?}"),
+    };
+    Err(Broken::new(
+        "After Done, a transfer takes nothing more from the buffer.",
+        format!(
+            "a call after Done returned {returned}, and took {} of the stream's {left} bytes",
+            left - buffer.len()
+        ),
+    ))
 }
 
 const MARK: &[u8; 40] = b"0123456789abcdef0123456789abcdef01234567";
@@ -110,7 +133,9 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     heading(trace, "an invalid length");
     receive(trace, &[b"$-1\r\n"], None)?;
     heading(trace, "cut off in the middle");
-    receive(trace, &[b"$100\r\nREDIS", b"-abc"], None)
+    receive(trace, &[b"$100\r\nREDIS", b"-abc"], None)?;
+    heading(trace, "cut off before the EOF delimiter");
+    receive(trace, &[&[b"$EOF:", &MARK[..], b"\r\n"].concat(), &[b'x'; 50]], None)
 }
 
 fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
