@@ -30,7 +30,10 @@ impl<'t> Master<'t> {
 
     fn ack(&mut self, replica: &'static str, offset: u64) {
         self.trace.message(self.now, replica, "master", format!("REPLCONF ACK {offset}"));
-        self.acks.heard(self.now, replica, Offset(offset));
+        let now = self.now;
+        score::with_input(format_args!("ACK {offset} from {replica}, heard at {now}"), || {
+            self.acks.heard(now, replica, Offset(offset));
+        });
         let known = match (self.acks.acked(replica), self.acks.heard_at(replica)) {
             (Some(offset), Some(heard)) => format!("{replica} has {offset}, heard at {heard}"),
             _ => format!("{replica} is not online"),
@@ -62,7 +65,10 @@ impl<'t> Master<'t> {
 
     fn step(&mut self, wait: Wait, moment: Moment) {
         self.waiting = Some(wait);
-        let action = match lab::wait_step(self.now, &wait, moment, &self.acks) {
+        let step = score::with_input(format_args!("wait_step at {}, {wait:?}, {moment:?}", self.now), || {
+            lab::wait_step(self.now, &wait, moment, &self.acks)
+        });
+        let action = match step {
             WaitStep::Answer(count) => {
                 self.waiting = None;
                 return self.trace.message(self.now, "master", "client", format!(":{count}"));
@@ -73,13 +79,33 @@ impl<'t> Master<'t> {
         self.trace.state(self.now, "master", action);
     }
 
+    fn count(&mut self, offset: u64) {
+        let input = format!("count for offset {offset}");
+        let count = score::with_input(&input, || self.acks.count(Offset(offset)));
+        self.trace.state(self.now, "master", format!("{input}: {count}"));
+    }
+
     fn pass(&mut self, millis: u64) {
         self.now += Millis(millis);
     }
 }
 
+/// Tests `count` before `wait_step`, which calls it, so that a failure points to the right function.
+fn counts(trace: &mut Trace) {
+    trace.note(Millis::ZERO, None, "counting the replicas that have an offset");
+    let mut master = Master { now: Millis::ZERO, ..Master::new(trace) };
+    master.count(0);
+    master.attach("alpha");
+    master.attach("bravo");
+    master.ack("alpha", 500);
+    for offset in [499, 500, 501, 0] {
+        master.count(offset);
+    }
+}
+
 fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "who has what".into();
+    counts(trace);
     heading(trace, "no replicas at all");
     let mut master = Master::new(trace);
     master.wait(0, 0, 0, true);

@@ -51,16 +51,24 @@ fn check_pieces(backlog: &Backlog, end: Offset) -> Result<(), Broken> {
 }
 
 fn append(trace: &mut Trace, backlog: &mut Backlog, end: &mut Offset, bytes: usize) -> Result<(), Broken> {
-    backlog.append(&stream(*end, bytes));
+    let input = format!("append {bytes} bytes");
+    score::with_input(&input, || backlog.append(&stream(*end, bytes)));
     *end = end.plus(bytes);
-    trace.call(format!("append {bytes} bytes"), extent(backlog));
+    trace.call(input, extent(backlog));
     check_pieces(backlog, *end)
 }
 
 fn trim(trace: &mut Trace, backlog: &mut Backlog, end: Offset, needed: Option<Offset>) -> Result<(), Broken> {
-    backlog.trim(needed);
     let who = needed.map_or("nobody reads".to_string(), |at| format!("the slowest reader at {at}"));
-    trace.call(format!("trim to {}, {who}", backlog.size()), extent(backlog));
+    let input = format!("trim to {}, {who}", backlog.size());
+    score::with_input(&input, || backlog.trim(needed));
+    trace.call(input, extent(backlog));
+    if backlog.end() != end {
+        return Err(Broken::new(
+            "`start` advances by exactly the bytes that are dropped, so trimming never moves the end.",
+            format!("trim moved the end of the stream from {end} to {}", backlog.end()),
+        ));
+    }
     check_pieces(backlog, end)
 }
 
@@ -128,14 +136,15 @@ fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 /// Reads the piece after `at`, and traces which bytes were returned.
 fn read(trace: &mut Trace, backlog: &Backlog, at: Offset) -> Result<usize, Broken> {
-    let covered = if backlog.covers(at) { "covered" } else { "not covered" };
-    let piece = backlog.read(at);
+    let is_covered = score::with_input(format_args!("covers {at}"), || backlog.covers(at));
+    trace.call(format!("covers {at}"), if is_covered { "covered" } else { "not covered" });
+    let piece = score::with_input(format_args!("read {at}"), || backlog.read(at));
     let what = match piece.len() {
         0 => "nothing to read".to_string(),
         length if piece[..] == stream(at, length) => format!("{length} bytes"),
         length => format!("{length} bytes, but not those after {at}"),
     };
-    trace.call(format!("covers and read {at}"), format!("{covered}; {what}"));
+    trace.call(format!("read {at}"), what);
     let shares = |block: &[u8]| block.as_ptr_range().contains(&piece.as_ptr());
     let blocks = backlog.pieces().count() - 1;
     let in_full_block = at >= backlog.start() && at < backlog.start().plus(blocks * BLOCK);

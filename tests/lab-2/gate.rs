@@ -8,11 +8,17 @@ fn try_write(trace: &mut Trace, now: Millis, heard: [Millis; 2], gate: &WriteGat
     let mut acks = Acks::new();
     acks.attach(heard[0], FIRST);
     acks.attach(heard[1], SECOND);
-    let lag = |replica| acks.lag(now, replica).map_or("none".to_string(), |seconds| seconds.to_string());
-    let good = acks.good(now, gate.max_lag);
-    let answer = lab::may_write(gate, good).map_or("NOREPLICAS", |()| "writes");
     let clock = |time: Millis| format!("{}.{:03}", time.as_secs(), time.0 % 1000);
     let (first, second) = (clock(heard[0]), clock(heard[1]));
+    // Each function gets its own row before the next one uses its result.
+    let lags = [(FIRST, &first), (SECOND, &second)].map(|(replica, heard)| {
+        let lag = acks.lag(now, replica).map_or("none".to_string(), |seconds| seconds.to_string());
+        trace.call(format!("lag of {replica} at {}, heard {heard}", clock(now)), &lag);
+        lag
+    });
+    let good = acks.good(now, gate.max_lag);
+    trace.call(format!("good replicas, with max-lag {} s", gate.max_lag.as_secs()), good.to_string());
+    let answer = lab::may_write(gate, good).map_or("NOREPLICAS", |()| "writes");
     trace.call(
         format!(
             "{}: heard {first}, {second}; {} within {} s",
@@ -20,7 +26,7 @@ fn try_write(trace: &mut Trace, now: Millis, heard: [Millis; 2], gate: &WriteGat
             gate.replicas,
             gate.max_lag.as_secs()
         ),
-        format!("lag {}, {}; {good} good: {answer}", lag(FIRST), lag(SECOND)),
+        format!("lag {}; {good} good: {answer}", lags.join(", ")),
     );
 }
 

@@ -11,7 +11,11 @@ fn beat(
     peers: &[Peer<&'static str>],
 ) -> Vec<MasterBeat<&'static str>> {
     let mut out = Vec::new();
-    lab::master_beat(at, &TIMERS, pinged_at, may_ping, peers, &mut out);
+    let last_ping = *pinged_at;
+    score::with_input(
+        format_args!("master_beat at {at}, pinged at {last_ping}, may_ping {may_ping}, {peers:?}"),
+        || lab::master_beat(at, &TIMERS, pinged_at, may_ping, peers, &mut out),
+    );
     // The order in which replicas are served does not matter.
     out.sort();
     for beat in &out {
@@ -133,7 +137,7 @@ impl Replica<'_> {
     /// Advances to `until`, waking the replica at each deadline. Returns false if it closed the link.
     fn run(&mut self, until: Millis) -> Result<bool, Broken> {
         loop {
-            let due = self.keepalive.next_deadline(&TIMERS).max(self.now);
+            let due = self.next_deadline().max(self.now);
             if due > until {
                 // Nothing may be due before the deadline.
                 return self.silent(until).map(|()| true);
@@ -142,7 +146,7 @@ impl Replica<'_> {
                 self.silent(Millis(due.0 - 1))?;
             }
             self.now = due;
-            match self.keepalive.beat(due, &TIMERS) {
+            match replica_beat(&self.keepalive, due) {
                 Some(ReplicaBeat::Ack) => {
                     self.trace.message(due, "replica", "master", "REPLCONF ACK");
                     self.keepalive.acked(due);
@@ -170,14 +174,19 @@ impl Replica<'_> {
 
     /// Checks that an extra tick before the deadline does nothing.
     fn silent(&mut self, at: Millis) -> Result<(), Broken> {
-        match self.keepalive.beat(at.max(self.now), &TIMERS) {
-            Some(beat) if self.keepalive.next_deadline(&TIMERS) > at.max(self.now) => Err(Broken::new(
+        match replica_beat(&self.keepalive, at.max(self.now)) {
+            Some(beat) if self.next_deadline() > at.max(self.now) => Err(Broken::new(
                 "next_deadline returns the next time at which beat has something to do. A node that sleeps until then \
                  misses nothing.",
                 format!("{beat:?} was due before the time that next_deadline returned"),
             )),
             _ => Ok(()),
         }
+    }
+
+    fn next_deadline(&self) -> Millis {
+        let keepalive = &self.keepalive;
+        score::with_input(format_args!("next_deadline of {keepalive:?}"), || keepalive.next_deadline(&TIMERS))
     }
 
     fn hear(&mut self, what: &str) {
@@ -206,27 +215,52 @@ fn follow(trace: &mut Trace, events: &[(u64, &'static str)], end: Millis) -> Res
     Ok(())
 }
 
+fn replica_beat(keepalive: &Keepalive, now: Millis) -> Option<ReplicaBeat> {
+    score::with_input(format_args!("beat at {now} of {keepalive:?}"), || keepalive.beat(now, &TIMERS))
+}
+
+/// Traces calls of `beat` alone, and returns whether all results are correct.
+fn single_beats(trace: &mut Trace) -> bool {
+    use ReplicaBeat::{Ack, TimedOut};
+    heading(trace, "single calls of beat, with a timeout of 60 s");
+    let mut is_correct = true;
+    for (now, heard, acked, expected) in [
+        (1000, 1000, None, Some(Ack)),
+        (2000, 1000, None, Some(Ack)),
+        (2999, 1000, Some(2000), None),
+        (3000, 1000, Some(2000), Some(Ack)),
+        (4500, 4000, Some(3000), Some(Ack)),
+        (64_000, 4000, Some(63_500), None),
+        (64_001, 4000, Some(63_500), Some(TimedOut)),
+        (64_500, 4000, Some(63_500), Some(TimedOut)),
+        (124_000, 4000, Some(63_500), Some(TimedOut)),
+    ] {
+        let mut keepalive = Keepalive::new(Millis(heard));
+        if let Some(acked) = acked {
+            keepalive.acked(Millis(acked));
+        }
+        let beat = replica_beat(&keepalive, Millis(now));
+        is_correct &= beat == expected;
+        let action = match beat {
+            Some(Ack) => "REPLCONF ACK",
+            Some(TimedOut) => "closes the link",
+            None => "nothing to do",
+        };
+        let ack = acked.map_or("no ACK yet".to_string(), |acked| format!("last ACK at {acked}ms"));
+        trace.state(Millis(now), "replica", format!("heard at {heard}ms, {ack}: {action}"));
+    }
+    is_correct
+}
+
 fn replica_beats(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a replica and its master's silence".into();
     trace.host("replica");
     trace.host("master");
-    follow(trace, &[(1500, "SET a 1"), (2700, "REPLCONF GETACK *"), (3100, "PING")], secs(6))?;
-    heading(trace, "a master that has gone silent");
-    // Sixty ACKs would flood the transcript, so record just one shortly before the timeout.
-    let begin = secs(trace.now().as_secs() + 1);
-    let mut keepalive = Keepalive::new(begin);
-    for (after, acked) in [(0, true), (59_500, true), (60_000, false), (60_001, false), (60_400, false)] {
-        let now = begin + Millis(after);
-        let due = match keepalive.beat(now, &TIMERS) {
-            Some(ReplicaBeat::Ack) => "REPLCONF ACK",
-            Some(ReplicaBeat::TimedOut) => "closes the link to its master",
-            None => "nothing to do",
-        };
-        trace.state(now, "replica", format!("{after} ms after the master's last message: {due}"));
-        if acked {
-            keepalive.acked(now);
-        }
+    // The rest judges `next_deadline` by `beat`, so it would blame the wrong function.
+    if !single_beats(trace) {
+        return Ok(());
     }
+    follow(trace, &[(1500, "SET a 1"), (2700, "REPLCONF GETACK *"), (3100, "PING")], secs(6))?;
     heading(trace, "silent for 59 seconds, and then a message");
     let begin = secs(trace.now().as_secs() + 1);
     let mut keepalive = Keepalive::new(begin);
