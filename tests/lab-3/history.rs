@@ -83,7 +83,9 @@ fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         }
         if !peers[node].master && rng.chance(20) {
             let Some(new) = names.next() else { break };
-            let history = lab::promoted(peers[node].history, peers[node].offset(), named(new));
+            let (old, offset) = (peers[node].history, peers[node].offset());
+            let input = format!("promoted at {offset}, its history: {}", show_history(old));
+            let history = score::with_input(input, || lab::promoted(old, offset, named(new)));
             peers[node].history = history;
             peers[node].master = true;
             trace.call(format!("node {node} is promoted at {}", peers[node].offset()), show_history(history));
@@ -101,7 +103,8 @@ fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
                     "a node was told to continue from data that its master never had",
                 ));
             }
-            if let Some(changed) = lab::continued(lower.history, lower.offset(), Some(history.id)) {
+            let continued = || lab::continued(lower.history, lower.offset(), Some(history.id));
+            if let Some(changed) = score::with_input(&text, continued) {
                 lower.history = changed;
             }
         } else {

@@ -63,7 +63,10 @@ fn limits_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut bound = |chance: u64, low, high| if rng.chance(chance) { 0 } else { rng.between(low, high) };
     let limit =
         OutputLimit { hard: bound(20, 30, 60), soft: bound(20, 10, 40), patience: Millis(bound(10, 1, 30)) };
-    trace.call(show_limit(&limit), show_limit(&limit.for_replica(rng.below(80))));
+    let backlog = rng.below(80);
+    given(trace, "a replica", format!("its master has a backlog of {backlog}"));
+    trace.call(show_limit(&limit), show_limit(&limit.for_replica(backlog)));
+    given(trace, "a reader", show_limit(&limit));
     let (mut over, mut now) = (OverLimit::default(), 0);
     for _ in 0..rng.between(5, 25) {
         now += rng.below(15);
