@@ -31,8 +31,8 @@ fn show_master(cache: &Cache, slot: Slot) -> String {
 }
 
 fn answer(trace: &mut Trace, cache: &mut Cache, request: &mut InFlightRequest, answer: &Answer) -> Next {
-    let asked = show_request(request);
-    let next = cache.answered(request, answer);
+    let input = format!("{}: {}", show_request(request), show_answer(answer));
+    let next = score::with_input(&input, || cache.answered(request, answer));
     let doing = match next {
         Next::Done => "done".to_string(),
         Next::Send => format!("again, {}", show_request(request)),
@@ -40,7 +40,7 @@ fn answer(trace: &mut Trace, cache: &mut Cache, request: &mut InFlightRequest, a
         Next::GiveUp => "give up".to_string(),
     };
     let known = request.slot.map_or(String::new(), |slot| format!("  ({})", show_master(cache, slot)));
-    trace.call(format!("{asked}: {}", show_answer(answer)), format!("{doing}{known}"));
+    trace.call(input, format!("{doing}{known}"));
     next
 }
 

@@ -156,6 +156,8 @@ fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
         (&[16384], &even, 2.0),
         (&[], &even, 2.0),
         (&[8192, 8192], &[0.0, 0.0], 2.0),
+        // Without a check of the total weight, every slot counts as left over and goes to the empty node.
+        (&[16384, 0], &[0.0, 0.0], 2.0),
     ] {
         plan_rebalance(trace, &weighted(counts, weights), threshold)?;
     }

@@ -27,7 +27,7 @@ fn show_command(command: SetSlot<char>) -> String {
 fn set(trace: &mut Trace, state: &mut SlotState<char>, command: SetSlot<char>) -> Result<(), Broken> {
     let before = *state;
     let input = format!("{}, {} keys: {}", show_state(state), state.keys, show_command(command));
-    let answer = state.set_slot(command);
+    let answer = score::with_input(&input, || state.set_slot(command));
     let output = match answer {
         Err(error) => format!("error: {error}"),
         Ok(effects) => {

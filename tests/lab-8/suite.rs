@@ -4,6 +4,7 @@
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use bytes::Bytes;
 use core_types::{Broken, Endpoint, Millis, Rng, Slot, SlotRange, SlotSet};

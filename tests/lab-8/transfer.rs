@@ -33,16 +33,23 @@ fn show_reply(reply: &Told) -> String {
 
 /// Feeds one reply to the transfer, and records the command, the reply and the result.
 fn advance(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Progress {
-    let order = show_order(transfer.order().as_ref());
-    let shown = show_reply(&reply);
-    let progress = transfer.answered(reply);
+    let order = transfer.order();
+    let input = format!("{} → {}", show_order(order.as_ref()), show_reply(&reply));
+    let stage = discriminant(&transfer.stage);
+    let progress = score::with_input(&input, || transfer.answered(reply));
     let next = match progress {
         Progress::GoOn => "go on".into(),
         Progress::Again => format!("again: {}", show_order(transfer.order().as_ref())),
+        Progress::Done if transfer.order().is_some() => {
+            format!("done, but the stage is {:?}", transfer.stage)
+        }
         Progress::Done => format!("done, {} keys moved", transfer.moved),
+        Progress::Stuck if discriminant(&transfer.stage) != stage => {
+            format!("stuck, but the stage has changed to {:?}", transfer.stage)
+        }
         Progress::Stuck => "stuck".to_string(),
     };
-    trace.call(format!("{order} → {shown}"), next);
+    trace.call(input, next);
     progress
 }
 

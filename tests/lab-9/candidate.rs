@@ -39,19 +39,31 @@ fn show_view(view: &View) -> String {
 }
 
 fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View) -> Option<Act> {
-    let act = candidate.step(Millis(now), view);
-    trace.note(Millis(now), None, format!("{}: {}", show_view(view), show_act(Millis(now), act)));
+    let (now, input) = (Millis(now), show_view(view));
+    let act = score::with_input(format_args!("`step` at {now}: {input}"), || candidate.step(now, view));
+    let mut text = format!("{input}: {}", show_act(now, act));
+    // Old votes would otherwise first show in a line of `hear_vote`, which is not at fault.
+    if matches!(act, Some(Act::Ask { .. })) && !candidate.votes.is_empty() {
+        text += ", but still has old votes";
+    }
+    trace.note(now, None, text);
     act
 }
 
 fn vote(trace: &mut Trace, candidate: &mut Candidate, now: u64, voter: char, has_voice: bool, epoch: u64) {
-    let counts = candidate.hear_vote(id(voter), has_voice, Epoch(epoch));
     let without = if has_voice { "" } else { ", which owns no slots" };
-    let text = format!(
-        "a vote of {voter}{without}, epoch {epoch}: {}",
-        if counts { "counts" } else { "does not count" }
-    );
-    trace.note(Millis(now), None, text);
+    let input = format!("a vote of {voter}{without}, epoch {epoch}");
+    let before = candidate.votes.len();
+    let counts = score::with_input(&input, || candidate.hear_vote(id(voter), has_voice, Epoch(epoch)));
+    let result = if counts {
+        "counts"
+    } else if candidate.asked.is_some() && candidate.votes.len() > before {
+        // This vote would otherwise first show in a line of `step`, which is not at fault.
+        "does not count, but was added to `votes`"
+    } else {
+        "does not count"
+    };
+    trace.note(Millis(now), None, format!("{input}: {result}"));
 }
 
 fn elections(trace: &mut Trace) -> Result<(), Broken> {
@@ -129,6 +141,7 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
     for at in [80_000, 80_700, 82_700, 82_701, 84_700, 84_701] {
         run_step(trace, &mut c, at, &short);
     }
+    five_voters(trace, &view);
     Ok(())
 }
 
@@ -151,6 +164,20 @@ fn all_goes_well(trace: &mut Trace, view: &View) {
     // The winner may become a replica again later, and must keep no state from this election.
     run_step(trace, &mut c, 760, &View { has_cause: false, ..view });
     run_step(trace, &mut c, 900, &view);
+}
+
+/// With three or four voters, several wrong formulas for the majority give the same result.
+fn five_voters(trace: &mut Trace, view: &View) {
+    trace.note(Millis(90_000), None, "9. a majority of five voters");
+    let mut c = Candidate::default();
+    let five = View { voters: 5, ..*view };
+    for at in [90_000, 90_700] {
+        run_step(trace, &mut c, at, &five);
+    }
+    for (at, voter) in [(90_710, 'a'), (90_720, 'b'), (90_730, 'c')] {
+        vote(trace, &mut c, at, voter, true, 8);
+        run_step(trace, &mut c, at, &View { current_epoch: Epoch(8), ..five });
+    }
 }
 
 fn reasons_to_do_nothing(trace: &mut Trace, view: &View) {

@@ -17,17 +17,21 @@ fn show_owners(owners: Owners<'_>) -> String {
 fn show_claim(trace: &mut Trace, owners: Owners<'_>, by: char, epoch: u64, claimed: &[u16], moving: &[u16]) {
     let set = slot_set(claimed.iter().copied());
     let importing = |slot: Slot| moving.contains(&slot.number());
-    let mut taken = won(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot), importing);
-    taken.sort_unstable();
+    let owner = |slot| owner_of(owners, slot);
     let text = format!("owners {}; {by} claims {} in epoch {epoch}", show_owners(owners), list(claimed));
     let moves = if moving.is_empty() { String::new() } else { format!(" (we import {})", list(moving)) };
+    let mut taken = score::with_input(format_args!("`won` with {text}{moves}"), || {
+        won(&set, id(by), Epoch(epoch), owner, importing)
+    });
+    taken.sort_unstable();
     trace.call(format!("{text}{moves}"), format!("wins {}", list(taken)));
     let newer = owners
         .iter()
         .filter(|(number, owner, held)| claimed.contains(number) && *owner != by && *held > epoch);
     let newer: BTreeSet<char> = newer.map(|&(_, owner, _)| owner).collect();
-    let update = match behind(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot)).as_ref().map(initial)
-    {
+    let update =
+        score::with_input(format_args!("`behind` with {text}"), || behind(&set, id(by), Epoch(epoch), owner));
+    let update = match update.as_ref().map(initial) {
         None => "no update".into(),
         // All correct answers produce the same trace line.
         Some(owner) if newer.contains(&owner) => format!("UPDATE about {}", list(newer).replace(' ', " or ")),
@@ -116,7 +120,11 @@ fn check_order_independence(rng: &mut Rng) -> Result<(), Broken> {
             let (by, epoch, claimed) = left.remove(rng.below(left.len() as u64) as usize);
             let owner =
                 |slot: Slot| owners.get(&slot.number()).map(|&(name, epoch)| (id(name), Epoch(epoch)));
-            for slot in won(&slot_set(claimed), id(by), Epoch(epoch), owner, |_| false) {
+            let taken = score::with_input(
+                format_args!("`won` with owners {owners:?}; {by} claims {claimed:?} in epoch {epoch}"),
+                || won(&slot_set(claimed.iter().copied()), id(by), Epoch(epoch), owner, |_| false),
+            );
+            for slot in taken {
                 owners.insert(slot.number(), (by, epoch));
             }
         }

@@ -66,7 +66,9 @@ fn settle(rng: &mut Rng) -> Result<(), Broken> {
         let (sender, epoch, current) = masters[from];
         let receiver = &mut masters[to];
         receiver.2 = receiver.2.max(current);
-        if yields(receiver.0, receiver.1, sender, epoch) {
+        let (me, mine, _) = *receiver;
+        let call = || yields(me, mine, sender, epoch);
+        if score::with_input(format_args!("I am {me} with epoch {mine}, {sender} has {epoch}"), call) {
             receiver.2 = receiver.2.next();
             receiver.1 = receiver.2;
         }

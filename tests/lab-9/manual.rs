@@ -16,17 +16,20 @@ fn show_begin(trace: &mut Trace, at: u64, way: Way, master: Master) {
         Master::Known { reachable: true } => "a replica, its master is up",
         Master::Known { reachable: false } => "a replica, its master is down",
     };
-    let begins = match begin(way, master) {
+    let input = format!("{} at {node}", command_text(way));
+    let begins = match score::with_input(&input, || begin(way, master)) {
         Ok(Start::AskMaster) => "asks its master to pause".to_string(),
         Ok(Start::Stand) => "stands for election at once".into(),
         Ok(Start::TakeOver) => "takes over without a vote".into(),
         Err(why) => format!("ERR {why}"),
     };
-    trace.note(Millis(at), None, format!("{} at {node}: {begins}", command_text(way)));
+    trace.note(Millis(at), None, format!("{input}: {begins}"));
 }
 
 fn show_pause(trace: &mut Trace, at: u64, sender: char, is_my_replica: bool) {
-    let text = match pause(Millis(at), id(sender), is_my_replica) {
+    let who = if is_my_replica { "its replica" } else { "some node" };
+    let input = format!("MFSTART from {sender}, {who}");
+    let text = match score::with_input(&input, || pause(Millis(at), id(sender), is_my_replica)) {
         None => "is ignored".to_string(),
         Some(pause) => format!(
             "pauses for {}: gives up after {}, refuses writes for {} at most",
@@ -35,8 +38,7 @@ fn show_pause(trace: &mut Trace, at: u64, sender: char, is_my_replica: bool) {
             pause.writes_until.since(Millis(at))
         ),
     };
-    let who = if is_my_replica { "its replica" } else { "some node" };
-    trace.note(Millis(at), None, format!("MFSTART from {sender}, {who}: {text}"));
+    trace.note(Millis(at), None, format!("{input}: {text}"));
 }
 
 fn show_state(manual: &Manual) -> &'static str {
@@ -48,22 +50,31 @@ fn show_state(manual: &Manual) -> &'static str {
 }
 
 fn applied(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
-    let now_ready = manual.catch_up(Offset(offset));
+    let input = format!("has applied {offset}");
+    let now_ready = score::with_input(&input, || manual.catch_up(Offset(offset)));
     let text = if now_ready { "now ready" } else { show_state(manual) };
-    trace.note(Millis(at), None, format!("has applied {offset}: {text}"));
+    trace.note(Millis(at), None, format!("{input}: {text}"));
 }
 
 fn hear_pause(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
-    let counts = manual.hear_pause(Offset(offset));
-    trace.note(
-        Millis(at),
-        None,
-        format!("master paused at {offset}: {}", if counts { "that is the target" } else { "already known" }),
-    );
+    let input = format!("master paused at {offset}");
+    let first = manual.target.unwrap_or(Offset(offset));
+    let counts = score::with_input(&input, || manual.hear_pause(Offset(offset)));
+    let mut text = format!("{input}: {}", if counts { "that is the target" } else { "already known" });
+    // A wrong target would otherwise first show in a line of `catch_up`, which is not at fault.
+    match manual.target {
+        None => text += ", but `target` is not set",
+        Some(target) if target != first => text += &format!("; `target` is now {target}"),
+        Some(_) => {}
+    }
+    trace.note(Millis(at), None, text);
 }
 
 fn over(trace: &mut Trace, at: u64, manual: &Manual) {
-    let text = if manual.is_over(Millis(at)) { "called off" } else { "goes on" };
+    let is_over = score::with_input(format_args!("`is_over` at {at}ms, until {}", manual.until), || {
+        manual.is_over(Millis(at))
+    });
+    let text = if is_over { "called off" } else { "goes on" };
     trace.note(Millis(at), None, text);
 }
 
@@ -81,6 +92,8 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
     }
     show_pause(trace, 0, 'r', true);
     show_pause(trace, 0, 'x', false);
+    // At time 0, a duration cannot be told from a deadline.
+    show_pause(trace, 500, 'r', true);
 
     trace.note(Millis(1000), None, "1. plain");
     let mut manual = Manual::new(Millis(1000), Way::Plain);

@@ -25,15 +25,13 @@ fn outcome(steps: &[Step], mut current: Epoch) -> String {
 }
 
 fn show_steps(trace: &mut Trace, current: u64, heard: u64, verdict: Answer) -> Vec<Step> {
-    let result = steps(Epoch(current), Epoch(heard), verdict);
     let decision = match verdict {
         Answer::Grant(epoch) => format!("yes, for {epoch}"),
         Answer::Refuse(_) => "no".into(),
     };
-    trace.call(
-        format!("current epoch {current}, a request of epoch {heard}, the answer is {decision}"),
-        outcome(&result, Epoch(current)),
-    );
+    let input = format!("current epoch {current}, a request of epoch {heard}, the answer is {decision}");
+    let result = score::with_input(&input, || steps(Epoch(current), Epoch(heard), verdict));
+    trace.call(input, outcome(&result, Epoch(current)));
     result
 }
 

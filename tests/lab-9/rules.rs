@@ -65,7 +65,11 @@ macro_rules! rules {
                     node_timeout: NODE_TIMEOUT,
                 };
                 let asker = Asker::Replica { master_failed: ballot.master_failed, voted_at: ballot.voted_at };
-                match answer(now, &voter, asker, &request, |_| Some(ballot.held)) {
+                let held = ballot.held;
+                match score::with_input(
+                    format_args!("at {now}: epoch {asked}, slots @{held}, {asker:?}, {voter:?}"),
+                    || answer(now, &voter, asker, &request, |_| Some(held)),
+                ) {
                     Answer::Grant(epoch) => Some(epoch),
                     Answer::Refuse(_) => None,
                 }
@@ -87,7 +91,8 @@ macro_rules! rules {
                         voters: inputs.voters,
                         node_timeout: NODE_TIMEOUT,
                     };
-                    match self.0.step(now, &view)? {
+                    let step = || self.0.step(now, &view);
+                    match score::with_input(format_args!("`step` at {now}: {view:?}"), step)? {
                         Act::Schedule { at, rank } => Some(Move::Schedule(at, rank)),
                         Act::Postpone { by, rank } => Some(Move::Postpone(by, rank)),
                         Act::Ask { epoch, .. } => Some(Move::Ask(epoch)),
@@ -97,7 +102,9 @@ macro_rules! rules {
                 }
 
                 fn hear_vote(&mut self, voter: NodeId, epoch: Epoch) -> bool {
-                    self.0.hear_vote(voter, true, epoch)
+                    let name = super::initial(&voter);
+                    let hear_vote = || self.0.hear_vote(voter, true, epoch);
+                    score::with_input(format_args!("a vote of {name}, epoch {epoch}"), hear_vote)
                 }
             }
         }

@@ -11,7 +11,7 @@ struct Winner {
 impl Winner {
     fn show(&self) -> String {
         let role = if self.is_master { "a master" } else { "a replica" };
-        format!("{role} of epoch {} with the slots {}", self.epoch, list(self.slots.iter()))
+        format!("{role} of epoch {} with slots {}", self.epoch, list(self.slots.iter()))
     }
 }
 
@@ -31,10 +31,7 @@ fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
         }
     }
     let sent = if sent.is_empty() { format!("tells nobody: {}", winner.show()) } else { sent.join("; ") };
-    trace.call(
-        format!("my epoch {mine}, elected in {elected}, the old master's slots {}", list(slots.iter())),
-        sent,
-    );
+    trace.call(format!("my epoch {mine}, elected in {elected}, slots {}", list(slots.iter())), sent);
 }
 
 fn takeovers(trace: &mut Trace) -> Result<(), Broken> {

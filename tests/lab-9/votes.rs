@@ -144,10 +144,13 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
         Case { asker: Asker::Master, ..GOOD },
         Case { asker: Asker::Master, forced: true, ..GOOD },
         Case { asker: Asker::OfUnknown, ..GOOD },
+        // The next row tells a missing wait from one that is too short.
+        Case { asker: voted(1000), ..GOOD },
         Case { asker: voted(29_999), ..GOOD },
         Case { asker: voted(30_000), ..GOOD },
         Case { asker: voted(15_001), ..GOOD },
         Case { asker: voted(1), forced: true, ..GOOD },
+        Case { owners: [Some(4), Some(3)], ..GOOD },
         Case { owners: [Some(3), Some(4)], ..GOOD },
         Case { owners: [Some(5), Some(4)], ..GOOD },
         Case { owners: [None, Some(2)], ..GOOD },

@@ -47,12 +47,11 @@ fn show_shard(shard: &Shard) -> String {
     format!("{text}: {}", list(replicas))
 }
 
-fn show_orphan(trace: &mut Trace, spec: &str) {
-    let shard = shard(spec);
-    trace.call(show_shard(&shard), if is_orphan(&shard) { "an orphan" } else { "not an orphan" });
+fn show_orphan(trace: &mut Trace, shard: &Shard) {
+    trace.call(show_shard(shard), if is_orphan(shard) { "an orphan" } else { "not an orphan" });
 }
 
-fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Shard]) {
+fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
     let place = destination(NOW, migrant, shards);
     let mut text = format!("{} of {}", initial(&migrant.me), initial(&migrant.master));
     if migrant.barrier != 1 {
@@ -69,12 +68,13 @@ fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Sha
         format!("{text}; {}", shown.join("; ")),
         place.map_or("stays".into(), |master| format!("moves to {}", initial(&master))),
     );
+    place
 }
 
 fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     for spec in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:"] {
-        show_orphan(trace, spec);
+        show_orphan(trace, &shard(spec));
     }
     let migrant = |me, master| MigrationCandidate {
         me: id(me),
@@ -102,6 +102,7 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
         (migrant('c', 'Q'), vec!["A:ab", orphaned, "Q:cd"]),
         (migrant('b', 'A'), vec!["A:a!bc", orphaned]),
         (migrant('b', 'A'), vec!["A:bc", orphaned, "Q!:ad"]),
+        (migrant('b', 'A'), vec!["A:bc", orphaned, "Q:a"]),
         (MigrationCandidate { allowed: false, ..a }, vec!["A:ab", orphaned]),
         (MigrationCandidate { serving: false, ..a }, vec!["A:ab", orphaned]),
         (a, vec!["A!:ab", orphaned]),
@@ -142,7 +143,10 @@ fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     }
     let barrier = rng.below(3) as usize;
     let (allowed, serving) = (rng.chance(95), rng.chance(95));
-    show_orphan(trace, "P:a!");
+    // `destination` calls `is_orphan`, so a mistake in that function must show first.
+    for shard in &shards {
+        show_orphan(trace, shard);
+    }
     let mut moved: Vec<char> = Vec::new();
     for place in 0..shards.len() {
         for replica in shards[place].replicas.clone() {
@@ -153,8 +157,7 @@ fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
                 barrier,
                 serving,
             };
-            show_migration(trace, &migrant, &shards);
-            moved.extend(destination(NOW, &migrant, &shards).map(|_| initial(&replica.id)));
+            moved.extend(show_migration(trace, &migrant, &shards).map(|_| initial(&replica.id)));
         }
     }
     if moved.len() > 1 {
