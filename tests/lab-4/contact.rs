@@ -10,7 +10,7 @@ fn show_contact(now: Millis, contact: &Contact) -> String {
 }
 
 /// Records `answer` as a reply, or records a sent `PING` if `answer` is `None`.
-fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Frame>) {
+fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Frame>) -> Result<(), Broken> {
     let now = Millis(at);
     let text = match &answer {
         None => "PING".to_string(),
@@ -18,11 +18,18 @@ fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Fr
         Some(Frame::Error(text)) => format!("-{text}"),
         Some(other) => format!("{other:?}"),
     };
-    match &answer {
+    score::with_input(format_args!("{now} # {text}"), || match &answer {
         None => contact.pinged(now),
         Some(frame) => contact.answered(now, frame),
+    });
+    let is_unrecorded = answer.is_none() && contact.pinged_at != now;
+    let remark = if is_unrecorded { "; not recorded as the last PING" } else { "" };
+    trace.note(now, None, format!("{text:<46} {}{remark}", show_contact(now, contact)));
+    if is_unrecorded {
+        let detail = format!("a PING was sent at {now}, but `pinged_at` is {}", contact.pinged_at);
+        return Err(Broken::new("A sentinel records when it sent the last PING.", detail));
     }
-    trace.note(now, None, format!("{text:<46} {}", show_contact(now, contact)));
+    Ok(())
 }
 
 fn answers(trace: &mut Trace) -> Result<(), Broken> {
@@ -51,7 +58,7 @@ fn answers(trace: &mut Trace) -> Result<(), Broken> {
         (7700, None),
     ];
     for (at, answer) in steps {
-        exchange(trace, &mut contact, at, answer);
+        exchange(trace, &mut contact, at, answer)?;
     }
     Ok(())
 }
@@ -70,7 +77,7 @@ fn answers_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             6 => Some(Frame::Error("MASTERDOWN Link with MASTER is down".into())),
             _ => Some(Frame::Error("NOAUTH Authentication required.".into())),
         };
-        exchange(trace, &mut contact, now, answer);
+        exchange(trace, &mut contact, now, answer)?;
     }
     Ok(())
 }

@@ -1,14 +1,23 @@
 // 4.7 and 4.8: objectively down, and asking other sentinels.
 
 fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, quorum: usize, periods: &Periods) {
-    let others = opinions.down(Millis(now), periods);
+    let others = score::with_input(format_args!("`down` at {now}ms"), || opinions.down(Millis(now), periods));
     trace.note(Millis(now), None, format!("others that say down: {others} (quorum {quorum})"));
+}
+
+fn hear(trace: &mut Trace, now: u64, opinions: &mut Opinions, who: char, down: bool) {
+    let text = format!("{who} says {}", if down { "down" } else { "up" });
+    trace.note(Millis(now), None, &text);
+    score::with_input(format_args!("`heard` at {now}ms: {text}"), || {
+        opinions.heard(Millis(now), id(who), down)
+    });
 }
 
 fn agreement(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "how many others say down?".into();
     let periods = Periods::default();
     let mut opinions = Opinions::new();
+    agree(trace, 0, &opinions, 2, &periods);
     let steps = [
         (0, 'a', true),
         (200, 'b', false),
@@ -19,8 +28,16 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
         (2400, 'b', true),
     ];
     for (at, who, down) in steps {
-        trace.note(Millis(at), None, format!("{who} says {}", if down { "down" } else { "up" }));
-        opinions.heard(Millis(at), id(who), down);
+        let before = opinions.clone();
+        hear(trace, at, &mut opinions, who, down);
+        // Otherwise this mistake would first show in a count, and look like a mistake in `down`.
+        if down && opinions == before {
+            let detail = format!("{who} said down at {at}ms, but `heard` changed nothing");
+            return Err(Broken::new(
+                "A sentinel stores each other sentinel's latest opinion and its time.",
+                detail,
+            ));
+        }
         agree(trace, at, &opinions, 2, &periods);
     }
     for at in [6000, 6001, 7400, 7401] {
@@ -36,6 +53,7 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
         (Kind::Master, true, 3, 5),
         (Kind::Replica, true, 4, 2),
         (Kind::Sentinel, true, 4, 2),
+        (Kind::Master, true, 4, 2),
     ] {
         check_odown(trace, kind, own, others, quorum);
     }
@@ -43,12 +61,12 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn check_odown(trace: &mut Trace, kind: Kind, own: bool, others: usize, quorum: usize) {
-    let down = lab::objectively_down(kind, own, others, quorum);
     let ours = if own { "down" } else { "up" };
     let text = format!(
         "a {}, own opinion: {ours}, others that say down: {others}, quorum {quorum}",
         format!("{kind:?}").to_lowercase()
     );
+    let down = score::with_input(&text, || lab::objectively_down(kind, own, others, quorum));
     let at = trace.now() + Millis(1);
     trace.note(at, None, format!("{text}: {}", if down { "yes" } else { "no" }));
 }
@@ -65,9 +83,7 @@ fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             if rng.chance(20) { periods.ask.0 * 5 + rng.below(3) - 1 } else { rng.below(periods.ask.0 * 2) };
         let who = ['a', 'b', 'c', 'd'][rng.below(4) as usize];
         if rng.chance(70) {
-            let down = rng.chance(70);
-            trace.note(Millis(now), None, format!("{who} says {}", if down { "down" } else { "up" }));
-            opinions.heard(Millis(now), id(who), down);
+            hear(trace, now, &mut opinions, who, rng.chance(70));
         }
         agree(trace, now, &opinions, quorum, &periods);
     }

@@ -67,6 +67,7 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
             unanswered(5001, 6000),
             Some(100),
         ),
+        ("a master that has reported the role of a replica for 24999 ms", Kind::Master, good(), Some(24_999)),
     ] {
         judge(trace, text.into(), kind, &contact, claims, 5000, &periods);
     }
@@ -125,6 +126,7 @@ fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
         (Some(60_000), Some(9000), 100),
         (Some(60_000), None, 9000),
         (None, Some(9000), 9000),
+        (Some(60_000), Some(30_000), 30_000),
     ] {
         let contact = Contact {
             connected_at: age.map(ago),

@@ -1,7 +1,9 @@
 // 4.9: when a sentinel must not trust its own clock.
 
 fn tick(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
-    let step = match tilt.tick(Millis(now), periods) {
+    let step =
+        score::with_input(format_args!("the timer runs at {now} ms"), || tilt.tick(Millis(now), periods));
+    let step = match step {
         TiltStep::Same => "no change",
         TiltStep::Enter => "TILT begins",
         TiltStep::Leave => "TILT ends",

@@ -30,7 +30,9 @@ fn delays(seed: u64) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut delays = Vec::new();
     for _ in 0..20 {
-        let Some(at) = Attempt::begins(NOW, &mut rng).at else {
+        let attempt =
+            score::with_input(format_args!("an attempt begins at {NOW}"), || Attempt::begins(NOW, &mut rng));
+        let Some(at) = attempt.at else {
             return Err(Broken::new(
                 "A sentinel notes when an attempt begins.",
                 "`begins` returned `at: None`",

@@ -1,6 +1,7 @@
 // 5.1: one vote per epoch, saved before the reply.
 
 fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: char) {
+    let before = ballot.current;
     let answer = ballot.request(Vote { epoch: Epoch(epoch), candidate: id(candidate) });
     let vote = answer.leader.map_or("nobody".to_string(), |leader| letter(&leader).to_string());
     let mut text = format!("voted for {vote} in epoch {}", answer.leader_epoch);
@@ -11,6 +12,10 @@ fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: c
         text += "; to disk first";
     }
     text += &format!(" (current epoch {})", ballot.current);
+    // A new epoch always gets the vote too, so `must_be_saved` would hide a wrong `new_epoch`.
+    if answer.voted && ballot.current == Epoch(epoch) && answer.new_epoch != (ballot.current > before) {
+        text += &format!(", but `new_epoch` is {}", answer.new_epoch);
+    }
     trace.call(format!("{candidate} asks for the vote of epoch {epoch}"), text);
 }
 

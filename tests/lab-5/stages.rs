@@ -18,7 +18,9 @@ fn show_act(act: Act) -> String {
 /// Runs one step. Returns false if the failover is over.
 fn step(trace: &mut Trace, failover: &mut Failover, now: u64, facts: Facts, timing: &Timing) -> bool {
     let before = failover.stage;
-    let act = failover.step(Millis(now), &facts, timing);
+    let act = score::with_input(format_args!("{now}ms # {before:?}: {facts:?}"), || {
+        failover.step(Millis(now), &facts, timing)
+    });
     let text = act.map_or("nothing".to_string(), show_act);
     let stage = if failover.stage == before { String::new() } else { format!(" ⇨ {:?}", failover.stage) };
     trace.note(Millis(now), None, format!("{before:?}: {text}{stage}"));

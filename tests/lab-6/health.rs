@@ -15,10 +15,21 @@ enum HealthEvent {
 }
 use HealthEvent::{Answers, Fails, Time};
 
+impl HealthEvent {
+    fn function(&self) -> &'static str {
+        match self {
+            Fails => "`failed`",
+            Answers => "`answered`",
+            Time => "`readmit`",
+        }
+    }
+}
+
 fn run_events(trace: &mut Trace, settings: &HealthSettings, events: &[(u64, HealthEvent)]) {
     let mut health = Health::default();
     for (now, event) in events {
-        let text = match event {
+        let before = health;
+        let call = || match event {
             Fails if health.failed(Millis(*now), settings) => "fails, the distribution is rebuilt",
             Fails => "fails",
             Answers => {
@@ -28,6 +39,7 @@ fn run_events(trace: &mut Trace, settings: &HealthSettings, events: &[(u64, Heal
             Time if health.readmit(Millis(*now)) => "time passes, the distribution is rebuilt",
             Time => "time passes",
         };
+        let text = score::with_input(format_args!("{} at {now}ms, {before:?}", event.function()), call);
         health_note(trace, *now, text, &health);
     }
 }

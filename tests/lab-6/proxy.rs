@@ -31,6 +31,16 @@ fn send(trace: &mut Trace, text: &str) {
     trace.call(text, answer);
 }
 
+/// Calls `split` directly. These rows precede those in which `route` needs it, so that hints can tell the two
+/// functions apart.
+fn split_command(trace: &mut Trace, text: &str) {
+    let step = if text.starts_with("MSET") { 2 } else { 1 };
+    let mut parts = lab::split(command(text).as_args(), step, server_of);
+    parts.sort_by_key(|part| part.server);
+    let answer = if parts.is_empty() { "no parts".into() } else { parts_shown(&parts) };
+    trace.call(format!("split {text}, step {step}"), answer);
+}
+
 fn frame_shown(frame: &Frame) -> String {
     match frame {
         Frame::Simple(text) => format!("+{text}"),
@@ -82,6 +92,9 @@ fn routes(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         send(trace, text);
     }
+    for text in ["MGET a1 b2", "MGET a1 b1", "mget a1 b2 c1", "DEL a2 a1 a2", "MSET a1 x b2 y c1 z"] {
+        split_command(trace, text);
+    }
     for text in ["MGET a1", "MGET a1 b1 c1", "MGET a1 b2", "mget a1 b2 c1 d2 e3", "MGET a2 a1 a2 a2"] {
         send(trace, text);
     }
@@ -124,6 +137,9 @@ fn routes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         if name == "MSET" {
             text += &format!(" v{number}");
         }
+    }
+    if matches!(name, "MGET" | "DEL" | "MSET" | "TOUCH") {
+        split_command(trace, &text);
     }
     send(trace, &text);
     let how = [Join::List, Join::Sum, Join::Status][rng.below(3) as usize];

@@ -100,7 +100,7 @@ fn watch(trace: &mut Trace, outage: &Outage) -> Result<(), Broken> {
                     voters: outage.masters,
                     already: failed[node].contains(&about),
                 };
-                if !lab::agreed(&opinion) {
+                if !score::with_input(format_args!("{opinion:?}"), || lab::agreed(&opinion)) {
                     continue;
                 }
                 trace.call(

@@ -92,7 +92,9 @@ fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, drops_from: Opti
             (contact.pong_received, contact.data_received) = (answered, answered);
             contact.ping_sent = Millis::ZERO;
         }
-        let due = lab::due(now, &contact, Millis(timeout));
+        let due = score::with_input(format_args!("at {now}: {contact:?}"), || {
+            lab::due(now, &contact, Millis(timeout))
+        });
         if due != Due::default() {
             trace.call(format!("{} ms after the start", step * 100), show_due(due));
         }
@@ -129,19 +131,22 @@ fn due_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 const FIVE: &str = "Exactly five places are drawn from all members.";
 const OLDEST: &str = "Of the members drawn that can be pinged, ping the one whose last answer is the oldest.";
+const TIE: &str = "If several last answers are equally old, ping the member that was drawn first.";
 
 /// Checks one extra ping, and returns the randomly drawn indexes. `pong_ages` holds the age of each member's
 /// last pong, or `None` if the member cannot be pinged now.
 fn draw_one(trace: &mut Trace, rng: &mut Rng, pong_ages: &[Option<u64>]) -> Result<BTreeSet<usize>, Broken> {
     let mut drawn = BTreeSet::new();
-    let chosen = lab::extra_ping(rng, pong_ages.len(), |index| {
-        drawn.insert(index);
-        pong_ages.get(index).copied().flatten().map(ago)
-    });
     let shown: Vec<String> =
         pong_ages.iter().map(|ago| ago.map_or("-".to_string(), |ago| ago.to_string())).collect();
+    let input = format!("last answers [{}] ago", shown.join(" "));
+    let candidate = |index: usize| {
+        drawn.insert(index);
+        pong_ages.get(index).copied().flatten().map(ago)
+    };
+    let chosen = score::with_input(&input, || lab::extra_ping(rng, pong_ages.len(), candidate));
     trace.call(
-        format!("last answers [{}] ago, drawn {}", shown.join(" "), show_indexes(&drawn)),
+        format!("{input}, drawn {}", show_indexes(&drawn)),
         chosen.map_or("none".to_string(), |index| format!("place {index}")),
     );
     if drawn.len() > 5 {
@@ -190,6 +195,25 @@ fn check_randomness(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
     Ok(())
 }
 
+/// Checks that the first draw wins a tie. An answer may look at its draws in any order, so the test repeats
+/// them with the same seed. If the answer draws other members, its order is unknown and any choice passes.
+fn check_tie(trace: &mut Trace, seed: u64) -> Result<(), Broken> {
+    let mut rng = Rng::new(seed);
+    let draws = [(); 5].map(|()| rng.below(100) as usize);
+    let mut drawn = BTreeSet::new();
+    let candidate = |index: usize| {
+        drawn.insert(index);
+        Some(ago(70))
+    };
+    let input = format!("100 equally old answers, drawn in the order {draws:?}");
+    let chosen = score::with_input(&input, || lab::extra_ping(&mut Rng::new(seed), 100, candidate));
+    trace.call(input, chosen.map_or("none".to_string(), |index| format!("place {index}")));
+    if drawn == BTreeSet::from(draws) && chosen != Some(draws[0]) {
+        return Err(Broken::new(TIE, "a member that was drawn later was pinged"));
+    }
+    Ok(())
+}
+
 fn extra_pings(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the extra ping: five draws, the oldest answer");
     let six = [None, Some(300), Some(900), Some(100), Some(700), Some(500)];
@@ -205,7 +229,9 @@ fn extra_pings(trace: &mut Trace) -> Result<(), Broken> {
         draw_one(trace, &mut Rng::new(seed), &many)?;
     }
     draw_one(trace, &mut Rng::new(1), &[None; 40])?;
-    check_randomness(trace, &mut Rng::new(5))
+    check_randomness(trace, &mut Rng::new(5))?;
+    trace.note(Millis::ZERO, None, "ties");
+    (1..=3).try_for_each(|seed| check_tie(trace, seed))
 }
 
 fn extra_ping_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {

@@ -18,6 +18,13 @@ fn tally(trace: &mut Trace, reports: &mut Reports<char>, at: u64, timeout: u64) 
 fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("reports (milliseconds; the node timeout is 1000)");
     let all = &mut Reports::new();
+    // Test `add` and `remove` first, because their mistakes would also make a count wrong.
+    for (at, master) in [(9000, 'A'), (9100, 'A'), (9200, 'B')] {
+        add(trace, all, at, master);
+    }
+    for (at, master) in [(9300, 'A'), (9400, 'A'), (9500, 'B')] {
+        withdraw(trace, all, at, master);
+    }
     tally(trace, all, 10_000, 1000);
     add(trace, all, 10_000, 'A');
     add(trace, all, 10_100, 'B');
@@ -62,7 +69,9 @@ fn suspicions(trace: &mut Trace, apart: u64, last: u64) {
         for (index, master) in ['A', 'B', 'C', 'D'].into_iter().enumerate() {
             let begins = 100 + apart * index as u64;
             if at >= begins && at <= begins + last && (at - begins).is_multiple_of(500) {
-                reports.add(master, Millis(at));
+                score::with_input(format_args!("{at}: {master} reports it"), || {
+                    reports.add(master, Millis(at))
+                });
             }
         }
         if at % 1000 == 0 {

@@ -130,7 +130,8 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
             // The majority flags the dead master `FAIL`, which leaves its slots uncovered.
             let covered = !(dead && reachable > split.masters / 2);
             let seen = Seen { voters: split.masters, reachable, covered, ..healthy() };
-            if node.look(Millis(at), Millis(split.timeout), &seen) {
+            let look = || node.look(Millis(at), Millis(split.timeout), &seen);
+            if score::with_input(format_args!("{at}: {}, {seen:?}", name(index)), look) {
                 let why = node.why.map_or(String::new(), |why| format!(": {why:?}"));
                 let state = if node.ok { "serves" } else { "stops" };
                 trace.call(
