@@ -58,13 +58,17 @@ fn restart(trace: &mut Trace, rng: &mut Rng, is_wiped: bool, other_packets: u64)
             trace.state(Millis(3000), "B", "pings A's address, and N answers: A is master,noaddr");
         }
     }
-    if !is_watched(Entry { is_master: true, in_handshake: false, no_address: true }) {
+    if !watches(Entry { is_master: true, in_handshake: false, no_address: true }) {
         trace.state(Millis(60_000), "B", "cluster_state:ok, and a GET for A's slot gets MOVED 3300 :0");
         return broken(trace, FLAGS_THE_SILENT, "A was silent but not flagged, so R could not replace it");
     }
     trace.state(NODE_TIMEOUT, "B", "flags A PFAIL, and the other masters agree");
     trace.state(NODE_TIMEOUT + Millis(500), "R", "wins the election, with 1000 keys");
     Ok(())
+}
+
+fn watches(entry: Entry) -> bool {
+    with_input(format_args!("{entry:?}"), || is_watched(entry))
 }
 
 fn silent_entries(trace: &mut Trace) -> Result<(), Broken> {
@@ -76,7 +80,7 @@ fn silent_entries(trace: &mut Trace) -> Result<(), Broken> {
     let mut flagged = Vec::new();
     for (name, what, [is_master, in_handshake, no_address]) in entries {
         trace.state(Millis::ZERO, "B", format!("lists {name}, {what}"));
-        flagged.extend(is_watched(Entry { is_master, in_handshake, no_address }).then_some(name));
+        flagged.extend(watches(Entry { is_master, in_handshake, no_address }).then_some(name));
     }
     let flagged = format!("[{}]", flagged.join(", "));
     trace.state(NODE_TIMEOUT, "B", format!("flags {flagged}"));

@@ -69,7 +69,8 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
     trace.fault(Millis::ZERO, "A, the master of shard 1, crashes and is flagged FAIL");
     let mut offsets = Vec::new();
     for index in all.clone() {
-        offsets.push(election_offset(&replicas[index]));
+        let replica = &replicas[index];
+        offsets.push(with_input(format_args!("{replica:?}"), || election_offset(replica)));
         trace.state(Millis::ZERO, &name(index), format!("announces offset {}", offsets[index]));
     }
     let (mut by_notice, mut requests) = (Vec::from_iter(all.clone()), Vec::new());
@@ -77,7 +78,10 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
     for index in by_notice {
         let rank = all.clone().filter(is_allowed).filter(|other| offsets[*other] > offsets[index]).count();
         let asks_at = siblings[index].1 + 500 + 1000 * rank as u64;
-        let stands = may_stand(&replicas[index], all.clone().filter(has_data).any(|other| other != index));
+        let replica = &replicas[index];
+        let peer_has_data = all.clone().filter(has_data).any(|other| other != index);
+        let stands =
+            with_input(format_args!("{replica:?}, {peer_has_data}"), || may_stand(replica, peer_has_data));
         let plan =
             if stands { format!("rank {rank}: will ask at {asks_at} ms") } else { "does not stand".into() };
         trace.state(Millis::ZERO, &name(index), plan);

@@ -67,7 +67,7 @@ fn receive(trace: &mut Trace, others: &[Arrival]) -> Result<(), Broken> {
             "B",
             format!("connection {link}: {role}, current epoch {current}, config epoch {config}"),
         );
-        if applies(packet, known, NODE_TIMEOUT) {
+        if with_input(format_args!("{packet:?}, {known:?}"), || applies(packet, known, NODE_TIMEOUT)) {
             trace.state(at, "B", format!("lists R as {role}"));
             if index < applied {
                 let detail = format!("B went back to \"{role}\". R's slots have no owner");

@@ -2,7 +2,7 @@
 // promises are checked, so an answer need not agree with the reference.
 
 use core_types::{Broken, Epoch, Millis, NodeId, Offset, Rng};
-use score::Check;
+use score::{Check, with_input};
 use trace::Trace;
 
 include!("candidate.rs");

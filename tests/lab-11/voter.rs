@@ -27,6 +27,12 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
             ("a ping crosses the vote", &|trace| vote(trace, (1500, News::Won(Some(20))), 1000, false)),
             ("A has failed, and R1 loses", &|trace| vote(trace, (6000, News::Lost), 1000, false)),
             ("A has failed, and R1 crashes", &|trace| vote(trace, (16_000, News::Crashed), 2000, false)),
+            ("a ping arrives exactly TAKEOVER_TIME after the vote", &|trace| {
+                vote(trace, (TAKEOVER_TIME.0, News::Lost), 1000, false)
+            }),
+            ("A fails after a minute, and R1 wins", &|trace| {
+                vote_at(trace, Millis(60_000), (65_000, News::Won(None)), 60_100, false)
+            }),
         ],
     )
 }
@@ -42,9 +48,19 @@ fn vote_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     vote(trace, news, rng.between(TAKEOVER_TIME.0, 5000), forced)
 }
 
+fn vote(trace: &mut Trace, news: (u64, News), first: u64, forced: bool) -> Result<(), Broken> {
+    vote_at(trace, Millis::ZERO, news, first, forced)
+}
+
 /// R2 asks at `first`. In an automatic failover, it asks again every four seconds.
-fn vote(trace: &mut Trace, (learns_at, news): (u64, News), first: u64, forced: bool) -> Result<(), Broken> {
-    let mut last = LastVote { at: Millis::ZERO, candidate_heard: Some(Millis::ZERO) };
+fn vote_at(
+    trace: &mut Trace,
+    voted_at: Millis,
+    (learns_at, news): (u64, News),
+    first: u64,
+    forced: bool,
+) -> Result<(), Broken> {
+    let mut last = LastVote { at: voted_at, candidate_heard: Some(voted_at) };
     let request = if forced { "vote request (CLUSTER FAILOVER)" } else { "vote request" };
     trace.message(last.at, "R1", "B", request);
     trace.message(last.at, "B", "R1", "vote");
@@ -69,7 +85,9 @@ fn vote(trace: &mut Trace, (learns_at, news): (u64, News), first: u64, forced: b
             }
             last.candidate_heard = (news != News::Crashed).then_some(at);
         }
-        let is_refused = is_too_soon(Request { at, forced }, last, NODE_TIMEOUT);
+        let asked = Request { at, forced };
+        let is_refused =
+            with_input(format_args!("{asked:?}, {last:?}"), || is_too_soon(asked, last, NODE_TIMEOUT));
         trace.message(
             at,
             "R2",
