@@ -105,6 +105,7 @@ fn compare_runs(
         let divergence = compare::first_divergence(&yours.lines(), &expected.lines())?;
         let ended = match end {
             End::Panicked(_) => "(panicked here)",
+            End::Ended(Err(_)) => "(the rule was broken here)",
             End::Ended(_) => "(nothing more)",
         };
         let timeline = compare::diverged_timeline(yours, expected, divergence.index, ended, Window::SHORT);

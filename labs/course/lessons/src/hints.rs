@@ -1,4 +1,4 @@
-//! Hints for one part of a core exercise: `solutions/*/hints.toml`.
+//! Hints for one part of an exercise: `solutions/*/hints.toml`.
 //!
 //! They are not in the exercises' own files, because released programs reject unknown keys there.
 

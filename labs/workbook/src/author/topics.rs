@@ -1,4 +1,4 @@
-//! Checks `hints.toml`: each failure of a core exercise must lead to hints about the function that fails.
+//! Checks `hints.toml`: each failure of an exercise must lead to hints about the function that fails.
 //! The topics of a design task are about its costs.
 
 use anyhow::Result;
@@ -23,12 +23,14 @@ pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<(
         let own: Vec<&Topic> = topics.iter().filter(|topic| topic.exercise == exercise.id).collect();
         if exercise.world.is_some() {
             cost_faults(&own).into_iter().for_each(|what| report(&exercise.id, what));
-        } else if exercise.core || !own.is_empty() {
+        } else {
             let path = lab.lab.join(&exercise.file);
             let regions = region::parse(&path, &source::read(&repo.path(&path))?)?;
             let labels = regions.into_iter().filter(|region| region.id == exercise.id);
             let labels: Vec<String> = labels.filter_map(|region| region.label).collect();
-            faults(exercise, &labels, &own).into_iter().for_each(|what| report(&exercise.id, what));
+            if exercise.core || labels.len() > 1 || !own.is_empty() {
+                faults(exercise, &labels, &own).into_iter().for_each(|what| report(&exercise.id, what));
+            }
         }
     }
     Ok(())

@@ -97,9 +97,9 @@ impl Screen<'_> {
             if let Some(Promise { name, address }) =
                 mistake.breaks.as_ref().filter(|_| layout == Layout::Full)
             {
-                let broken = format!("That would break \"{name}\". See the consequences:");
+                let broken = format!("That would break \"{name}\". See the book:");
                 self.paragraph(out, "Promise", &broken, &broken);
-                field(out, "", &format!("the book, {address}"));
+                field(out, "", address);
             }
         } else if !verdict.difference.is_empty() {
             self.paragraph(out, "Differs", &verdict.difference, &verdict.difference);
