@@ -25,7 +25,7 @@ fn bounded_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn bounded_in(shop: &lab::bound::Shop, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let settings = lab::bound::bounded_loss(shop);
+    let settings = with_input(format_args!("{shop:?}"), || lab::bound::bounded_loss(shop));
     showing_settings(&settings, trace, |trace| judge_bound(shop, &settings, seed, trace))
 }
 
@@ -84,6 +84,7 @@ pub(crate) fn judge_bound(
     }
     let mut whole = Trace::new("Settings that bound the loss");
     let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
+    let required = drill.node("master").map_or(0, |node| node.config().min_replicas_to_write as u64);
     let end = drill.play(&schedule).and_then(|()| drill.calm_down());
     let begin = drill.begin();
     let master = drill.agreed().unwrap_or("nobody").to_string();
@@ -127,6 +128,10 @@ pub(crate) fn judge_bound(
         (true, false) if settings.lines_of("master").next().is_none() => {
             Err(Broken::new(BOUNDED, "the old master has none of the settings, so it never refused a write"))
         }
+        (true, false) if required > shop.beside => Err(Broken::new(
+            BOUNDED,
+            "the old master reached too few replicas, but their lag never made it refuse a write",
+        )),
         (true, false) => Err(Broken::new(
             BOUNDED,
             "the old master took writes as long as the cable was broken, and all of them are lost",

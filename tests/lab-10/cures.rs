@@ -20,7 +20,7 @@ fn fixes_given() -> [Settings; 6] {
 fn fixes(trace: &mut Trace) -> Result<(), Broken> {
     let ward = drill::ward();
     for (stuck, fix) in ward.iter().zip(&fixes_given()) {
-        showing_settings(fix, trace, |trace| judge_fix(stuck, fix, 0, trace))?;
+        fixed_by(stuck, fix, 0, trace)?;
     }
     trace.title = "six clusters".into();
     judged(trace, &ward.map(|stuck| (stuck.name, "has a new master, with its data")));
@@ -30,8 +30,12 @@ fn fixes(trace: &mut Trace) -> Result<(), Broken> {
 /// Tests one of the clusters, with the network timing of this seed.
 fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let index = seed as usize % 6;
-    let fix = &fixes_given()[index];
-    showing_settings(fix, trace, |trace| judge_fix(&drill::ward()[index], fix, seed + 1, trace))
+    fixed_by(&drill::ward()[index], &fixes_given()[index], seed + 1, trace)
+}
+
+fn fixed_by(stuck: &StuckCluster, fix: &Settings, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    showing_settings(fix, trace, |trace| judge_fix(stuck, fix, seed, trace))
+        .map_err(|broken| in_part(&format!("the {} cluster:", stuck.name), broken))
 }
 
 /// Checks that the line fixes the cluster.
@@ -48,12 +52,12 @@ pub(crate) fn judge_fix(
         if let ConfigTarget::Of(name) = whose
             && !stuck.map.nodes().contains(&name.as_str())
         {
-            return Err(Broken::new(ONE_LINE, format!("the {} cluster has no node {name:.20}", stuck.name)));
+            return Err(Broken::new(ONE_LINE, format!("there is no node {name:.20}")));
         }
     }
     if lines != 1 {
         let much = if lines == 0 { "no line" } else { "more than one line" };
-        return Err(Broken::new(ONE_LINE, format!("the {} cluster: {much} was added", stuck.name)));
+        return Err(Broken::new(ONE_LINE, format!("{much} was added")));
     }
     let outcome = fixes::play(stuck, fix, seed, None)?;
     if outcome.has_recovered() {
@@ -72,7 +76,14 @@ pub(crate) fn judge_fix(
         Some(_) if outcome.kept < outcome.writes() => "the successor of A does not have the data that A had",
         Some(_) => "A has a successor, but other slots are not served",
     };
-    Err(Broken::new(RECOVERS, format!("the {} cluster: {what}", stuck.name)))
+    // Most wrong lines have the same outcome, so only the directive and its node tell the mistakes apart.
+    let mut detail = what.to_string();
+    for (whose, line) in fix.lines() {
+        if let (ConfigTarget::Of(name), Some(directive)) = (whose, line.split_whitespace().next()) {
+            detail = format!("{detail}\nyou set {directive} for {name}");
+        }
+    }
+    Err(Broken::new(RECOVERS, detail))
 }
 
 fn trace_fix(stuck: &StuckCluster, outcome: &fixes::Outcome, trace: &mut Trace) {

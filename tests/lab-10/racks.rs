@@ -47,13 +47,15 @@ pub(crate) fn judge_placement(
     trace: &mut Trace,
 ) -> Result<(), Broken> {
     let possible = racks::is_possible(site);
-    let Some(spots) = place(site) else {
+    let Some(spots) = with_input(site, || place(site)) else {
         trace.call(site.to_string(), "there is no placement");
         if possible {
-            return Err(Broken::new(
-                SURVIVES,
-                "there is a placement, and the answer says that there is none",
-            ));
+            let detail = if site.racks == 3 && site.shards == 3 {
+                "three racks are enough for three shards, and the answer says that there is no placement"
+            } else {
+                "there is a placement, and the answer says that there is none"
+            };
+            return Err(Broken::new(SURVIVES, detail));
         }
         return Ok(());
     };
@@ -82,7 +84,15 @@ pub(crate) fn judge_placement(
         show_loss(loss, trace);
     }
     if !possible {
-        return Err(Broken::new(IMPOSSIBLE, "for this site there is none, and the answer gives one"));
+        let detail = match weakness {
+            Weakness::Together { .. } => {
+                "for this site there is none, and the answer gives one that loses a whole shard"
+            }
+            Weakness::Masters { .. } => {
+                "for this site there is none, and the answer gives one that loses the majority"
+            }
+        };
+        return Err(Broken::new(IMPOSSIBLE, detail));
     }
     Err(Broken::new(
         SURVIVES,

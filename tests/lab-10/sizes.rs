@@ -26,9 +26,9 @@ fn sized_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn sized_for(load: &lab::sizes::Load, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let settings = lab::sizes::sizes(load);
     // Clear the trace, so that a failure before the run does not show the previous load's run.
     *trace = Trace::default();
+    let settings = with_input(format_args!("{load:?}"), || lab::sizes::sizes(load));
     showing_settings(&settings, trace, |trace| judge_sizes(load, &settings, seed, trace))
 }
 
@@ -91,17 +91,31 @@ pub(crate) fn judge_sizes(
         resumed = in_sync_within(&mut drill, load.rate, Millis::from_secs(20))? && full_syncs(&drill) == 1;
         drill.world.note(&format!("full synchronisations after the break: {}", full_syncs(&drill) - 1));
     }
+    let config = drill.node("master").map(|node| node.config());
+    let covers_outage =
+        config.is_some_and(|config| config.repl_backlog_size as u64 >= load.rate * load.outage.0 / 1000);
+    let buffered = load.rate * load.data / load.wire;
+    let limit = config.map(|config| &config.client_output_buffer_limit[1]);
+    let only_soft_is_low =
+        limit.is_some_and(|limit| limit.hard > buffered && (1..buffered).contains(&limit.soft));
     let begin = drill.begin();
     drop(drill);
     *trace = summary(&whole, begin, &[]);
     match (first && full == 1, resumed) {
         (true, true) => Ok(()),
+        (true, false) if !covers_outage => {
+            Err(Broken::new(RESUMES, "the backlog is smaller than what was written during the outage alone"))
+        }
         (true, false) => {
             Err(Broken::new(RESUMES, "the replica came back, and needed a full synchronisation"))
         }
         (false, _) if first => {
             Err(Broken::new(ONE, "the replica came into sync, but not at the first attempt"))
         }
+        (false, _) if only_soft_is_low => Err(Broken::new(
+            ONE,
+            "the replica was cut off again and again, with its buffer over the soft limit",
+        )),
         (false, _) => Err(Broken::new(ONE, "the replica was cut off while it synchronised, again and again")),
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn judge_survey(
         trace.call("the first one that was not sent", why);
         return Err(Broken::new(HARMLESS, why.clone()));
     }
-    let judged = judge_findings(&truth, &found, trace);
+    let judged = judge_findings(&truth, &found, &mut Asker::new(&mut skewed.cluster, budget), trace);
     if let (Err(broken), Some(master)) = (&judged, unfinished) {
         trace.call(format!("SCAN at master {master}"), "its last cursor was not 0");
         return Err(Broken::new(
@@ -68,7 +68,12 @@ pub(crate) fn judge_survey(
     Ok(())
 }
 
-fn judge_findings(truth: &Truth, found: &Survey, trace: &mut Trace) -> Result<(), Broken> {
+fn judge_findings(
+    truth: &Truth,
+    found: &Survey,
+    probe: &mut dyn Probe,
+    trace: &mut Trace,
+) -> Result<(), Broken> {
     let keys = |slot: &Slot| truth.slots.get(slot).map_or(0, |(_, keys, _)| *keys);
     let show = |slots: &[Slot]| {
         let shown: Vec<String> = slots.iter().map(|slot| format!("{slot} ({} keys)", keys(slot))).collect();
@@ -80,21 +85,67 @@ fn judge_findings(truth: &Truth, found: &Survey, trace: &mut Trace) -> Result<()
     trace.call("your heavy slots", show(&heavy));
     if heavy != most {
         trace.call("the heavy slots", show(&most));
-        return Err(Broken::new(FOUND, "these are not the three slots with the most keys"));
+        let is_by_memory =
+            heavy.len() == 3 && by_memory(truth).iter().take(3).all(|slot| heavy.contains(slot));
+        let detail = if is_by_memory {
+            "these are the three slots with the most memory"
+        } else {
+            "these are not the three slots with the most keys"
+        };
+        return Err(Broken::new(FOUND, detail));
     }
     let (big, bytes) = &truth.big;
     trace.call("your big key", &found.big);
     if found.big != *big {
         trace.call("the big key", format!("{big}, {bytes} bytes"));
-        return Err(Broken::new(FOUND, "this is not the key that takes the most memory"));
+        let detail = if elements(probe, &found.big) > elements(probe, big) {
+            "this key has more elements than the big key, but takes less memory"
+        } else {
+            "this is not the key that takes the most memory"
+        };
+        return Err(Broken::new(FOUND, detail));
     }
     let (hot, counter) = &truth.hot;
     trace.call("your hot key", &found.hot);
     if found.hot != *hot {
         trace.call("the hot key", format!("{hot}, counter {counter}"));
-        return Err(Broken::new(FOUND, "this is not the key that is used most"));
+        let detail = if found.hot == *big {
+            "this is the big key, not the key that is used most"
+        } else {
+            "this is not the key that is used most"
+        };
+        return Err(Broken::new(FOUND, detail));
     }
     Ok(())
+}
+
+/// The slots with keys, the one with the most memory first.
+fn by_memory(truth: &Truth) -> Vec<Slot> {
+    let mut slots = Vec::from_iter(truth.slots.keys().copied());
+    slots.sort_by_key(|slot| std::cmp::Reverse(truth.slots[slot].2));
+    slots
+}
+
+/// The number of elements of a key, or 0 if it is not a collection.
+fn elements(probe: &mut dyn Probe, key: &str) -> i64 {
+    for master in 0..probe.masters() {
+        for command in ["HLEN", "LLEN", "SCARD", "ZCARD"] {
+            if let Frame::Integer(count) = probe.ask(master, &format!("{command} {key}")) {
+                return count;
+            }
+        }
+    }
+    0
+}
+
+/// Whether each move goes from the master with the most keys to the one with the fewest.
+fn balances_keys(truth: &Truth, masters: usize, moves: &[Move]) -> bool {
+    let mut counted = truth.clone();
+    counted.slots.values_mut().for_each(|(_, keys, weight)| *weight = *keys as u64);
+    moves.iter().enumerate().all(|(index, one)| {
+        let keys = counted.loads(masters, &moves[..index]);
+        keys.iter().all(|count| (keys[one.to]..=keys[one.from]).contains(count))
+    })
 }
 
 fn judge_moves(truth: &Truth, masters: usize, moves: &[Move], trace: &mut Trace) -> Result<(), Broken> {
@@ -129,12 +180,20 @@ fn judge_moves(truth: &Truth, masters: usize, moves: &[Move], trace: &mut Trace)
         return Err(Broken::new(MOVABLE, "more than half of all memory moves"));
     }
     let fullest = after.iter().max().copied().unwrap_or(0);
-    if fullest * 100 > bound * (100 + survey::SLACK) {
-        trace.call("the fullest may have", format!("{} bytes", bound * (100 + survey::SLACK) / 100));
+    let limit = bound * (100 + survey::SLACK) / 100;
+    if fullest > limit {
+        trace.call("the fullest may have", format!("{limit} bytes"));
         let was = before.iter().max().copied().unwrap_or(0);
+        let largest = by_memory(truth)[0];
         return Err(Broken::new(
             EVEN,
-            if fullest >= was {
+            if moves.is_empty() {
+                "no slot is moved"
+            } else if moves.len() > 1 && balances_keys(truth, masters, moves) {
+                "the moves balance the number of keys, but not the memory"
+            } else if moves.iter().any(|one| one.slot == largest && after[one.to] > limit) {
+                "the master that receives the largest slot has too much"
+            } else if fullest >= was {
                 "the fullest master is as full as before, or fuller"
             } else {
                 "the fullest master uses less memory than before, but still too much"

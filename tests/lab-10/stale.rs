@@ -9,8 +9,7 @@ const THROUGHOUT: &str =
 const OLD: Millis = Millis::from_secs(10);
 
 fn stale_reads(trace: &mut Trace) -> Result<(), Broken> {
-    judge_stale(&lab::stale::reads_stale(), false, 0, trace)?;
-    judge_stale(&lab::stale::reads_stale_unnoticed(), true, 0, trace)?;
+    both_schedules(0, trace)?;
     trace.title = "a read at a replica".into();
     judged(
         trace,
@@ -20,8 +19,14 @@ fn stale_reads(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn stale_reads_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    judge_stale(&lab::stale::reads_stale(), false, seed + 1, trace)?;
-    judge_stale(&lab::stale::reads_stale_unnoticed(), true, seed + 1, trace)
+    both_schedules(seed + 1, trace)
+}
+
+fn both_schedules(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    judge_stale(&lab::stale::reads_stale(), false, seed, trace)?;
+    // Clear the trace, so that a failure before the second run does not show the first one.
+    *trace = Trace::default();
+    judge_stale(&lab::stale::reads_stale_unnoticed(), true, seed, trace)
 }
 
 /// Checks that the schedule causes a stale read. With `unnoticed`, `master_last_io_seconds_ago` must not
@@ -32,14 +37,14 @@ pub(crate) fn judge_stale(
     seed: u64,
     trace: &mut Trace,
 ) -> Result<(), Broken> {
-    stale::limits().check(schedule)?;
+    let which = if unnoticed { "in the second schedule," } else { "in the first schedule," };
+    stale::limits().check(schedule).map_err(|broken| in_part(which, broken))?;
     let mut whole = Trace::default();
     let outcome = stale::play(schedule, seed, Some(&mut whole))?;
     *trace = trace_stale(schedule, &outcome, unnoticed);
     trace.whole = Some(Box::new(whole));
-    let which = if unnoticed { "in the second schedule" } else { "in the first schedule" };
     let is_old = |read: Option<&stale::Read>| read.is_some_and(|read| read.age >= OLD);
-    let broken = |rule: &str, what: &str| Err(Broken::new(rule, format!("{which}, {what}")));
+    let broken = |rule: &str, what: &str| Err(in_part(which, Broken::new(rule, what)));
     if !is_old(outcome.stalest(|_| true)) {
         return broken(
             STALE,

@@ -34,7 +34,7 @@ pub(crate) fn judge_stop(
     trace: &mut Trace,
 ) -> Result<(), Broken> {
     *trace = Trace::new(format!("A cluster in pieces: {map}"));
-    let schedule = partition(map);
+    let schedule = with_input(map, || partition(map));
     let sorts = vec![Sort::Cut, Sort::Mend];
     Limits { hosts: map.nodes(), sorts, events: 40, length: Millis::from_secs(60), kills: 0 }
         .check(&schedule)?;

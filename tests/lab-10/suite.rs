@@ -4,12 +4,15 @@
 // An answer runs on complete nodes and is judged only by its outcome (`by_outcome`), not compared with the
 // reference. A judge returns the broken rule, in a text without numbers, and leaves the run in the trace. The
 // fixed scenario records only the verdict, which is the same for every correct answer.
+//
+// That text alone identifies a known mistake. So a mistake's `why` must be true of every answer that gets the
+// same text.
 
 use core_types::{Broken, Frame, Millis, Rng, Slot};
 use drill::{
     ConfigTarget, Limits, Map, Move, Probe, Schedule, Settings, Site, Sort, Spot, StuckCluster, Survey,
 };
-use score::Check;
+use score::{Check, with_input};
 use sim::Fault;
 use sim::nodes::drills::cluster::racks::Weakness;
 use sim::nodes::drills::cluster::survey::{Asker, SkewedCluster, Truth};
@@ -68,6 +71,11 @@ fn showing_settings(
             trace.note(end, None, format!("you returned, for {files}: {line}"));
         }
     })
+}
+
+/// Begins the detail with the part of the exercise that has failed, because the hints follow that part.
+fn in_part(prefix: &str, broken: Broken) -> Broken {
+    Broken::new(broken.rule, format!("{prefix} {}", broken.detail))
 }
 
 /// Replaces the trace with only the verdict, because times and names differ between correct answers.
