@@ -9,7 +9,7 @@ fn hear(trace: &mut Trace, now: u64, opinions: &mut Opinions, who: char, down: b
     let text = format!("{who} says {}", if down { "down" } else { "up" });
     trace.note(Millis(now), None, &text);
     score::with_input(format_args!("`heard` at {now}ms: {text}"), || {
-        opinions.heard(Millis(now), id(who), down)
+        opinions.heard(Millis(now), id(who), down);
     });
 }
 

@@ -79,13 +79,13 @@ pub(super) fn before_report(run: &Traced, span: Span) -> Trace {
         let event = &run.trace.events[index];
         match (&event.kind, run.message(index)) {
             (Kind::Receive { .. }, Some(message)) if message.to == member && !heard[message.from] => {
-                heard[message.from] = true
+                heard[message.from] = true;
             }
             (Kind::Fault { .. }, _) if event.at == span.start => {}
             (Kind::Fault { label } | Kind::Up { host: label }, _)
                 if faults < FAULTS && label.contains(name) =>
             {
-                faults += 1
+                faults += 1;
             }
             _ => continue,
         }

@@ -179,7 +179,7 @@ impl World for Houses {
     fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Request>) -> Result<(), Lost> {
         match answer {
             Answer::Value(to, value) => {
-                self.value(value.number(), Reply { by, to, at: context.now }, context.reports)?
+                self.value(value.number(), Reply { by, to, at: context.now }, context.reports)?;
             }
             Answer::Ask(client, to) => {
                 let visit = self.clients.get_mut(&client).filter(|visit| visit.sent_to.len() < MAX_HOPS);
