@@ -36,8 +36,9 @@ pub(crate) fn is_started(exercise: &Exercise) -> bool {
 /// Whether a whole program is still its `starter`, which is given without the `todo!`.
 pub(crate) fn is_starter(exercise: &Exercise, starter: &str) -> bool {
     let todo = format!("todo!(\"lab {}: {}\")", exercise.id, exercise.title);
+    // Normalise again, because without the `todo!` the block ends with a semicolon.
     read(&exercise.id, &exercise.file)
-        .is_some_and(|text| design(&text).replace(&todo, "") == normalised(starter))
+        .is_some_and(|text| normalised(&design(&text).replace(&todo, "")) == normalised(starter))
 }
 
 /// Whether the exercise is a bug to fix, and its bodies are still the starter's.
