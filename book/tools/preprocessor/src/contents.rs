@@ -170,7 +170,10 @@ impl Page {
             let mut words = directive.trim_end_matches('}').split_whitespace();
             let kind = words.next().unwrap_or_default();
             let drawn = ["figure", "plot", "table", "transcript"].into_iter().find(|known| *known == kind);
-            if let (Some(kind), Some(name)) = (drawn, words.next()) {
+            // The steps of a worked example together count as one transcript.
+            if let (Some(kind), Some(name)) = (drawn, words.next())
+                && !self.shown.iter().any(|shown| shown.kind == kind && shown.name == name)
+            {
                 self.show(kind, name);
                 self.amount().drawings += 1;
             }

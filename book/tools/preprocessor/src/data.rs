@@ -10,11 +10,15 @@ use anyhow::{Result, bail};
 use serde::{Deserialize, Serialize};
 use trace::Trace;
 
+use crate::transcript::Example;
+
 /// The content of one file that `cargo book record` writes.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Recording {
     /// A run, for `{{#transcript}}` and `{{#figure}}`.
     Run(Trace),
+    /// A run in steps, for `{{#transcript}}`.
+    Example(Example),
     /// Numbers, for `{{#plot}}`.
     Plot(Plot),
     /// Numbers and words, for `{{#table}}`.
@@ -24,6 +28,12 @@ pub enum Recording {
 impl From<Trace> for Recording {
     fn from(trace: Trace) -> Recording {
         Recording::Run(trace)
+    }
+}
+
+impl From<Example> for Recording {
+    fn from(example: Example) -> Recording {
+        Recording::Example(example)
     }
 }
 

@@ -30,7 +30,7 @@ use crate::syllabus::{self, Syllabus};
 use crate::symptoms::{self, Symptoms};
 use crate::times::{self, Times};
 use crate::workspace::{normalized, read_toml};
-use crate::{defaults, differences, figure, include, session, table};
+use crate::{defaults, differences, figure, include, session, table, transcript};
 
 /// Matches `{{#name argument}}`, with an optional backslash in front.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
@@ -248,10 +248,16 @@ impl Page<'_> {
                 Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })
             }
             "way" => self.times()?.way(argument, &self.whole.contents, &self.whole.catalog, language),
-            "transcript" => match self.recording(argument)? {
-                Recording::Run(trace) => Ok(figure::transcript(&trace)),
-                _ => Err(other_kind(argument, "a run")),
-            },
+            "transcript" => {
+                let (name, step) = argument.split_once(' ').unwrap_or((argument, ""));
+                match (self.recording(name)?, step) {
+                    (Recording::Run(trace), "") => Ok(transcript::of(&trace)),
+                    (Recording::Example(example), "") => Ok(example.whole(language)),
+                    (Recording::Example(example), step) => example.step(step, language),
+                    (_, "") => Err(other_kind(name, "a run")),
+                    _ => Err(other_kind(name, "a run in steps")),
+                }
+            }
             "figure" => {
                 let (name, caption) = figure::name_and_caption(name, argument)?;
                 if let Some(id) = name.strip_suffix(".svg") {

@@ -1,18 +1,17 @@
-//! Renders figures: a trace as a transcript or a space-time diagram, numbers as a plot, and SVG files.
+//! Renders figures: a trace as a sequence diagram, numbers as a plot, and SVG files.
 
 use std::sync::LazyLock;
 
 use anyhow::{Result, anyhow};
 use regex::{Captures, Regex};
-use trace::{Kind, Trace};
+use trace::{Kind, SvgOptions, Trace};
 
 use crate::data::Plot;
-use crate::language::{Language, is_wide};
+use crate::language::Language;
 use crate::{plot, table};
 
-/// A diagram measures labels by counting characters, so this filler is temporarily inserted after each
-/// double-width character.
-const FILLER: char = '\u{2060}';
+/// The space for a drawing on a phone of 390 pixels, and the height that its browser shows at once.
+const PHONE: (f64, f64) = (344.0, 600.0);
 
 /// Matches the opening tag and the content of a label, title or description in an SVG file.
 static SVG_TEXT: LazyLock<Regex> =
@@ -46,59 +45,17 @@ pub fn with_code(text: &str) -> String {
     shown
 }
 
-/// Renders the transcript of a run. Lost messages are struck out, and times are dimmed.
-pub fn transcript(trace: &Trace) -> String {
-    let lines: Vec<String> = trace.text_lines().iter().map(|line| styled(line, trace.timeless)).collect();
-    let label = escape(&trace.title);
-    format!("<pre class=\"transcript\" aria-label=\"{label}\">{}</pre>", lines.join("\n"))
-}
-
-fn styled(line: &str, timeless: bool) -> String {
-    let line = escape(line);
-    if timeless {
-        return line.replacen(" ⇒ ", " <span class=\"at\">⇒</span> ", 1);
-    }
-    let (time, rest) = line.split_at(time_end(&line));
-    let rest = match (rest.find("~~"), rest.rfind("~~")) {
-        (Some(from), Some(to)) if from + 2 <= to => {
-            format!("{}<s>{}</s>{}", &rest[..from], &rest[from + 2..to], &rest[to + 2..])
-        }
-        _ => rest.to_string(),
-    };
-    // Faults such as `*** crashes ***` are bold.
-    let rest = match rest.find("*** ") {
-        Some(at) if rest.ends_with(" ***") => format!("{}<b>{}</b>", &rest[..at], &rest[at..]),
-        _ => rest,
-    };
-    match time {
-        "" => rest,
-        _ => format!("<span class=\"at\">{time}</span>{rest}"),
-    }
-}
-
-/// The end of the leading timestamp, such as `   1ms`. A continuation line has none, which gives 0.
-fn time_end(line: &str) -> usize {
-    let word = line.trim_start();
-    let digits = word.bytes().take_while(u8::is_ascii_digit).count();
-    match digits > 0 && word[digits..].starts_with("ms ") {
-        true => line.len() - word.len() + digits + 2,
-        false => 0,
-    }
-}
-
-/// Renders the space-time diagram of a run. The caption can have `code` between backticks.
+/// Renders the sequence diagram of a run. The caption can have `code` between backticks.
+///
+/// Scaling would make the text too small on a phone, so there are two layouts. The style sheet shows one.
 pub fn figure(name: &str, trace: &Trace, caption: &str, language: &dyn Language) -> String {
-    let mut trace = trace.clone();
-    for label in trace.events.iter_mut().filter_map(|event| label(&mut event.kind)) {
-        *label = label.chars().flat_map(|ch| [Some(ch), is_wide(ch).then_some(FILLER)]).flatten().collect();
+    let mut options = SvgOptions::default();
+    for text in [&mut options.crashes, &mut options.starts_again, &mut options.lost, &mut options.takes] {
+        *text = language.text(text, "In a figure, about a host or a message.");
     }
-    let mut svg = trace.to_svg().replace(FILLER, "");
-    // Translate the labels that the diagram adds itself.
-    for english in ["crashes", "starts again"] {
-        let words = escape(&language.text(english, "In a figure, beside the line of a host."));
-        svg = svg.replace(&format!(">{english}</text>"), &format!(">{words}</text>"));
-    }
-    framed("run", name, &svg, caption, "")
+    let wide = trace.to_svg_with(&options);
+    (options.width, options.names_every) = PHONE;
+    framed("run sequence", name, &(wide + &trace.to_svg_with(&options)), caption, "")
 }
 
 /// Renders an SVG file with its caption. Its texts are translated, except for those with the class `code`.
@@ -153,22 +110,7 @@ fn framed(class: &str, name: &str, svg: &str, caption: &str, footer: &str) -> St
 
 #[cfg(test)]
 mod tests {
-    use core_types::Millis;
-
     use super::*;
-
-    #[test]
-    fn a_transcript_strikes_out_lost_messages() {
-        let mut trace = Trace::new("loss");
-        trace.message(Millis(1), "a", "b", "PING");
-        let id = trace.send(Millis(2), "a", "b", "SET k <v>");
-        trace.lose(Millis(3), id, "partition");
-        trace.fault(Millis(4), "heals");
-        let text = transcript(&trace);
-        assert!(text.contains("<s>SET k &lt;v&gt;</s> (partition)"), "{text}");
-        assert!(text.contains("<span class=\"at\">   1ms</span>"), "{text}");
-        assert!(text.contains("  <b>*** heals ***</b>"), "{text}");
-    }
 
     #[test]
     fn a_figure_needs_a_caption() {

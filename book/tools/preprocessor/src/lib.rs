@@ -9,7 +9,7 @@
 //! - [`symptoms`] renders the troubleshooting page, and the symptom tables of the chapters.
 //! - [`contents`] is an outline of all pages, from which [`syllabus`] makes its links and [`times`] computes
 //!   reading times. [`catalog`] lists the exercises.
-//! - [`figure`], [`plot`] and [`mod@table`] render the recordings in [`data`].
+//! - [`figure`], [`transcript`], [`plot`] and [`mod@table`] render the recordings in [`data`].
 //! - [`scene`] renders `play` blocks. The player itself is in `book/src/play`.
 //! - `promises` renders a chapter's table of promises and its riddle.
 //! - `quiz` inserts the questions into the chapters, and renders their overview.
@@ -40,6 +40,7 @@ pub mod syllabus;
 pub mod symptoms;
 pub mod table;
 pub mod times;
+pub mod transcript;
 pub mod workspace;
 
 pub use preprocess::{Document, NAME, preprocess};

@@ -1,28 +1,25 @@
-//! Translates figures, plots and tables. Host names, protocol messages, state names and log lines stay
+//! Translates figures, plots and tables. Host names, commands, replies and log lines stay
 //! English, as the reader will see them in a terminal.
 
 use std::sync::LazyLock;
 
 use chapters::data::{Cell, Plot, Recording, Table};
 use chapters::figure;
-use chapters::language::{Language, columns};
+use chapters::language::Language;
 use regex::Regex;
-use trace::{Event, Kind, Trace};
+use trace::{Kind, MARK, Trace};
 
 use crate::markdown::has_words;
 use crate::scripts::MOMENT;
 use crate::template;
 use crate::translator::Translator;
 
-/// The width in columns of a note across a figure. The recording of a scene wraps longer sentences.
-const LINE: usize = 84;
-
-/// Matches the output of a node or a terminal: `+sdown`, `Online ⇨ Waiting`, `MASTER timeout...`, `b> ROLE`.
+/// Matches a command, a reply or an event without an explanation: `SET order:1 lamp`, `+sdown`, `b> ROLE`.
 static PRINTED: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^[+-]|^[A-Z][a-z]|\.\.\.$|^\S+> ").expect("a fixed pattern"));
-/// Matches a plain-language message of a protocol that a chapter has invented: `who does billing?`.
-static SPOKEN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^[a-z][a-z0-9 ]*\??$").expect("a fixed pattern"));
+    LazyLock::new(|| Regex::new(r#"^([-+"*$]|[A-Z]{3}|\S+> )([^(:,]|[:,]\S)*$"#).expect("a fixed pattern"));
+/// Matches the beginning of a note that makes it a phase or a mark.
+static PREFIX: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(&format!(r"^(\d+\. |{MARK})")).expect("a fixed pattern"));
 
 pub(crate) fn translated(mut recording: Recording, translator: &Translator) -> Recording {
     let translate = |text: &mut String, what: &str| {
@@ -33,8 +30,9 @@ pub(crate) fn translated(mut recording: Recording, translator: &Translator) -> R
     match &mut recording {
         Recording::Run(Trace { title, events, .. }) => {
             translate(title, "The title of a figure.");
-            *events = joined(events).into_iter().flat_map(|event| event_in(event, translator)).collect();
+            events.iter_mut().for_each(|event| translate_event(&mut event.kind, translator));
         }
+        Recording::Example(_) => {}
         Recording::Plot(Plot { title, x, y, categories, marks, series, .. }) => {
             translate(title, "The title of a plot.");
             let names =
@@ -57,53 +55,18 @@ pub(crate) fn translated(mut recording: Recording, translator: &Translator) -> R
     recording
 }
 
-/// Rejoins each sentence that was wrapped into several notes.
-fn joined(events: &[Event]) -> Vec<Event> {
-    let mut joined: Vec<Event> = Vec::new();
-    for event in events {
-        if let Some(Event { at, kind: Kind::Note { host: None, label: begun } }) = joined.last_mut()
-            && let Kind::Note { host: None, label } = &event.kind
-            && *at == event.at
-            && !begun.ends_with('.')
-            && begun.len() + label.len() >= LINE
-        {
-            *begun = format!("{begun} {label}");
-        } else {
-            joined.push(event.clone());
-        }
-    }
-    joined
-}
-
-/// Translates the label of an event. A long note is wrapped into several.
-fn event_in(mut event: Event, translator: &Translator) -> Vec<Event> {
+fn translate_event(event: &mut Kind, translator: &Translator) {
     let what = "In a figure: keep it as short. Names of hosts stay.";
-    if let Kind::Note { host: None, label } = &event.kind {
-        let sentence = match template::recognise(label, &translator.elsewhere.moments) {
+    if let Kind::Note { host: None, label } = event {
+        let (prefix, text) = label.split_at(PREFIX.find(label).map_or(0, |prefix| prefix.end()));
+        let sentence = match template::recognise(text, &translator.elsewhere.moments) {
             Some((english, values)) => template::fill(&translator.text(english, MOMENT), &values),
-            None => translator.text(label, what),
+            None => translator.text(text, what),
         };
-        let note = |label| Event { at: event.at, kind: Kind::Note { host: None, label } };
-        return lines(&sentence).into_iter().map(note).collect();
-    }
-    let is_message = matches!(event.kind, Kind::Send { .. });
-    if let Some(label) = figure::label(&mut event.kind)
-        && has_words(label)
-        && if is_message { SPOKEN.is_match(label) } else { !PRINTED.is_match(label) }
+        *label = format!("{prefix}{sentence}");
+    } else if let Some(label) =
+        figure::label(event).filter(|label| has_words(label) && !PRINTED.is_match(label))
     {
         *label = translator.text(label, what);
     }
-    vec![event]
-}
-
-/// Wraps a sentence into lines that fit a figure.
-fn lines(sentence: &str) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for part in sentence.split_inclusive([' ', '，', '：', '；', '。']) {
-        match lines.last_mut().filter(|line| columns(line) + columns(part) <= LINE) {
-            Some(line) => line.push_str(part),
-            None => lines.push(part.into()),
-        }
-    }
-    lines
 }

@@ -5,7 +5,7 @@
 //! results.
 //!
 //! A trace has three output formats: text ([`Trace::to_text`], for snapshots, verdicts and transcripts in the
-//! book), a space-time diagram ([`Trace::to_svg`]) and JSON (`to_json`, behind the feature `json`).
+//! book), a sequence diagram ([`Trace::to_svg`]) and JSON (`to_json`, behind the feature `json`).
 
 #[cfg(feature = "json")]
 mod json;
@@ -16,6 +16,7 @@ mod watch;
 use core_types::Millis;
 use serde::{Deserialize, Serialize};
 
+pub use svg::{MARK, SvgOptions};
 pub use watch::{happened, watch};
 
 /// The events of one run, across all hosts.

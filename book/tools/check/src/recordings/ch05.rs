@@ -7,19 +7,19 @@ use sim::nodes::experiments::{self, Partition};
 use sim::trace::Kind;
 use solution_5::{losses_survived, votes_needed};
 
-use super::{Recorded, Scripts};
+use super::Recorded;
 use chapters::data::{Cell, Table, Unit};
 
-pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
+pub(super) fn all() -> Result<Recorded> {
     Ok(vec![
         ("ch05-quorums", quorums().into()),
-        ("ch05-partitioned-master", partitioned(scripts)?.into()),
+        ("ch05-partitioned-master", partitioned()?.into()),
         ("ch05-losses", losses().into()),
     ])
 }
 
 /// One run of the scenario that [`losses`] measures: the master and a client are cut off from the rest.
-fn partitioned(scripts: &Scripts) -> Result<Trace> {
+fn partitioned() -> Result<Trace> {
     let mut trace = Trace::new("The old master behind a partition");
     let [lasts, every] = [8, 2].map(Millis::from_secs);
     let setting = Partition { gate: None, lasts, every, replica_beside: false };
@@ -30,7 +30,6 @@ fn partitioned(scripts: &Scripts) -> Result<Trace> {
     let outcome =
         format!("A was told OK {acknowledged} times after the cut, and {lost} of these orders are lost");
     trace.note(trace.now(), None, outcome);
-    scripts.get("partitioned-master")?.view.apply(&mut trace)?;
     Ok(trace)
 }
 

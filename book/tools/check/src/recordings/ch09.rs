@@ -14,9 +14,8 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
 fn loss(scripts: &Scripts) -> Result<Trace> {
     let script = scripts.get("loss")?;
     let (mut trace, present) = script.play(|run| {
-        Ok((1..=8).map(|number| run.drill.holds("R", &format!("{{order:2}}{number}"))).collect::<Vec<_>>())
+        Ok((1..=8).map(|number| run.drill.holds("c1", &format!("{{order:2}}{number}"))).collect::<Vec<_>>())
     })?;
-    script.view.apply(&mut trace)?;
     let after_cut = trace.events.iter().skip_while(|event| !matches!(event.kind, Kind::Fault { .. }));
     let is_ok =
         |kind: &Kind| matches!(kind, Kind::Send { to, label, .. } if to == "client 1" && label == "+OK");
@@ -25,10 +24,11 @@ fn loss(scripts: &Scripts) -> Result<Trace> {
     let lost = present[1..=acknowledged].iter().filter(|present| !**present).count();
     ensure!(
         present[0] && lost == acknowledged,
-        "exactly the writes that M acknowledged after the cut should be lost"
+        "exactly the writes that C acknowledged after the cut should be lost"
     );
     let outcome =
         format!("client 1 received OK {acknowledged} times after the cut, and these {lost} writes are lost");
     trace.note(trace.now(), None, outcome);
+    script.view.apply(&mut trace)?;
     Ok(trace)
 }

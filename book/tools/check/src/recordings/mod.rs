@@ -39,7 +39,7 @@ const CHAPTERS: [(&str, Record); 11] = [
     ("ch02", |_| Ok(ch02::all())),
     ("ch03", |_| Ok(ch03::all())),
     ("ch04", ch04::all),
-    ("ch05", ch05::all),
+    ("ch05", |_| ch05::all()),
     ("ch06", |_| Ok(ch06::all())),
     ("ch07", ch07::all),
     ("ch08", |_| Ok(ch08::all())),
@@ -52,8 +52,8 @@ pub fn all(only: &Only) -> Recorded {
     let _as_redis = switch::as_redis().enter();
     let mut all = Vec::new();
     for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_match_in(chapter)) {
-        let recorded =
-            Scripts::of(chapter).and_then(|scripts| Ok([scripts.record(only)?, record(&scripts)?]));
+        let recorded = Scripts::of(chapter)
+            .and_then(|scripts| Ok([scripts.record(only)?, scripts.with_views(record(&scripts)?)?]));
         all.extend(recorded.unwrap_or_else(|error| panic!("{chapter}: {error:#}")).into_iter().flatten());
     }
     all.retain(|(name, _)| only.matches(name));

@@ -4,11 +4,14 @@
 //! the page's engine, because its network has random delays, whereas every message in a figure takes one
 //! millisecond.
 
+mod example;
 mod logbook;
 mod run;
 mod setup;
+mod story;
 mod view;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
@@ -22,6 +25,7 @@ use chapters::data::Recording;
 
 use super::Recorded;
 use crate::only::Only;
+use example::Outline;
 use logbook::Logbook;
 pub(super) use run::Run;
 
@@ -39,6 +43,8 @@ pub(super) struct Scripts {
     run: Table,
     /// Scripts that a function of the chapter's module plays, to measure something.
     measured: Table,
+    /// The views of runs that functions have recorded, keyed by recording name.
+    view: BTreeMap<String, View>,
 }
 
 /// One run. Times are milliseconds.
@@ -57,6 +63,8 @@ pub(super) struct Script {
     #[serde(rename = "if")]
     conditions: Vec<String>,
     pub(super) view: View,
+    /// With an outline, the run is told in steps.
+    example: Option<Outline>,
     /// With a logbook, the run becomes a table.
     logbook: Option<Logbook>,
 }
@@ -82,6 +90,17 @@ impl Scripts {
         self.run.keys().filter(|name| only.matches(name)).map(record).collect()
     }
 
+    /// Applies the views to what the chapter's function has recorded.
+    pub(super) fn with_views(&self, mut recorded: Recorded) -> Result<Recorded> {
+        for (name, view) in &self.view {
+            match recorded.iter_mut().find(|(known, _)| known == name) {
+                Some((_, Recording::Run(trace))) => view.apply(trace).with_context(|| name.clone())?,
+                _ => bail!("no function records the run `{name}`"),
+            }
+        }
+        Ok(recorded)
+    }
+
     pub(super) fn get(&self, name: &str) -> Result<Script> {
         Ok(self.fields(name)?.try_into()?)
     }
@@ -91,7 +110,13 @@ impl Scripts {
         let own = self.run.get(name).or(self.measured.get(name)).and_then(Value::as_table);
         let mut own = own.with_context(|| format!("there is no script `{name}`"))?.clone();
         let base = match own.remove("like") {
-            Some(other) => self.fields(other.as_str().context("`like` must be the name of a script")?)?,
+            Some(other) => {
+                let mut fields =
+                    self.fields(other.as_str().context("`like` must be the name of a script")?)?;
+                // The same run is shown in another way.
+                fields.retain(|name, _| !["view", "example"].contains(&name));
+                merge(self.common.clone(), fields)
+            }
             None => self.common.clone(),
         };
         Ok(merge(base, own))
@@ -131,6 +156,9 @@ impl Script {
         let logbook = self.run(&mut trace)?.end();
         if let Some(logbook) = logbook {
             return Ok(logbook.table(trace, &self.view)?.into());
+        }
+        if let Some(outline) = &self.example {
+            return Ok(outline.example(&trace, &self.view)?.into());
         }
         self.view.apply(&mut trace)?;
         Ok(trace.into())

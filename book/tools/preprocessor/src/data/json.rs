@@ -6,13 +6,14 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use trace::Trace;
 
-use super::{Plot, Recording, Table};
+use super::{Example, Plot, Recording, Table};
 
 impl Recording {
     /// The content of the recording's file, with a final newline.
     pub fn to_json(&self) -> String {
         match self {
             Recording::Run(trace) => trace.to_json(),
+            Recording::Example(example) => lines("example", example),
             Recording::Plot(plot) => lines("plot", plot),
             Recording::Table(table) => lines("table", table),
         }
@@ -26,6 +27,7 @@ impl Recording {
         let value: Value = serde_json::from_str(text)?;
         match value.get("kind").and_then(Value::as_str) {
             None => Trace::from_json(text).map(Recording::Run).map_err(Error::msg),
+            Some("example") => read(value, Example::check),
             Some("plot") => read(value, Plot::check),
             Some("table") => read(value, Table::check),
             Some(other) => Err(anyhow!("a recording of unknown kind \"{other}\"")),

@@ -158,12 +158,13 @@ impl<'t> Run<'t> {
     /// Drops the events before the figure's start, and replaces IDs and addresses by host names in the trace
     /// and the logbook.
     pub(super) fn end(mut self) -> Option<Logbook> {
-        let is_cluster = self.hosts.count(Role::ClusterMaster) > 0;
         let mut names = Vec::new();
         for (name, id) in with_ids(&self.hosts) {
             names.extend([id.clone(), format!("{}..", &id[..8]), id[..8].into()].map(|id| (id, name)));
-            names.extend(is_cluster.then(|| (self.drill.world.ip(self.drill.id(name)).into(), name)));
         }
+        // In reverse order, so that 10.0.0.1 does not replace the beginning of 10.0.0.10.
+        let hosts = self.hosts.0.iter().rev();
+        names.extend(hosts.map(|&(name, _)| (self.drill.world.ip(self.drill.id(name)).into(), name)));
         let rename = |text: &mut String| {
             *text = names.iter().fold(std::mem::take(text), |text, (long, name)| text.replace(long, name));
         };

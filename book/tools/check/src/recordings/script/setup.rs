@@ -102,12 +102,14 @@ impl Setup {
         match role {
             Role::Sentinel => {
                 let quorum = self.quorum.unwrap_or(sentinels / 2 + 1);
+                let master =
+                    hosts.0.iter().find(|(_, role)| *role == Role::Master).map_or("", |(name, _)| name);
                 lines = vec![
                     format!("sentinel myid {}", id_of(hosts, name).unwrap_or_default()),
                     "sentinel resolve-hostnames yes".into(),
                     "sentinel announce-hostnames yes".into(),
                     format!("sentinel announce-ip {name}"),
-                    format!("sentinel monitor {SHOP} master {PORT} {quorum}"),
+                    format!("sentinel monitor {SHOP} {master} {PORT} {quorum}"),
                     "loglevel notice".into(),
                 ];
             }

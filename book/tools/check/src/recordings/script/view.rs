@@ -4,22 +4,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
+use core_types::Millis;
 use forks::Values;
 use forks::pattern::{self, Captures, Piece};
 use serde::Deserialize;
 use sim::Trace;
 use sim::trace::{Event, Kind};
 
+use super::story::{self, Pick};
+
 /// A filter for a trace. The fields are applied in order, so later patterns see the labels rewritten by
 /// `words`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) struct View {
+    /// New names for the hosts of a run that a function has recorded.
+    names: BTreeMap<String, String>,
     /// Patterns, each with a replacement label. The first match is used.
     words: Vec<[String; 2]>,
     /// The figure ends with the first line that matches.
     last: Option<String>,
-    /// Only these hosts are shown, in this order; by default all.
+    /// Only these hosts are shown, in this order; by default all. `NAME: ROLE` gives a lane a subtitle.
     hosts: Vec<String>,
     /// Only these lines are shown; by default all.
     show: Vec<String>,
@@ -32,19 +37,28 @@ pub(crate) struct View {
     at_most: BTreeMap<String, usize>,
     /// Whether undelivered messages are shown as lost at their send time.
     lose_undelivered: bool,
+    /// The events that a figure shows; by default all that remain.
+    story: Vec<Pick>,
 }
 
 impl View {
-    /// Applies the view to a trace. Faults, crashes and notes about the whole run are never removed.
+    /// Applies the view to a trace. Only a `story` removes faults and notes about the whole run.
     pub(crate) fn apply(&self, trace: &mut Trace) -> Result<()> {
+        let hosts = trace.events.iter_mut().flat_map(|event| hosts_of(&mut event.kind));
+        for host in hosts.chain(&mut trace.hosts) {
+            *host = self.names.get(host).unwrap_or(host).clone();
+        }
         self.reword(trace)?;
         if let Some(last) = &self.last {
-            trace.events.truncate(index_of(last, trace)? + 1);
+            trace.events.truncate(Patterns::next(last, &trace.events, 0)? + 1);
         }
         self.select(trace)?;
         if !self.hosts.is_empty() {
-            retain(trace, |event| hosts_of(&event.kind).iter().all(|host| self.hosts.contains(host)));
-            trace.hosts.clone_from(&self.hosts);
+            let names = Vec::from_iter(
+                self.hosts.iter().filter_map(|host| host.split(": ").next()).map(String::from),
+            );
+            retain(trace, |event| hosts_of(&mut event.kind).iter().all(|host| names.contains(host)));
+            trace.hosts = names;
         }
         for (pattern, max) in &self.at_most {
             let (limited, mut counts) = (Patterns::parse([pattern])?, BTreeMap::new());
@@ -56,13 +70,17 @@ impl View {
         if self.lose_undelivered {
             lose_undelivered(trace);
         }
-        if !self.show.is_empty() {
-            renumber(trace);
+        if !self.story.is_empty() {
+            story::tell(&self.story, trace)?;
         }
+        renumber(trace);
+        let roles = self.hosts.iter().filter_map(|host| host.split_once(": "));
+        let roles = roles.map(|(host, role)| Kind::State { host: host.into(), label: role.into() });
+        trace.events.splice(..0, roles.map(|kind| Event { at: Millis::ZERO, kind }));
         Ok(())
     }
 
-    fn reword(&self, trace: &mut Trace) -> Result<()> {
+    pub(super) fn reword(&self, trace: &mut Trace) -> Result<()> {
         let patterns = Patterns::parse(self.words.iter().map(|[pattern, _]| pattern))?;
         for event in &mut trace.events {
             let found = line(&event.kind).and_then(|line| patterns.find(&line));
@@ -77,10 +95,10 @@ impl View {
         let show = Patterns::parse(&self.show)?;
         let mut hide = vec![(0..usize::MAX, Patterns::parse(&self.hide)?)];
         for (first, patterns) in &self.hide_before {
-            hide.push((0..index_of(first, trace)?, Patterns::parse(patterns)?));
+            hide.push((0..Patterns::next(first, &trace.events, 0)?, Patterns::parse(patterns)?));
         }
         for (first, patterns) in &self.hide_after {
-            hide.push((index_of(first, trace)?..usize::MAX, Patterns::parse(patterns)?));
+            hide.push((Patterns::next(first, &trace.events, 0)?..usize::MAX, Patterns::parse(patterns)?));
         }
         let mut indexes = 0..;
         retain(trace, |event| {
@@ -94,16 +112,16 @@ impl View {
 }
 
 /// A list of alternative patterns.
-struct Patterns<'a>(Vec<Vec<Piece<'a>>>);
+pub(super) struct Patterns<'a>(Vec<Vec<Piece<'a>>>);
 
 impl<'a> Patterns<'a> {
-    fn parse<T: AsRef<str> + ?Sized + 'a>(texts: impl IntoIterator<Item = &'a T>) -> Result<Self> {
+    pub(super) fn parse<T: AsRef<str> + ?Sized + 'a>(texts: impl IntoIterator<Item = &'a T>) -> Result<Self> {
         let patterns = texts.into_iter().map(|text| pattern::parse(text.as_ref()));
         patterns.collect::<Result<_>>().map(Patterns)
     }
 
     /// The index of the first pattern that matches, and its captures.
-    fn find(&self, line: &str) -> Option<(usize, Captures)> {
+    pub(super) fn find(&self, line: &str) -> Option<(usize, Captures)> {
         let mut patterns = self.0.iter().enumerate();
         patterns.find_map(|(index, pattern)| Some((index, pattern::find(pattern, line, &Captures::new())?)))
     }
@@ -112,14 +130,13 @@ impl<'a> Patterns<'a> {
         self.find(line).is_some()
     }
 
-    /// The index of the first event that matches.
-    fn first_in(&self, events: &[Event]) -> Option<usize> {
-        events.iter().position(|event| line(&event.kind).is_some_and(|line| self.matches(&line)))
+    /// The index of the first event from `start` on that matches `pattern`.
+    pub(super) fn next(pattern: &'a str, events: &[Event], start: usize) -> Result<usize> {
+        let patterns = Patterns::parse([pattern])?;
+        let matches =
+            |index: &usize| any_line(&events[*index].kind).is_some_and(|line| patterns.matches(&line));
+        (start..events.len()).find(matches).with_context(|| format!("`{pattern}` does not come"))
     }
-}
-
-fn index_of(pattern: &str, trace: &Trace) -> Result<usize> {
-    Patterns::parse([pattern])?.first_in(&trace.events).with_context(|| format!("`{pattern}` does not come"))
 }
 
 /// The journal line of an event, if it has one.
@@ -132,6 +149,17 @@ pub(super) fn line(kind: &Kind) -> Option<String> {
     }
 }
 
+/// Like [`line`], but also for faults, crashes and notes about the whole run.
+pub(super) fn any_line(kind: &Kind) -> Option<String> {
+    match kind {
+        Kind::Down { host } => Some(format!("{host} crashes")),
+        Kind::Up { host } => Some(format!("{host} starts again")),
+        Kind::Fault { label } => Some(format!("fault: {label}")),
+        Kind::Note { host: None, label } => Some(format!("note: {label}")),
+        _ => line(kind),
+    }
+}
+
 pub(super) fn label_mut(kind: &mut Kind) -> Option<&mut String> {
     match kind {
         Kind::Send { label, .. } | Kind::State { label, .. } | Kind::Note { host: Some(_), label } => {
@@ -141,11 +169,11 @@ pub(super) fn label_mut(kind: &mut Kind) -> Option<&mut String> {
     }
 }
 
-fn hosts_of(kind: &Kind) -> Vec<&String> {
+fn hosts_of(kind: &mut Kind) -> Vec<&mut String> {
     match kind {
         Kind::Send { from, to, .. } => vec![from, to],
         Kind::State { host, .. } | Kind::Down { host } | Kind::Up { host } => vec![host],
-        Kind::Note { host, .. } => host.iter().collect(),
+        Kind::Note { host, .. } => host.iter_mut().collect(),
         _ => Vec::new(),
     }
 }
