@@ -9,12 +9,6 @@
 
     /** The titles' ids of the chapters that are of no use on paper. */
     const WEB_ONLY = ["test-your-own-deployment", "what-you-have-understood", "sandbox"];
-    /** A drawing that is higher than this, in its own units, may continue on the next sheet. */
-    const TALL = 560;
-    /** Such a drawing is cut into strips that are at least this high. */
-    const STRIP = 160;
-    /** How far a line of text, with its frame, reaches above and below its baseline. */
-    const [ASCENT, DESCENT] = [14, 6];
 
     /**
      * @param {string} tag
@@ -68,32 +62,6 @@
         return make("nav", { className: "paper-contents" }, make("h1", {}, t("Table of contents")), make("ul", {}, ...entries));
     };
 
-    /**
-     * Copies of a drawing that together show all of it. A browser breaks the page between them, and never
-     * within a line of text.
-     */
-    const strips = (/** @type {SVGSVGElement} */ drawing) => {
-        const { x, y, width, height } = drawing.viewBox.baseVal;
-        const baseline = (/** @type {Element} */ text) => Number(text.getAttribute("y"));
-        const baselines = [...drawing.querySelectorAll("text")].map(baseline);
-        const cuts = [y];
-        for (let cut = y + STRIP; cut < y + height - STRIP; cut++) {
-            if (baselines.some(line => line - ASCENT < cut && cut < line + DESCENT)) continue;
-            cuts.push(cut);
-            cut += STRIP;
-        }
-        return cuts.map((top, index) => {
-            const bottom = cuts[index + 1] ?? y + height;
-            const strip = /** @type {SVGSVGElement} */ (drawing.cloneNode(true));
-            strip.setAttribute("height", String(bottom - top));
-            strip.setAttribute("viewBox", `${x} ${top} ${width} ${bottom - top}`);
-            for (const text of strip.querySelectorAll("text")) {
-                if (baseline(text) < top || baseline(text) > bottom) text.remove();
-            }
-            return strip;
-        });
-    };
-
     /** @type {(() => void)[]} What restores the page after printing. */
     const undo = [];
 
@@ -101,12 +69,6 @@
         for (const fold of /** @type {NodeListOf<HTMLDetailsElement>} */ (main.querySelectorAll("details:not([open])"))) {
             fold.open = true;
             undo.push(() => { fold.open = false; });
-        }
-        for (const drawing of /** @type {NodeListOf<SVGSVGElement>} */ (main.querySelectorAll("figure.run:not(.data) svg"))) {
-            if (drawing.viewBox.baseVal.height <= TALL) continue;
-            const holder = make("div", { className: "paper-strips" }, ...strips(drawing));
-            drawing.replaceWith(holder);
-            undo.push(() => holder.replaceWith(drawing));
         }
         // Paper is white, whichever theme the reader has chosen.
         const { classList } = document.documentElement;

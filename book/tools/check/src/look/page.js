@@ -47,6 +47,18 @@
             if (hidden > 0) complaints.push(`a listing is cut off by ${hidden} pixels: ${words(listing)}`);
         }
         for (const fold of folds) fold.open = false;
+
+        // A figure fits below the menu bar, also the one that a scene shows without scripts. No log line wraps.
+        const recorded = [...main.querySelectorAll("ha-play > .recorded")];
+        for (const figure of recorded) figure.style.display = "block";
+        for (const figure of main.querySelectorAll("figure:has(svg)")) {
+            const excess = figure.offsetHeight - (innerHeight - 50);
+            if (excess > 0) complaints.push(`#${figure.id} is ${excess} pixels taller than the screen`);
+        }
+        for (const figure of recorded) figure.style.display = "";
+        for (const line of main.querySelectorAll(".step .line")) {
+            if (line.offsetHeight > 1.5 * parseFloat(getComputedStyle(line).lineHeight)) complaints.push(`a log line wraps: ${words(line)}`);
+        }
     }
 
     // The text of drawings: there, large enough, dark enough, inside, and not on top of other text.

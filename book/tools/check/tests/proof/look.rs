@@ -61,6 +61,16 @@ fn the_browser_check_reports_each_kind_of_problem() {
 }
 
 #[test]
+fn a_tall_figure_and_a_wrapped_log_line_are_reported() {
+    let figure = "<figure id=\"f\"><svg viewBox=\"0 0 300 900\" width=\"300\"></svg></figure>";
+    let log = format!("<div class=\"step\"><p class=\"line\">{}</p></div>", "long ".repeat(60));
+    let Some(found) = problems_of(&format!("# A\n\n{figure}\n\n{log}\n")) else { return };
+    for what in ["pixels taller than the screen", "a log line wraps"] {
+        assert!(found.iter().any(|line| line.contains(what)), "{what}: {found:#?}");
+    }
+}
+
+#[test]
 fn clipped_listings_and_inaccessible_buttons_are_reported() {
     let axe = look::axe(&Workspace::find().expect("we are in it").root).expect("axe-core");
     if axe.is_none() || !has_chromium() {

@@ -23,9 +23,9 @@ fn a_page_supports_keyboard_navigation_and_printing() {
     reader.shows("document.querySelector('.paper-contents a[href=\"#glossary\"]').textContent", "Glossary");
     let has = |selector: &str| format!("document.querySelector('main {selector}') !== null");
     reader.value("dispatchEvent(new Event('beforeprint'))");
-    reader.holds(&format!("{} && !({})", has(".paper-strips svg + svg"), has("details:not([open])")));
+    reader.holds(&format!("!({})", has("details:not([open])")));
     reader.value("dispatchEvent(new Event('afterprint'))");
-    reader.holds(&format!("{} && !({})", has("details:not([open])"), has(".paper-strips")));
+    reader.holds(&has("details:not([open])"));
 }
 
 #[test]
