@@ -9,8 +9,7 @@
         }
     }
 
-    const LOST = "#document-not-found-404";
-    for (const { lastChild } of document.querySelectorAll(`.mdbook-help-title, .theme, .blockquote-tag-title, ${LOST} a, ${LOST} + p`)) {
+    for (const { lastChild } of document.querySelectorAll(".mdbook-help-title, .theme, .blockquote-tag-title")) {
         lastChild.textContent = t(lastChild.textContent.trim());
     }
 

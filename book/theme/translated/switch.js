@@ -17,6 +17,11 @@
     };
 
     for (const link of document.querySelectorAll("a.language")) {
+        // A static host answers every unknown address with the English 404 page.
+        const folder = new URL(".", link.href);
+        const isNotFound = document.getElementById("document-not-found-404") && document.documentElement.lang === "en";
+        if (isNotFound && location.href.startsWith(folder.href) && !location.href.endsWith("/404.html")) location.replace(`${folder}404.html`);
+
         // Also before a reader copies the link, or opens it in another tab.
         for (const event of ["pointerdown", "focus", "click"]) link.addEventListener(event, () => { link.hash = place(); });
     }

@@ -195,7 +195,7 @@ impl Site {
                 let response = Response::empty(301).with_header(header("Location", &target));
                 return respond(request, response);
             }
-            Found::Nothing => (404, self.root.join("404.html")),
+            Found::Nothing => (404, files::not_found_page(&self.root, request.url())),
         };
         let kind = files::content_type(&path);
         let Ok(mut content) = std::fs::read(&path) else {

@@ -73,6 +73,12 @@ pub fn book<B: Serialize + DeserializeOwned>(book: &mut B, src: &Path, language:
         let page = pages.next().expect("the same chapters are visited");
         (chapter["name"], chapter["content"]) = (page.name.into(), page.text.into());
     });
+    language.at(Path::new("SUMMARY.md"), 0);
+    for title in
+        json["items"].as_array_mut().into_iter().flatten().filter_map(|item| item.get_mut("PartTitle"))
+    {
+        *title = language.text(title.as_str().unwrap_or_default(), "A part of the book.").into();
+    }
     *book = serde_json::from_value(json).expect("only texts have changed");
     expanded
 }

@@ -45,9 +45,9 @@ struct Mistake {
 }
 
 impl Mistakes {
-    /// Collects the mistakes of the numbered chapters.
+    /// Collects the mistakes of all pages.
     pub fn collect(book: &[Document]) -> Mistakes {
-        let chapters = book.iter().filter(|chapter| chapter.is_numbered).map(|chapter| Chapter {
+        let chapters = book.iter().map(|chapter| Chapter {
             name: chapter.name.clone(),
             path: chapter.path.clone(),
             mistakes: mistakes_of(&chapter.text),
@@ -151,7 +151,7 @@ mod tests {
     fn mistakes_are_listed_with_their_section_and_evidence() {
         let text = "# One\n\n## The `GET` of it\n\n> [!WARNING]\n> **Common mistake.** \"So.\" Not so,\n> see [there](#there).\n\n\
                     ```console\n# no heading\n```\n> **Common mistake.** Again.\n";
-        let appendix = Document { is_numbered: false, ..Document::new("Appendix", "appendix.md", text) };
+        let appendix = Document::new("Appendix", "appendix.md", "# No mistakes\n");
         let book = [Document::new("1. One", "one.md", text), appendix];
         let mistakes = Mistakes::collect(&book);
         let (contents, catalog) = (Contents::collect(&book, Path::new(".")), Catalog::default());

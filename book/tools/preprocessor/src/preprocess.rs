@@ -20,14 +20,12 @@ pub struct Document {
     pub path: String,
     /// The Markdown text.
     pub text: String,
-    /// Whether `SUMMARY.md` lists the page as a numbered chapter.
-    pub is_numbered: bool,
 }
 
 impl Document {
-    /// A numbered chapter.
+    /// Creates a page.
     pub fn new(name: &str, path: &str, text: &str) -> Document {
-        Document { name: name.into(), path: path.replace('\\', "/"), text: text.into(), is_numbered: true }
+        Document { name: name.into(), path: path.replace('\\', "/"), text: text.into() }
     }
 
     /// The pages of mdBook's `Book`, or of its JSON, in reading order.
@@ -37,8 +35,7 @@ impl Document {
         for_each_chapter(&mut json["items"], &mut |chapter| {
             let [name, path, text] =
                 ["name", "source_path", "content"].map(|key| chapter[key].as_str().unwrap_or_default());
-            let is_numbered = chapter["number"].is_array();
-            pages.push(Document { is_numbered, ..Document::new(name, path, text) });
+            pages.push(Document::new(name, path, text));
         });
         pages
     }

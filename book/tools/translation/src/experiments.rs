@@ -57,7 +57,13 @@ fn translate(recording: &mut Fork, experiment: &toml::Value, translator: &Transl
     let (mut english, mut translations) = (Vec::new(), Vec::new());
     for (field, what) in FIELDS {
         for text in texts(experiment, field).into_iter().filter(|text| has_words(&template::words(text))) {
-            translations.push(translator.text(text, what));
+            // Chinese has other words for answering a question than for a table's "yes" and "no".
+            let message = match text {
+                "yes" => "Yes.",
+                "no" => "No.",
+                _ => text,
+            };
+            translations.push(translator.text(message, what));
             english.push(text.to_string());
         }
     }

@@ -37,6 +37,13 @@ const INSERTED: [(&str, &str); 5] = [
 /// The position of the language switch in mdBook's menu bar.
 const MENU: &str = "<div class=\"right-buttons\">";
 
+/// The texts of mdBook's 404 page. `book/po/elsewhere.toml` offers them to the translators.
+const NOT_FOUND: [&str; 3] = [
+    "Page not found",
+    "Document not found (404)",
+    "This URL is invalid, sorry. Please use the navigation bar or search to continue.",
+];
+
 /// The pages of one language.
 struct Edition {
     code: String,
@@ -96,6 +103,10 @@ fn write(workspace: &Workspace, code: &str, output: &Path) -> Result<Edition> {
     let site = book.config.get::<String>("output.html.site-url")?.unwrap_or_default();
     book.config.set("output.html.site-url", format!("{}/{code}/", site.trim_end_matches('/')))?;
     book.with_preprocessor(Workbook::new(translator.clone())).build()?;
+    let translate =
+        |page: String, english: &&str| page.replace(english, &escape(&translator.text(english, "")));
+    let not_found = output.join("404.html");
+    fs::write(&not_found, NOT_FOUND.iter().fold(fs::read_to_string(&not_found)?, translate))?;
 
     let contents = Contents::collect(&chapters::Document::all(&book.book), &workspace.src());
     for (name, recording) in experiments::translated(workspace, &contents, &translator)? {

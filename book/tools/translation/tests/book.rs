@@ -251,3 +251,13 @@ fn the_404_pages_resolve_their_links_below_the_site_url() {
     has_all(&book.read("book/404.html"), &["<base href=\"/repo/\">"]);
     has_all(&book.read("book/zh-CN/404.html"), &["<base href=\"/repo/zh-CN/\">"]);
 }
+
+#[test]
+fn part_titles_and_the_404_page_are_translated() {
+    let book = Book::new(&[("Cluster", "集群"), ("Page not found", "找不到页面")]);
+    book.write("src/SUMMARY.md", "# Summary\n\n# Cluster\n\n- [1. The vote](a.md)\n");
+    let [_, missing] = served(&book, "zh-CN", "/zh-CN/missing.html");
+    has_all(&missing, &["HTTP/1.0 404", "<title>找不到页面"]);
+    let [_, sidebar] = served(&book, "zh-CN", "/zh-CN/toc.html");
+    has_all(&sidebar, &["class=\"part-title\">集群"]);
+}

@@ -39,6 +39,15 @@ pub(super) fn find(root: &Path, url: &str) -> Found {
     if inside { Found::File(file) } else { Found::Nothing }
 }
 
+/// The 404 page for a URL. A translation has its own, in its folder.
+pub(super) fn not_found_page(root: &Path, url: &str) -> PathBuf {
+    let folder = url.split(['/', '?', '#']).nth(1).unwrap_or_default();
+    match find(root, &format!("/{folder}/404.html")) {
+        Found::File(page) => page,
+        _ => root.join("404.html"),
+    }
+}
+
 pub(super) fn content_type(path: &Path) -> &'static str {
     match path.extension().and_then(|extension| extension.to_str()).unwrap_or_default() {
         "html" => "text/html; charset=utf-8",
