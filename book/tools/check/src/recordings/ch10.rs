@@ -52,8 +52,11 @@ mod tests {
     #[test]
     fn the_drill_logbooks_support_the_chapter_text() {
         let kill = recorded("ch10-kill");
-        assert!(when(&kill, "a: `ROLE`: master") < when(&kill, "s2: log: `+odown"), "s2 does not lead");
-        let (open, converted) = (when(&kill, "client: hears `OK`"), when(&kill, "master: `ROLE`: slave"));
+        assert!(
+            (6000.0..7000.0).contains(&when(&kill, "redis-2: `ROLE`: master")),
+            "five seconds after the kill"
+        );
+        let (open, converted) = (when(&kill, "client: hears `OK`"), when(&kill, "redis-1: `ROLE`: slave"));
         assert!((10_000.0..12_000.0).contains(&(converted - open)), "{open} {converted}");
         let partition = recorded("ch10-partition");
         let stops = when(&partition, "A: log: `Cluster state changed: fail`");
@@ -71,21 +74,20 @@ mod tests {
     fn the_disk_logbooks_support_the_chapter_text() {
         let slow = recorded("ch10-disk-slow");
         let [replaced, recovered, converted] =
-            ["a: `ROLE`: master", "back to normal speed", "master: `ROLE`: slave"]
+            ["redis-2: log: `MASTER MODE", "back to normal speed", "redis-1: `ROLE`: slave"]
                 .map(|what| when(&slow, what));
         let since = |at: f64, from: f64| at - from;
         assert!((5000.0..7000.0).contains(&since(replaced, 1000.0)), "{replaced}");
         assert!((10_000.0..12_000.0).contains(&since(converted, recovered)), "{recovered} {converted}");
         let lines = rows(&slow);
-        let promoted = when(&slow, "a: log: `MASTER MODE");
-        let log_line = lines.iter().find(|(at, text)| text.starts_with("master: log") && *at <= promoted);
+        let log_line = lines.iter().find(|(at, text)| text.starts_with("redis-1: log") && *at <= replaced);
         assert_eq!(log_line, None, "it says nothing of its disk");
         let replies = lines.iter().filter(|(at, text)| text == "client: hears `OK`" && *at > replaced - 1.0);
         assert_eq!(replies.count(), 5, "it goes on to acknowledge");
         let full = recorded("ch10-disk-full");
         let refused = when(&full, "client: hears `MISCONF");
-        assert!(when(&full, "master: `PING`: `MISCONF") <= refused && refused < when(&full, "+sdown"));
-        assert!(when(&full, "+sdown") < when(&full, "a: `ROLE`: master"));
+        assert!(when(&full, "redis-1: `PING`: `MISCONF") <= refused && refused < when(&full, "+sdown"));
+        assert!(when(&full, "+sdown") < when(&full, "redis-2: `ROLE`: master"));
         assert!(when(&full, "DB saved on disk") > when(&full, "disk space is freed"));
     }
 
