@@ -59,7 +59,7 @@ fn pieces() -> Trace {
     let mut server = Server::new(Limits::DEFAULT);
     let mut start = 0;
     for (index, end) in [9, 40, 61, bytes.len()].into_iter().enumerate() {
-        let sent = 4 * index as u64;
+        let sent = 2 * LATENCY * index as u64;
         server.receive(&mut trace, sent, &bytes[start..end]);
         start = end;
     }

@@ -8,7 +8,7 @@ const HEARTBEAT_INTERVAL: u64 = 1000;
 /// An instance without a heartbeat for longer than this is removed.
 const HEARTBEAT_TIMEOUT: Millis = Millis(2500);
 /// The one-way latency between hosts.
-const LATENCY: u64 = 40;
+const LATENCY: u64 = 5;
 /// How long the caller waits for a reply before it tries another instance.
 const CALL_TIMEOUT: u64 = 400;
 
