@@ -58,9 +58,6 @@ enum Pending {
     Ask(usize),
 }
 
-/// The minimum time in milliseconds between two states that differ only in the offset.
-const OFFSET_INTERVAL: u64 = 250;
-
 impl Observer {
     /// Starts to observe a scene whose setup has ended at `begin`.
     pub(crate) fn new(begin: Millis, roster: Roster, world: &World<'_>) -> Observer {
@@ -97,10 +94,8 @@ impl Observer {
         self.read_terminal(now, world, index);
         let last = self.last[index].as_ref();
         let state = State::of(now, world, &self.roster, &self.roster.0[index], last);
-        let has_changed = last.is_none_or(|last| {
-            !state.is_like(last) || state.offset != last.offset && state.at >= last.at + OFFSET_INTERVAL
-        });
-        if has_changed {
+        // Every new offset is recorded. Samples would differ in age, and show a replica ahead of its master.
+        if last.is_none_or(|last| !state.is_like(last)) {
             self.states.push(state.clone());
             if let Some(last) = self.last[index].replace(state.clone()) {
                 self.moments.changed(now, &last, &state, &self.last);

@@ -93,11 +93,11 @@ impl State {
         state
     }
 
-    /// Whether the two states are equal, apart from time and offset.
+    /// Whether the two states are equal, apart from their time.
     pub(crate) fn is_like(&self, other: &State) -> bool {
         let State {
             at: _,
-            offset: _,
+            offset,
             host,
             up,
             paused,
@@ -112,6 +112,7 @@ impl State {
             masters_reached: _,
         } = self;
         (host, up, paused, role, of) == (&other.host, &other.up, &other.paused, &other.role, &other.of)
+            && *offset == other.offset
             && (link, epoch, slots, moving, serves, sees)
                 == (&other.link, &other.epoch, &other.slots, &other.moving, &other.serves, &other.sees)
     }

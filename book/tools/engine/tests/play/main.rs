@@ -4,6 +4,7 @@
 //! - `chaos`: random actions in each scene, with more seeds if `HA_BOOK_ALL` is set.
 //! - `experiments`: the experiments that need no cluster.
 //! - `memory`: a run that is played in parts equals one that is played at once.
+//! - `offsets`: no replica is shown ahead of its master.
 //! - `paste`: configuration files and command output become a deployment.
 //! - `wrong`: an invalid request gets a one-sentence error.
 //! - `page`: the committed `engine.wasm` plays the same runs as this crate. It needs Node.js, so it runs only
@@ -13,6 +14,7 @@ mod ask;
 mod chaos;
 mod experiments;
 mod memory;
+mod offsets;
 mod page;
 mod paste;
 mod stories;
