@@ -23,7 +23,7 @@ pub fn batches(nodes: &[usize]) -> Vec<Batch> {
 /// Returns the replies in pipeline order, one entry per command. `None` means that the reply is unknown.
 ///
 /// `replies[i]` holds the replies to `batches[i]`. A node may have sent fewer replies than its batch has
-/// commands, or more. The chapter explains both cases, before exercise 6.7.
+/// commands, or more. The chapter explains both cases, before and in exercise 6.7.
 ///
 /// `T` is not `Clone`, so `vec![None; n]` does not compile. Write `(0..n).map(|_| None).collect()` instead.
 pub fn restore<T>(batches: &[Batch], replies: Vec<Vec<T>>) -> Vec<Option<T>> {

@@ -23,7 +23,8 @@ pub fn crc16_by_hand(bytes: &[u8]) -> u16 {
 /// The characters around a hash tag in Redis Cluster. The operator of a proxy may choose others.
 pub const BRACES: [u8; 2] = *b"{}";
 
-/// Returns the part of `key` that is hashed. The chapter gives the rule for hash tags, before exercise 6.5.
+/// Returns the part of `key` that is hashed. The chapter gives the rule for hash tags, before and in exercise
+/// 6.5.
 ///
 /// `open` and `close` are [`BRACES`] in a cluster. A proxy's operator may choose other characters, or the
 /// same one twice.

@@ -43,7 +43,7 @@ pub struct Due {
 // ANCHOR_END: contact
 
 /// Decides what to do about a member at this cron tick. `timeout` is the node timeout. The chapter gives the
-/// rules, before exercise 7.2.
+/// rules, before and in exercise 7.2.
 ///
 /// Several actions can be due at once. A time limit is exceeded only when *more* than that time has passed.
 /// Half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the

@@ -145,7 +145,7 @@ pub struct Candidate {
 
 impl Candidate {
     /// Advances the election: updates the candidate, and returns the one action that is due now. The chapter
-    /// describes the stages of an attempt, before exercise 9.5.
+    /// describes the stages of an attempt, before and in exercise 9.5.
     ///
     /// - A replica that may not start an election keeps its state unchanged. The result is `None`, or
     ///   [`Reason::DataAge`] if the age of its data is the only obstacle.

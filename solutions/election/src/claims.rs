@@ -7,7 +7,7 @@
 use core_types::{Epoch, NodeId, Slot, SlotSet};
 
 /// Returns the claimed slots that change owner in this node's table, each once, in any order. `by` is the
-/// claimant, and `epoch` its configuration epoch. The chapter gives the rules, before exercise 9.7.
+/// claimant, and `epoch` its configuration epoch. The chapter gives the rules, before and in exercise 9.7.
 ///
 /// `owner` returns a slot's owner, which may be the claimant, with its configuration epoch. It returns `None`
 /// if the slot has no owner, or if its owner no longer claims it.

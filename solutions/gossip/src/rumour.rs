@@ -124,7 +124,7 @@ pub struct Belief {
 pub type Rumour = GossipEntry;
 
 /// Decides which updates this node accepts from the entry `rumour`. `teller_votes` is true if the sender is a
-/// known master that owns slots. The chapter gives the rules, before exercise 7.5.
+/// known master that owns slots. The chapter gives the rules, before and in exercise 7.5.
 ///
 /// The three results are independent, and `known.myself` affects only the report. A time more than `AHEAD`
 /// after `now` is rejected as clock error. An entry with `no_address` has no address to take, whatever

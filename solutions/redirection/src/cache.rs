@@ -119,7 +119,7 @@ impl Cache {
     }
 
     /// Decides what to do after an answer, and updates the request and the table. The chapter explains each
-    /// answer, before exercise 8.6.
+    /// answer, before and in exercise 8.6.
     ///
     /// - After [`Next::Send`] and [`Next::Wait`], the request holds the next node to try, and whether to send
     ///   `ASKING` first.

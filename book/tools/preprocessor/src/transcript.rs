@@ -127,7 +127,7 @@ fn styled(text: &str) -> String {
     let text = escape(text);
     match text.strip_prefix("~~").and_then(|rest| rest.rsplit_once("~~")) {
         Some((message, why)) => format!("<s>{message}</s>{why}"),
-        None if text.starts_with("*** ") => format!("<b>{text}</b>"),
+        None if text.ends_with(" ***") => format!("<b>{text}</b>"),
         None => text,
     }
 }

@@ -14,9 +14,10 @@ use crate::scripts::MOMENT;
 use crate::template;
 use crate::translator::Translator;
 
-/// Matches a command, a reply or an event without an explanation: `SET order:1 lamp`, `+sdown`, `b> ROLE`.
-static PRINTED: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"^([-+"*$]|[A-Z]{3}|\S+> )([^(:,]|[:,]\S)*$"#).expect("a fixed pattern"));
+/// Matches a data command, a reply or a typed command: `SET order:1 lamp`, `-READONLY You can't…`, `redis-2> ROLE`.
+static PRINTED: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(SET|GET|DEL|INCR)( \S+){1,2}$|^[-+][A-Z]+( |$)|^\S+> ").expect("a fixed pattern")
+});
 /// Matches the beginning of a note that makes it a phase or a mark.
 static PREFIX: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(&format!(r"^(\d+\. |{MARK})")).expect("a fixed pattern"));

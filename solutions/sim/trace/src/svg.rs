@@ -146,7 +146,7 @@ impl<'a> Drawing<'a> {
     fn names(&mut self) {
         let names = Vec::from_iter(self.trace.hosts.iter().map(|name| Block::new(name, f64::MAX)));
         let is_tight =
-            names.windows(2).any(|pair| (pair[0].width + pair[1].width) / 2.0 + 8.0 > self.lane_width);
+            names.windows(2).any(|pair| (pair[0].width + pair[1].width) / 2.0 + 11.0 > self.lane_width);
         for (lane, name) in names.iter().enumerate() {
             let top = self.y + if is_tight && lane % 2 == 1 { 22.0 } else { 0.0 };
             let width = (name.width + 20.0).min(self.lane_width - 3.0).max(name.width + 6.0);
@@ -157,7 +157,8 @@ impl<'a> Drawing<'a> {
         self.y += if is_tight { 46.0 } else { 24.0 };
     }
 
-    /// Writes the roles below the names, or in a sentence if the lanes are too narrow. The lifelines begin here.
+    /// Writes the roles below the names, or in a sentence if the lanes are too narrow. The lifelines begin
+    /// here.
     fn roles(&mut self) {
         let (roles, limit) = (rows::roles(self.trace), (self.lane_width - 2.0) * FONT / 11.0);
         let hosts = self.trace.hosts.iter().enumerate();
