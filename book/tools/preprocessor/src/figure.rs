@@ -17,6 +17,9 @@ const PHONE: (f64, f64) = (344.0, 600.0);
 static SVG_TEXT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(<(?:text|title|desc)\b[^>]*>)([^<]+)").expect("a fixed pattern"));
 
+/// Matches a name that must not be wrapped at its hyphen.
+static HOST_NAME: LazyLock<Regex> = LazyLock::new(|| Regex::new("redis-[0-9]+").expect("a fixed pattern"));
+
 /// Escapes `text` for HTML.
 pub fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
@@ -102,6 +105,7 @@ fn framed(class: &str, name: &str, svg: &str, caption: &str, footer: &str) -> St
     let svg: Vec<&str> = svg.lines().filter(|line| !line.trim().is_empty()).collect();
     let svg = svg.join("\n");
     let (label, caption) = (escape(&caption.replace('`', "")), with_code(caption));
+    let caption = HOST_NAME.replace_all(&caption, "<span class=\"host\">$0</span>");
     format!(
         "<figure class=\"{class}\" id=\"figure-{name}\">\n<div class=\"run-drawing\" tabindex=\"0\" role=\"group\" \
          aria-label=\"{label}\">\n{svg}\n</div>\n<figcaption>{caption}</figcaption>{footer}\n</figure>"

@@ -76,14 +76,15 @@ impl Trace {
         drawing.roles();
         let (mut names_at, mut previous) = (0.0, None::<&Row>);
         let rows = rows::of(self, options);
-        for row in &rows {
+        for (index, row) in rows.iter().enumerate() {
             let follows_heading = previous.is_some_and(|previous| previous.shape == Shape::Phase);
             // The time after a repeated row was filled by its repetitions.
             let pause = previous.filter(|last| last.repetitions == 1).map(|last| row.at.since(last.at));
             if let Some(pause) = pause.filter(|pause| *pause >= PAUSE) {
                 drawing.pause(pause);
             }
-            if drawing.y - names_at > options.names_every && !follows_heading {
+            let is_near_end = index + 2 >= rows.len();
+            if drawing.y - names_at > options.names_every && !follows_heading && !is_near_end {
                 names_at = drawing.y;
                 drawing.names();
             }
@@ -259,16 +260,11 @@ impl<'a> Drawing<'a> {
             let end = self.x(receiver) - way * if fate == Fate::Delivered { 1.0 } else { 14.0 };
             self.front.path(class, &format!("M{start} {y}H{end}"), &format!("stroke-width=\"1.3\" {dashes}"));
             self.front.path(class, &format!("M{start} {y}h0"), "stroke-width=\"6\" stroke-linecap=\"round\"");
-            match fate {
-                Fate::Lost => {
-                    self.front.path(class, &format!("M{end} {y}m-4 -4l8 8m-8 0l8 -8"), "stroke-width=\"2\"")
-                }
-                _ => self.front.path(
-                    class,
-                    &format!("M{end} {y}l{} -3v6z", -8.0 * way),
-                    "fill=\"currentColor\"",
-                ),
-            }
+            let (head, style) = match fate {
+                Fate::Lost => ("m-4 -4l8 8m-8 0l8 -8".into(), "stroke-width=\"2\""),
+                _ => (format!("l{} -3v6z", -8.0 * way), "fill=\"currentColor\""),
+            };
+            self.front.path(class, &format!("M{end} {y}{head}"), style);
         }
         self.y = y + 3.0;
         x

@@ -62,7 +62,7 @@ fn lost_and_slow_messages_are_not_merged_with_delivered_ones() {
 fn a_narrow_diagram_wraps_its_labels_and_repeats_the_names() {
     let (mut trace, label) = (Trace::new(""), ["a long label"; 20].join(" "));
     trace.message(Millis(0), "a", "b", &label);
-    trace.down(Millis(1), "a");
+    ["one", "two", "three"].iter().for_each(|state| trace.state(Millis(1), "a", *state));
     let svg = trace.to_svg_with(&SvgOptions { width: 300.0, names_every: 80.0, ..SvgOptions::default() });
     assert_eq!(texts(&svg, "label").join(" "), label);
     assert!(texts(&svg, "label").iter().all(|line| canvas::width(line) < 300.0));
