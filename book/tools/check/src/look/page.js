@@ -52,7 +52,8 @@
         const recorded = [...main.querySelectorAll("ha-play > .recorded")];
         for (const figure of recorded) figure.style.display = "block";
         for (const figure of main.querySelectorAll("figure:has(svg)")) {
-            const excess = figure.offsetHeight - (innerHeight - 50);
+            // A plot's fold of numbers is open on the print page.
+            const excess = figure.offsetHeight - (figure.querySelector("details[open]")?.offsetHeight ?? 0) - (innerHeight - 50);
             if (excess > 0) complaints.push(`#${figure.id} is ${excess} pixels taller than the screen`);
         }
         for (const figure of recorded) figure.style.display = "";
