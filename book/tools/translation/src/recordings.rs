@@ -14,7 +14,8 @@ use crate::scripts::MOMENT;
 use crate::template;
 use crate::translator::Translator;
 
-/// Matches a data command, a reply or a typed command: `SET order:1 lamp`, `-READONLY You can't…`, `redis-2> ROLE`.
+/// Matches a data command, a reply or a typed command: `SET order:1 lamp`, `-READONLY You can't…`, `redis-2>
+/// ROLE`.
 static PRINTED: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^(SET|GET|DEL|INCR)( \S+){1,2}$|^[-+][A-Z]+( |$)|^\S+> ").expect("a fixed pattern")
 });
