@@ -16,7 +16,7 @@ import { t } from "../language.js";
 export const CAUSES = {
     "no-failover": {
         text: t("Replication alone has no automatic failover: nothing promotes the replica."),
-        section: "ch05-failing-over.html#by-hand",
+        section: "runbooks.html#promote-by-hand",
     },
     "no-replica": {
         text: t("The master has no replica that could take over."),
