@@ -19,7 +19,8 @@ fn a_chain_of_our_replicas_has_the_same_data() {
         data::assert_copy(master, replica, 4_000);
     }
     assert_eq!(leaf.info("master_replid"), top.info("master_replid"));
-    assert_eq!(leaf.info("master_repl_offset"), top.info("master_repl_offset"));
+    // A periodic PING may still be on its way down the chain.
+    wait::until("equal offsets", || leaf.info("master_repl_offset") == top.info("master_repl_offset"));
 }
 
 #[test]
