@@ -19,8 +19,6 @@
 //!
 //! # Differences from Redis
 //!
-//! - Redis lets a late replica share a snapshot only while another replica still waits for it. Our node
-//!   checks whether the log still has every byte since the snapshot was started.
 //! - Redis makes one kind of snapshot at a time: if one of the waiting replicas does not understand an EOF
 //!   delimiter, all get a disk-backed one. Our node serves both kinds in one go.
 //! - Redis measures the time at the soft limit in whole seconds, and our node in milliseconds.

@@ -107,8 +107,12 @@ impl Context<'_> {
         } else if self.join_running_snapshot(id) {
             self.notice("Waiting for end of BGSAVE for SYNC");
         } else {
-            if self.activity.is_saving {
+            if self.replication.needs_snapshot() && !self.replication.is_snapshot_disk_backed() {
                 self.notice("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC");
+            } else if self.activity.is_saving {
+                self.notice(
+                    "Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC",
+                );
             } else if eof
                 && self.config.repl_diskless_sync
                 && self.config.repl_diskless_sync_delay > Millis::ZERO

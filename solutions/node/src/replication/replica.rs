@@ -145,9 +145,7 @@ impl Context<'_> {
         let replica = replication.replicas.remove(at);
         replication.fanout.detach(id);
         replication.acks.detach(id);
-        if let Some(outgoing) = &mut replication.outgoing {
-            outgoing.forget(id);
-        }
+        replication.leave_snapshot(id);
         if replication.replicas.is_empty() {
             replication.alone_since = self.now;
         }

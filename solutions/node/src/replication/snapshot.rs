@@ -52,17 +52,24 @@ impl GrowingBuffer {
 }
 
 impl Outgoing {
-    pub(super) fn forget(&mut self, replica: ConnId) {
-        self.streamed.retain(|(id, _)| *id != replica);
-        self.whole.retain(|id| *id != replica);
-    }
-
     fn receivers(&self) -> impl Iterator<Item = ConnId> {
         self.streamed.iter().map(|(id, _)| *id).chain(self.whole.iter().copied())
     }
 }
 
 impl Replication {
+    /// Removes a replica from the snapshot in progress. After the last one has left, the snapshot cannot be
+    /// shared, even if the host goes on saving it: the backlog may expire, and then no stream has the writes
+    /// that the snapshot lacks.
+    pub(super) fn leave_snapshot(&mut self, replica: ConnId) {
+        let Some(outgoing) = &mut self.outgoing else { return };
+        outgoing.streamed.retain(|(id, _)| *id != replica);
+        outgoing.whole.retain(|id| *id != replica);
+        if !self.needs_snapshot() {
+            self.outgoing = None;
+        }
+    }
+
     /// Whether any replica still waits for the snapshot in progress.
     pub fn needs_snapshot(&self) -> bool {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.receivers().next().is_some())

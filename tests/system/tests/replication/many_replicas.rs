@@ -23,6 +23,40 @@ fn replicas_that_connect_together_share_one_snapshot() {
     });
 }
 
+fn request_full_sync(master: &Server) -> Client {
+    let mut replica = master.client();
+    replica.send(b"PSYNC ? -1\r\n").expect("it is sent");
+    replica
+}
+
+/// Once the backlog has expired, writes do not advance the offset. An abandoned snapshot then seems current,
+/// but a replica that shared it would never get those writes.
+#[test]
+fn a_late_replica_shares_a_snapshot_only_while_another_waits_for_it() {
+    const SHARED: &str = "Waiting for end of BGSAVE for SYNC";
+    const REFUSED: &str = "Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC";
+    together(both(), |kind| {
+        let master = Server::start(*kind, &QUIET);
+        // The snapshot takes two minutes. Because of the save point, it continues when its replicas leave.
+        master.ok("DEBUG POPULATE 120");
+        master.configure("rdb-key-save-delay", "1000000");
+        master.configure("save", "3600 1");
+        let first = request_full_sync(&master);
+        master.wait_for_info("rdb_bgsave_in_progress", "1");
+        let second = request_full_sync(&master);
+        master.wait_for_log(SHARED);
+        drop((first, second));
+        master.configure("repl-backlog-ttl", "1");
+        master.wait_for_info("repl_backlog_active", "0");
+        master.ok("SET missing from-the-snapshot");
+        let mut third = request_full_sync(&master);
+        master.wait_for_log(REFUSED);
+        // This ends the slow save, so that the replica gets a snapshot of its own.
+        master.ok("FLUSHALL");
+        assert!(third.read_line().starts_with(b"+FULLRESYNC"), "{kind:?}");
+    });
+}
+
 /// The bytes written in one batch.
 const BATCH: usize = 16 * VALUE;
 const VALUE: usize = 16 * 1024;
