@@ -15,6 +15,8 @@ pub struct BusNode {
     config: Config,
     rng: Rng,
     follows: Option<Endpoint>,
+    /// The time of the latest event.
+    now: Millis,
 }
 
 /// An effect of a [`BusNode`]. The node numbers all its connections itself, including accepted ones.
@@ -49,7 +51,7 @@ impl BusNode {
     pub fn new(config: Config, nodes_conf: &str, seed: u64, now: Millis) -> Result<BusNode, &'static str> {
         let cluster = Cluster::from_file(nodes_conf.as_bytes(), now, &mut Vec::new());
         let cluster = cluster.map_err(|corrupt| corrupt.0)?.ok_or("there is nothing in it")?;
-        let mut node = BusNode { cluster, config, rng: Rng::new(seed), follows: None };
+        let mut node = BusNode { cluster, config, rng: Rng::new(seed), follows: None, now };
         node.enter(now, |context| context.configure());
         node.enter(now, |context| context.start_bus());
         Ok(node)
@@ -72,7 +74,7 @@ impl BusNode {
 
     /// The other end has closed a connection.
     pub fn closed(&mut self, link: u64) {
-        self.cluster.lose_link(LinkId(link));
+        self.cluster.lose_link(self.now, LinkId(link));
     }
 
     /// A packet has arrived. An invalid packet is ignored.
@@ -122,6 +124,7 @@ impl BusNode {
     }
 
     fn enter<T>(&mut self, now: Millis, act: impl FnOnce(&mut Context<'_>) -> T) -> T {
+        self.now = now;
         let data = Data {
             keys: 0,
             history: ReplId::random(&mut Rng::new(0)),

@@ -35,6 +35,8 @@ pub(crate) struct Member {
     pub(super) followed_us_at: Option<Millis>,
     /// The member was named in `CLUSTER MEET`, and may not have completed its handshake with us yet.
     pub(super) is_invited: bool,
+    /// When the member's link to us was last closed.
+    pub(super) inbound_lost_at: Option<Millis>,
     /// The member was a replica and has taken a new epoch as a master, and we have yet to act on that.
     pub(super) is_promoted: bool,
     /// The member's last packet showed that it is Valkey 8 or later.
@@ -93,6 +95,7 @@ impl Member {
             shard: ShardId(0),
             followed_us_at: None,
             is_invited: false,
+            inbound_lost_at: None,
             is_promoted: false,
             is_valkey: false,
             slots: SlotSet::new(),

@@ -214,6 +214,25 @@ pub(crate) fn meet_is_repeated_after_the_other_nodes_handshake_fails() -> Result
     world.run_to(Millis::from_secs(30), MUTUAL, |world| knows(world, other, host)).map(drop)
 }
 
+/// `--cluster del-node` resets a node only after all others have forgotten it. To a node that has just
+/// joined, being forgotten looks like a failed handshake.
+#[test]
+fn a_node_that_is_removed_right_after_it_joined_does_not_rejoin() -> Result<(), Broken> {
+    let world = &mut World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
+    let hosts = add_nodes(world, 2, Millis::from_secs(5));
+    let (host, other) = (hosts[0], hosts[1]);
+    world.start_all()?;
+    let id = world.query(host, "CLUSTER MYID")?;
+    meet_all(world, &hosts)?;
+    world.run_to(Millis::from_secs(1), MUTUAL, |world| knows(world, other, host))?;
+    world.order(other, &format!("CLUSTER FORGET {id}"))?;
+    world.run_for(Millis::from_secs(4))?;
+    world.order(host, "CLUSTER RESET SOFT")?;
+    world.run_for(Millis::from_secs(10))?;
+    assert!(!knows(world, other, host));
+    Ok(())
+}
+
 /// Nodes meet in random order, take slots and follow each other, during crashes, pauses and partitions.
 ///
 /// No slot is given to two nodes. If it were, each owner could learn from a third node that the other owns

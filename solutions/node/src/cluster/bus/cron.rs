@@ -86,10 +86,15 @@ impl Context<'_> {
     }
 
     /// Sends `MEET` again, in case it was lost or the other node's handshake failed.
+    ///
+    /// A node closes its link after a failed handshake, but also for `CLUSTER FORGET`, which a `MEET` would
+    /// undo. So we first wait for one handshake timeout, in which `--cluster del-node` can reset us.
     fn repeat_meets(&mut self) {
+        let timeout = patience(self.config.cluster_node_timeout);
         let is_due = |member: &&Member| {
             repeats_meet(!member.is_invited || member.inbound.is_some())
                 && self.now.since(member.since) > MEET_TIME
+                && member.inbound_lost_at.is_none_or(|lost| self.now.since(lost) > timeout)
         };
         let due: Vec<NodeId> = self.cluster.members().filter(is_due).map(|member| member.id).collect();
         due.into_iter().for_each(|id| self.send_heartbeat_to(id, bus::Kind::Meet));

@@ -86,7 +86,7 @@ impl Context<'_> {
 
     /// Closes a connection. Nothing more is received or sent on it.
     pub(crate) fn close(&mut self, id: LinkId) {
-        if self.cluster.lose_link(id) {
+        if self.cluster.lose_link(self.now, id) {
             self.ask(Output::Close { link: id });
         }
     }
@@ -142,11 +142,13 @@ impl Context<'_> {
 
 impl Cluster {
     /// Removes a closed link. Returns false if it was already removed.
-    pub(crate) fn lose_link(&mut self, id: LinkId) -> bool {
+    pub(crate) fn lose_link(&mut self, now: Millis, id: LinkId) -> bool {
         let Some(link) = self.bus.links.remove(&id) else { return false };
         if let Some(member) = link.member.and_then(|member| self.member_mut(&member)) {
             member.link.take_if(|link| link.id == id);
-            member.inbound.take_if(|link| link.id == id);
+            if member.inbound.take_if(|link| link.id == id).is_some() {
+                member.inbound_lost_at = Some(now);
+            }
         }
         true
     }

@@ -54,8 +54,9 @@
 //!   never replaced, and the replicas copy the empty node (exercise 11.3).
 //! - A replica follows its master to a new address that it learns from gossip. A Redis replica keeps the old
 //!   one.
-//! - `MEET` is repeated until the other node has connected, and again if its handshake fails. Redis sends it
-//!   once.
+//! - `MEET` is repeated until the other node has connected, and again one node timeout after its handshake
+//!   fails. Redis sends it once. So a node that has only just joined can return after `CLUSTER FORGET`,
+//!   unless it is reset or stopped within that time.
 //! - A late packet cannot undo its sender's promotion. In Redis 7.0 it can (exercise 11.4).
 //! - When a master announces that it now replicates its successor, its slots pass to the successor. In Redis
 //!   7.0 they have no owner until the successor's own heartbeat arrives.

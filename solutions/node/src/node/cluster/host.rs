@@ -284,7 +284,7 @@ impl Node {
         if let Some(link) = conn.link() {
             self.cluster_host.bus.by_link.remove(&link);
             if let Some(cluster) = &mut self.cluster {
-                cluster.lose_link(link);
+                cluster.lose_link(self.now, link);
             }
         }
     }
