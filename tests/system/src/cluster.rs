@@ -1,6 +1,7 @@
 //! Servers that form a cluster.
 
 use std::path::Path;
+use std::time::Duration;
 
 use core_types::Frame;
 use solution_6::key_slot;
@@ -87,6 +88,20 @@ impl Cluster {
         let id = Some(self.id(master));
         self.wait_until_all_report(replica, |node| node.is("slave") && node.master == id);
         self.servers[replica].wait_for_link();
+    }
+
+    /// Repeats `CLUSTER FAILOVER` with the option `mode` until `replica` is a master, because voters may
+    /// refuse a second vote about the same master for a while.
+    ///
+    /// Each attempt gets its full five seconds. A new one would discard the votes that are on their way.
+    pub fn promote(&self, replica: usize, mode: &str) {
+        let server = &self.servers[replica];
+        wait::until(&format!("server {replica} to take over by CLUSTER FAILOVER {mode}"), || {
+            server.ok(format!("CLUSTER FAILOVER {mode}").trim_end());
+            // Ask `CLUSTER NODES`, because a replica that has just started says `master` in `INFO`.
+            let done = || as_seen_by(server, server).filter(|node| node.is("master"));
+            wait::find_within(Duration::from_secs(6), done).is_some()
+        });
     }
 
     /// `127.0.0.1:port` of a server.

@@ -51,12 +51,7 @@ fn join(cluster: &mut Cluster, engine: Kind) {
 fn take_over(cluster: &Cluster, shard: usize) {
     let winner = OURS + shard;
     wait_for_small_lag(&cluster.servers[winner], &cluster.servers[shard]);
-    // Retry: an attempt that does not succeed is abandoned after five seconds, without any effect.
-    wait::until("a takeover", || {
-        cluster.servers[winner].ok("CLUSTER FAILOVER");
-        let done = || (cluster.servers[winner].info("role") == "master").then_some(());
-        wait::find_within(Duration::from_secs(6), done).is_some()
-    });
+    cluster.promote(winner, "");
     cluster.wait_until_all_report(winner, is_master_with_slots);
     for follower in [shard, shard + SHARDS, winner + SHARDS] {
         cluster.wait_until_replica(follower, winner);

@@ -35,10 +35,7 @@ fn our_replica_continues_exactly_the_open_migrations_of_newer_masters() {
         }
         // The migrations pass through a second newer master first.
         for (replica, master, sibling) in [(3, 0, 4), (4, 3, 0)] {
-            wait::until("the failover", || {
-                cluster.servers[replica].run("CLUSTER FAILOVER");
-                cluster.servers[replica].info("role") == "master"
-            });
+            cluster.promote(replica, "");
             [master, sibling].into_iter().for_each(|other| cluster.wait_until_replica(other, replica));
         }
         let nodes = cluster.servers[4].text("CLUSTER NODES");

@@ -1,13 +1,11 @@
 //! Manual failover with `CLUSTER FAILOVER`.
 
-use std::time::Duration;
-
 use core_types::Frame;
-use system::cluster::{as_seen_by, list_of};
+use system::cluster::list_of;
 use system::compare::alike;
 use system::topology::each_newer;
 use system::writers::figures;
-use system::{Client, Cluster, Kind, both, wait, with_redis};
+use system::{Client, Cluster, Kind, both, with_redis};
 
 use super::agreement::{wait_until_all_follow, wait_until_well};
 use super::load::{numbers, under_load};
@@ -56,16 +54,9 @@ fn manual_failover_with_newer_servers_preserves_all_writes() {
     each_newer(|newer| fail_over_and_back([Ours, newer, Ours], [newer, Ours, newer]));
 }
 
-/// Repeats `CLUSTER FAILOVER` until it succeeds. Voters may refuse a second vote about the same master for a
-/// while, and an attempt without votes ends after five seconds.
+/// Promotes `replica`, and waits until the other nodes follow it.
 pub(super) fn take_over(cluster: &Cluster, replica: usize, mode: &str) {
-    wait::until(&format!("server {replica} to take over by {mode}"), || {
-        let server = &cluster.servers[replica];
-        server.ok(format!("CLUSTER FAILOVER {mode}").trim_end());
-        // Check the role in `CLUSTER NODES`, because a replica that has just started says `master` in `INFO`.
-        let done = || as_seen_by(server, server).filter(|node| node.is("master"));
-        wait::find_within(Duration::from_secs(6), done).is_some()
-    });
+    cluster.promote(replica, mode);
     wait_until_all_follow(cluster, replica);
 }
 
