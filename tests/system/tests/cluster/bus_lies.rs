@@ -46,6 +46,9 @@ struct Setup {
 impl Setup {
     fn new(kind: Kind) -> Setup {
         let node = Server::start_member(kind, &["--cluster-node-timeout", "60000"]);
+        // The node ends up as the replica of a failed master. An election would raise its epoch at a
+        // random time.
+        node.configure("cluster-replica-no-failover", "yes");
         node.ok("CLUSTER SET-CONFIG-EPOCH 5");
         node.ok("CLUSTER ADDSLOTSRANGE 0 100");
         let me = id(&node.member_id());
