@@ -73,7 +73,8 @@ impl Sentinel {
     /// # Panics
     /// If the sentinel replies with an error.
     pub fn shorten_periods(&self) {
-        self.ok("SENTINEL DEBUG ping-period 300 info-period 300 ask-period 100 publish-period 600");
+        // An `INFO` is valid for three periods. That must exceed one second, the fixed period in a failover.
+        self.ok("SENTINEL DEBUG ping-period 300 info-period 500 ask-period 100 publish-period 600");
     }
 
     /// The sentinel's port.
