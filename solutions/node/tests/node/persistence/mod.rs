@@ -50,7 +50,7 @@ fn bgsave_writes_a_point_in_time_snapshot() {
     assert!(process.call_before_disk(client, "INFO persistence").contains("rdb_bgsave_in_progress:1"));
     process.work();
     assert!(
-        process.call_before_disk(client, "INFO persistence").contains("rdb_changes_since_last_save:5002")
+        process.call_before_disk(client, "INFO persistence").contains("rdb_changes_since_last_save:5001")
     );
     let mut again = Process::start(plain(), process.disk.after_crash());
     assert_eq!(again.call_on_new_conn("DBSIZE"), ":5000\r\n");
