@@ -28,16 +28,16 @@ pub struct Ctx<'a> {
 /// What a command changed, and what must be propagated to replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// The number of changes. If it is 0, the command is not propagated.
+    /// The number of changes, which count towards the save points.
     pub dirty: u64,
     /// `DEL`s for expired keys that the command found. They are propagated before the command.
     pub before: Vec<ArgsBuf>,
     /// `DEL`s for expired keys in other databases (found by `MOVE` and `COPY`), with the database number.
     /// [`propagated`](Effects::propagated) does not return these.
     pub elsewhere: Vec<(usize, ArgsBuf)>,
-    /// Commands to propagate instead of the original. With `None`, the original is propagated if `dirty` is
-    /// above zero. As in Redis, a command is rewritten if a replica could compute a different result: a
-    /// relative time becomes absolute, and a float increment becomes its result.
+    /// Commands to propagate instead of the original. With `None`, the original is propagated if it
+    /// [has written](Effects::has_written). As in Redis, a command is rewritten if a replica could compute a
+    /// different result: a relative time becomes absolute, and a float increment becomes its result.
     pub instead: Option<Vec<ArgsBuf>>,
     /// Keys that were read and found.
     pub hits: u64,
@@ -121,10 +121,16 @@ impl Effects {
         self.instead = Some(vec![ArgsBuf::from_parts(command)]);
     }
 
+    /// Whether the command must be propagated. A flush of an empty database changes nothing here, but a
+    /// writable replica may have keys in it.
+    pub fn has_written(&self) -> bool {
+        self.dirty > 0 || !self.replaced.is_empty()
+    }
+
     /// The commands to propagate after running `command`, in order. The caller must propagate
     /// [`elsewhere`](Effects::elsewhere) first.
     pub fn propagated<'a>(&'a self, command: Args<'a>) -> impl Iterator<Item = Args<'a>> {
-        let original = (self.instead.is_none() && self.dirty > 0).then_some(command);
+        let original = (self.instead.is_none() && self.has_written()).then_some(command);
         let instead = self.instead.iter().flatten();
         self.before.iter().chain(instead).map(ArgsBuf::as_args).chain(original)
     }

@@ -25,7 +25,9 @@ async fn main() -> io::Result<()> {
     loop {
         tokio::select! {
             accepted = listener.accept() => {
-                let (client, sender) = (Connection::new(accepted?.0), sender.clone());
+                // A client that has already left must not end the server.
+                let Ok((stream, _)) = accepted else { continue };
+                let (client, sender) = (Connection::new(stream), sender.clone());
                 tokio::spawn(async move {
                     if let Err(error) = serve(client, sender).await {
                         eprintln!("a client is gone: {error}");

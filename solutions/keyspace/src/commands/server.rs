@@ -20,8 +20,7 @@ fn check_flush(args: Args<'_>) -> Result<(), ErrorReply> {
 
 pub(crate) fn flushdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     check_flush(args)?;
-    // Add one, so that the command is propagated even if the database was empty.
-    ctx.effects.dirty += ctx.keyspace.len(ctx.db) as u64 + 1;
+    ctx.effects.dirty += ctx.keyspace.len(ctx.db) as u64;
     ctx.keyspace.db_mut(ctx.db).clear();
     ctx.effects.replaced.push(ctx.db);
     ctx.reply_ok()
@@ -29,7 +28,7 @@ pub(crate) fn flushdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 pub(crate) fn flushall(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     check_flush(args)?;
-    ctx.effects.dirty += ctx.keyspace.flush_all() as u64 + 1;
+    ctx.effects.dirty += ctx.keyspace.flush_all() as u64;
     ctx.effects.emptied = true;
     ctx.effects.replaced.extend(0..ctx.keyspace.databases());
     ctx.reply_ok()

@@ -55,7 +55,24 @@ pub(crate) struct Capture {
     old_keys: u64,
     /// The entries of a table that was flushed meanwhile. The unsettled ones must still be written.
     flushed: Option<Chunks<KeyEntry>>,
+    /// The typical size of those entries, in bytes.
+    flushed_entry_size: usize,
     form: Form,
+}
+
+impl Capture {
+    fn memory(&self) -> usize {
+        self.old.memory() + self.flushed.as_ref().map_or(0, |rows| rows.len() * self.flushed_entry_size)
+    }
+}
+
+/// The median size of a few entries. Adding up all of them would make `FLUSHDB` wait.
+fn typical_size(rows: &Chunks<KeyEntry>) -> usize {
+    const SAMPLES: usize = 16;
+    let samples = (0..rows.len()).step_by(rows.len() / SAMPLES + 1).map(|position| &rows[position]);
+    let mut sizes = Vec::from_iter(samples.map(|row| row.key.len() + row.entry.value.memory()));
+    sizes.sort_unstable();
+    size_of::<KeyEntry>() + sizes.get(sizes.len() / 2).unwrap_or(&0)
 }
 
 /// The output format.
@@ -98,16 +115,24 @@ impl Db {
     #[inline]
     pub(crate) fn before_change(&mut self, position: usize) {
         if self.capture.is_some() {
-            self.save_old_value(position);
+            self.save_old_value(position, false);
+        }
+    }
+
+    /// Like [`before_change`](Db::before_change), if the entry's value is about to be dropped.
+    #[inline]
+    pub(crate) fn before_deletion(&mut self, position: usize) {
+        if self.capture.is_some() {
+            self.save_old_value(position, true);
         }
     }
 
     #[cold]
-    fn save_old_value(&mut self, position: usize) {
+    fn save_old_value(&mut self, position: usize, is_deleted: bool) {
         let Some(capture) = &mut self.capture else { return };
         let KeyEntry { key, entry, .. } = self.entries.at_mut(position);
         if entry.epoch != self.epoch {
-            capture.old.push(capture.form, key, entry);
+            capture.old.push(capture.form, key, entry, is_deleted);
             capture.old_keys += 1;
             entry.epoch = self.epoch;
         }
@@ -118,6 +143,7 @@ impl Db {
         let slots = entries.into_slots();
         match &mut self.capture {
             Some(capture) if capture.flushed.is_none() => {
+                capture.flushed_entry_size = typical_size(&slots);
                 capture.flushed = Some(slots);
                 capture.cursor = 0;
             }
@@ -194,8 +220,15 @@ impl Snapshot {
             keys += db.len() as u64;
             if !db.is_empty() {
                 let cursor = db.len();
-                let capture =
-                    Capture { number, cursor, old: Queue::default(), old_keys: 0, flushed: None, form };
+                let capture = Capture {
+                    number,
+                    cursor,
+                    old: Queue::default(),
+                    old_keys: 0,
+                    flushed: None,
+                    flushed_entry_size: 0,
+                    form,
+                };
                 db.capture = Some(Box::new(capture));
             }
         }
@@ -268,6 +301,13 @@ impl Snapshot {
             }
         }
         self.queue.discard(&mut keyspace.db_mut(0).leftovers);
+    }
+
+    /// The approximate bytes that only the snapshot needs: the old values that it has not written yet. In
+    /// Redis they belong to the forked child, so they must not count against `maxmemory`.
+    pub fn memory(&self, keyspace: &Keyspace) -> usize {
+        let captures = (0..keyspace.databases()).filter_map(|index| keyspace.db(index).capture.as_deref());
+        self.queue.memory() + captures.map(Capture::memory).sum::<usize>()
     }
 
     /// How many keys the file will hold.
@@ -344,7 +384,7 @@ impl Snapshot {
         let before = out.len();
         if entry.epoch != epoch {
             if is_large(&entry.value) {
-                self.queue.push(self.form, key, entry);
+                self.queue.push(self.form, key, entry, false);
             } else {
                 self.form.write_entry(key, entry, out);
             }

@@ -17,15 +17,37 @@ const MIN_PIECE: usize = 4096;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
     parts: VecDeque<Part>,
+    /// The memory of all parts except the last, which may still grow.
+    sealed_memory: usize,
 }
 
 #[derive(Clone, Debug)]
 enum Part {
     Encoded(Vec<u8>),
-    Large(Box<LargeValue>),
+    /// A view, and the size of its value if only the view keeps that alive.
+    Large(Box<LargeValue>, usize),
+}
+
+impl Part {
+    fn memory(&self) -> usize {
+        match self {
+            Part::Encoded(bytes) => bytes.capacity(),
+            Part::Large(_, retained) => *retained,
+        }
+    }
 }
 
 impl Queue {
+    /// The bytes that would be freed without this queue.
+    pub(super) fn memory(&self) -> usize {
+        self.sealed_memory + self.parts.back().map_or(0, Part::memory)
+    }
+
+    fn push_part(&mut self, part: Part) {
+        self.sealed_memory = self.memory();
+        self.parts.push_back(part);
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.parts.is_empty()
     }
@@ -33,19 +55,21 @@ impl Queue {
     /// The buffer at the end of the queue.
     pub(super) fn buffer(&mut self) -> &mut Vec<u8> {
         if !matches!(self.parts.back(), Some(Part::Encoded(bytes)) if bytes.len() < BUFFER) {
-            self.parts.push_back(Part::Encoded(Vec::new()));
+            self.push_part(Part::Encoded(Vec::new()));
         }
         let Some(Part::Encoded(bytes)) = self.parts.back_mut() else { unreachable!("it was just added") };
         bytes
     }
 
     /// Queues an entry's current state. A small value is encoded now, and a large one is queued as a view.
-    pub(super) fn push(&mut self, form: Form, key: &[u8], entry: &mut Entry) {
+    /// `is_deleted` says that the data set is about to drop the value.
+    pub(super) fn push(&mut self, form: Form, key: &[u8], entry: &mut Entry, is_deleted: bool) {
         if !is_large(&entry.value) {
             return form.write_entry(key, entry, self.buffer());
         }
         form.write_prefix(key, entry, self.buffer());
-        self.parts.push_back(Part::Large(Box::new(LargeValue::new(form, key, &mut entry.value))));
+        let retained = if is_deleted { entry.value.memory() } else { 0 };
+        self.push_part(Part::Large(Box::new(LargeValue::new(form, key, &mut entry.value)), retained));
         form.write_suffix(key, entry, self.buffer());
     }
 
@@ -53,7 +77,7 @@ impl Queue {
     pub(super) fn append(&mut self, other: &mut Queue) -> usize {
         let size = |part: &Part| if let Part::Encoded(bytes) = part { bytes.len() } else { 0 };
         let encoded = other.parts.iter().map(size).sum();
-        self.parts.append(&mut other.parts);
+        std::mem::take(other).parts.into_iter().for_each(|part| self.push_part(part));
         encoded
     }
 
@@ -68,7 +92,7 @@ impl Queue {
                     out.extend_from_slice(bytes);
                     true
                 }
-                Part::Large(value) => {
+                Part::Large(value, _) => {
                     let is_complete = value.write((*left).max(MIN_PIECE), out);
                     value.return_chunks(keyspace);
                     is_complete
@@ -76,6 +100,8 @@ impl Queue {
             };
             *left = left.saturating_sub(out.len() - before);
             if is_complete {
+                // If it is the only part, nothing is sealed.
+                self.sealed_memory = self.sealed_memory.saturating_sub(part.memory());
                 self.parts.pop_front();
             }
         }
@@ -85,7 +111,7 @@ impl Queue {
     /// Drops the queue of a cancelled snapshot.
     pub(super) fn discard(self, leftovers: &mut Leftovers) {
         for part in self.parts {
-            if let Part::Large(value) = part {
+            if let Part::Large(value, _) = part {
                 value.discard(leftovers);
             }
         }

@@ -198,7 +198,7 @@ impl Node {
             ("maxmemory_policy", self.config.maxmemory_policy.word().into()),
             ("mem_fragmentation_ratio", format!("{:.2}", percent(resident, used) / 100.0)),
             ("mem_fragmentation_bytes", (resident as i64 - used as i64).to_string()),
-            ("mem_not_counted_for_evict", self.memory_for_slow_replicas().to_string()),
+            ("mem_not_counted_for_evict", self.uncounted_memory().to_string()),
             ("mem_replication_backlog", backlog.to_string()),
             ("mem_total_replication_buffers", log.to_string()),
             ("mem_clients_slaves", replicas.to_string()),

@@ -3,9 +3,13 @@
 //! # What counts
 //!
 //! `maxmemory` is compared with the allocator's total, from the driver's [`Meters`](crate::meters::Meters),
-//! minus the output pending for replicas. A slow replica must not cause evictions, which would only make its
-//! stream longer. Counting the data set's size ourselves would be deterministic, but the count would have to
-//! follow every change of every value, and would still miss the unused space in tables.
+//! minus the output pending for replicas and the memory of snapshots. A slow replica must not cause
+//! evictions, which would only make its stream longer. And evicting a key that a snapshot has not written yet
+//! frees nothing until it has, so one eviction would lead to the next. The snapshot keeps at most one old
+//! value of each key, and `client-output-buffer-limit` bounds the stream.
+//!
+//! Counting the data set's size ourselves would be deterministic, but the count would have to follow every
+//! change of every value, and would still miss the unused space in tables.
 
 use core_types::{ArgsBuf, LogLevel};
 use keyspace::{Classes, CommandSpec, ErrorReply, Event, Flags};
@@ -93,12 +97,16 @@ impl Node {
     }
 
     /// Is memory over `maxmemory`, and may this node evict now? A replica leaves eviction to its master
-    /// unless `replica-ignore-maxmemory` is `no`. No key is evicted during a transaction.
+    /// unless `replica-ignore-maxmemory` is `no`. No key is evicted during a transaction or a load.
     fn is_over_limit(&self) -> bool {
         let limit = self.config.maxmemory;
         let left_to_master = self.replication.is_replica() && self.config.replica_ignore_maxmemory;
-        let unsafe_now = self.is_paused() || self.is_loading() || self.propagation.in_unit();
-        limit != 0 && !left_to_master && !unsafe_now && self.counted_memory() > limit
+        let is_loading = self.is_loading() || self.is_loading_from_master();
+        if limit == 0 || left_to_master || is_loading || self.is_paused() || self.propagation.in_unit() {
+            return false;
+        }
+        let used = self.gauges.meters.used_memory();
+        used > limit && used.saturating_sub(self.uncounted_memory()) > limit
     }
 
     fn evict_one(&mut self) -> Eviction {
@@ -141,16 +149,21 @@ impl Node {
         }
     }
 
-    fn counted_memory(&self) -> u64 {
-        self.gauges.meters.used_memory().saturating_sub(self.memory_for_slow_replicas())
+    /// The memory that does not count against `maxmemory`.
+    pub(crate) fn uncounted_memory(&self) -> u64 {
+        let snapshots =
+            self.persistence.job_memory(&self.keyspace) + self.replication.whole_snapshots_memory();
+        (self.memory_for_slow_replicas() + snapshots) as u64
     }
 
-    /// The memory used by lagging replicas: their output buffers, and the part of the log beyond the backlog.
-    pub(crate) fn memory_for_slow_replicas(&self) -> u64 {
-        let log = self.replication.log();
-        let beyond = log.map_or(0, |log| log.len().saturating_sub(log.size()));
-        let list = log.map_or(0, |log| log.list_size());
-        (self.replica_buffers() + beyond + beyond / BLOCK * BLOCK_OVERHEAD + list) as u64
+    /// The memory used by lagging replicas: their output buffers, and the stream beyond the backlog.
+    fn memory_for_slow_replicas(&self) -> usize {
+        let Some(log) = self.replication.log() else { return self.replica_buffers() };
+        // The writes that follow a snapshot wait in the replica's queue, which keeps them when the log is
+        // trimmed.
+        let waiting = self.replication.replicas().map(|id| self.replication.waiting_for(id) as usize);
+        let beyond = waiting.fold(log.len(), usize::max).saturating_sub(log.size());
+        self.replica_buffers() + beyond + beyond / BLOCK * BLOCK_OVERHEAD + log.list_size()
     }
 
     /// Closes a client that exceeds its output buffer limit. The pending output is discarded, because the

@@ -65,7 +65,7 @@ impl Node {
         }
         self.note_changes(conn.db);
         let effects = &self.propagation.effects;
-        if effects.dirty > 0 || !effects.before.is_empty() || !effects.elsewhere.is_empty() {
+        if effects.has_written() || !effects.before.is_empty() || !effects.elsewhere.is_empty() {
             if self.is_propagating() {
                 let effects = std::mem::take(&mut self.propagation.effects);
                 self.propagate_effects(conn, args, &effects);

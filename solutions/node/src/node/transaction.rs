@@ -112,6 +112,10 @@ pub(crate) fn exec(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
     let Some(transaction) = conn.transaction.take() else {
         return conn.encoder().error("ERR EXEC without MULTI");
     };
+    // A sentinel promotes a replica in a transaction.
+    if transaction.any(Flags::ADMIN) {
+        node.apply_received_stream();
+    }
     let broken = super::watch::is_broken(conn, &node.keyspace, node.now);
     node.watches.unwatch_all(conn);
     if transaction.refused {

@@ -82,6 +82,13 @@ impl Job {
 }
 
 impl Persistence {
+    /// The memory of the snapshot in progress: old values, and pieces that wait for the disk.
+    pub(crate) fn job_memory(&self, keyspace: &Keyspace) -> usize {
+        let Some(job) = &self.job else { return 0 };
+        let unwritten = if let Target::File { unwritten, .. } = job.target { unwritten } else { 0 };
+        job.snapshot.memory(keyspace) + unwritten
+    }
+
     /// Can the snapshot take a step now? Not while the disk or a replica is far behind.
     pub(crate) fn job_is_ready(
         &self,

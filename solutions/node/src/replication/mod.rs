@@ -95,6 +95,8 @@ pub struct Replication {
     pinged_at: Millis,
     /// The snapshot that is being made for replicas.
     outgoing: Option<Outgoing>,
+    /// The complete snapshots in the replicas' queues, only to measure their memory.
+    whole_snapshots: Vec<std::sync::Weak<Vec<u8>>>,
     syncs: SyncCounts,
     /// Clients that wait for acknowledgements.
     waiting: wait::Waiters,
@@ -126,6 +128,7 @@ impl Replication {
             alone_since: Millis::ZERO,
             pinged_at: Millis::ZERO,
             outgoing: None,
+            whole_snapshots: Vec::new(),
             syncs: SyncCounts::default(),
             waiting: wait::Waiters::default(),
             failover: None,

@@ -1,5 +1,7 @@
 //! One snapshot for all replicas that wait for one. The host makes it, piece by piece.
 
+use std::sync::{Arc, Weak};
+
 use bytes::Bytes;
 use core_types::Offset;
 
@@ -51,6 +53,15 @@ impl GrowingBuffer {
     }
 }
 
+/// A complete snapshot, which is freed when its last receiver has taken it.
+struct WholeSnapshot(Arc<Vec<u8>>);
+
+impl AsRef<[u8]> for WholeSnapshot {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
 impl Outgoing {
     fn receivers(&self) -> impl Iterator<Item = ConnId> {
         self.streamed.iter().map(|(id, _)| *id).chain(self.whole.iter().copied())
@@ -78,6 +89,14 @@ impl Replication {
     /// Whether a replica needs the snapshot in progress whole, for which Redis saves it first.
     pub(crate) fn is_snapshot_disk_backed(&self) -> bool {
         self.outgoing.as_ref().is_some_and(|outgoing| !outgoing.whole.is_empty())
+    }
+
+    /// The memory of the snapshots that replicas need whole, whether complete or not.
+    pub(crate) fn whole_snapshots_memory(&self) -> usize {
+        let growing = self.outgoing.iter().flat_map(|outgoing| &outgoing.payload);
+        let growing = growing.map(|buffer| buffer.bytes.capacity() + buffer.next.capacity());
+        let complete = self.whole_snapshots.iter().filter_map(Weak::upgrade);
+        growing.chain(complete.map(|bytes| bytes.capacity())).sum()
     }
 
     /// Whether the next piece may be made, because no replica is far behind.
@@ -214,7 +233,10 @@ impl Context<'_> {
                 replica.payload = Payload::EndsAt(replica.handed);
             }
         }
-        let payload = Bytes::from(payload.unwrap_or_default().bytes);
+        let payload = Arc::new(payload.unwrap_or_default().bytes);
+        self.replication.whole_snapshots.retain(|earlier| earlier.strong_count() > 0);
+        self.replication.whole_snapshots.push(Arc::downgrade(&payload));
+        let payload = Bytes::from_owner(WholeSnapshot(payload));
         for id in whole {
             // A snapshot with a length prefix does not use the delimiter.
             self.queue_snapshot(id, &[b'0'; 40], payload.clone());

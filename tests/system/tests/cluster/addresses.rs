@@ -149,3 +149,14 @@ fn info_reports_bus_statistics() {
         assert_eq!(server.cluster_info("total_cluster_links_buffer_limit_exceeded"), "0");
     }
 }
+
+/// Compose files put a service name into `cluster-announce-ip`. Nodes 1 and 2 learn of each other by gossip.
+#[test]
+fn nodes_that_announce_a_host_name_form_a_cluster() {
+    for kinds in mixtures() {
+        let cluster = Cluster::masters(&kinds, &["--cluster-announce-ip", "localhost"]);
+        let last = cluster.servers.len() - 1;
+        let (port, bus_port) = (cluster.servers[last].port(), cluster.servers[last].bus_port());
+        wait_for_address(&cluster, &cluster.id(last), &format!("localhost:{port}@{bus_port}"));
+    }
+}

@@ -50,6 +50,21 @@ fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
 }
 
 #[test]
+fn a_flush_counts_only_the_keys_that_it_deletes_and_is_always_propagated() {
+    for kind in both() {
+        let server = Server::start(kind, &["--save", "", "--appendonly", "yes", "--appendfsync", "always"]);
+        let mut client = server.client();
+        client.ok("MSET a 1 b 2");
+        for command in ["FLUSHDB", "FLUSHDB", "FLUSHALL"] {
+            let size = client.number("aof_current_size");
+            client.ok(command);
+            assert_eq!(client.number("rdb_changes_since_last_save"), 4, "{kind:?} {command}");
+            assert!(client.number("aof_current_size") > size, "{kind:?} {command}");
+        }
+    }
+}
+
+#[test]
 fn a_snapshot_taken_during_writes_is_consistent() {
     for kind in both() {
         let server = Server::start(kind, &[]);

@@ -6,6 +6,7 @@ mod bad_masters;
 mod bad_replicas;
 mod divergence;
 mod failover;
+mod full_cache;
 mod functions;
 mod info;
 mod many_replicas;

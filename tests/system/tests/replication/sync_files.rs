@@ -85,3 +85,34 @@ fn a_disk_backed_snapshot_is_also_a_save_of_the_master() {
         }
     }
 }
+
+/// The final save takes two seconds, and the master's snapshot a tenth of that.
+#[cfg(unix)]
+#[test]
+fn a_snapshot_that_arrives_during_the_final_save_does_not_cancel_the_shutdown() {
+    for kind in both() {
+        let master = Server::start(kind, &["--rdb-key-save-delay", "2000"]);
+        master.ok("DEBUG POPULATE 100 new");
+        let mut replica = Server::start(kind, &["--rdb-key-save-delay", "2000", "--save", "3600 1"]);
+        replica.ok("DEBUG POPULATE 1000 old");
+        replica.ok(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
+        master.wait_for_log("Starting BGSAVE for SYNC");
+        system::bounded::signal(replica.pid(), "-TERM");
+        assert!(replica.wait_for_exit().success(), "{kind:?}: {}", replica.log());
+    }
+}
+
+/// So a master without persistence does not always restart empty, and no sentinel can notice its loss.
+#[test]
+fn a_promoted_replica_restarts_with_the_snapshot_of_its_full_sync() {
+    for kind in both() {
+        let master = Server::start(kind, &[]);
+        master.ok("SET origin master");
+        let mut promoted = Server::start(kind, &["--save", ""]);
+        promoted.ok(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
+        promoted.wait_for_link();
+        promoted.ok("REPLICAOF NO ONE");
+        promoted.ok("SET origin promoted");
+        assert_eq!(origin_after_crash(&mut promoted).as_deref(), Some("master"), "{kind:?}");
+    }
+}

@@ -88,12 +88,12 @@ impl Context<'_> {
     }
 
     /// Starts a handshake with the node at this address, by `MEET` if `meet` is set. Does nothing if the
-    /// address is invalid, or if a handshake with it is in progress.
+    /// address is missing, or if a handshake with it is in progress. `ip` can also be a host name, if a node
+    /// has one in `cluster-announce-ip`.
     pub(crate) fn start_handshake(&mut self, ip: &str, port: u16, bus_port: u16, meet: bool) {
         let now = self.now;
-        let Ok(address) = ip.parse::<IpAddr>() else { return };
-        let ip = address.to_string();
-        if port == 0 || bus_port == 0 {
+        let ip = ip.parse::<IpAddr>().map_or_else(|_| ip.to_string(), |address| address.to_string());
+        if ip.is_empty() || port == 0 || bus_port == 0 {
             return;
         }
         let cluster = &mut *self.cluster;
@@ -122,9 +122,9 @@ fn known_of(member: &mut Member, now: Millis, timeout: Millis) -> Known {
     }
 }
 
-/// Whether the entry's address is missing or invalid.
+/// Whether the entry's address is missing. The decoder returns an invalid one as empty.
 fn has_no_address(entry: &Gossip<'_>) -> bool {
-    entry.flags & node_flag::NO_ADDRESS != 0 || entry.ip.parse::<IpAddr>().is_err() || entry.bus_port == 0
+    entry.flags & node_flag::NO_ADDRESS != 0 || entry.ip.is_empty() || entry.bus_port == 0
 }
 
 fn same_address(member: &Member, entry: &Gossip<'_>) -> bool {

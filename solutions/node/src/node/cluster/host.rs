@@ -145,6 +145,7 @@ impl Node {
             }
             Output::MasterVerified => self.master_verified(),
             Output::Lead(why) => {
+                self.apply_received_stream();
                 _ = self.in_replication(|context| context.change_role(&ReplicaOf::NoOne, why));
             }
             Output::DropChannels(slots) => self.drop_channels(|slot| slots.contains(slot)),

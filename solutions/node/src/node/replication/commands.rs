@@ -30,6 +30,7 @@ pub(crate) fn replicaof(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         ReplicaOf::Of(Endpoint::new(String::from_utf8_lossy(&args[1]), port))
     };
     let client = format!("user request from 'id={} addr={}'", conn.client_id, conn.addr);
+    node.apply_received_stream();
     let status = node.in_replication(|context| context.change_role(&request, &client));
     conn.encoder().simple(status);
 }

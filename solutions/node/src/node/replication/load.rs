@@ -15,6 +15,11 @@ pub(super) struct Load {
 }
 
 impl Node {
+    /// Whether a second data set is being filled, beside the one that it will replace.
+    pub(in crate::node) fn is_loading_from_master(&self) -> bool {
+        self.replication_host.load.is_some()
+    }
+
     pub(super) fn begin_master_load(&mut self) {
         self.in_persistence(|context| context.begin_sync_file());
         let loader = self.in_persistence(|context| context.loader());

@@ -153,10 +153,18 @@ impl Node {
         }
     }
 
-    /// Applies the stream that waits for the snapshot's file, if our master has closed this connection. The
-    /// master may have died, so these writes may exist nowhere else.
+    /// Applies what our master has sent, if it has closed this connection. The master may have died, so these
+    /// writes may exist nowhere else.
     pub(super) fn drain_master_link(&mut self, id: ConnId) {
         if self.replication_host.master == Some(id) {
+            self.apply_received_stream();
+        }
+    }
+
+    /// Applies the stream that waits for the snapshot's file, before the link to our master ends. It must not
+    /// become part of a client's transaction, so `EXEC` calls this before it begins.
+    pub(super) fn apply_received_stream(&mut self) {
+        if !self.propagation.in_unit() {
             self.in_replication(|context| context.start_stream());
         }
     }

@@ -187,7 +187,7 @@ impl Network {
                     self.disconnect(|from, _| from == (port, conn));
                 }
                 Some(_) => {}
-                None if self.process(port).queue.is_empty() => break,
+                None if !self.process(port).has_disk_work() => break,
                 None => self.process(port).carry_out(0),
             }
             is_busy = true;

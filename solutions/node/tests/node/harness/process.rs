@@ -113,10 +113,14 @@ impl Process {
         self.collect();
     }
 
+    pub(super) fn has_disk_work(&self) -> bool {
+        !self.is_disk_stopped && !self.queue.is_empty()
+    }
+
     /// Executes one disk operation. Returns false if there is none, or if the disk is stopped.
     pub(crate) fn step(&mut self) -> bool {
         self.collect();
-        let works = !self.is_disk_stopped && !self.queue.is_empty();
+        let works = self.has_disk_work();
         if works {
             self.run_disk_op(0);
         }
