@@ -15,6 +15,9 @@ use socket2::{Domain, Socket, Type};
 const PORTS: Range<u16> = 12_000..32_000;
 const BLOCK: u16 = 100;
 
+/// The cluster bus ports of the book's terminal sessions, which restart their servers too.
+const OF_THE_BOOK: Range<u16> = 18_000..20_000;
+
 /// A free local port that no other running test has been given.
 pub fn free_port() -> u16 {
     static RESERVED: Mutex<Reserved> = Mutex::new(Reserved::new());
@@ -56,7 +59,8 @@ impl Reserved {
     }
 
     fn reserve_block(&mut self) {
-        let mut blocks: Vec<u16> = PORTS.step_by(BLOCK.into()).collect();
+        let mut blocks: Vec<u16> =
+            PORTS.step_by(BLOCK.into()).filter(|first| !OF_THE_BOOK.contains(first)).collect();
         // Each process starts at a different block, because an earlier process may have left connections.
         let start = std::process::id() as usize % blocks.len();
         blocks.rotate_left(start);

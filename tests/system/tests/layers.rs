@@ -6,16 +6,19 @@
 //!
 //! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and
 //! `HA_WORKBOOK` the program behind `cargo workbook`.
+//!
+//! The tests run only with `--ignored`, and fail if one of their variables is not set.
 
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use system::{ask, bounded, free_port, skipped, wait};
+use system::{ask, bounded, free_port, wait};
 
 #[test]
+#[ignore = "needs the server that .ci/layers builds from an untouched lab"]
 fn the_node_names_an_unwritten_exercise_when_it_exits() {
-    let Some(dir) = named("HA_UNWRITTEN_DIR") else { return };
+    let dir = named("HA_UNWRITTEN_DIR");
     let port = free_port();
     let program = dir.join(format!("ha-server{}", std::env::consts::EXE_SUFFIX));
     let child = bounded::spawn(Command::new(program).args(["--port", &port.to_string()]));
@@ -32,8 +35,9 @@ fn the_node_names_an_unwritten_exercise_when_it_exits() {
 }
 
 #[test]
+#[ignore = "needs the half-solved copy of the repository that .ci/layers makes"]
 fn the_log_credits_only_the_exercises_that_the_learner_wrote() {
-    let (Some(tree), Some(workbook)) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK")) else { return };
+    let (tree, workbook) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK"));
     let bench = Bench { tree: &tree, workbook: &workbook };
     let output = bench.run("cluster up --shape sentinel --mine 5");
     assert!(output.contains("yours: 5.1, 5.2; the reference is used for 5.3 to 5.8"), "{output}");
@@ -92,13 +96,9 @@ fn a_drill_leaves_no_node_after(signal: &str, bench: &Bench<'_>) {
     wait::until("the end of all nodes", || listening() == 0 && !plan.exists());
 }
 
-/// The path in this environment variable. If it is not set, the test is reported as skipped.
-fn named(variable: &str) -> Option<PathBuf> {
-    let path = std::env::var_os(variable).map(PathBuf::from);
-    if path.is_none() {
-        skipped(variable);
-    }
-    path
+/// The path in this environment variable.
+fn named(variable: &str) -> PathBuf {
+    std::env::var_os(variable).unwrap_or_else(|| panic!("{variable} is not set: see .ci/layers")).into()
 }
 
 /// Runs `cargo workbook` in a repository. Dropping it stops the nodes.

@@ -2,7 +2,7 @@
 
 use core_types::Rng;
 
-use crate::plan::{Action, Files, Plan, Roles, Settings, Shape, Signal};
+use crate::plan::{Account, Action, Disturbance, Files, Plan, Roles, Settings, Shape, Signal};
 use crate::steps::Operator;
 
 /// The directives that vary. A save point is either due within seconds or never, so a run can wait for it.
@@ -49,6 +49,15 @@ const RARE_WRITES: [&str; 4] = ["SELECT 1", "MOVE K 1", "SWAPDB 0 1", "FLUSHDB"]
 const MAINTENANCE: [&str; 5] =
     ["SAVE", "BGSAVE", "BGREWRITEAOF", "CLIENT KILL TYPE replica", "CLIENT KILL TYPE master"];
 
+const DISTURBANCES: [Disturbance; 6] = [
+    Disturbance::MemoryLimit { policy: "noeviction" },
+    Disturbance::MemoryLimit { policy: "allkeys-lru" },
+    Disturbance::WrongPassword(Account::Default),
+    Disturbance::WrongPassword(Account::Replicator),
+    Disturbance::Freeze { disconnect: false },
+    Disturbance::Freeze { disconnect: true },
+];
+
 /// Ten to twenty actions, of which the last is a power cut. Any five seeds in a row cover all shapes.
 pub(crate) fn plan(seed: u64) -> Plan {
     let rng = &mut Rng::new(seed);
@@ -85,7 +94,7 @@ fn action(rng: &mut Rng, roles: &Roles) -> Action {
     if !roles.is_up[node] && rng.chance(50) {
         return Action::Restart { node, signal, files };
     }
-    match rng.below(100) {
+    match rng.below(125) {
         0..2 => Action::FlushAll { node: roles.root(node) },
         2..30 => Action::Run { node: roles.root(node), commands: writes(rng, roles.shape) },
         30..42 => {
@@ -112,7 +121,12 @@ fn action(rng: &mut Rng, roles: &Roles) -> Action {
         72..76 => Action::Backup { node },
         76..82 => Action::Stop { node, signal },
         82..93 => Action::Restart { node, signal, files },
-        _ => Action::Failover { node },
+        93..100 => Action::Failover { node },
+        _ => Action::Disturb {
+            node,
+            disturbance: pick(rng, &DISTURBANCES),
+            commands: writes(rng, roles.shape),
+        },
     }
 }
 
@@ -135,6 +149,16 @@ fn write(rng: &mut Rng, shape: Shape) -> String {
         _ => word.to_owned(),
     });
     words.collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn the_fixed_seeds_have_every_disturbance() {
+    let actions: Vec<_> = (1..=crate::FIXED_SEEDS).flat_map(|seed| plan(seed).actions).collect();
+    for wanted in DISTURBANCES {
+        let is_wanted =
+            |action| matches!(action, &Action::Disturb { disturbance, .. } if disturbance == wanted);
+        assert!(actions.iter().any(is_wanted), "{wanted:?}");
+    }
 }
 
 #[test]

@@ -14,6 +14,7 @@
 //! - `HA_SHRINK`: how many faults are shrunk. The default is 1, because each takes minutes.
 #![cfg(unix)]
 
+mod detection;
 mod generate;
 mod plan;
 mod play;
@@ -32,7 +33,7 @@ use system::{Kind, has_redis, newer_or_skip, setting};
 
 use crate::plan::Plan;
 use crate::play::play;
-use crate::verdict::{Difference, Verdict, Witnesses};
+use crate::verdict::{Difference, Record, Verdict, Witnesses};
 
 /// The number of seeds that are played by default.
 const FIXED_SEEDS: u64 = 10;
@@ -61,26 +62,36 @@ fn generated_operations_have_the_same_results_as_on_redis() {
     for (verdict, seeds) in &by_verdict {
         report(&format!("{} of {count} seeds: {}", seeds.len(), verdict.describe()));
     }
-    let faults = by_verdict.remove(&Verdict::Fault).unwrap_or_default();
-    for (seed, difference) in faults.iter().take(setting("HA_SHRINK", 1) as usize) {
+    // Shrinking needs a difference that repeats.
+    let faults = by_verdict.get(&Verdict::Fault).into_iter().flatten();
+    for (seed, difference) in faults.take(setting("HA_SHRINK", 1) as usize) {
         report_shortest(*seed, difference, has_valkey);
     }
-    assert!(faults.is_empty(), "{} of {count} seeds differ from Redis", faults.len());
+    let total = |counts: fn(Verdict) -> bool| -> u64 {
+        by_verdict.iter().filter(|(verdict, _)| counts(**verdict)).map(|(_, seeds)| seeds.len() as u64).sum()
+    };
+    let failures = total(Verdict::is_failure);
+    assert!(failures == 0, "{failures} of {count} seeds differ from Redis");
 
     // Otherwise a broken harness would pass by judging nothing.
-    by_verdict.retain(|verdict, _| verdict.is_set_aside());
-    let set_aside = by_verdict.values().flatten().count() as u64;
-    assert!(set_aside <= 3 + count / 10, "{set_aside} of {count} seeds were set aside");
+    let set_aside = total(Verdict::is_set_aside);
+    assert!(set_aside <= max_set_aside(count), "{set_aside} of {count} seeds were set aside");
+}
+
+/// How many seeds may be set aside because of Redis. That is rare, because plans have only one outcome, but
+/// a single slow run of Redis should not fail a push. A run must judge at least one seed.
+fn max_set_aside(count: u64) -> u64 {
+    (1 + count / 100).min(count.saturating_sub(1))
 }
 
 fn play_seed(seed: u64, has_valkey: bool) -> Option<(Verdict, Difference)> {
     let plan = generate::plan(seed);
     let (mut verdict, difference) = compare(&plan, has_valkey)?;
     if verdict == Verdict::Fault {
-        verdict = verdict::confirm(&difference, || Some(compare(&plan, has_valkey)?.0));
+        verdict = verdict::confirm(&difference, || play_both(&plan));
     }
     let mut text = format!("seed {seed} ({:?}), {}: {difference}", plan.shape, verdict.describe());
-    if verdict == Verdict::Fault {
+    if verdict.is_failure() {
         text += &format!("\n  To replay it: env HA_SEED={seed} cargo test -p system --test operations");
     }
     report(&text);
@@ -89,9 +100,14 @@ fn play_seed(seed: u64, has_valkey: bool) -> Option<(Verdict, Difference)> {
     Some((verdict, difference))
 }
 
+/// The records of `ha-server` and Redis.
+fn play_both(plan: &Plan) -> [Record; 2] {
+    in_parallel(&[Kind::Ours, Kind::Redis], |kind| play(*kind, plan)).try_into().expect("two records")
+}
+
 fn compare(plan: &Plan, has_valkey: bool) -> Option<(Verdict, Difference)> {
-    let records = in_parallel(&[Kind::Ours, Kind::Redis], |kind| play(*kind, plan));
-    verdict::judge(&records[0], &records[1], || {
+    let [ours, redis] = play_both(plan);
+    verdict::judge(&ours, &redis, || {
         let kinds: &[Kind] = if has_valkey { &[Kind::Redis, Kind::Valkey] } else { &[Kind::Redis] };
         let mut records = in_parallel(kinds, |kind| play(*kind, plan));
         Witnesses { redis_again: records.remove(0), valkey: records.pop() }

@@ -47,9 +47,34 @@ pub(crate) enum Action {
     Restart { node: usize, signal: Signal, files: Files },
     /// Promotes a replica with `FAILOVER`, `SENTINEL FAILOVER` or `CLUSTER FAILOVER`.
     Failover { node: usize },
+    /// Disturbs a node, sends commands to the master at the top of its chain, and ends the disturbance.
+    Disturb { node: usize, disturbance: Disturbance, commands: Vec<String> },
     /// Kills all nodes and starts each as a standalone master, which shows what its files hold.
     PowerCut,
 }
+
+/// A temporary condition of one node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Disturbance {
+    /// `maxmemory` is one byte. A master refuses writes or evicts all keys, and a replica ignores the limit.
+    MemoryLimit { policy: &'static str },
+    /// A replica reconnects with a wrong `masterauth`, and later gets the right one.
+    WrongPassword(Account),
+    /// A replica gets SIGSTOP, and later SIGCONT. With `disconnect`, its master closes the link in between.
+    Freeze { disconnect: bool },
+}
+
+/// The user as which a replica authenticates.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Account {
+    /// The master has `requirepass`, so clients need the password too.
+    Default,
+    /// An ACL user who may only replicate.
+    Replicator,
+}
+
+/// The right password of either [`Account`].
+pub(crate) const PASSWORD: &str = "secret";
 
 /// How a node is stopped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -75,6 +100,10 @@ pub(crate) struct Roles {
     /// For each node, the master that it follows.
     pub(crate) masters: Vec<Option<usize>>,
     pub(crate) is_up: Vec<bool>,
+    /// The node that requires [`PASSWORD`] from its clients.
+    pub(crate) protected: Option<usize>,
+    /// The replica whose password is wrong.
+    pub(crate) rejected: Option<usize>,
 }
 
 impl Roles {
@@ -93,9 +122,9 @@ impl Roles {
         self.chain(node).last().unwrap_or(node)
     }
 
-    /// Whether the node's whole chain is up, so that it can synchronise.
+    /// Whether the node's whole chain is up and has the right passwords, so that it can synchronise.
     pub(crate) fn can_sync(&self, node: usize) -> bool {
-        self.chain(node).all(|node| self.is_up[node])
+        self.chain(node).all(|node| self.is_up[node] && self.rejected != Some(node))
     }
 }
 

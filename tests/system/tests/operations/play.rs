@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process::Command;
 
 use core_types::Frame;
 use system::reply::{info_field, ok};
@@ -15,6 +16,11 @@ use crate::verdict::{Fact, Record, Topic};
 
 /// Plays the plan until its end, or until a step fails.
 pub(crate) fn play(kind: Kind, plan: &Plan) -> Record {
+    play_steps(kind, &steps(plan))
+}
+
+/// Like [`play`], for steps that need not come from a plan.
+pub(crate) fn play_steps(kind: Kind, steps: &[Step]) -> Record {
     let mut run = Run {
         kind,
         servers: Vec::new(),
@@ -24,10 +30,10 @@ pub(crate) fn play(kind: Kind, plan: &Plan) -> Record {
         step: 0,
         record: Record::new(),
     };
-    for step in steps(plan) {
+    for step in steps {
         // The harness panics if a server drops a connection. That is a result of this run, and must not end
         // the other seeds.
-        let result = catch_unwind(AssertUnwindSafe(|| run.execute(&step)));
+        let result = catch_unwind(AssertUnwindSafe(|| run.execute(step)));
         if let Err(error) = result.unwrap_or_else(|_| Err("a server does not reply as expected".into())) {
             run.note(Topic::Progress, 0, error);
             break;
@@ -59,6 +65,8 @@ impl Run {
                 let status = self.servers[node].wait_for_exit();
                 require(status.success(), node, &format!("ends with {status}"))?;
             }
+            Step::Freeze(node) => self.freeze(node)?,
+            Step::Resume(node) => bounded::signal(self.servers[node].pid(), "-CONT"),
             Step::Send(node, ref commands) => self.send(node, commands),
             Step::DeleteFiles(node) => {
                 // Either may be missing.
@@ -111,6 +119,16 @@ impl Run {
         Ok(())
     }
 
+    /// Waits for the signal to take effect, because until then another thread of the server can still reply.
+    fn freeze(&self, node: usize) -> Result<(), String> {
+        let pid = self.servers[node].pid();
+        bounded::signal(pid, "-STOP");
+        settle::retry(|| {
+            let state = bounded::output(Command::new("ps").args(["-o", "stat=", "-p", &pid.to_string()]));
+            require(state.stdout.contains(&b'T'), node, "does not freeze")
+        })
+    }
+
     fn send(&mut self, node: usize, commands: &[String]) {
         let commands: Vec<_> =
             commands.iter().map(|line| system::unquote(&self.with_real_ports(line))).collect();
@@ -121,7 +139,7 @@ impl Run {
 
     /// Roles need no record, because a run whose roles differ does not settle.
     fn observe(&mut self, node: usize, roles: &Roles) {
-        let mut client = self.servers[node].client();
+        let mut client = settle::connect(node, roles, &self.servers).expect("the node has just replied");
         let info = client.run("INFO replication stats");
         self.note(Topic::Link, node, info_field(&info, "master_link_status"));
         self.note(Topic::FullSyncs, node, info_field(&info, "sync_full"));

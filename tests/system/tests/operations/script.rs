@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::plan::{Shape, Signal, port};
+use crate::plan::{PASSWORD, Shape, Signal, port};
 use crate::steps::Step;
 use crate::verdict::{Fact, Topic};
 
@@ -25,7 +25,10 @@ pub(crate) fn script(steps: &[Step], fact: Fact) -> String {
         started.extend(running.iter().map(usize::to_string));
     }
     lines.insert(0, format!("mkdir {}", Vec::from_iter(started).join(" ")));
-    let cli = format!("redis-cli -p {}", port(fact.node));
+    let mut cli = format!("redis-cli -p {}", port(fact.node));
+    if matches!(steps.get(fact.step), Some(Step::Settle(roles)) if roles.protected == Some(fact.node)) {
+        cli += &format!(" -a {PASSWORD}");
+    }
     match fact.topic {
         Topic::Panic | Topic::Progress => lines.push("tail -n 5 */log".into()),
         Topic::Data => lines.push(format!("{cli} INFO keyspace; {cli} DEBUG DIGEST")),
@@ -47,8 +50,10 @@ fn line(step: &Step) -> String {
         ),
         Step::Stop(node, Signal::Kill) => format!("{}; sleep 1", kill(port(node))),
         Step::Stop(node, Signal::Term) => format!("xargs kill < {}/pid; sleep 2", port(node)),
+        Step::Freeze(node) => format!("xargs kill -STOP < {}/pid", port(node)),
+        Step::Resume(node) => format!("xargs kill -CONT < {}/pid", port(node)),
         Step::Send(node, ref commands) => match commands.as_slice() {
-            [command] if !command.contains('{') => format!("redis-cli -p {} {command}", port(node)),
+            [command] if !command.contains(['{', '>']) => format!("redis-cli -p {} {command}", port(node)),
             _ => format!("printf '%s\\n' {} | redis-cli -p {}", quoted(commands), port(node)),
         },
         Step::DeleteFiles(node) => format!("rm -rf {0}/dump.rdb {0}/appendonlydir", port(node)),

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use core_types::Frame;
 use system::reply::{pair_value, text_of};
 use system::{Client, Sentinel, Server, cluster, wait, words};
 
-use crate::plan::{Roles, Shape, port};
+use crate::plan::{PASSWORD, Roles, Shape, port};
 use crate::steps::VOTERS;
 
 /// A failover, the slowest step, needs a few seconds. Shrinking waits this long in every round, so it is
@@ -24,11 +25,22 @@ pub(crate) fn require(holds: bool, node: usize, error: &str) -> Result<(), Strin
     if holds { Ok(()) } else { Err(format!("{} {error}", port(node))) }
 }
 
+/// Opens a connection, and authenticates if the node requires it.
+pub(crate) fn connect(node: usize, roles: &Roles, servers: &[Server]) -> Option<Client> {
+    let mut client = Client::connect(servers[node].port()).ok()?;
+    if roles.protected == Some(node) {
+        client.try_call(&["AUTH", PASSWORD]).ok()?;
+    }
+    Some(client)
+}
+
 /// Succeeds if the deployment has settled in these roles. Otherwise the error says what is missing.
 pub(crate) fn check(roles: &Roles, servers: &[Server], sentinel: Option<&Sentinel>) -> Result<(), String> {
     let mut states = BTreeMap::new();
     for node in roles.running() {
-        let state = State::read(&servers[node]).ok_or_else(|| format!("{} does not reply", port(node)))?;
+        let state = connect(node, roles, servers)
+            .and_then(State::read)
+            .ok_or_else(|| format!("{} does not reply", port(node)))?;
         let master = roles.masters[node].map(|master| servers[master].port_text()).unwrap_or_default();
         require(state.get("master_port") == master, node, "has the wrong role or master")?;
         require(state.get("master_failover_state") == "no-failover", node, "is in a failover")?;
@@ -37,6 +49,9 @@ pub(crate) fn check(roles: &Roles, servers: &[Server], sentinel: Option<&Sentine
     }
     roles.running().try_for_each(|node| check_link(node, roles, &states))?;
     roles.running().try_for_each(|node| check_replicas(node, roles, &states))?;
+    if let Some(replica) = roles.rejected.filter(|replica| !states[replica].is_linked()) {
+        check_rejection(replica, roles, servers)?;
+    }
     match roles.shape {
         Shape::Replication => Ok(()),
         Shape::Sentinel => check_sentinel(sentinel.expect("it was started"), roles, servers),
@@ -51,8 +66,7 @@ struct State {
 }
 
 impl State {
-    fn read(server: &Server) -> Option<State> {
-        let mut client = Client::connect(server.port()).ok()?;
+    fn read(mut client: Client) -> Option<State> {
         let info = text_of(&client.try_call(&words("INFO replication persistence")).ok()?);
         let save = text_of(pair_value(&client.try_call(&words("CONFIG GET save")).ok()?, "save"));
         let fields = info.lines().filter_map(|line| line.split_once(':'));
@@ -110,12 +124,20 @@ fn check_replicas(node: usize, roles: &Roles, states: &BTreeMap<usize, State>) -
     require(is_acknowledged, node, "lacks the ACK of a replica")
 }
 
+/// A link that is down proves nothing until the replica has tried its password.
+fn check_rejection(replica: usize, roles: &Roles, servers: &[Server]) -> Result<(), String> {
+    let master = roles.masters[replica].and_then(|master| connect(master, roles, servers));
+    let log = master.and_then(|mut client| client.try_call(&words("ACL LOG 1")).ok());
+    let is_logged = matches!(log, Some(Frame::Array(entries)) if !entries.is_empty());
+    require(is_logged, replica, "is not in its master's ACL LOG")
+}
+
 fn check_sentinel(sentinel: &Sentinel, roles: &Roles, servers: &[Server]) -> Result<(), String> {
     let master = roles.root(0);
     let is_named = sentinel.master_port() == Some(servers[master].port());
     require(is_named && sentinel.master_field("flags") == "master", master, "is not the sentinel's master")?;
     let replica = 1 - master;
-    if !roles.is_up[replica] {
+    if !roles.can_sync(replica) {
         return Ok(());
     }
     let run_id = servers[replica].info("run_id");

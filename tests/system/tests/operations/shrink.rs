@@ -57,7 +57,7 @@ fn all_parts(plan: &Plan) -> Vec<Part> {
         parts.push(Part::LastNode);
     }
     for action in (0..plan.actions.len()).rev() {
-        if let Action::Run { commands, .. } = &plan.actions[action] {
+        if let Action::Run { commands, .. } | Action::Disturb { commands, .. } = &plan.actions[action] {
             parts.extend((0..commands.len()).rev().map(|index| Part::Command { action, index }));
         }
         parts.push(Part::Action(action));
@@ -71,7 +71,9 @@ fn without(plan: &Plan, parts: &[Part]) -> Plan {
         match *part {
             Part::Action(index) => _ = plan.actions.remove(index),
             Part::Command { action, index } => {
-                if let Action::Run { commands, .. } = &mut plan.actions[action] {
+                if let Action::Run { commands, .. } | Action::Disturb { commands, .. } =
+                    &mut plan.actions[action]
+                {
                     commands.remove(index);
                 }
             }

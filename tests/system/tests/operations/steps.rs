@@ -1,6 +1,8 @@
 //! Translates a plan into elementary steps. The same steps are played and printed, so a report cannot differ
 //! from what was run.
 
+mod disturbances;
+
 use system::WATCHED;
 
 use crate::plan::{Action, Files, Plan, Roles, Settings, Shape, Signal, bus_port, port};
@@ -19,6 +21,10 @@ pub(crate) enum Step {
     /// Starts a node with these flags.
     Start(usize, Vec<String>),
     Stop(usize, Signal),
+    /// SIGSTOP.
+    Freeze(usize),
+    /// SIGCONT.
+    Resume(usize),
     /// Sends commands, quoted as for `redis-cli`, on one connection.
     Send(usize, Vec<String>),
     DeleteFiles(usize),
@@ -57,7 +63,8 @@ impl Operator {
     pub(crate) fn deploy(plan: &Plan) -> Operator {
         let size = plan.nodes.len();
         let masters = (0..size).map(|node| (node > 0).then_some(0)).collect();
-        let roles = Roles { shape: plan.shape, masters, is_up: vec![false; size] };
+        let roles =
+            Roles { shape: plan.shape, masters, is_up: vec![false; size], protected: None, rejected: None };
         let mut operator = Operator {
             roles,
             settings: plan.nodes.clone(),
@@ -105,6 +112,7 @@ impl Operator {
             Action::Stop { node, signal } => self.stop(node, signal),
             Action::Restart { node, signal, files } => self.restart(node, signal, files),
             Action::Failover { node } => self.fail_over(node),
+            Action::Disturb { node, disturbance, ref commands } => self.disturb(node, disturbance, commands),
             Action::PowerCut => self.cut_power(),
         }
         self.settle();
@@ -134,6 +142,7 @@ impl Operator {
                 exists(node) && !(roles.shape == Shape::Sentinel && self.is_supervised(node))
             }
             Action::Failover { node } => exists(node) && self.can_promote(node),
+            Action::Disturb { node, disturbance, .. } => is_up(node) && self.can_disturb(node, disturbance),
             Action::PowerCut => true,
         }
     }

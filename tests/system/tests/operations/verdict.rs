@@ -58,14 +58,19 @@ pub(crate) enum Verdict {
     LikeValkey,
     RedisVaries,
     RedisStalls,
-    NotRepeated,
+    Intermittent,
     Fault,
 }
 
 impl Verdict {
     /// Whether the plan could not be judged to its end.
     pub(crate) fn is_set_aside(self) -> bool {
-        matches!(self, Verdict::RedisVaries | Verdict::RedisStalls | Verdict::NotRepeated)
+        matches!(self, Verdict::RedisVaries | Verdict::RedisStalls)
+    }
+
+    /// Whether the test fails.
+    pub(crate) fn is_failure(self) -> bool {
+        matches!(self, Verdict::Intermittent | Verdict::Fault)
     }
 
     pub(crate) fn describe(self) -> &'static str {
@@ -73,7 +78,7 @@ impl Verdict {
             Verdict::LikeValkey => "allowed, because Valkey does the same",
             Verdict::RedisVaries => "set aside, because Redis disagrees with itself",
             Verdict::RedisStalls => "set aside, because Redis does not finish the plan",
-            Verdict::NotRepeated => "set aside, because ha-server does not repeat the difference",
+            Verdict::Intermittent => "DIFFERENT in one run only, which suggests a race in ha-server",
             Verdict::Fault => "DIFFERENT",
         }
     }
@@ -126,14 +131,31 @@ pub(crate) fn judge(
     allowed
 }
 
-/// Checks a fault against further verdicts on the same plan. Timing can produce a rare result on either
-/// server, so the fault must appear again. A panic always counts.
-pub(crate) fn confirm(difference: &Difference, mut replay: impl FnMut() -> Option<Verdict>) -> Verdict {
-    if difference.fact.topic == Topic::Panic {
+/// How often both servers play a plan again to see whether a fault repeats.
+const REPLAYS: usize = 3;
+
+/// Checks a fault against further records of `ha-server` and Redis. Timing can produce a rare result on
+/// Redis too, so the seed is set aside if Redis changes its result for this very fact. If only `ha-server`
+/// changes its result, the seed still fails, because that is what a race in the node looks like.
+pub(crate) fn confirm(difference: &Difference, mut replay: impl FnMut() -> [Record; 2]) -> Verdict {
+    let fact = &difference.fact;
+    if fact.topic == Topic::Panic {
         return Verdict::Fault;
     }
-    let decisive = |verdict: &Verdict| matches!(verdict, Verdict::Fault | Verdict::RedisVaries);
-    (0..2).find_map(|_| replay().filter(decisive)).unwrap_or(Verdict::NotRepeated)
+    let result = |record: &Record| {
+        let is_reached = stall(record).is_none_or(|stall| stall >= fact);
+        is_reached.then(|| record.get(fact).cloned())
+    };
+    for _ in 0..REPLAYS {
+        let [ours, redis] = replay();
+        if result(&redis).is_some_and(|value| value != difference.redis) {
+            return Verdict::RedisVaries;
+        }
+        if result(&ours).is_some_and(|value| value != difference.redis) {
+            return Verdict::Fault;
+        }
+    }
+    Verdict::Intermittent
 }
 
 fn stall(record: &Record) -> Option<&Fact> {
@@ -192,17 +214,28 @@ mod tests {
         assert_eq!(verdict(["a.", "a.", "", ""]), Some((RedisStalls, 1)));
     }
 
+    /// The verdict on a first run of `ours` against `abc`, after these replays of `ha-server` and Redis.
+    fn confirmed(ours: &str, replays: [[&str; 2]; REPLAYS]) -> Verdict {
+        let witnesses = || Witnesses { redis_again: record("abc"), valkey: None };
+        let (_, difference) = judge(&record(ours), &record("abc"), witnesses).expect("a difference");
+        let mut replays = replays.into_iter();
+        confirm(&difference, || replays.next().expect("a replay").map(record))
+    }
+
+    const SAME: [&str; 2] = ["abc", "abc"];
+
     #[test]
-    fn a_fault_must_repeat_unless_it_is_a_panic() {
-        let confirmed = |ours, replays: [Option<Verdict>; 2]| {
-            let witnesses = || Witnesses { redis_again: record("a"), valkey: None };
-            let (_, difference) = judge(&record(ours), &record("a"), witnesses).expect("a difference");
-            let mut replays = replays.into_iter();
-            confirm(&difference, || replays.next().flatten())
-        };
-        assert_eq!(confirmed("x", [None, Some(Fault)]), Fault);
-        assert_eq!(confirmed("x", [None, Some(LikeValkey)]), NotRepeated);
-        assert_eq!(confirmed("x", [Some(RedisVaries), None]), RedisVaries);
-        assert_eq!(confirmed("x!", [None, None]), Fault);
+    fn a_difference_fails_even_if_our_node_does_not_repeat_it() {
+        assert_eq!(confirmed("axc", [SAME, ["axc", "abc"], SAME]), Fault);
+        assert_eq!(confirmed("axc", [SAME; REPLAYS]), Intermittent);
+        assert_eq!(confirmed("a.", [SAME; REPLAYS]), Intermittent);
+        assert_eq!(confirmed("a!", [SAME; REPLAYS]), Fault);
+        assert!(Intermittent.is_failure() && !Intermittent.is_set_aside());
+    }
+
+    #[test]
+    fn a_replay_excuses_only_the_fact_on_which_redis_varies() {
+        assert_eq!(confirmed("axc", [SAME, SAME, ["axc", "axc"]]), RedisVaries);
+        assert_eq!(confirmed("axc", [["abc", "abz"], ["axc", "."], SAME]), Fault);
     }
 }

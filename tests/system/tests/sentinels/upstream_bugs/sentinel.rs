@@ -67,11 +67,16 @@ pub(super) fn keeps_emptied_master(sentinel: Kind, nodes: Kind) -> bool {
     let (mut master, replica) = pair(nodes);
     let sentinel = watch(sentinel, &master, 1);
     sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 30000"));
-    // Our replica must keep its data even without a snapshot delay. Other kinds need the default delay.
-    master.restart_at(
-        master.port(),
-        &["--repl-diskless-sync-delay", if nodes == Kind::Ours { "0" } else { "5" }],
-    );
+    let delay = match (sentinel.kind(), nodes) {
+        // Our replica must keep its data even without a snapshot delay.
+        (_, Kind::Ours) => "0",
+        // Other replicas accept the empty snapshot, so our sentinel can save their data only before it is
+        // sent. With this delay, the result does not depend on how fast the machine is.
+        (Kind::Ours, _) => "100",
+        // Redis's default.
+        _ => "5",
+    };
+    master.restart_at(master.port(), &["--repl-diskless-sync-delay", delay]);
     loses_keys(&replica, 0)
 }
 
@@ -147,7 +152,6 @@ fn a_master_that_restarts_empty_is_replaced() {
 }
 
 #[test]
-#[ignore = "races with a snapshot that Redis sends after five seconds"]
 fn a_redis_master_that_restarts_empty_is_replaced() {
     with_redis(|| assert!(!keeps_emptied_master(Kind::Ours, Kind::Redis)));
 }
