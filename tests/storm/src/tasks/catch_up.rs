@@ -17,6 +17,8 @@ use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Me
 #[derive(Default)]
 pub struct Promotions {
     master: Id,
+    /// Whether the master has not been told yet that it leads. Until then, it may lose data like any replica.
+    is_unaware: bool,
     /// The data that the master last reported, which it must not lose.
     committed: Vec<Write>,
     /// The data that each member last reported, even if it is down now.
@@ -131,6 +133,9 @@ impl World for Promotions {
         // A master that was paused receives the operator's earlier command only now.
         if master != self.master && (master == member || self.master == member) {
             self.promote(master, context);
+            self.is_unaware = self.ordered[master] != Some(master);
+        } else if master == member {
+            self.is_unaware = false;
         }
     }
 
@@ -253,7 +258,7 @@ impl Promotions {
     /// Checks that the master has lost nothing that it has reported.
     fn check_master(&mut self) -> Result<(), Lost> {
         let now = &self.shown[self.master];
-        if !now.starts_with(&self.committed) {
+        if !self.is_unaware && !now.starts_with(&self.committed) {
             let seen = format!(
                 "node {} is the master and had {}, now it has {}",
                 self.master,
