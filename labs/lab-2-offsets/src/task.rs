@@ -3,7 +3,7 @@
 //! Three members hold the same data, a list of writes. At first, member 0 is the master and accepts the
 //! clients' writes. Sometimes an operator promotes another member ([`Request::Lead`]) and reconfigures the
 //! others ([`Request::Follow`]). That request may arrive seconds later. Until then the old master keeps
-//! running, and some clients keep writing to it.
+//! running, and some clients keep writing to it. After a member's crash, the operator repeats its request.
 //!
 //! **The promise.** A replica that comes back never continues a history that is not its own, and soon has
 //! exactly what its master has.

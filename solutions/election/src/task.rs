@@ -3,7 +3,8 @@
 //! Three nodes replicate one slot, which holds one key, a counter. To buy a ticket, a client sends
 //! `INCR tickets` to any node. The owner of the slot sells a ticket: `io.report(Answer::Ticket(client,
 //! number))`. Any other node redirects the client: `io.report(Answer::Moved(client, owner))`. A node that
-//! knows no owner yet may store the request and reply later.
+//! knows no owner yet may store the request and reply later. A client without a reply may ask again, which
+//! counts as a new request.
 //!
 //! **The promise.** No ticket is sold twice, whichever node dies. Once the faults have stopped, one node owns
 //! the slot, and all clients find it.

@@ -3,7 +3,7 @@
 //! Three members hold the same data, a list of writes. At first, member 0 is the master and accepts the
 //! clients' writes. Sometimes an operator promotes another member ([`Request::Lead`]) and reconfigures the
 //! others ([`Request::Follow`]). That request may arrive seconds later. Until then the old master keeps
-//! running, and some clients keep writing to it.
+//! running, and some clients keep writing to it. After a member's crash, the operator repeats its request.
 //!
 //! **The promise.** A replica that comes back never continues a history that is not its own, and soon has
 //! exactly what its master has.
@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 // <exercise 2.10>
 /// The master sends each write at once. Twice a second a replica reports its history, and the master sends
-/// what is missing. A member saves all its state, because the others may depend on it after a crash.
+/// what is missing. A member saves all its state: a master must, and a replica then fetches less.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     master: Id,

@@ -1,12 +1,13 @@
 //! Assertions for testing a design task with known answers.
 
 use std::fs;
+use std::ops::Range;
 use std::path::Path;
 
 use design::Launch;
 use serde_json::json;
 
-use crate::{FIRST_TARGETED, Judgement, Request, Star, World, judge};
+use crate::{AIMED, FIRST_TARGETED, Judgement, Request, Star, World, judge};
 
 /// The same number of storms as for a learner's answer.
 const SEEDS: u64 = 200;
@@ -59,10 +60,26 @@ pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &s
 /// # Panics
 /// If the assertion fails. The message includes the trace.
 pub fn loses_when_targeted<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
+    loses_only_in(FIRST_TARGETED..AIMED.start, name, &judged_to_lose::<W>(name, launch, star, text));
+}
+
+/// Asserts that the answer passes the random and the targeted storms within budget, but loses `star` in an
+/// aimed storm, and loses it again in that storm's replay.
+///
+/// # Panics
+/// If the assertion fails. The message includes the trace.
+pub fn loses_when_aimed<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
     let judgement = judged_to_lose::<W>(name, launch, star, text);
-    let is_targeted = judgement.shown.as_ref().is_some_and(|shown| shown.seed >= FIRST_TARGETED);
+    loses_only_in(AIMED, name, &judgement);
+    let request =
+        Request { seeds: SEEDS, only: judgement.shown.as_ref().map(|shown| shown.seed), until: None };
+    assert_eq!(judge::<W>(launch, request, &mut |_| ()).shown, judgement.shown, "the replay of {name}");
+}
+
+fn loses_only_in(seeds: Range<u64>, name: &str, judgement: &Judgement) {
+    let is_among = judgement.shown.as_ref().is_some_and(|shown| seeds.contains(&shown.seed));
     let is_cheap = judgement.figures.iter().all(|(figure, spent)| *spent <= figure.most);
-    assert!(is_targeted && is_cheap, "{name} should pass the random storms\n{}", verdict(&judgement));
+    assert!(is_among && is_cheap, "{name} should pass all storms but {seeds:?}\n{}", verdict(judgement));
 }
 
 fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) -> Judgement {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use core_types::Millis;
+use core_types::{Millis, Rng};
 use design::Id;
 
 /// A set of up to 128 members.
@@ -13,6 +13,9 @@ impl Members {
     /// The set of all members.
     pub const ALL: Members = Members(u128::MAX);
 
+    /// The empty set.
+    pub(crate) const NONE: Members = Members(0);
+
     /// The set that contains only this member.
     pub const fn one(member: Id) -> Members {
         Members(1 << member)
@@ -21,6 +24,32 @@ impl Members {
     /// Whether the set contains this member.
     pub const fn has(self, member: Id) -> bool {
         self.0 >> member & 1 == 1
+    }
+
+    /// The set with one more member.
+    pub(crate) const fn with(self, member: Id) -> Members {
+        Members(self.0 | 1 << member)
+    }
+
+    /// The members of the set, in a group of this size.
+    pub(crate) fn among(self, members: usize) -> impl Iterator<Item = Id> {
+        (0..members).filter(move |member| self.has(*member))
+    }
+
+    /// Adds random `candidates` from a group of `members`, until the set has this size or none are left.
+    pub(crate) fn grown(
+        mut self,
+        size: usize,
+        candidates: Members,
+        members: usize,
+        rng: &mut Rng,
+    ) -> Members {
+        while self.among(members).count() < size {
+            let left: Vec<Id> = Members(candidates.0 & !self.0).among(members).collect();
+            let Some(member) = rng.pick(&left) else { break };
+            self = self.with(*member);
+        }
+        self
     }
 
     /// Splits the set into two halves. Returns no sets if it has fewer than two members.
@@ -60,22 +89,35 @@ pub enum Disruption {
     Slow { from: Members, to: Members, by: Millis, lasts: Millis },
     /// Messages from `from` to `to` arrive twice.
     Double { from: Members, to: Members, lasts: Millis },
+    /// Messages from `from` to `to` arrive again at the time `until`. If a cut would lose one, it arrives
+    /// only then.
+    Hold { from: Members, to: Members, lasts: Millis, until: Millis },
 }
 
 impl Disruption {
-    /// Returns this fault with half its duration, unless that would be under 20 ms.
-    pub(crate) fn shorter(self) -> Vec<Disruption> {
-        let mut disruption = self;
-        let time = match &mut disruption {
+    /// How long the fault lasts. For a crash, that is the delay until the restart.
+    fn duration(&mut self) -> &mut Millis {
+        match self {
             Disruption::Crash { after: time, .. }
             | Disruption::CrashLoop { lasts: time, .. }
             | Disruption::Pause { lasts: time, .. }
             | Disruption::Cut { lasts: time, .. }
             | Disruption::Slow { lasts: time, .. }
-            | Disruption::Double { lasts: time, .. } => time,
-        };
-        *time = Millis(time.0 / 2);
-        if time.0 >= 20 { vec![disruption] } else { Vec::new() }
+            | Disruption::Double { lasts: time, .. }
+            | Disruption::Hold { lasts: time, .. } => time,
+        }
+    }
+
+    /// This fault with another duration.
+    pub(crate) fn lasting(mut self, time: Millis) -> Disruption {
+        *self.duration() = time;
+        self
+    }
+
+    /// Returns this fault with half its duration, unless that would be under 20 ms.
+    pub(crate) fn shorter(mut self) -> Vec<Disruption> {
+        let half = Millis(self.duration().0 / 2);
+        if half.0 >= 20 { vec![self.lasting(half)] } else { Vec::new() }
     }
 
     /// Returns the variants of this fault in which one side has only half of its members.
@@ -97,9 +139,8 @@ impl Disruption {
             Disruption::Crash { .. } | Disruption::CrashLoop { .. } | Disruption::Pause { .. } => Vec::new(),
             Disruption::Cut { from, to, .. }
             | Disruption::Slow { from, to, .. }
-            | Disruption::Double { from, to, .. } => {
-                vec![from, to]
-            }
+            | Disruption::Double { from, to, .. }
+            | Disruption::Hold { from, to, .. } => vec![from, to],
         }
     }
 }
@@ -111,6 +152,8 @@ pub enum Act<R> {
     Request(Id, R),
     /// A fault begins.
     Disruption(Disruption),
+    /// The run ends as soon as the group has settled, without the checks that follow the storm.
+    Stop,
 }
 
 /// An action and its time.
@@ -128,6 +171,7 @@ impl<R> Timed<R> {
         let act = match &self.act {
             Act::Request(to, request) => Act::Request(*to, convert(request)),
             Act::Disruption(disruption) => Act::Disruption(*disruption),
+            Act::Stop => Act::Stop,
         };
         Timed { at: self.at, act }
     }
@@ -184,6 +228,10 @@ impl fmt::Display for Described<'_> {
             }
             Disruption::Double { from, to, lasts } => {
                 write!(f, "for {lasts}, what {} sends to {} arrives twice", names(from), names(to))
+            }
+            Disruption::Hold { from, to, lasts, until } => {
+                let (from, to) = (names(from), names(to));
+                write!(f, "for {lasts}, a copy of what {from} sends to {to} is held back until {until}")
             }
         }
     }

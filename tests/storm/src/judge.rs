@@ -1,20 +1,15 @@
 //! Runs a design in many storms, and awards up to three stars.
 
-use std::any::Any;
-use std::cell::Cell;
-use std::ops::Range;
 use std::rc::Rc;
 
 use core_types::{Broken, Rng};
 use design::Launch;
 use trace::Trace;
 
-use crate::cost::{self, Explanation, Traced};
-use crate::disruption::Described;
-use crate::run::{End, Run, run};
-use crate::shrink::shrink;
-use crate::summary::summary;
-use crate::{Act, FIRST_TARGETED, Lost, Star, Timed, World};
+use crate::bench::{AnyRequest, Bench, Played, Storm, fails, is_unsafe};
+use crate::run::{End, Run, loss, run};
+use crate::search::Space;
+use crate::{AIMED, FIRST_TARGETED, Small, Star, Timed, World};
 
 /// A cost of a design, averaged over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +27,7 @@ pub struct Figure {
 /// Which storms to run.
 #[derive(Clone, Copy, Debug)]
 pub struct Request {
-    /// The number of random storms, with seeds from 0. Targeted storms follow.
+    /// The number of random storms, with seeds from 0. Targeted and aimed storms follow.
     pub seeds: u64,
     /// Run only the storm with this seed.
     pub only: Option<u64>,
@@ -68,26 +63,12 @@ pub struct Shown {
     pub story: Trace,
 }
 
-/// After this many member calls and at least `MIN_RUNS` storms, no more storms are run. This bounds the time
-/// taken by a design that sends too many messages.
+/// After this many member calls, no more random storms are run. This bounds the time taken by a design that
+/// sends too many messages.
 const ENOUGH_CALLS: u64 = 1_200_000;
-const MIN_RUNS: usize = 20;
 
 /// The number of random storms per targeted storm.
 const RANDOM_PER_TARGETED: u64 = 5;
-
-/// How many failing seeds are shrunk. The shortest result is shown.
-const CANDIDATES: usize = 6;
-/// The maximum number of runs for shrinking one seed.
-const TRIES: u32 = 150;
-/// A run with more calls than this is a message flood, and takes as long as a hundred normal runs.
-const FLOOD: u64 = 50_000;
-/// The maximum number of message floods during shrinking.
-const FLOODS: u32 = 10;
-
-/// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
-const SAMPLE: usize = 16;
-const SAMPLE_CALLS: u64 = 60_000;
 
 /// Runs the storms. `begin` is called with the seed before each run.
 pub fn judge<W: World>(launch: Launch<W::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
@@ -103,11 +84,19 @@ pub(crate) fn play<W: World>(
     let bench = Bench {
         figures: W::FIGURES,
         names: (0..W::MEMBERS).map(W::name).collect(),
-        is_lossy: W::LOSS > 0,
+        loss: loss::<W>,
         draw: |seed| {
             let mut rng = Rng::new(seed);
-            let schedule = if seed < FIRST_TARGETED { W::schedule(&mut rng) } else { W::targeted(&mut rng) };
-            schedule.iter().map(|timed| timed.map(|request| Rc::new(request.clone()) as AnyRequest)).collect()
+            untyped(&if seed < FIRST_TARGETED { W::schedule(&mut rng) } else { W::targeted(&mut rng) })
+        },
+        space: Space {
+            members: W::MEMBERS,
+            end: W::STORM,
+            limits: W::SEARCH,
+            small: |rng| {
+                let Small { schedule, faulty } = W::small(rng);
+                Small { schedule: untyped(&schedule), faulty }
+            },
         },
         play: &|seed, schedule, until, trace| {
             let typed = |request: &AnyRequest| request.downcast_ref().cloned().expect("drawn by this world");
@@ -118,41 +107,52 @@ pub(crate) fn play<W: World>(
     award_stars(&bench, request, begin)
 }
 
+fn untyped<R: Clone + 'static>(schedule: &[Timed<R>]) -> Vec<Timed<AnyRequest>> {
+    schedule.iter().map(|timed| timed.map(|request| Rc::new(request.clone()) as AnyRequest)).collect()
+}
+
 fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
     if let (Some(seed), Some(until)) = (request.only, request.until) {
-        return Judgement::failed(bench.show(seed, &bench.schedule(seed), Some(until)));
+        return Judgement::failed(bench.show(&bench.storm(seed, begin), Some(until)));
     }
     let seeds = request.only.map_or(0..request.seeds, |seed| seed..seed + 1);
     let runs = bench.run_all(seeds, ENOUGH_CALLS, begin);
     let Some((first, run)) = runs.first() else { return Judgement::failed(Shown::empty(0)) };
-    begin(*first);
-    let again = bench.run(*first, &bench.schedule(*first));
+    let again = bench.run(first, begin);
     if (again.sum, again.calls) != (run.sum, run.calls) {
-        return Judgement::failed(Shown { broken: Some(two_runs()), ..Shown::empty(*first) });
+        return Judgement::failed(Shown { broken: Some(two_runs()), ..Shown::empty(first.seed) });
     }
-    let is_unsafe = runs.iter().any(|(_, run)| fails(&run.end, None) || fails(&run.end, Some(Star::Safe)));
-    let count = if is_unsafe { 0 } else { runs.len() as u64 / RANDOM_PER_TARGETED };
+    let is_safe = |runs: &[Played]| !runs.iter().any(|(_, run)| is_unsafe(&run.end));
+    let goes_on = request.only.is_none() && is_safe(&runs);
+    let count = if goes_on { runs.len() as u64 / RANDOM_PER_TARGETED } else { 0 };
     let targeted =
         bench.run_all(FIRST_TARGETED..FIRST_TARGETED + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
-    // A targeted storm is shown only if no random one fails in the same way.
-    let failing = |wanted: Option<Star>| -> Vec<u64> {
-        let among = |runs: &[(u64, Run)]| -> Vec<u64> {
-            runs.iter().filter(|(_, run)| fails(&run.end, wanted)).map(|(seed, _)| *seed).collect()
-        };
-        Some(among(&runs)).filter(|seeds| !seeds.is_empty()).unwrap_or_else(|| among(&targeted))
+    let calls = runs.iter().chain(&targeted).map(|(_, run)| run.calls).sum();
+    let aimed = if goes_on && is_safe(&targeted) { bench.search(calls, begin) } else { Vec::new() };
+    // A storm of a later kind is shown only if no earlier one fails in the same way.
+    let failing = |wanted: Option<Star>| -> Vec<&Storm> {
+        let mut kinds = [&runs, &targeted, &aimed].into_iter().map(|runs| {
+            runs.iter().filter(|(_, run)| fails(&run.end, wanted)).map(|(storm, _)| storm).collect::<Vec<_>>()
+        });
+        kinds.find(|storms| !storms.is_empty()).unwrap_or_default()
     };
-    if let [seed, ..] = failing(None)[..] {
-        return Judgement::failed(bench.shortest(&[seed], None, begin));
+    if let [storm, ..] = failing(None)[..] {
+        return Judgement::failed(bench.shortest(&[storm], None, begin));
     }
     let figures = averages(bench.figures, &runs);
-    let (unsafe_seeds, late) = (failing(Some(Star::Safe)), failing(Some(Star::Live)));
-    let (safe, live) = (unsafe_seeds.is_empty(), late.is_empty() && !figures.is_empty());
+    let (broken, late) = (failing(Some(Star::Safe)), failing(Some(Star::Live)));
+    if request.only.is_some() && AIMED.contains(&first.seed) && broken.is_empty() && late.is_empty() {
+        // An aimed storm has no costs to judge.
+        let shown = Some(Box::new(bench.show(first, None)));
+        return Judgement { safe: true, live: true, lean: true, figures: Vec::new(), shown };
+    }
+    let (safe, live) = (broken.is_empty(), late.is_empty() && !figures.is_empty());
     let lean = safe && live && figures.iter().all(|(figure, spent)| *spent <= figure.most);
     let shown = match () {
-        () if !safe => Some(bench.shortest(&unsafe_seeds, Some(Star::Safe), begin)),
+        () if !safe => Some(bench.shortest(&broken, Some(Star::Safe), begin)),
         () if !live => Some(bench.shortest(&late, Some(Star::Live), begin)),
         () if !lean => Some(bench.explain_cost(&runs, &figures, begin)),
-        () => request.only.map(|seed| bench.show(seed, &bench.schedule(seed), None)),
+        () => request.only.map(|_| bench.show(first, None)),
     };
     Judgement { safe, live, lean, figures, shown: shown.map(Box::new) }
 }
@@ -164,17 +164,8 @@ impl Judgement {
 }
 
 impl Shown {
-    fn empty(seed: u64) -> Shown {
+    pub(crate) fn empty(seed: u64) -> Shown {
         Shown { seed, broken: None, faults: Vec::new(), story: Trace::default() }
-    }
-}
-
-/// Whether a run lost the star `wanted` or, for `None`, panicked.
-fn fails(end: &End, wanted: Option<Star>) -> bool {
-    match end {
-        End::Lost(lost) => Some(lost.star) == wanted,
-        End::Panicked(_) => wanted.is_none(),
-        End::Kept | End::Stopped => false,
     }
 }
 
@@ -187,7 +178,7 @@ fn two_runs() -> Broken {
     )
 }
 
-fn averages(figures: &[Figure], runs: &[(u64, Run)]) -> Vec<(Figure, u64)> {
+fn averages(figures: &[Figure], runs: &[Played]) -> Vec<(Figure, u64)> {
     let kept: Vec<&Run> = runs.iter().map(|(_, run)| run).filter(|run| run.end == End::Kept).collect();
     if kept.is_empty() {
         return Vec::new();
@@ -197,143 +188,4 @@ fn averages(figures: &[Figure], runs: &[(u64, Run)]) -> Vec<(Figure, u64)> {
         sum.div_ceil(kept.len() as u64)
     };
     figures.iter().enumerate().map(|(index, figure)| (*figure, mean(index))).collect()
-}
-
-type AnyRequest = Rc<dyn Any>;
-type Schedule = [Timed<AnyRequest>];
-/// [`run`] with a given world and design.
-type Play<'a> = dyn Fn(u64, &Schedule, Option<u64>, Option<&mut Trace>) -> Run + 'a;
-
-/// A world and a design without their types, so that the judge is compiled once for all tasks.
-struct Bench<'a> {
-    figures: &'static [Figure],
-    names: Vec<String>,
-    is_lossy: bool,
-    /// Generates the schedule for a seed.
-    draw: fn(u64) -> Vec<Timed<AnyRequest>>,
-    play: &'a Play<'a>,
-}
-
-impl Bench<'_> {
-    fn schedule(&self, seed: u64) -> Vec<Timed<AnyRequest>> {
-        (self.draw)(seed)
-    }
-
-    /// Runs these seeds, or as many of them as fit into `enough_calls`.
-    fn run_all(&self, seeds: Range<u64>, enough_calls: u64, begin: &mut dyn FnMut(u64)) -> Vec<(u64, Run)> {
-        let mut runs: Vec<(u64, Run)> = Vec::new();
-        let mut calls = 0;
-        for seed in seeds {
-            let has_failed = || runs.iter().any(|(_, run)| run.end != End::Kept);
-            if calls > enough_calls && (runs.len() >= MIN_RUNS || has_failed()) {
-                break;
-            }
-            begin(seed);
-            let run = self.run(seed, &self.schedule(seed));
-            calls += run.calls;
-            runs.push((seed, run));
-        }
-        runs
-    }
-
-    fn run(&self, seed: u64, schedule: &Schedule) -> Run {
-        (self.play)(seed, schedule, None, None)
-    }
-
-    /// Shrinks the first few seeds, and returns the shortest failing run.
-    fn shortest(&self, seeds: &[u64], star: Option<Star>, begin: &mut dyn FnMut(u64)) -> Shown {
-        let floods = Cell::new(0);
-        let candidates = seeds.iter().take(CANDIDATES).take_while(|_| floods.get() < FLOODS);
-        let shrunk = candidates.map(|&seed| {
-            begin(seed);
-            let schedule = shrink(self.schedule(seed), TRIES, |schedule| {
-                if floods.get() == FLOODS {
-                    return false;
-                }
-                let run = self.run(seed, schedule);
-                floods.set(floods.get() + u32::from(run.calls > FLOOD));
-                fails(&run.end, star)
-            });
-            let calls = self.run(seed, &schedule).calls;
-            (schedule.len(), calls, seed, schedule)
-        });
-        let best = shrunk.min_by_key(|(acts, calls, ..)| (*acts, *calls));
-        best.map_or_else(|| Shown::empty(0), |(_, _, seed, schedule)| self.show(seed, &schedule, None))
-    }
-
-    fn show(&self, seed: u64, schedule: &Schedule, until: Option<u64>) -> Shown {
-        let mut trace = Trace::default();
-        let run = (self.play)(seed, schedule, until, Some(&mut trace));
-        let (broken, about) = match run.end {
-            End::Lost(Lost { broken, about, .. }) => (Some(broken), about),
-            _ => (None, Vec::new()),
-        };
-        let about: Vec<String> = about.into_iter().map(|member| self.names[member].clone()).collect();
-        // A schedule that was not shrunk contains irrelevant faults, so list no faults for it.
-        let needed = if until.is_some() { &[][..] } else { schedule };
-        let faults = needed.iter().filter_map(|timed| match &timed.act {
-            Act::Disruption(disruption) => {
-                Some(format!("{}: {}", timed.at, Described(disruption, &self.names)))
-            }
-            Act::Request(..) => None,
-        });
-        Shown { seed, broken, faults: faults.collect(), story: summary(trace, &about, self.is_lossy) }
-    }
-
-    /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.
-    fn traced(&self, seed: u64, figure: usize, begin: &mut dyn FnMut(u64)) -> Option<Traced> {
-        begin(seed);
-        let mut trace = Trace::default();
-        let run = (self.play)(seed, &self.schedule(seed), None, Some(&mut trace));
-        let evidence = run.evidence.get(figure)?.clone();
-        Some(Traced { seed, spent: run.figures[figure], evidence, ledger: run.ledger, trace })
-    }
-
-    /// Explains the first cost that is over its budget, and names the others.
-    fn explain_cost(
-        &self,
-        runs: &[(u64, Run)],
-        figures: &[(Figure, u64)],
-        begin: &mut dyn FnMut(u64),
-    ) -> Shown {
-        let index = figures.iter().position(|(figure, spent)| *spent > figure.most).unwrap_or_default();
-        let (figure, average) = &figures[index];
-        // A replay judges its run alone, so prefer a run in which it will explain the same figure.
-        let rank = |run: &Run| {
-            let first = run.figures.iter().zip(self.figures).position(|(spent, figure)| *spent > figure.most);
-            (first == Some(index), run.figures[index])
-        };
-        let seed = runs.iter().max_by_key(|(_, run)| rank(run)).map_or(0, |(seed, _)| *seed);
-        let Some(worst) = self.traced(seed, index, begin) else { return Shown::empty(seed) };
-        let above = |limit: u64| runs.iter().filter(|(_, run)| run.figures[index] > limit).count();
-        let is_replay = runs.len() == 1;
-        let intro = if is_replay {
-            "The star depends on the average of all runs. In this one:".into()
-        } else {
-            let which = if above(worst.spent) == 0 { "the most expensive" } else { "one of them" };
-            format!("{} of {} runs are over budget. In {which}, seed {seed}:", above(figure.most), runs.len())
-        };
-        let mut explanation = Explanation::new(worst);
-        let mut calls = 0;
-        for (seed, run) in runs.iter().take(SAMPLE) {
-            if is_replay || !explanation.has_parts() || calls > SAMPLE_CALLS {
-                break;
-            }
-            calls += run.calls;
-            if let Some(run) = self.traced(*seed, index, begin) {
-                explanation.add_to_sample(&run);
-            }
-        }
-        let (text, story) = explanation.finish(figure, *average, &intro);
-        let line = |(figure, spent): &(Figure, u64)| {
-            let spent = format!("{spent} {}", figure.unit);
-            format!("{}: {} (budget: {})", figure.name, spent.trim_end(), figure.most)
-        };
-        let mut seen = format!("{}\n{text}", line(&figures[index]));
-        for other in figures.iter().filter(|(other, spent)| other.name != figure.name && *spent > other.most)
-        {
-            seen += &format!("\nAlso over budget: {}", line(other));
-        }
-        Shown { seed, broken: Some(Broken::new(cost::RULE, seen)), faults: Vec::new(), story }
-    }
 }

@@ -1,19 +1,23 @@
 //! Judges design tasks in *storms*: simulated runs with random faults.
 //!
 //! A task is a [`World`], which defines the members, their requests, the faults and the promise. [`judge`]
-//! runs a design with hundreds of seeds, then in a few [targeted](FIRST_TARGETED) storms, and awards three
-//! stars: *safe* (the promise is never broken), *live* (the group recovers in time) and *lean* (costs are
-//! low). For the first missing star, it shrinks the faults to a minimal failing run, or explains the cost.
+//! runs a design with hundreds of seeds, then in a few [targeted](FIRST_TARGETED) storms, and then in many
+//! small ones whose faults are [aimed](AIMED) at the design's own calls. It awards three stars: *safe* (the
+//! promise is never broken), *live* (the group recovers in time) and *lean* (costs are low). For the first
+//! missing star, it shrinks the faults to a minimal failing run, or explains the cost.
 //!
 //! This crate does not depend on a design's types, so a changed design compiles quickly; see `design::Actor`.
 
 pub mod answers;
+mod bench;
 mod cost;
 mod disruption;
+mod host;
 mod judge;
 mod mix;
 mod queue;
 mod run;
+mod search;
 mod shrink;
 mod summary;
 mod targeted;
@@ -25,5 +29,6 @@ pub use disruption::{Act, Disruption, Members, Timed};
 pub use judge::{Figure, Judgement, Request, Shown, judge};
 pub use mix::DisruptionMix;
 pub use run::{End, Meter, Run, run};
+pub use search::{AIMED, Limits, Small};
 pub use targeted::FIRST_TARGETED;
 pub use world::{Context, Line, Lost, Star, World};

@@ -3,14 +3,16 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use core_types::{Millis, Rng};
-use design::{Actor, Call, Effect, Id, Launch, Place, Task};
+use design::{Call, Effect, Id, Launch, Place, Task};
 use trace::Trace;
 
 use crate::cost::{Evidence, Ledger, Message, Trigger};
 use crate::disruption::Described;
+use crate::host::Host;
 use crate::queue::Queue;
+use crate::search::History;
 use crate::world::Intent;
-use crate::{Act, Context, Disruption, FIRST_TARGETED, Line, Lost, Timed, World};
+use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, Line, Lost, Timed, World};
 
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
 type ReportOf<W> = <<W as World>::Task as Task>::Report;
@@ -35,6 +37,9 @@ const MAX_MESSAGES: u64 = 100_000;
 /// The percentage of calls that crash during a crash loop.
 const LOOP_CRASHES: u64 = 25;
 
+/// How long a run that should stop goes on, while the group has not settled.
+const STOP_RETRY: Millis = Millis(100);
+
 /// How a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum End {
@@ -44,7 +49,7 @@ pub enum End {
     Lost(Lost),
     /// This member's code panicked.
     Panicked(Id),
-    /// The run was stopped at the requested call.
+    /// The run was stopped at the requested call or time.
     Stopped,
 }
 
@@ -63,6 +68,8 @@ pub struct Run {
     pub calls: u64,
     /// Empty unless the run is traced.
     pub(crate) ledger: Ledger,
+    /// Empty unless the storm is aimed.
+    pub(crate) history: History,
 }
 
 /// Runs the schedule, up to call number `until` if given. The same seed and schedule give the same run.
@@ -82,6 +89,7 @@ pub fn run<W: World>(
         context: Context {
             now: Millis::ZERO,
             is_targeted: seed >= FIRST_TARGETED,
+            is_aimed: AIMED.contains(&seed),
             up: vec![false; W::MEMBERS],
             still: vec![Millis::ZERO; W::MEMBERS],
             paused_at: vec![Millis::ZERO; W::MEMBERS],
@@ -99,6 +107,8 @@ pub fn run<W: World>(
         sum: 0,
         calls: 0,
         ledger: Ledger::default(),
+        history: History::default(),
+        step: 0,
         trace,
         names,
     };
@@ -113,64 +123,25 @@ pub fn run<W: World>(
             evidence.push(play.world.evidence(figure));
         }
     }
-    Run { end, figures, evidence, sum: play.sum, calls: play.calls, ledger: play.ledger }
+    let Play { sum, calls, ledger, history, .. } = play;
+    Run { end, figures, evidence, sum, calls, ledger, history }
 }
 
-/// A member's machine.
-struct Host<T: Task> {
-    actor: Option<Box<dyn Actor<T>>>,
-    disk: Option<Vec<u8>>,
-    /// The number of alarms set so far. Only the last one fires.
-    alarms: u64,
-    calls: u64,
-    /// A pending crash: how many effects of the call still happen, and the delay until the restart.
-    crash: Option<(usize, Millis)>,
-    /// When the crash loop ends.
-    loops_until: Millis,
-    paused: Millis,
-    is_dead: bool,
-    /// The clock's offset in milliseconds. `drift` is how much faster it runs, in thousandths.
-    ahead: u64,
-    drift: u64,
-}
-
-impl<T: Task> Host<T> {
-    fn new(seed: u64, member: Id) -> Host<T> {
-        let mut rng = Rng::new(mix(&[seed, member as u64, 1]));
-        Host {
-            actor: None,
-            disk: None,
-            alarms: 0,
-            calls: 0,
-            crash: None,
-            loops_until: Millis::ZERO,
-            paused: Millis::ZERO,
-            is_dead: false,
-            ahead: rng.below(100_000),
-            drift: rng.below(10),
-        }
-    }
-
-    fn clock(&self, now: Millis) -> Millis {
-        Millis(self.ahead + now.0 + now.0 * self.drift / 1000)
-    }
-
-    /// Converts a duration on this host's clock to simulation time.
-    fn to_real_time(&self, span: Millis) -> Millis {
-        Millis((u128::from(span.0) * 1000 / u128::from(1000 + self.drift)) as u64)
-    }
+/// A message in transit.
+#[derive(Clone)]
+struct Packet {
+    from: Id,
+    to: Id,
+    bytes: Vec<u8>,
+    trace_id: Option<u64>,
+    /// The step of the history that sent it.
+    step: usize,
 }
 
 enum Event<R> {
     Act(Act<R>),
     Start(Id),
-    /// A message, with its ID in the trace.
-    Deliver {
-        from: Id,
-        to: Id,
-        bytes: Vec<u8>,
-        trace_id: Option<u64>,
-    },
+    Deliver(Packet),
     Alarm(Id, u64),
     Wake(u64),
     Calm,
@@ -189,10 +160,13 @@ struct Play<'t, W: World> {
     /// The active link faults, with their end times.
     broken: Vec<(Millis, Disruption)>,
     queue: Queue<Event<RequestOf<W>>>,
-    sequence: u64,
+    sequence: u32,
     sum: u64,
     calls: u64,
     ledger: Ledger,
+    history: History,
+    /// The current call's step in the history.
+    step: usize,
     trace: Option<&'t mut Trace>,
     names: Vec<String>,
 }
@@ -216,8 +190,10 @@ impl<W: World> Play<'_, W> {
             match event {
                 Event::Act(Act::Request(to, request)) => self.ask(to, request)?,
                 Event::Act(Act::Disruption(disruption)) => self.disrupt(disruption)?,
+                Event::Act(Act::Stop) if self.world.is_settled() => return Err(End::Stopped),
+                Event::Act(Act::Stop) => self.plan(at + STOP_RETRY, event),
                 Event::Start(member) => self.start(member)?,
-                Event::Deliver { from, to, bytes, trace_id } => self.deliver(from, to, bytes, trace_id)?,
+                Event::Deliver(packet) => self.deliver(packet)?,
                 Event::Alarm(member, number) => self.fire_alarm(member, number)?,
                 Event::Wake(token) => {
                     self.world.woken(token, &mut self.context).map_err(End::Lost)?;
@@ -267,7 +243,8 @@ impl<W: World> Play<'_, W> {
             }
             Disruption::Cut { lasts, .. }
             | Disruption::Slow { lasts, .. }
-            | Disruption::Double { lasts, .. } => {
+            | Disruption::Double { lasts, .. }
+            | Disruption::Hold { lasts, .. } => {
                 let until = self.until(lasts);
                 self.broken.retain(|(until, _)| *until > now);
                 self.broken.push((until, disruption));
@@ -298,7 +275,7 @@ impl<W: World> Play<'_, W> {
         {
             trace.up(self.context.now, &self.names[member]);
         }
-        let result = self.call(member, Call::Start(disk.as_deref()));
+        let result = self.call(member, Call::Start(disk.as_deref()), None);
         let host = &mut self.hosts[member];
         host.disk = host.disk.take().or(disk);
         result
@@ -325,10 +302,11 @@ impl<W: World> Play<'_, W> {
         self.perform()
     }
 
-    fn deliver(&mut self, from: Id, to: Id, bytes: Vec<u8>, trace_id: Option<u64>) -> Result<(), End> {
+    fn deliver(&mut self, packet: Packet) -> Result<(), End> {
+        let Packet { from, to, trace_id, step, .. } = packet;
         let paused = self.hosts[to].paused;
         if paused > self.context.now {
-            self.plan(paused, Event::Deliver { from, to, bytes, trace_id });
+            self.plan(paused, Event::Deliver(packet));
             return Ok(());
         }
         let is_up = self.context.up[to];
@@ -338,7 +316,7 @@ impl<W: World> Play<'_, W> {
                 false => trace.lose(self.context.now, id, "it is down"),
             }
         }
-        if is_up { self.call(to, Call::Message(from, &bytes)) } else { Ok(()) }
+        if is_up { self.call(to, Call::Message(from, &packet.bytes), Some(step)) } else { Ok(()) }
     }
 
     fn fire_alarm(&mut self, member: Id, number: u64) -> Result<(), End> {
@@ -350,7 +328,7 @@ impl<W: World> Play<'_, W> {
             self.plan(host.paused, Event::Alarm(member, number));
             return Ok(());
         }
-        self.call(member, Call::Alarm)
+        self.call(member, Call::Alarm, None)
     }
 
     fn ask(&mut self, to: Id, request: RequestOf<W>) -> Result<(), End> {
@@ -367,7 +345,7 @@ impl<W: World> Play<'_, W> {
         }
         self.world.asked(to, &request, &mut self.context);
         self.perform()?;
-        self.call(to, Call::Request(request))
+        self.call(to, Call::Request(request), None)
     }
 
     /// Performs the actions that the world has requested.
@@ -395,7 +373,8 @@ impl<W: World> Play<'_, W> {
         Ok(())
     }
 
-    fn call(&mut self, member: Id, call: Call<'_, RequestOf<W>>) -> Result<(), End> {
+    /// Calls a member. For a message, `cause` is the step of the history that sent it.
+    fn call(&mut self, member: Id, call: Call<'_, RequestOf<W>>, cause: Option<usize>) -> Result<(), End> {
         let (trigger, occasion) = match call {
             Call::Start(_) => (Trigger::Start, "at startup"),
             Call::Message(..) => (Trigger::Message, "on this message"),
@@ -426,6 +405,9 @@ impl<W: World> Play<'_, W> {
             self.remark(member, &format!("{occasion} it panics"));
             return Err(End::Panicked(member));
         };
+        if self.context.is_aimed {
+            self.step = self.history.record(self.context.now, member, trigger, cause, &effects);
+        }
         let mut crash = host.crash.take_if(|(steps, _)| effects.len() > *steps);
         // Crash only while the member's link is idle. Queued messages survive a crash, so repeated restarts
         // would flood a busy link.
@@ -515,8 +497,8 @@ impl<W: World> Play<'_, W> {
         line.busy = line.busy.max(now) + Millis(W::LINE.map_or(0, |speed| size.div_ceil(speed)));
         let leaves = line.busy;
         let mut arrives = leaves + Millis(rng.between(1, 5));
-        let mut is_lost = rng.chance(W::LOSS);
-        let mut again = None;
+        let mut is_lost = rng.chance(loss::<W>(self.seed));
+        let (mut again, mut held) = (None, None);
         for (until, disruption) in &self.broken {
             if *until <= now {
                 continue;
@@ -531,8 +513,15 @@ impl<W: World> Play<'_, W> {
                 Disruption::Double { from: here, to: there, .. } if here.has(from) && there.has(to) => {
                     again = Some(leaves + Millis(rng.between(1, 300)));
                 }
+                Disruption::Hold { from: here, to: there, until, .. } if here.has(from) && there.has(to) => {
+                    held = Some(arrives.max(*until));
+                }
                 _ => {}
             }
+        }
+        match held {
+            Some(held) if is_lost => (is_lost, arrives, again) = (false, held, None),
+            _ => again = held.or(again),
         }
         let record = |trace: &mut Option<&mut Trace>, names: &[String], text: &str| {
             trace.as_deref_mut().map(|trace| trace.send(now, &names[from], &names[to], text))
@@ -544,11 +533,12 @@ impl<W: World> Play<'_, W> {
             }
             return Ok(());
         }
+        let packet = Packet { from, to, bytes, trace_id: id, step: self.step };
         if let Some(again) = again {
-            let id = record(&mut self.trace, &self.names, &format!("{text} (again)"));
-            self.plan(again, Event::Deliver { from, to, bytes: bytes.clone(), trace_id: id });
+            let trace_id = record(&mut self.trace, &self.names, &format!("{text} (again)"));
+            self.plan(again, Event::Deliver(Packet { trace_id, ..packet.clone() }));
         }
-        self.plan(arrives, Event::Deliver { from, to, bytes, trace_id: id });
+        self.plan(arrives, Event::Deliver(packet));
         Ok(())
     }
 
@@ -556,6 +546,12 @@ impl<W: World> Play<'_, W> {
     fn count(&mut self, bytes: &[u8]) {
         self.sum = add(self.sum ^ self.context.now.0, bytes);
     }
+}
+
+/// The percentage of messages that are lost at random. An aimed storm loses none, so that its thousands of
+/// runs cannot fail a design by bad luck alone.
+pub(crate) fn loss<W: World>(seed: u64) -> u64 {
+    if AIMED.contains(&seed) { 0 } else { W::LOSS }
 }
 
 /// Hashes eight bytes at a time, because some designs write a lot. This is a free function because generic
@@ -569,6 +565,6 @@ fn add(mut sum: u64, bytes: &[u8]) -> u64 {
 }
 
 /// Combines several numbers into one seed.
-fn mix(parts: &[u64]) -> u64 {
+pub(crate) fn mix(parts: &[u64]) -> u64 {
     parts.iter().fold(0, |seed, part| Rng::new(seed ^ part).next_u64())
 }

@@ -7,7 +7,7 @@ use design::{Id, Launch, Task};
 
 use crate::judge::play;
 use crate::targeted::harden;
-use crate::{Evidence, Figure, Judgement, Meter, Request, Timed};
+use crate::{Evidence, Figure, Judgement, Limits, Meter, Request, Small, Timed};
 
 /// What a design can earn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,6 +71,8 @@ pub trait World: Default {
     const LINE: Option<u64> = None;
     /// The costs that decide the *lean* star. [`World::figures`] returns one value for each.
     const FIGURES: &'static [Figure];
+    /// The limits of the search for aimed storms.
+    const SEARCH: Limits;
 
     /// The name of a member in traces.
     fn name(member: Id) -> String {
@@ -85,6 +87,9 @@ pub trait World: Default {
     fn targeted(rng: &mut Rng) -> Vec<Timed<RequestOf<Self>>> {
         harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng)
     }
+
+    /// Generates a small storm, to which the search adds its faults.
+    fn small(rng: &mut Rng) -> Small<RequestOf<Self>>;
 
     /// Called just before a running member receives a request, from the schedule or from the world.
     fn asked(&mut self, _member: Id, _request: &RequestOf<Self>, _context: &mut Context<RequestOf<Self>>) {}
@@ -107,6 +112,11 @@ pub trait World: Default {
 
     /// Called when a member has crashed. Its earlier reports no longer count.
     fn crashed(&mut self, _member: Id, _context: &mut Context<RequestOf<Self>>) {}
+
+    /// Whether an aimed storm may stop early. Otherwise it goes on, to find out whether the group recovers.
+    fn is_settled(&self) -> bool {
+        true
+    }
 
     /// Called when the storm ends.
     fn calm(&mut self, _context: &mut Context<RequestOf<Self>>) {}
@@ -153,8 +163,10 @@ pub struct Line {
 pub struct Context<R> {
     /// The simulation time.
     pub now: Millis,
-    /// Whether this is a targeted storm.
+    /// Whether this is a targeted or an aimed storm.
     pub is_targeted: bool,
+    /// Whether this is an aimed storm.
+    pub is_aimed: bool,
     /// Which members are running.
     pub up: Vec<bool>,
     /// When each member's last pause ended or will end. Zero if it was never paused.

@@ -27,7 +27,8 @@ pub struct Value(u64);
 pub enum Request {
     /// This client sends `INCR key`.
     Incr(Client, Key),
-    /// An operator asks to move the slot to the given node. The request is repeated during the storm.
+    /// An operator asks the old node to move the slot to the given node. The request is repeated during the
+    /// storm, and once after it.
     Move(Id),
 }
 

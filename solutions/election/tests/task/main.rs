@@ -12,7 +12,7 @@ use core_types::Rng;
 use design::launch;
 use solution_9::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_targeted};
+use storm::answers::{compare, loses, loses_when_aimed, loses_when_targeted};
 use storm::tasks::Copies;
 use storm::{End, Lost, World, run};
 use votes::{Process as Votes, *};
@@ -39,6 +39,16 @@ fn each_faulty_design_fails_the_expected_criterion() {
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Copies>("votes are not saved", launch::<Votes<VOTE_NOT_SAVED>>, Safe, "sold twice");
+}
+
+#[test]
+fn aimed_faults_find_bugs_that_the_other_storms_miss() {
+    loses_when_aimed::<Copies>(
+        "a ticket is confirmed before it is saved",
+        launch::<Votes<CONFIRMED_FIRST>>,
+        Safe,
+        "sold twice",
+    );
 }
 
 #[test]

@@ -15,6 +15,7 @@ pub const LEAP: u8 = 6;
 pub const ALL_MUST_WRITE: u8 = 7;
 pub const ON_THE_BEAT: u8 = 8;
 pub const VOTE_NOT_SAVED: u8 = 9;
+pub const CONFIRMED_FIRST: u8 = 10;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -114,13 +115,18 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             }
             Message::Own { tickets, .. } => {
                 self.owner = Some(from);
+                if MISTAKE == CONFIRMED_FIRST {
+                    io.send(from, Message::Written { epoch, tickets });
+                }
                 if tickets > self.disk.tickets || MISTAKE == LAST_COUNTS {
                     self.disk.tickets = tickets;
                     if MISTAKE != NOT_SAVED {
                         io.save(&self.disk);
                     }
                 }
-                io.send(from, Message::Written { epoch, tickets });
+                if MISTAKE != CONFIRMED_FIRST {
+                    io.send(from, Message::Written { epoch, tickets });
+                }
                 Self::wait(io);
             }
             Message::Written { tickets, .. } => {

@@ -7,12 +7,13 @@ mod starter;
 mod mistakes;
 mod redis;
 mod ring;
+mod staggered;
 
 use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_5::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_targeted};
+use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_targeted};
 use storm::tasks::Sentinels;
 
 #[test]
@@ -42,6 +43,26 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         Live,
         "a new one",
     );
+}
+
+#[test]
+fn aimed_faults_find_bugs_that_the_other_storms_miss() {
+    use staggered::{NONE, OLD_VOTE_COUNTS, Process, SENT_FIRST, VOTES_ADD_UP};
+    let two = "Never two leaders in one epoch.";
+    earns::<Sentinels>("no mistake", launch::<Process<NONE>>);
+    loses_when_aimed::<Sentinels>(
+        "a vote is sent before it is saved",
+        launch::<Process<SENT_FIRST>>,
+        Safe,
+        two,
+    );
+    loses_when_aimed::<Sentinels>(
+        "a vote from an earlier epoch counts",
+        launch::<Process<OLD_VOTE_COUNTS>>,
+        Safe,
+        "is held back",
+    );
+    loses_when_aimed::<Sentinels>("votes add up over epochs", launch::<Process<VOTES_ADD_UP>>, Safe, two);
 }
 
 #[test]

@@ -23,8 +23,8 @@ pub struct Process<const MISTAKE: u8> {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Disk {
-    epoch: u64,
-    vote: Option<Id>,
+    pub epoch: u64,
+    pub vote: Option<Id>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -17,6 +17,7 @@ pub const ALL_AGAIN: u8 = 9;
 pub const RESTLESS: u8 = 10;
 pub const NAMED_AFTER_NODE: u8 = 11;
 pub const COUNTER_NOT_SAVED: u8 = 12;
+pub const PROMOTION_NOT_SAVED: u8 = 13;
 
 pub struct Process<const MISTAKE: u8> {
     master: Id,
@@ -109,7 +110,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 if MISTAKE != NO_NEW_NAME {
                     self.disk.reigns.push((name, self.disk.writes.len()));
                 }
-                self.save_and_report(io);
+                if MISTAKE != PROMOTION_NOT_SAVED {
+                    self.save_and_report(io);
+                }
             }
             Request::Follow(master) => {
                 self.master = master;

@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_8::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_targeted};
+use storm::answers::{compare, loses, loses_when_aimed, loses_when_targeted};
 use storm::tasks::Houses;
 
 #[test]
@@ -36,6 +36,16 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         launch::<Wrong<NEEDS_FORMER_NODE>>,
         Live,
         "are on node 2",
+    );
+}
+
+#[test]
+fn aimed_faults_find_bugs_that_the_other_storms_miss() {
+    loses_when_aimed::<Houses>(
+        "a late copy brings back a key that has moved on",
+        launch::<Wrong<COMES_BACK>>,
+        Safe,
+        "is held back",
     );
 }
 

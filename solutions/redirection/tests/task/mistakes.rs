@@ -14,6 +14,7 @@ pub const FORGETS_THAT_IT_LEFT: u8 = 5;
 pub const TAKEN_BACK: u8 = 6;
 pub const ALL_AT_ONCE: u8 = 7;
 pub const NEEDS_FORMER_NODE: u8 = 8;
+pub const COMES_BACK: u8 = 9;
 
 pub struct Process<const MISTAKE: u8> {
     slot: Slot,
@@ -92,7 +93,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Message::Take(keys) => {
                 for (key, value) in &keys {
                     let is_new = self.slot.keys[*key] == KeyState::Before;
-                    if is_new || MISTAKE == COPIED_AGAIN {
+                    let has_left = self.slot.keys[*key] == KeyState::Gone;
+                    if is_new || MISTAKE == COPIED_AGAIN || has_left && MISTAKE == COMES_BACK {
                         self.slot.keys[*key] = KeyState::Here(*value);
                     }
                 }

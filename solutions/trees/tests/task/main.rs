@@ -11,7 +11,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_3::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses, loses_when_targeted};
+use storm::answers::{compare, loses, loses_when_aimed, loses_when_targeted};
 use storm::tasks::Replicas;
 
 #[test]
@@ -50,6 +50,16 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         launch::<Wrong<RECOVERS_FROM_PEERS>>,
         Live,
         "soon has everything",
+    );
+}
+
+#[test]
+fn aimed_faults_find_bugs_that_the_other_storms_miss() {
+    loses_when_aimed::<Replicas>(
+        "a gap is filled only when the parent is silent",
+        launch::<Wrong<WAITS_FOR_SILENCE>>,
+        Live,
+        "while clients keep writing",
     );
 }
 

@@ -17,6 +17,7 @@ pub const STAR: u8 = 8;
 pub const DEAF: u8 = 9;
 pub const IDLE: u8 = 10;
 pub const RECOVERS_FROM_PEERS: u8 = 11;
+pub const WAITS_FOR_SILENCE: u8 = 12;
 
 pub struct Process<const MISTAKE: u8> {
     copy: Vec<Write>,
@@ -71,7 +72,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 let known = if MISTAKE == TWICE { 0 } else { next.saturating_sub(first) };
                 if first <= next || MISTAKE == GAPS {
                     self.add(writes.get(known..).unwrap_or_default(), io);
-                } else if MISTAKE != NEVER_ASKS {
+                } else if MISTAKE != NEVER_ASKS && MISTAKE != WAITS_FOR_SILENCE {
                     io.send(from, Message::Ask { next });
                 }
             }

@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_4::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, earns, loses, loses_when_targeted};
+use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_targeted};
 use storm::tasks::Watchers;
 
 #[test]
@@ -48,6 +48,16 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 }
 
 #[test]
+fn aimed_faults_find_bugs_that_the_other_storms_miss() {
+    loses_when_aimed::<Watchers>(
+        "a sentinel counts itself twice",
+        launch::<witness::Process<true>>,
+        Safe,
+        "but it is running",
+    );
+}
+
+#[test]
 fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
     compare::<Watchers>(
         "dead-or-slow",
@@ -55,7 +65,7 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
         &[
             ("failure reports, as in the reference", launch::<Reference>),
             ("pings, opinions and hellos, as in Redis Sentinel", launch::<redis::Process>),
-            ("a heartbeat to one sentinel at a time", launch::<witness::Process>),
+            ("a heartbeat to one sentinel at a time", launch::<witness::Process<false>>),
         ],
     );
 }

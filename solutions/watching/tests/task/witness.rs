@@ -6,7 +6,8 @@ use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
 use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
-pub struct Process {
+/// A sentinel may pick itself to ask. With `COUNTS_ITSELF`, it mistakes its own answer for another vote.
+pub struct Process<const COUNTS_ITSELF: bool> {
     /// The latest heartbeat that any sentinel has received, as far as this member knows.
     heard: Millis,
     /// When each sentinel answered last.
@@ -28,7 +29,7 @@ const ASK_ONE: Millis = Millis(2800);
 const ASK_ALL: Millis = Millis(3800);
 const SILENCE: Millis = Millis(4200);
 
-impl Member for Process {
+impl<const COUNTS_ITSELF: bool> Member for Process<COUNTS_ITSELF> {
     type Task = DeadOrSlow;
     type Message = Message;
     type Disk = ();
@@ -43,6 +44,7 @@ impl Member for Process {
             Message::Hello => self.was_heard(Millis::ZERO, io),
             Message::WhenDidYouHearIt if io.me() == MASTER => io.send(from, Message::Hello),
             Message::WhenDidYouHearIt => io.send(from, Message::Ago(io.now().since(self.heard).0)),
+            Message::Ago(_) if from == io.me() && !COUNTS_ITSELF => {}
             Message::Ago(ago) => {
                 self.answered[from] = Some(io.now());
                 self.was_heard(Millis(ago), io);
@@ -77,7 +79,7 @@ impl Member for Process {
     }
 }
 
-impl Process {
+impl<const COUNTS_ITSELF: bool> Process<COUNTS_ITSELF> {
     fn was_heard(&mut self, ago: Millis, io: &mut Io<Self>) {
         self.heard = self.heard.max(io.now() - ago);
         if io.now().since(self.heard) < ASK_ONE {

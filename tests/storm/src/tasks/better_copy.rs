@@ -11,7 +11,8 @@ use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::{fault, harden};
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Request, Small,
+    Timed, World,
 };
 
 /// Three replicas of one slot, and clients that buy tickets. After the storm, the owner is killed.
@@ -50,6 +51,8 @@ const SETTLES: Millis = Millis(5000);
 const NEW_OWNER: Millis = Millis(8000);
 /// How long a client waits for its ticket when there are no faults.
 const TIMEOUT: Millis = Millis(200);
+/// By this time after its death, the owner's last messages have arrived.
+const LAST_DELIVERY: Millis = Millis(6);
 /// The maximum number of redirections that a client follows.
 const MAX_HOPS: usize = 5;
 
@@ -64,6 +67,7 @@ const BURST: Millis = Millis(400);
 /// Wake-up tokens. Tokens below these are node IDs: a client should now send a request to that node.
 const ALL_HAVE_TICKETS: u64 = Copies::MEMBERS as u64;
 const TRY_AGAIN: u64 = ALL_HAVE_TICKETS + 1;
+const RESTART: u64 = TRY_AGAIN + 1;
 
 impl Copies {
     fn ask(&mut self, node: Id, client: Client, context: &mut Context<Incr>) {
@@ -78,9 +82,8 @@ impl Copies {
         sellers.all(|seller| seller == Some(first)).then_some(first)
     }
 
-    fn sell(&mut self, ticket: u64, sale: Sale) -> Result<(), Lost> {
-        let Sale { by, to, .. } = sale;
-        let requests = self.requests;
+    fn check_limit(&self, ticket: u64, sale: Sale) -> Result<(), Lost> {
+        let (by, requests) = (sale.by, self.requests);
         if ticket > 2 * requests {
             let seen = format!(
                 "{}: node {by} sold ticket {ticket} when only {requests} had been asked for",
@@ -88,6 +91,11 @@ impl Copies {
             );
             return Err(Lost::safe("No ticket is greater than twice the number of requests.", seen));
         }
+        Ok(())
+    }
+
+    fn sell(&mut self, ticket: u64, sale: Sale) -> Result<(), Lost> {
+        let Sale { by, to, .. } = sale;
         let first = *self.sales.entry(ticket).or_insert(sale);
         if (first.by, first.to) != (by, to) {
             let describe =
@@ -143,6 +151,8 @@ impl World for Copies {
         Figure { name: "time until a client has its ticket", unit: "ms", most: 10, reference: 5 },
         Figure { name: "time without an owner, after one has died", unit: "ms", most: 1500, reference: 767 },
     ];
+    const SEARCH: Limits =
+        Limits { phase: Millis(1800), max_delay: Self::STORM, has_majorities: true, complete: 3, effort: 65 };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Incr>> {
         let mix = DisruptionMix { crashes: 6, pauses: 2, cuts: 4, slow: 5, doubles: 4 };
@@ -183,6 +193,22 @@ impl World for Copies {
         faults.into_iter().map(|disruption| fault(Millis::ZERO, disruption)).chain(schedule).collect()
     }
 
+    /// Clients ask the nodes in turn, so any three of them reach all nodes.
+    fn small(rng: &mut Rng) -> Small<Incr> {
+        let pace = rng.between(150, 300);
+        let ask = |client: Client| Timed {
+            at: Millis(client * pace),
+            act: Act::Request(client as Id % Self::MEMBERS, Incr(client)),
+        };
+        let mut schedule: Vec<_> = (1..Self::STORM.0 / pace).map(ask).collect();
+        if rng.chance(25) {
+            // Two owners compete for the third node.
+            schedule
+                .push(fault(Millis::ZERO, partial_cut(rng.below(Self::MEMBERS as u64) as Id, Millis(4000))));
+        }
+        Small { schedule, faulty: Members::ALL }
+    }
+
     fn asked(&mut self, _: Id, Incr(client): &Incr, context: &mut Context<Incr>) {
         self.requests += 1;
         let new = Purchase { since: context.now, sent_to: Vec::new(), sale: None };
@@ -192,7 +218,12 @@ impl World for Copies {
     fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Incr>) -> Result<(), Lost> {
         match answer {
             Answer::Ticket(to, ticket) => {
-                self.sell(ticket, Sale { by, to, at: context.now, report: context.reports })?;
+                let sale = Sale { by, to, at: context.now, report: context.reports };
+                // An aimed storm has so few requests that one collision may skip more numbers than that.
+                if !context.is_aimed {
+                    self.check_limit(ticket, sale)?;
+                }
+                self.sell(ticket, sale)?;
                 if let (Some(killed_at), Some(_)) = (self.killed_at, self.owner()) {
                     self.outage = Some(Span::new(killed_at, context.now).ended_by(context.reports));
                     context.finish();
@@ -237,9 +268,14 @@ impl World for Copies {
                 context.kill(owner);
                 self.killed_at = Some(context.now);
                 let others = (0..Self::MEMBERS).filter(|node| *node != owner);
+                if context.is_aimed && context.rng.chance(50) {
+                    context.wake(LAST_DELIVERY, RESTART);
+                }
                 self.probes = others.zip(CLIENTS + TRY_AGAIN..).collect();
                 return self.woken(TRY_AGAIN, context);
             }
+            // The others must take over without ever hearing from the owner.
+            RESTART => self.probes.iter().for_each(|(node, _)| context.restart(*node)),
             TRY_AGAIN => {
                 for (node, client) in self.probes.clone() {
                     self.ask(node, client, context);

@@ -10,7 +10,10 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::{fault, harden, isolate};
-use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
+use crate::{
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Small, Timed,
+    World,
+};
 
 /// Three members, one of them the master. An operator sometimes promotes another member, and reconfigures the
 /// rest with a delay. Clients write to the member that they consider the master.
@@ -70,6 +73,13 @@ impl World for Promotions {
             reference: 4,
         },
     ];
+    const SEARCH: Limits = Limits {
+        phase: Millis(1500),
+        max_delay: Self::STORM,
+        has_majorities: true,
+        complete: 50,
+        effort: 100,
+    };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
         let mix = DisruptionMix { crashes: 6, pauses: 1, cuts: 5, slow: 3, doubles: 2 };
@@ -121,6 +131,25 @@ impl World for Promotions {
             timed.at < FILLED || !matches!(timed.act, Act::Request(to, Request::Write(_)) if Some(to) == idle)
         });
         if rng.chance(30) { harden(schedule, 0..Self::MEMBERS, Self::STORM, rng) } else { schedule }
+    }
+
+    /// A few promotions, with a few writes in each term.
+    fn small(rng: &mut Rng) -> Small<Request> {
+        let mut schedule = if rng.chance(20) { second_term() } else { Vec::new() };
+        let (mut at, mut masters) = (schedule.last().map_or(Millis::ZERO, |timed| timed.at), [0, 0]);
+        for number in 3..=rng.between(6, 17) as u32 {
+            at += Millis(rng.between(1, 480));
+            let act = if rng.chance(25) {
+                masters = [(masters[0] + rng.between(1, 2) as Id) % Self::MEMBERS, masters[0]];
+                Act::Request(masters[0], Request::Lead)
+            } else {
+                // Some clients still write to the previous master.
+                let master = masters[usize::from(rng.chance(25))];
+                Act::Request(master, Request::Write(Write::new(text(rng), number)))
+            };
+            schedule.push(Timed { at, act });
+        }
+        Small { schedule, faulty: Members::ALL }
     }
 
     fn asked(&mut self, member: Id, request: &Request, context: &mut Context<Request>) {
@@ -300,6 +329,21 @@ impl Promotions {
             self.quiet.took.push(Span::new(self.quiet.asked[self.quiet.took.len()], now).ended_by(report));
         }
     }
+}
+
+/// Node 0 is replaced, and then promoted again with a write that only it has. It crashes at once, while its
+/// former master still accepts writes. The writes have the numbers 1 and 2.
+fn second_term() -> Vec<Timed<Request>> {
+    let ask = |at, member, request| Timed { at: Millis(at), act: Act::Request(member, request) };
+    vec![
+        isolate(0, Millis(1), Millis(400)),
+        ask(100, 0, Request::Write(Write::new('a', 1))),
+        ask(200, 1, Request::Lead),
+        ask(300, 0, Request::Follow(1)),
+        ask(400, 0, Request::Lead),
+        fault(Millis(401), Disruption::Crash { member: 0, steps: 0, after: Millis(1) }),
+        ask(401, 1, Request::Write(Write::new('b', 2))),
+    ]
 }
 
 /// Adds the promotions of all `masters` but the first, and the clients' writes.

@@ -8,7 +8,9 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::fault;
-use crate::{Act, Context, Disruption, Figure, Judgement, Lost, Members, Meter, Request, Timed, World};
+use crate::{
+    Act, Context, Disruption, Figure, Judgement, Limits, Lost, Members, Meter, Request, Small, Timed, World,
+};
 
 /// This task has no requests.
 type Nothing = <DeadOrSlow as Task>::Request;
@@ -37,6 +39,8 @@ const IN_TIME: Millis = Millis(5000);
 const DEADLINE: Millis = Millis(10_000);
 /// A master that has been running for this long must no longer be reported as dead.
 const GRACE: Millis = Millis(3000);
+/// The longest delay of a message to a faulty sentinel.
+const MAX_DELAY: Millis = Millis(900);
 
 impl World for Watchers {
     type Task = DeadOrSlow;
@@ -49,6 +53,14 @@ impl World for Watchers {
         Figure { name: "false alarms in 100 storms", unit: "", most: 30, reference: 14 },
         Figure { name: "messages per second, without faults", unit: "", most: 12, reference: 6 },
     ];
+    // If messages could be held back for longer, no design could tell an old outage from a current one.
+    const SEARCH: Limits = Limits {
+        phase: Millis(7000),
+        max_delay: MAX_DELAY,
+        has_majorities: false,
+        complete: 100,
+        effort: 80,
+    };
 
     fn name(member: Id) -> String {
         if member == MASTER { "master".into() } else { format!("sentinel {member}") }
@@ -93,6 +105,13 @@ impl World for Watchers {
         }
         sort_by_time(&mut storm);
         storm
+    }
+
+    /// The master is paused once, or not at all.
+    fn small(rng: &mut Rng) -> Small<Nothing> {
+        let pause = Disruption::Pause { member: MASTER, lasts: Millis(rng.between(1500, 6000)) };
+        let schedule = if rng.chance(70) { vec![fault(Millis(rng.below(2000)), pause)] } else { Vec::new() };
+        Small { schedule, faulty: pick_two(rng).into_iter().collect() }
     }
 
     fn reported(&mut self, by: Id, master: Master, context: &mut Context<Nothing>) -> Result<(), Lost> {
@@ -237,7 +256,7 @@ fn faults(sentinel: Id, rng: &mut Rng) -> Vec<Disruption> {
         Disruption::Pause { member: sentinel, lasts: lasts() },
         Disruption::Cut { from: one, to: Members::ALL, both: true, lasts: lasts() },
         Disruption::Cut { from: master, to: one, both: false, lasts: lasts() },
-        Disruption::Slow { from: Members::ALL, to: one, by: Millis(900), lasts: lasts() },
+        Disruption::Slow { from: Members::ALL, to: one, by: MAX_DELAY, lasts: lasts() },
         Disruption::Double { from: Members::ALL, to: one, lasts: lasts() },
     ];
     faults.retain(|_| rng.chance(40));

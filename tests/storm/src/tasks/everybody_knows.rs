@@ -11,7 +11,8 @@ use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::harden;
 use crate::{
-    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Star, Timed, World,
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Request, Small,
+    Star, Timed, World,
 };
 
 /// A hundred nodes, some of which die in the storm. Each death has one witness, which is replaced if it dies.
@@ -49,6 +50,13 @@ impl World for Hundred {
     const LOSS: u64 = 33;
     const FIGURES: &'static [Figure] =
         &[Figure { name: "the busiest node sends", unit: "bytes/s", most: 330, reference: 167 }];
+    const SEARCH: Limits = Limits {
+        phase: Millis(1000),
+        max_delay: Self::STORM,
+        has_majorities: false,
+        complete: 100,
+        effort: 50,
+    };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Dead>> {
         let mix = DisruptionMix { crashes: 12, pauses: 8, cuts: 3, slow: 2, doubles: 2 };
@@ -88,6 +96,17 @@ impl World for Hundred {
         storm.extend((first..first + RACK).map(|node| Timed { at, act: death(node) }));
         sort_by_time(&mut storm);
         storm
+    }
+
+    /// One or two deaths.
+    fn small(rng: &mut Rng) -> Small<Dead> {
+        let mut schedule = Vec::new();
+        for number in 1..=rng.between(1, 2) {
+            let node = rng.below(Self::MEMBERS as u64) as Id;
+            let act = Act::Request((node + 1) % Self::MEMBERS, Dead(node));
+            schedule.push(Timed { at: Millis(300 * number + rng.below(300)), act });
+        }
+        Small { schedule, faulty: Members::ALL }
     }
 
     /// A node is killed at the moment when its witness is notified.

@@ -7,7 +7,10 @@ use design::{Id, Launch};
 use crate::cost::{Evidence, Measured, Span};
 use crate::judge::play;
 use crate::targeted::harden;
-use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
+use crate::{
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Request, Small,
+    Timed, World,
+};
 
 /// A master and thirty replicas. After the storm, the replica that sends the most is killed.
 #[derive(Default)]
@@ -22,6 +25,8 @@ pub struct Replicas {
     since: Millis,
     /// The bytes that each member had sent by the end of the storm.
     carried: Vec<u64>,
+    /// In some aimed storms, clients keep writing until every replica has this many writes.
+    awaited: Option<usize>,
 }
 
 struct Written {
@@ -43,6 +48,8 @@ const PAUSE: Millis = Millis(100);
 const MEASURED: u32 = 3;
 /// How long the replicas have to get everything when there are no new writes.
 const SOON: Millis = Millis(1500);
+/// The same while clients keep writing.
+const SOON_UNDER_LOAD: Millis = Millis(3000);
 
 const COPY: &str = "A replica's copy is what the master has, from the first write on and without a gap.";
 
@@ -52,11 +59,19 @@ impl World for Replicas {
     const MEMBERS: usize = 31;
     const STORM: Millis = Millis(1000);
     const CALM: Millis = Millis(2 * (SOON.0 + MEASURED as u64 * PAUSE.0 + PAUSE.0));
+    const TARGETED_CALM: Millis = Millis(Self::CALM.0 + SOON_UNDER_LOAD.0);
     const LINE: Option<u64> = Some(5);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "slowest write without faults", unit: "ms", most: 200, reference: 96 },
         Figure { name: "slowest write when a middle node dies", unit: "ms", most: 700, reference: 309 },
     ];
+    const SEARCH: Limits = Limits {
+        phase: Millis(300),
+        max_delay: Self::STORM,
+        has_majorities: false,
+        complete: 100,
+        effort: 60,
+    };
 
     fn name(member: Id) -> String {
         if member == MASTER { "master".into() } else { format!("node {member}") }
@@ -82,6 +97,17 @@ impl World for Replicas {
 
     fn targeted(rng: &mut Rng) -> Vec<Timed<Write>> {
         harden(Self::schedule(rng), MASTER + 1..Self::MEMBERS, Self::STORM, rng)
+    }
+
+    /// A few writes, or writes without a break.
+    fn small(rng: &mut Rng) -> Small<Write> {
+        let write = |number| {
+            let at = Millis(PAUSE.0 * u64::from(number));
+            Timed { at, act: Act::Request(MASTER, Write::new(number)) }
+        };
+        let count = if rng.chance(50) { Self::STORM.0 / PAUSE.0 } else { rng.between(1, 5) };
+        let schedule = (1..=count as u32).map(write).collect();
+        Small { schedule, faulty: Members::one(MASTER).others() }
     }
 
     fn reported(&mut self, by: Id, write: Write, context: &mut Context<Write>) -> Result<(), Lost> {
@@ -110,10 +136,15 @@ impl World for Replicas {
     fn calm(&mut self, context: &mut Context<Write>) {
         self.carried = context.lines.iter().map(|line| line.bytes).collect();
         self.since = context.now;
+        let is_busy = self.history.last().is_some_and(|last| context.now.since(last.at) <= PAUSE);
+        self.awaited = (context.is_aimed && is_busy).then_some(self.history.len());
         context.wake(PAUSE, 0);
     }
 
     fn woken(&mut self, _: u64, context: &mut Context<Write>) -> Result<(), Lost> {
+        if let Some(awaited) = self.awaited {
+            return self.keep_writing(awaited, context);
+        }
         let is_last = self.calm_writes == 2 * MEASURED;
         if (self.calm_writes == 0 || is_last)
             && let Err(lost) = self.complete(context)
@@ -163,6 +194,23 @@ impl Replicas {
         let first = 1 + figure as u32 * MEASURED;
         let writes = self.history.iter().filter(|written| (first..first + MEASURED).contains(&written.calm));
         writes.max_by_key(|written| written.last.since(written.at))
+    }
+
+    /// Writes once more, unless every replica has the `awaited` writes.
+    fn keep_writing(&mut self, awaited: usize, context: &mut Context<Write>) -> Result<(), Lost> {
+        context.wake(PAUSE, 0);
+        let Some(behind) = self.copies.iter().position(|has| *has < awaited) else {
+            (self.awaited, self.since) = (None, context.now);
+            return Ok(());
+        };
+        let (waited, all) = (context.now.since(self.since), self.history.len());
+        if waited >= SOON_UNDER_LOAD {
+            let (name, has) = (Self::name(behind), self.copies[behind]);
+            let seen = format!("{waited} after the storm, the master has {all} writes, and {name} has {has}");
+            return Err(Lost::live("A replica catches up while clients keep writing.", seen).about([behind]));
+        }
+        context.ask(MASTER, Write::new(all as u32 + 1));
+        Ok(())
     }
 
     /// Explains why this write is not the member's next one.

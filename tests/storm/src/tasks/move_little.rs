@@ -6,7 +6,10 @@ use design::{Id, Launch};
 
 use crate::cost::{Evidence, Measured, Span};
 use crate::judge::play;
-use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
+use crate::{
+    Act, Context, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Request, Small, Timed,
+    World,
+};
 
 /// Clients that learn of changes at different times. After the storm, they must agree after each change.
 #[derive(Default)]
@@ -58,6 +61,13 @@ impl World for Clients {
             reference: 5,
         },
     ];
+    const SEARCH: Limits = Limits {
+        phase: Millis(500),
+        max_delay: Self::STORM,
+        has_majorities: false,
+        complete: 100,
+        effort: 25,
+    };
 
     fn name(member: Id) -> String {
         format!("client {member}")
@@ -78,6 +88,12 @@ impl World for Clients {
             pool.change(rng);
         }
         storm
+    }
+
+    fn small(rng: &mut Rng) -> Small<Vec<Server>> {
+        let mut schedule = Self::schedule(rng);
+        schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
+        Small { schedule, faulty: Members::ALL }
     }
 
     fn reported(&mut self, by: Id, places: Places, _: &mut Context<Vec<Server>>) -> Result<(), Lost> {

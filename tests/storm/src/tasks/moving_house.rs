@@ -9,8 +9,11 @@ use design::{Id, Launch};
 use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
-use crate::targeted::harden;
-use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
+use crate::targeted::{fault, harden};
+use crate::{
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Small, Timed,
+    World,
+};
 
 /// A slot moves from node 0 to node 1 during the storm, and to node 2 after it. Clients ask the old owner
 /// first.
@@ -135,6 +138,12 @@ impl Houses {
     }
 }
 
+/// The operator's commands during the storm.
+fn orders() -> Vec<Timed<Request>> {
+    let times = (MOVES_AT.0..Houses::STORM.0).step_by(ORDERS.0 as usize);
+    times.map(|at| Timed { at: Millis(at), act: Act::Request(0, Request::Move(1)) }).collect()
+}
+
 impl World for Houses {
     type Task = MovingHouse;
 
@@ -148,12 +157,18 @@ impl World for Houses {
         most: 40,
         reference: 14,
     }];
+    const SEARCH: Limits = Limits {
+        phase: Millis(500),
+        max_delay: Self::STORM,
+        has_majorities: false,
+        complete: 50,
+        effort: 80,
+    };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
         let mix = DisruptionMix { crashes: 20, pauses: 2, cuts: 4, slow: 4, doubles: 4 };
         let mut schedule = mix.draw(2, Self::STORM, rng);
-        let orders = (MOVES_AT.0..Self::STORM.0).step_by(ORDERS.0 as usize);
-        schedule.extend(orders.map(|at| Timed { at: Millis(at), act: Act::Request(0, Request::Move(1)) }));
+        schedule.extend(orders());
         let pace = Self::STORM.0 / CLIENTS;
         for client in 1..=CLIENTS {
             let at = Millis((client - 1) * pace + rng.below(pace));
@@ -166,6 +181,25 @@ impl World for Houses {
 
     fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
         harden(Self::schedule(rng), 0..2, Self::STORM, rng)
+    }
+
+    /// Clients take the keys in turn, so any six of them use all keys.
+    fn small(rng: &mut Rng) -> Small<Request> {
+        let mut schedule = orders();
+        let (first, pace) = (rng.below(KEYS as u64), rng.between(20, 60));
+        for client in 1..=6 * KEYS as u64 {
+            let incr = Request::Incr(client, (first + client) as Key % KEYS);
+            schedule.push(Timed { at: Millis(client * pace), act: Act::Request(0, incr) });
+        }
+        if rng.chance(25) {
+            // Copies of the first migration's messages arrive during the second.
+            let (from, to) = (Members::one(0), Members::one(1));
+            let second = Self::STORM + SETTLES + Millis(KEYS as u64 * TIMEOUT.0);
+            let until = second + Millis(rng.below(QUIET_MOVE.0 / 2));
+            schedule.push(fault(MOVES_AT, Disruption::Hold { from, to, lasts: ORDERS, until }));
+        }
+        sort_by_time(&mut schedule);
+        Small { schedule, faulty: Members::from_iter(0..2) }
     }
 
     fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {

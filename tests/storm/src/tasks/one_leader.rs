@@ -10,7 +10,8 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::judge::play;
 use crate::targeted::{fault, harden};
 use crate::{
-    Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
+    Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Request, Small,
+    Timed, World,
 };
 
 /// This task has no requests.
@@ -71,6 +72,8 @@ impl World for Sentinels {
         Figure { name: "time to a new leader", unit: "ms", most: 1500, reference: 619 },
         Figure { name: "messages per second, without faults", unit: "", most: 60, reference: 21 },
     ];
+    const SEARCH: Limits =
+        Limits { phase: Millis(2000), max_delay: Self::STORM, has_majorities: true, complete: 2, effort: 70 };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mix = DisruptionMix { crashes: 12, pauses: 2, cuts: 4, slow: 5, doubles: 4 };
@@ -101,6 +104,20 @@ impl World for Sentinels {
         storm
     }
 
+    /// Usually without faults. Sometimes a majority restarts, and may elect the same leader again, while
+    /// nobody hears the other two candidates.
+    fn small(rng: &mut Rng) -> Small<Nothing> {
+        let mut schedule = Vec::new();
+        if rng.chance(20) {
+            let (at, lasts) = (Millis(1500), Millis(1500));
+            let from = Members::NONE.grown(2, Members::ALL, Self::MEMBERS, rng);
+            schedule.push(fault(at, Disruption::Cut { from, to: Members::ALL, both: false, lasts }));
+            let restart = |member| fault(at, Disruption::Crash { member, steps: 0, after: Millis(1) });
+            schedule.extend(from.others().among(Self::MEMBERS).map(restart));
+        }
+        Small { schedule, faulty: Members::ALL }
+    }
+
     fn reported(&mut self, by: Id, leader: Leader, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let Leader { epoch, id } = leader;
         let (first, witness) = *self.leaders.entry(epoch).or_insert((id, by));
@@ -121,6 +138,10 @@ impl World for Sentinels {
     fn crashed(&mut self, member: Id, context: &mut Context<Nothing>) {
         self.views[member] = None;
         self.update_agreement(context);
+    }
+
+    fn is_settled(&self) -> bool {
+        self.agreed.is_some()
     }
 
     fn calm(&mut self, context: &mut Context<Nothing>) {

@@ -8,7 +8,10 @@ use crate::cost::{Evidence, Measured, Span};
 use crate::disruption::sort_by_time;
 use crate::judge::play;
 use crate::targeted::{harden, isolate};
-use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
+use crate::{
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Limits, Lost, Members, Meter, Small, Timed,
+    World,
+};
 
 /// A master that never crashes, and a replica that sometimes does.
 #[derive(Default)]
@@ -50,6 +53,13 @@ impl World for Pair {
             reference: 3,
         },
     ];
+    const SEARCH: Limits = Limits {
+        phase: Millis(1500),
+        max_delay: Self::STORM,
+        has_majorities: false,
+        complete: 100,
+        effort: 100,
+    };
 
     fn name(member: Id) -> String {
         if member == MASTER { "master".into() } else { "replica".into() }
@@ -93,6 +103,19 @@ impl World for Pair {
             return schedule;
         }
         harden(schedule, REPLICA..REPLICA + 1, Self::STORM, rng)
+    }
+
+    /// A few writes to three keys.
+    fn small(rng: &mut Rng) -> Small<Request> {
+        let (mut at, mut schedule) = (Millis::ZERO, Vec::new());
+        for number in 1..=rng.between(1, 10) as u32 {
+            at += Millis(rng.between(1, 600));
+            let key = char::from(b'a' + rng.below(3) as u8);
+            let write =
+                if rng.chance(25) { Request::Delete(key) } else { Request::Set(key, Value::new(number)) };
+            schedule.push(Timed { at, act: Act::Request(MASTER, write) });
+        }
+        Small { schedule, faulty: Members::one(REPLICA) }
     }
 
     fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {

@@ -1,0 +1,241 @@
+//! Runs storms for the judge, and prepares the run that explains a missing star.
+
+use std::any::Any;
+use std::cell::Cell;
+use std::ops::Range;
+use std::rc::Rc;
+
+use core_types::Broken;
+use trace::Trace;
+
+use crate::cost::{self, Explanation, Traced};
+use crate::disruption::Described;
+use crate::run::{End, Run};
+use crate::search::{Search, Space};
+use crate::shrink::shrink;
+use crate::summary::summary;
+use crate::{AIMED, Act, Figure, Lost, Shown, Star, Timed};
+
+/// Unless a storm fails, at least this many are run, however many calls they take.
+const MIN_RUNS: usize = 20;
+
+/// How many failing storms are shrunk. The shortest result is shown.
+const CANDIDATES: usize = 6;
+/// The maximum number of runs for shrinking one storm.
+const TRIES: u32 = 150;
+/// A run with more calls than this is a message flood, and takes as long as a hundred normal runs.
+const FLOOD: u64 = 50_000;
+/// The maximum number of message floods during shrinking.
+const FLOODS: u32 = 10;
+
+/// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
+const SAMPLE: usize = 16;
+const SAMPLE_CALLS: u64 = 60_000;
+
+pub(crate) type AnyRequest = Rc<dyn Any>;
+/// [`run`](crate::run()) with a given world and design.
+type Play<'a> = dyn Fn(u64, &[Timed<AnyRequest>], Option<u64>, Option<&mut Trace>) -> Run + 'a;
+pub(crate) type Played = (Storm, Run);
+
+/// Everything that determines a run, besides the design.
+pub(crate) struct Storm {
+    /// The seed with which a learner replays the storm.
+    pub(crate) seed: u64,
+    /// The seed of the run's random numbers. It differs from `seed` only in an aimed storm.
+    pub(crate) run_seed: u64,
+    pub(crate) schedule: Vec<Timed<AnyRequest>>,
+}
+
+/// A world and a design without their types, so that the judge is compiled once for all tasks.
+pub(crate) struct Bench<'a> {
+    pub(crate) figures: &'static [Figure],
+    pub(crate) names: Vec<String>,
+    /// The percentage of messages that are lost at random, for a seed.
+    pub(crate) loss: fn(u64) -> u64,
+    /// Generates the schedule of a random or targeted storm.
+    pub(crate) draw: fn(u64) -> Vec<Timed<AnyRequest>>,
+    pub(crate) space: Space,
+    pub(crate) play: &'a Play<'a>,
+}
+
+/// Whether a run lost the star `wanted` or, for `None`, panicked.
+pub(crate) fn fails(end: &End, wanted: Option<Star>) -> bool {
+    match end {
+        End::Lost(lost) => Some(lost.star) == wanted,
+        End::Panicked(_) => wanted.is_none(),
+        End::Kept | End::Stopped => false,
+    }
+}
+
+/// Whether a run lost all stars.
+pub(crate) fn is_unsafe(end: &End) -> bool {
+    fails(end, None) || fails(end, Some(Star::Safe))
+}
+
+impl Bench<'_> {
+    /// The storm with this seed. An aimed storm depends on the earlier ones, so these are run again.
+    pub(crate) fn storm(&self, seed: u64, begin: &mut dyn FnMut(u64)) -> Storm {
+        if !AIMED.contains(&seed) {
+            return Storm { seed, run_seed: seed, schedule: (self.draw)(seed) };
+        }
+        let mut search = Search::new(self.space);
+        for _ in AIMED.start..seed {
+            let run = self.run(&search.next(), begin);
+            search.observe(run.history);
+        }
+        search.next()
+    }
+
+    /// Runs these seeds, or as many of them as fit into `enough_calls`.
+    pub(crate) fn run_all(
+        &self,
+        seeds: Range<u64>,
+        enough_calls: u64,
+        begin: &mut dyn FnMut(u64),
+    ) -> Vec<Played> {
+        let mut runs: Vec<Played> = Vec::new();
+        let mut calls = 0;
+        for seed in seeds {
+            let has_failed = || runs.iter().any(|(_, run)| run.end != End::Kept);
+            if calls > enough_calls && (runs.len() >= MIN_RUNS || has_failed()) {
+                break;
+            }
+            let storm = self.storm(seed, begin);
+            let run = self.run(&storm, begin);
+            calls += run.calls;
+            runs.push((storm, run));
+        }
+        runs
+    }
+
+    /// Runs aimed storms, for the task's share of the `calls` that the other storms took. Returns those that
+    /// failed.
+    pub(crate) fn search(&self, calls: u64, begin: &mut dyn FnMut(u64)) -> Vec<Played> {
+        let mut budget = calls * self.space.limits.effort / 100;
+        let mut search = Search::new(self.space);
+        let (mut failed, mut unsafe_runs) = (Vec::new(), 0);
+        for _ in AIMED {
+            if budget == 0 || unsafe_runs == CANDIDATES {
+                break;
+            }
+            let storm = search.next();
+            let mut run = self.run(&storm, begin);
+            budget = budget.saturating_sub(run.calls);
+            search.observe(std::mem::take(&mut run.history));
+            unsafe_runs += usize::from(is_unsafe(&run.end));
+            if !matches!(run.end, End::Kept | End::Stopped) {
+                failed.push((storm, run));
+            }
+        }
+        failed
+    }
+
+    pub(crate) fn run(&self, storm: &Storm, begin: &mut dyn FnMut(u64)) -> Run {
+        begin(storm.seed);
+        (self.play)(storm.run_seed, &storm.schedule, None, None)
+    }
+
+    /// Shrinks the first few storms, and returns the shortest failing run.
+    pub(crate) fn shortest(
+        &self,
+        storms: &[&Storm],
+        star: Option<Star>,
+        begin: &mut dyn FnMut(u64),
+    ) -> Shown {
+        let floods = Cell::new(0);
+        let candidates = storms.iter().take(CANDIDATES).take_while(|_| floods.get() < FLOODS);
+        let shrunk = candidates.map(|storm| {
+            begin(storm.seed);
+            let run = |schedule: &[Timed<AnyRequest>]| (self.play)(storm.run_seed, schedule, None, None);
+            let schedule = shrink(storm.schedule.clone(), TRIES, |schedule| {
+                if floods.get() == FLOODS {
+                    return false;
+                }
+                let run = run(schedule);
+                floods.set(floods.get() + u32::from(run.calls > FLOOD));
+                fails(&run.end, star)
+            });
+            (run(&schedule).calls, Storm { schedule, ..**storm })
+        });
+        let best = shrunk.min_by_key(|(calls, storm)| (storm.schedule.len(), *calls));
+        best.map_or_else(|| Shown::empty(0), |(_, storm)| self.show(&storm, None))
+    }
+
+    pub(crate) fn show(&self, Storm { seed, run_seed, schedule }: &Storm, until: Option<u64>) -> Shown {
+        let mut trace = Trace::default();
+        let run = (self.play)(*run_seed, schedule, until, Some(&mut trace));
+        let (broken, about) = match run.end {
+            End::Lost(Lost { broken, about, .. }) => (Some(broken), about),
+            _ => (None, Vec::new()),
+        };
+        let about: Vec<String> = about.into_iter().map(|member| self.names[member].clone()).collect();
+        // A schedule that was not shrunk contains irrelevant faults, so list no faults for it.
+        let needed = if until.is_some() { &[][..] } else { schedule };
+        let faults = needed.iter().filter_map(|timed| match &timed.act {
+            Act::Disruption(disruption) => {
+                Some(format!("{}: {}", timed.at, Described(disruption, &self.names)))
+            }
+            Act::Request(..) | Act::Stop => None,
+        });
+        let story = summary(trace, &about, (self.loss)(*seed) > 0);
+        Shown { seed: *seed, broken, faults: faults.collect(), story }
+    }
+
+    /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.
+    fn traced(&self, storm: &Storm, figure: usize, begin: &mut dyn FnMut(u64)) -> Option<Traced> {
+        begin(storm.seed);
+        let mut trace = Trace::default();
+        let run = (self.play)(storm.run_seed, &storm.schedule, None, Some(&mut trace));
+        let evidence = run.evidence.get(figure)?.clone();
+        Some(Traced { seed: storm.seed, spent: run.figures[figure], evidence, ledger: run.ledger, trace })
+    }
+
+    /// Explains the first cost that is over its budget, and names the others.
+    pub(crate) fn explain_cost(
+        &self,
+        runs: &[Played],
+        figures: &[(Figure, u64)],
+        begin: &mut dyn FnMut(u64),
+    ) -> Shown {
+        let index = figures.iter().position(|(figure, spent)| *spent > figure.most).unwrap_or_default();
+        let (figure, average) = &figures[index];
+        // A replay judges its run alone, so prefer a run in which it will explain the same figure.
+        let rank = |run: &Run| {
+            let first = run.figures.iter().zip(self.figures).position(|(spent, figure)| *spent > figure.most);
+            (first == Some(index), run.figures[index])
+        };
+        let Some((storm, _)) = runs.iter().max_by_key(|(_, run)| rank(run)) else { return Shown::empty(0) };
+        let seed = storm.seed;
+        let Some(worst) = self.traced(storm, index, begin) else { return Shown::empty(seed) };
+        let above = |limit: u64| runs.iter().filter(|(_, run)| run.figures[index] > limit).count();
+        let is_replay = runs.len() == 1;
+        let intro = if is_replay {
+            "The star depends on the average of all runs. In this one:".into()
+        } else {
+            let which = if above(worst.spent) == 0 { "the most expensive" } else { "one of them" };
+            format!("{} of {} runs are over budget. In {which}, seed {seed}:", above(figure.most), runs.len())
+        };
+        let mut explanation = Explanation::new(worst);
+        let mut calls = 0;
+        for (storm, run) in runs.iter().take(SAMPLE) {
+            if is_replay || !explanation.has_parts() || calls > SAMPLE_CALLS {
+                break;
+            }
+            calls += run.calls;
+            if let Some(run) = self.traced(storm, index, begin) {
+                explanation.add_to_sample(&run);
+            }
+        }
+        let (text, story) = explanation.finish(figure, *average, &intro);
+        let line = |(figure, spent): &(Figure, u64)| {
+            let spent = format!("{spent} {}", figure.unit);
+            format!("{}: {} (budget: {})", figure.name, spent.trim_end(), figure.most)
+        };
+        let mut seen = format!("{}\n{text}", line(&figures[index]));
+        for other in figures.iter().filter(|(other, spent)| other.name != figure.name && *spent > other.most)
+        {
+            seen += &format!("\nAlso over budget: {}", line(other));
+        }
+        Shown { seed, broken: Some(Broken::new(cost::RULE, seen)), faults: Vec::new(), story }
+    }
+}

@@ -1,0 +1,146 @@
+//! Aimed storms: a search of small runs, which puts each fault where the design is most vulnerable.
+//!
+//! A design that sends a vote before saving it breaks its promise only if it crashes between the two, and
+//! then meets a second candidate who has not heard of the first. Random storms almost never do both. So the
+//! search runs a small storm, and sorts the design's calls into [sites](history::Site) by their effects. It
+//! then adds one [fault](aim::Aim) at one call, and runs the storm again. Runs are deterministic, so the new
+//! run reaches the same call, and its later calls are the sites for the next fault.
+//!
+//! The search always takes the pair of site and fault that it has tried least. So a site that occurs once in
+//! a run gets as many faults as a heartbeat does. It never reads a message or a disk, and therefore works for
+//! any design.
+
+mod aim;
+mod history;
+mod plan;
+
+use std::ops::Range;
+use std::rc::Rc;
+
+use core_types::{Millis, Rng};
+
+use crate::bench::{AnyRequest, Storm};
+use crate::run::mix;
+use crate::{Members, Timed};
+use aim::Aim;
+pub(crate) use history::History;
+use history::Site;
+use plan::Plan;
+
+/// The seeds of the aimed storms, which are numbered in the order of the search.
+pub const AIMED: Range<u64> = 2_000_000..2_100_000;
+
+/// The maximum number of aimed faults in one storm.
+const DEPTH: usize = 4;
+/// The number of storms that are derived from one small storm.
+const STORMS_PER_ROOT: u64 = 24;
+/// The size of the hash table that counts tries. A collision only makes two faults share their tries.
+const COUNTERS: usize = 1 << 16;
+
+/// How a task is searched.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// How long the group gets to react to a fault. It must cover the timeouts of a lean design.
+    pub phase: Millis,
+    /// The longest time for which a message may be held back.
+    pub max_delay: Millis,
+    /// Whether it matters which majority of the members can communicate.
+    pub has_majorities: bool,
+    /// The percentage of storms that run to their end. The others stop after the last fault's phase, if the
+    /// group has [settled](crate::World::is_settled), because that is enough to check *safe*.
+    pub complete: u64,
+    /// The budget of member calls, as a percentage of those in the random and targeted storms.
+    pub effort: u64,
+}
+
+/// A storm with few requests, from which the search starts.
+pub struct Small<R> {
+    /// The requests, and any faults that the task is about.
+    pub schedule: Vec<Timed<R>>,
+    /// The members that may crash, pause or lose their links.
+    pub faulty: Members,
+}
+
+/// The search space: what the search knows about a task.
+#[derive(Clone, Copy)]
+pub(crate) struct Space {
+    pub(crate) members: usize,
+    /// When the storm ends.
+    pub(crate) end: Millis,
+    pub(crate) limits: Limits,
+    pub(crate) small: fn(&mut Rng) -> Small<AnyRequest>,
+}
+
+/// A storm that has been run.
+struct Node {
+    plan: Plan,
+    history: History,
+    /// The sites at which the next fault can be aimed.
+    sites: Vec<Site>,
+}
+
+/// The state of a search. Call [`Search::next`] and [`Search::observe`] in turn.
+pub(crate) struct Search {
+    space: Space,
+    rng: Rng,
+    /// The seed of the next storm.
+    seed: u64,
+    /// The current small storm, and the last storm that was derived from it.
+    root: Option<Rc<Node>>,
+    last: Option<Rc<Node>>,
+    /// The storm that is being run.
+    pending: Option<Plan>,
+    /// The total [cost](Aim::cost) of the tries of each fault, at each site, in each position.
+    tried: Vec<u64>,
+}
+
+impl Search {
+    pub(crate) fn new(space: Space) -> Search {
+        let (seed, tried) = (AIMED.start, vec![0; COUNTERS]);
+        Search { space, rng: Rng::new(seed), seed, root: None, last: None, pending: None, tried }
+    }
+
+    /// The next storm to run.
+    pub(crate) fn next(&mut self) -> Storm {
+        if (self.seed - AIMED.start).is_multiple_of(STORMS_PER_ROOT) {
+            (self.root, self.last) = (None, None);
+        }
+        let parent = self.last.take().or_else(|| self.root.clone());
+        let plan = parent.and_then(|parent| self.extend(&parent));
+        let plan = plan.unwrap_or_else(|| Plan::new(self.space, &mut self.rng));
+        let is_complete = self.rng.chance(self.space.limits.complete);
+        let storm = plan.storm(self.seed, is_complete);
+        self.pending = Some(plan);
+        self.seed += 1;
+        storm
+    }
+
+    /// Takes the calls of the storm that [`Search::next`] has returned.
+    pub(crate) fn observe(&mut self, history: History) {
+        let Some(plan) = self.pending.take() else { return };
+        let (depth, sites) = (plan.depth, history.sites(plan.window()));
+        let node = (depth < DEPTH && !sites.is_empty()).then(|| Rc::new(Node { plan, history, sites }));
+        if depth == 0 { self.root = node } else { self.last = node }
+    }
+
+    /// Adds the fault that has been tried least, among those that are possible in the parent's run.
+    fn extend(&mut self, Node { plan, history, sites }: &Node) -> Option<Plan> {
+        let mut best: Option<(u64, usize, usize, Aim)> = None;
+        for site in sites {
+            let step = site.pick(&mut self.rng);
+            let position = plan.position(history.member(step));
+            let first = mix(&[site.id, position as u64]);
+            for aim in Aim::all(plan, history, step) {
+                let counter = first.wrapping_add(aim.id()) as usize % COUNTERS;
+                // A random fraction of the cost breaks ties, and lets cheap faults go first.
+                let rank = self.tried[counter] + self.rng.below(aim.cost(position));
+                if best.is_none_or(|(best, ..)| rank < best) {
+                    best = Some((rank, counter, step, aim));
+                }
+            }
+        }
+        let (_, counter, step, aim) = best?;
+        self.tried[counter] += aim.cost(plan.position(history.member(step)));
+        Some(plan.with(aim, history, step, &mut self.rng))
+    }
+}

@@ -1,0 +1,199 @@
+//! Turns a series of aimed faults into an ordinary schedule.
+
+use std::ops::Range;
+
+use core_types::{Millis, Rng};
+use design::Id;
+
+use super::aim::{Aim, Event, Links};
+use super::history::{Batch, History, ROUND};
+use super::{AIMED, Small, Space};
+use crate::bench::{AnyRequest, Storm};
+use crate::disruption::sort_by_time;
+use crate::targeted::fault;
+use crate::{Act, Disruption, Members, Timed};
+
+/// The smallest step of time.
+const TICK: Millis = Millis(1);
+/// A member that crashes right after a call is running again this long after that call.
+const RESTARTED: Millis = Millis(3);
+/// After the last phase, the time in which the members handle what has waited for them.
+const AFTERMATH: Millis = Millis(50);
+/// The numbers of requests that may follow a fault at once.
+const BURSTS: [usize; 4] = [0, 1, 3, 7];
+
+/// A small storm with some aimed faults.
+#[derive(Clone)]
+pub(super) struct Plan {
+    pub(super) space: Space,
+    pub(super) faulty: Members,
+    /// The number of aimed faults.
+    pub(super) depth: usize,
+    network: Network,
+    /// The seed of the run. It stays the same when faults are added, so that the run begins as before.
+    run_seed: u64,
+    /// All actions but the network's current faults.
+    schedule: Vec<Timed<AnyRequest>>,
+    /// When the last aimed fault began.
+    since: Millis,
+}
+
+/// The current partitions and pauses, which last until another fault replaces them.
+#[derive(Clone)]
+struct Network {
+    /// The faults, with their start times. Their durations are not known yet.
+    faults: Vec<(Millis, Disruption)>,
+    /// One side of the partition, or all members if there is none.
+    side: Members,
+}
+
+/// A member's place in the network.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Position {
+    Connected,
+    /// The members that it cannot reach are paused.
+    Ahead,
+    InMajority,
+    InMinority,
+}
+
+impl Network {
+    const WHOLE: Network = Network { faults: Vec::new(), side: Members::ALL };
+
+    /// The faults, if they end at this time.
+    fn until(&self, end: Millis) -> impl Iterator<Item = Timed<AnyRequest>> {
+        self.faults.iter().map(move |(at, disruption)| fault(*at, disruption.lasting(end.since(*at))))
+    }
+}
+
+impl Plan {
+    /// A small storm. Unless it has faults of its own, it often begins with a bare majority.
+    pub(super) fn new(space: Space, rng: &mut Rng) -> Plan {
+        let Small { schedule, faulty } = (space.small)(rng);
+        let is_calm = schedule.iter().all(|timed| matches!(timed.act, Act::Request(..)));
+        let (run_seed, network) = (rng.between(AIMED.start, AIMED.end - 1), Network::WHOLE);
+        let mut plan = Plan { space, faulty, depth: 0, network, run_seed, schedule, since: Millis::ZERO };
+        if space.limits.has_majorities && is_calm && rng.chance(60) {
+            let member = rng.below(space.members as u64) as Id;
+            plan.relink(Links::OtherSideOnly, member, &[], rng);
+        }
+        plan
+    }
+
+    pub(super) fn position(&self, member: Id) -> Position {
+        let (Network { faults, side }, members) = (&self.network, self.space.members);
+        let own = if side.has(member) { *side } else { side.others() };
+        match () {
+            () if faults.is_empty() => Position::Connected,
+            () if faults.iter().any(|(_, fault)| matches!(fault, Disruption::Pause { .. })) => {
+                Position::Ahead
+            }
+            () if own.among(members).count() > members / 2 => Position::InMajority,
+            () => Position::InMinority,
+        }
+    }
+
+    /// The period in which the next fault can begin. Its phase must end within the storm.
+    pub(super) fn window(&self) -> Range<Millis> {
+        let Space { end, limits, .. } = self.space;
+        self.since + TICK..(self.since + limits.phase).min(end.since(limits.phase))
+    }
+
+    pub(super) fn storm(&self, seed: u64, is_complete: bool) -> Storm {
+        let end = self.since + self.space.limits.phase;
+        let mut schedule = self.schedule.clone();
+        schedule.extend(self.network.until(end));
+        if !is_complete {
+            schedule.push(Timed { at: end + AFTERMATH, act: Act::Stop });
+        }
+        sort_by_time(&mut schedule);
+        Storm { seed, run_seed: self.run_seed, schedule }
+    }
+
+    /// Whether the task allows this change of links at this step, and whether it would change anything.
+    pub(super) fn allows(&self, links: Links, history: &History, step: usize) -> bool {
+        let member = history.member(step);
+        match links {
+            Links::Unchanged => true,
+            Links::Healed => !self.network.faults.is_empty(),
+            _ if !self.faulty.has(member) => false,
+            Links::Muted | Links::OneCut => !history.peers(step).is_empty(),
+            Links::RepliesLost => history.begins_round(step),
+            Links::Alone => self.network.side != Members::one(member),
+            // In a group of three, the pair would be a majority.
+            Links::InPair => self.space.members > 3,
+            Links::OtherSide | Links::OtherSideOnly => self.space.limits.has_majorities,
+        }
+    }
+
+    /// This plan with one more fault, at a step of its run.
+    pub(super) fn with(&self, aim: Aim, history: &History, step: usize, rng: &mut Rng) -> Plan {
+        let (at, member) = (history.time(step), history.member(step));
+        let mut plan = Plan { depth: self.depth + 1, since: at, ..self.clone() };
+        let crash = |at, member, steps| fault(at, Disruption::Crash { member, steps, after: TICK });
+        match aim.event {
+            Event::Nothing => {}
+            Event::CrashIn(_, gap) => plan.schedule.push(crash(at, member, gap.effects)),
+            Event::CrashAfter => plan.schedule.push(crash(at + TICK, member, 0)),
+            Event::PowerFailure => {
+                let members = self.faulty.among(self.space.members);
+                plan.schedule.extend(members.map(|member| crash(at + TICK, member, 0)));
+            }
+            Event::Late(old) => {
+                let batch = history.batch(step, old, self.space.limits.max_delay, rng);
+                plan.schedule.extend(batch.map(|Batch { from, first, last }| {
+                    let (to, lasts) = (Members::one(member), last.since(first) + TICK);
+                    fault(first, Disruption::Hold { from, to, lasts, until: at + TICK })
+                }));
+            }
+        }
+        plan.relink(aim.links, member, &history.peers(step), rng);
+        plan.advance_requests(at + RESTARTED, rng);
+        plan
+    }
+
+    /// Changes the links of a member that is being called, and that deals with `peers` in this call.
+    fn relink(&mut self, links: Links, member: Id, peers: &[Id], rng: &mut Rng) {
+        let (members, one) = (self.space.members, Members::one(member));
+        let cut = |from, to, both| Disruption::Cut { from, to, both, lasts: Millis::ZERO };
+        let side = match links {
+            Links::Unchanged => return,
+            Links::RepliesLost => {
+                let replies = cut(Members::ALL, one, false).lasting(ROUND);
+                return self.schedule.push(fault(self.since + TICK, replies));
+            }
+            Links::OneCut => {
+                let link = rng.pick(peers).map(|peer| (self.since, cut(one, Members::one(*peer), true)));
+                return self.network.faults.extend(link);
+            }
+            Links::Healed => Members::ALL,
+            Links::Alone | Links::Muted => one,
+            Links::InPair => one.grown(2, self.faulty, members, rng),
+            Links::OtherSide | Links::OtherSideOnly => {
+                let before = self.network.side;
+                let unreached = if before.has(member) { before.others() } else { before };
+                let majority = members / 2 + 1;
+                one.grown(majority, unreached, members, rng).grown(majority, Members::ALL, members, rng)
+            }
+        };
+        // Usually the messages of this call still reach the old side.
+        let is_muted = links == Links::Muted;
+        let at = if is_muted { self.since } else { self.since + TICK };
+        self.schedule.extend(self.network.until(at));
+        self.network = Network { side, ..Network::WHOLE };
+        if side != Members::ALL {
+            self.network.faults.push((at, cut(side, side.others(), !is_muted)));
+        }
+        if links == Links::OtherSideOnly {
+            let pause = |member| (at, Disruption::Pause { member, lasts: Millis::ZERO });
+            self.network.faults.extend(side.others().among(members).map(pause));
+        }
+    }
+
+    /// Moves the next few requests to this time, because a forgotten promise often matters only briefly.
+    fn advance_requests(&mut self, at: Millis, rng: &mut Rng) {
+        let later = self.schedule.iter_mut().filter(|timed| timed.at > at);
+        let requests = later.filter(|timed| matches!(timed.act, Act::Request(..)));
+        requests.take(*rng.pick(&BURSTS).unwrap_or(&0)).for_each(|timed| timed.at = at);
+    }
+}
