@@ -18,7 +18,11 @@ impl<'t> Master<'t> {
     }
 
     /// Makes one call, and traces its phase change and output. How the output is split does not matter.
-    fn act(&mut self, function: &str, call: impl FnOnce(&mut Attachment, &mut Vec<Bytes>)) {
+    fn act(
+        &mut self,
+        function: &str,
+        call: impl FnOnce(&mut Attachment, &mut Vec<Bytes>),
+    ) -> Result<(), Broken> {
         let (before, at) = (self.replica.phase(), self.trace.now());
         let mut out = Vec::new();
         let held = self.replica.held_bytes();
@@ -38,6 +42,15 @@ impl<'t> Master<'t> {
             self.trace.message(at, "master", "replica", show_bytes(&bytes));
             self.sent.extend_from_slice(&bytes);
         }
+        let has_sent_all = if before == after { held == 0 && !bytes.is_empty() } else { bytes.len() >= held };
+        // The node counts `held_bytes` against the replica's output buffer limit.
+        if after == Phase::Online && has_sent_all && self.replica.held_bytes() > 0 {
+            return Err(Broken::new(
+                "`held` contains only the writes that the replica must get later.",
+                format!("{function} has sent writes, and has also kept them in `held`"),
+            ));
+        }
+        Ok(())
     }
 
     fn note(&mut self, text: &str) {
@@ -45,37 +58,37 @@ impl<'t> Master<'t> {
         self.trace.note(at, Some("master"), text);
     }
 
-    fn write(&mut self, text: &str) {
+    fn write(&mut self, text: &str) -> Result<(), Broken> {
         self.note(&format!("the stream grows: {text}"));
         self.stream.extend_from_slice(text.as_bytes());
-        self.act("written", |replica, out| replica.written(&Bytes::copy_from_slice(text.as_bytes()), out));
+        self.act("written", |replica, out| replica.written(&Bytes::copy_from_slice(text.as_bytes()), out))
     }
 
-    fn start_snapshot(&mut self) {
+    fn start_snapshot(&mut self) -> Result<(), Broken> {
         self.note("a snapshot is started");
         self.start = self.stream.len();
         let offset = Offset(self.start as u64);
         self.act("snapshot_started", |replica, out| {
             replica.snapshot_started(ID.parse().expect("it has 40 characters"), offset, out);
-        });
+        })
     }
 
-    fn complete_snapshot(&mut self, payload: &str) {
+    fn complete_snapshot(&mut self, payload: &str) -> Result<(), Broken> {
         self.note("the snapshot is complete");
         let payload = Bytes::copy_from_slice(payload.as_bytes());
-        self.act("snapshot_ready", |replica, out| replica.snapshot_ready(MARK, payload, out));
+        self.act("snapshot_ready", |replica, out| replica.snapshot_ready(MARK, payload, out))
     }
 
-    fn payload_sent(&mut self) {
+    fn payload_sent(&mut self) -> Result<(), Broken> {
         self.note("the last byte of the snapshot has left");
-        self.act("payload_sent", Attachment::payload_sent);
+        self.act("payload_sent", Attachment::payload_sent)
     }
 
     fn ack(&mut self, offset: u64) -> Result<(), Broken> {
         let at = later(self.trace);
         self.trace.message(at, "replica", "master", format!("REPLCONF ACK {offset}"));
         let before = self.replica.acked();
-        self.act("ack", |replica, out| replica.ack(Offset(offset), out));
+        self.act("ack", |replica, out| replica.ack(Offset(offset), out))?;
         let (wanted, got) = (before.max(Offset(offset)), self.replica.acked());
         if got != wanted {
             return Err(Broken::new(
@@ -115,24 +128,24 @@ fn attachments(trace: &mut Trace) -> Result<(), Broken> {
     for eof in [false, true] {
         heading(trace, if eof { "a snapshot with an EOF delimiter" } else { "a snapshot with a length" });
         let mut master = Master::new(trace, eof);
-        master.write("[SET a 1]");
-        master.start_snapshot();
-        master.write("[SET b 2]");
-        master.complete_snapshot("a=1");
-        master.write("[SET c 3]");
-        master.payload_sent();
-        master.write("[SET d 4]");
+        master.write("[SET a 1]")?;
+        master.start_snapshot()?;
+        master.write("[SET b 2]")?;
+        master.complete_snapshot("a=1")?;
+        master.write("[SET c 3]")?;
+        master.payload_sent()?;
+        master.write("[SET d 4]")?;
         master.ack(9)?;
-        master.write("[SET e 5]");
+        master.write("[SET e 5]")?;
         master.ack(45)?;
         master.ack(36)?;
     }
     heading(trace, "a quiet master, an empty data set");
     let mut master = Master::new(trace, false);
-    master.start_snapshot();
-    master.complete_snapshot("");
-    master.payload_sent();
-    master.write("[SET a 1]");
+    master.start_snapshot()?;
+    master.complete_snapshot("")?;
+    master.payload_sent()?;
+    master.write("[SET a 1]")?;
     Ok(())
 }
 
@@ -142,13 +155,13 @@ fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut sent = false;
     for number in 0..rng.between(5, 25) {
         match rng.below(3) {
-            0 | 1 => master.write(&format!("[{number}]")),
+            0 | 1 => master.write(&format!("[{number}]"))?,
             _ => match master.replica.phase() {
-                Phase::WaitSnapshot => master.start_snapshot(),
-                Phase::Snapshotting => master.complete_snapshot("snapshot"),
+                Phase::WaitSnapshot => master.start_snapshot()?,
+                Phase::Snapshotting => master.complete_snapshot("snapshot")?,
                 Phase::Sending if !sent => {
                     sent = true;
-                    master.payload_sent();
+                    master.payload_sent()?;
                 }
                 _ => master.ack(rng.below(1 + master.stream.len() as u64))?,
             },

@@ -1,10 +1,10 @@
 // 1.1 and 1.2: the handshake, and the reply to PSYNC.
 
 /// Runs the handshake against a master that answers with `reply`, until the replica synchronises or gives up.
-fn exchange(
+fn exchange<R: AsRef<[u8]>>(
     trace: &mut Trace,
     config: &LinkConfig,
-    mut reply: impl FnMut(Step) -> &'static str,
+    mut reply: impl FnMut(Step) -> R,
 ) -> Result<(), Broken> {
     const LONGEST: usize = 6;
     let mut step = Step::Ping;
@@ -13,9 +13,12 @@ fn exchange(
         let at = later(trace);
         trace.message(at, "replica", "master", show_command(command.as_args().iter()));
         let line = reply(step);
+        let line = line.as_ref();
         let at = later(trace);
-        trace.message(at, "master", "replica", line);
-        let next = lab::on_reply(step, line.as_bytes(), config);
+        let shown = show_bytes(line);
+        trace.message(at, "master", "replica", if line.is_empty() { "(an empty line)" } else { &shown });
+        let on_reply = || lab::on_reply(step, line, config);
+        let next = score::with_input(format_args!("the reply \"{shown}\" in the step {step:?}"), on_reply);
         let state = match next {
             Next::Send(to) => format!("Handshake({to:?})"),
             Next::Synchronise => "Transfer".into(),
@@ -32,6 +35,9 @@ fn exchange(
         format!("after {LONGEST} replies it still continues, with {step:?}"),
     ))
 }
+
+/// The beginning of a Telnet server's greeting.
+const NOT_UTF8: &[u8] = b"\xff\xfd\x18";
 
 fn with_password() -> LinkConfig {
     LinkConfig { password: Some("sesame".into()), ..LinkConfig::default() }
@@ -80,7 +86,11 @@ fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     heading(trace, "a master that nobody can follow now");
     exchange(trace, &LinkConfig::default(), |_| "-MASTERDOWN Link with MASTER is down")?;
     heading(trace, "the port belongs to another kind of server");
-    exchange(trace, &LinkConfig::default(), |_| "HTTP/1.1 400 Bad Request")
+    exchange(trace, &LinkConfig::default(), |_| "HTTP/1.1 400 Bad Request")?;
+    heading(trace, "the reply is not text");
+    exchange(trace, &LinkConfig::default(), |_| NOT_UTF8)?;
+    heading(trace, "every reply after the first is empty, which is not an error");
+    exchange(trace, &config, |step| if step == Step::Ping { "+PONG" } else { "" })
 }
 
 fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -92,7 +102,7 @@ fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         announce_ip: rng.chance(50).then(|| "10.0.0.7".into()),
         ..LinkConfig::default()
     };
-    const PINGED: [&str; 9] = [
+    const PINGED: [&str; 11] = [
         "+PONG",
         "+PONG",
         "-NOAUTH Authentication required.",
@@ -101,20 +111,22 @@ fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         "-ERR unknown command 'PING'",
         "-LOADING Redis is loading the dataset in memory",
         "$4",
+        "+",
+        "-",
         "",
     ];
-    const ANSWERS: [&str; 6] =
-        ["+OK", "+OK", "+OK", ":1", "-ERR unknown command", "-NOAUTH Authentication required."];
+    const ANSWERS: [&str; 8] =
+        ["+OK", "+OK", "+OK", ":1", "", "-", "-ERR unknown command", "-NOAUTH Authentication required."];
     exchange(trace, &config, |step| match step {
-        Step::Ping => rng.pick(&PINGED).expect("it has elements"),
-        _ => rng.pick(&ANSWERS).expect("it has elements"),
+        Step::Ping => *rng.pick(&PINGED).expect("it has elements"),
+        _ => *rng.pick(&ANSWERS).expect("it has elements"),
     })
 }
 
 const ID: &str = "8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb";
 
-fn read_psync_reply(trace: &mut Trace, line: &str) {
-    let read = match lab::parse_psync_reply(line.as_bytes()) {
+fn read_psync_reply(trace: &mut Trace, line: impl AsRef<[u8]>) {
+    let read = match lab::parse_psync_reply(line.as_ref()) {
         PsyncReply::FullResync { id, offset } => format!("a full synchronisation: {id} at {offset}"),
         PsyncReply::Continue { id: Some(id) } => format!("the stream goes on, under the new ID {id}"),
         PsyncReply::Continue { id: None } => "the stream goes on".into(),
@@ -122,7 +134,7 @@ fn read_psync_reply(trace: &mut Trace, line: &str) {
         PsyncReply::KeepAlive => "a keepalive".into(),
         PsyncReply::Refused => "refused".into(),
     };
-    trace.call(format!("\"{}\"", line.replace(ID, "<id>")), read.replace(ID, "<id>"));
+    trace.call(format!("\"{}\"", show_bytes(line.as_ref()).replace(ID, "<id>")), read.replace(ID, "<id>"));
 }
 
 fn psync_replies(trace: &mut Trace) -> Result<(), Broken> {
@@ -152,6 +164,7 @@ fn psync_replies(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         read_psync_reply(trace, line);
     }
+    read_psync_reply(trace, NOT_UTF8);
     Ok(())
 }
 

@@ -100,7 +100,8 @@ fn apply(trace: &mut Trace, reader: &mut StreamReader, command: &[&str]) {
 
 fn apply_args(trace: &mut Trace, reader: &mut StreamReader, command: Args<'_>, bytes: usize) {
     let at = later(trace);
-    trace.message(at, "master", "replica", show_command(command.iter()));
+    let shown = if command.is_empty() { "(an empty command)".into() } else { show_command(command.iter()) };
+    trace.message(at, "master", "replica", shown);
     let before = reader.offset();
     let action = match reader.apply(command, bytes) {
         Apply::Run { db } => format!("runs it in db {db}"),
@@ -135,6 +136,9 @@ fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
         &["SELECT", "0"],
         &["INCR", "a"],
         &["DEL", "getack"],
+        &["REPLCONF", "ACK", "0"],
+        &["REPLCONF"],
+        &[],
     ] {
         apply(trace, &mut reader, command);
     }

@@ -27,6 +27,9 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     {
         ask_for_vote(trace, &mut ballot, epoch, candidate);
     }
+    ballot.current = Epoch(12);
+    trace.call("a hello announces epoch 12", "current epoch 12");
+    ask_for_vote(trace, &mut ballot, 12, 'b');
     Ok(())
 }
 

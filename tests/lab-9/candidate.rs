@@ -40,8 +40,13 @@ fn show_view(view: &View) -> String {
 
 fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View) -> Option<Act> {
     let (now, input) = (Millis(now), show_view(view));
+    // Count the votes first, because a win resets the candidate.
+    let votes = candidate.votes.len();
     let act = score::with_input(format_args!("`step` at {now}: {input}"), || candidate.step(now, view));
     let mut text = format!("{input}: {}", show_act(now, act));
+    if matches!(act, Some(Act::Win(_) | Act::Wait(lab::candidate::Reason::Votes))) {
+        text += &format!(" (votes: {votes}, voters: {})", view.voters);
+    }
     // Old votes would otherwise first show in a line of `hear_vote`, which is not at fault.
     if matches!(act, Some(Act::Ask { .. })) && !candidate.votes.is_empty() {
         text += ", but still has old votes";
