@@ -8,6 +8,9 @@ use score::{Check, Failure, Stage};
 #[expect(unused_imports, reason = "the programs are run, so nothing in their library is called")]
 use self::lab as _;
 
+/// A command such as `go run .` builds the program in the first stage, which may take this many timeouts.
+const BUILD_TIMEOUTS: u32 = 12;
+
 /// The path of a program in the package under test, which is either the lab or the solution.
 macro_rules! binary {
     ($name:literal) => {
@@ -31,16 +34,27 @@ fn check(program: Program, binary: Option<&str>, stages: &'static [peers::Stage]
     let setting = program.command(&directory).map_err(|error| error.to_string());
     let starter = (setting == Ok(None)).then(|| program.starter(""));
     let stages = setting.map(|command| {
+        let mut may_build = command.is_some();
         let command = command.unwrap_or_else(|| vec![binary.map_or_else(|| program.binary(), String::from)]);
-        stages.iter().map(|stage| adapted(program, stage, command.clone(), &directory)).collect()
+        let adapt =
+            |stage| adapted(program, stage, command.clone(), &directory, std::mem::take(&mut may_build));
+        stages.iter().map(adapt).collect()
     });
     Check::program(program.id, score::Program { starter, stages })
 }
 
-fn adapted(exercise: Program, stage: &'static peers::Stage, command: Vec<String>, directory: &Path) -> Stage {
+fn adapted(
+    exercise: Program,
+    stage: &'static peers::Stage,
+    command: Vec<String>,
+    directory: &Path,
+    may_build: bool,
+) -> Stage {
     let directory = directory.to_path_buf();
     let play = move |timeout| {
-        let program = peers::Program { command: command.clone(), directory: directory.clone(), timeout };
+        let start_timeout = if may_build { BUILD_TIMEOUTS * timeout } else { timeout };
+        let program =
+            peers::Program { command: command.clone(), directory: directory.clone(), timeout, start_timeout };
         let peers::Failure { detail, messages, output } = stage.judge(&program)?;
         let routine = routine(exercise, &format!("{} {detail}", stage.rule));
         Some(Failure { detail, messages, routine, output })

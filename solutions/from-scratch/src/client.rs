@@ -12,7 +12,7 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::future;
-use std::io::{Write, stdout};
+use std::io::{self, ErrorKind, Write, stdout};
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -157,6 +157,7 @@ impl Client {
                 Ok(reply)
             }
             Err(error) if is_read => Err(Failure::Retryable(error.context(node))),
+            Err(error) if is_not_redis(&error) => Err(Failure::Retryable(error.context(node))),
             Err(_) => Err(Failure::Unknown),
         }
     }
@@ -219,6 +220,12 @@ async fn is_closed(connection: &mut Connection) -> bool {
         _ = connection.read_frame() => true,
         () = future::ready(()) => false,
     }
+}
+
+/// A reply that is not RESP comes from another program, which has executed nothing. On a Mac, AirPlay answers
+/// on port 7000 once the node there is dead.
+fn is_not_redis(error: &anyhow::Error) -> bool {
+    error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::InvalidData)
 }
 
 /// The address in an error such as `MOVED 12182 127.0.0.1:7002`.

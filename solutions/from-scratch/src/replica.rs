@@ -39,11 +39,17 @@ async fn main() -> Result<()> {
     let listener = TcpListener::bind(("127.0.0.1", args.port))
         .await
         .with_context(|| format!("cannot listen on port {}", args.port))?;
-    let keys = Arc::default();
+    let (keys, period) = (Arc::default(), args.period);
     tokio::spawn(Replica { args, keys: Arc::clone(&keys), id: None, offset: 0 }.run());
     loop {
-        let (stream, _) = listener.accept().await?;
-        tokio::spawn(serve(Connection::new(stream), Arc::clone(&keys)));
+        match listener.accept().await {
+            Ok((stream, _)) => _ = tokio::spawn(serve(Connection::new(stream), Arc::clone(&keys))),
+            // This is temporary: the client has already left, or we have too many open connections.
+            Err(error) => {
+                eprintln!("cannot accept a client: {error}");
+                sleep(period).await;
+            }
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 
 // <exercise 12.2>
 // Each connection has a task, which records what it learns in the shared state. One further task, `guard`,
-// reads that state and runs the failover.
+// reads that state and runs the failover. No task waits for two peers, so a silent one delays no other.
 //
 // This program leaves out several things that the real node does:
 // - TILT mode, in which a sentinel distrusts its timers after a pause (solutions/watching);
@@ -26,7 +26,6 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Parser;
 use kit::{Connection, Frame, SentinelArgs};
 use tokio::net::TcpListener;
-use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 const HELLO_CHANNEL: &str = "__sentinel__:hello";
@@ -38,6 +37,7 @@ struct Sentinel {
     args: SentinelArgs,
     state: Mutex<State>,
     reports: Mutex<HashMap<SocketAddr, Report>>,
+    opinions: Mutex<HashMap<SocketAddr, Opinion>>,
 }
 
 /// What the sentinel knows and has promised. It changes only in `Sentinel::update`, which saves it.
@@ -69,19 +69,33 @@ struct Report {
     info: String,
 }
 
+/// Another sentinel's latest reply to our question about `master`.
+struct Opinion {
+    master: SocketAddr,
+    reply: Frame,
+    received_at: Instant,
+}
+
 #[tokio::main]
 async fn main() -> Result<()> {
     let args = SentinelArgs::parse();
     ensure!(args.period < args.down_after, "--period must be shorter than --down-after");
     let state = State::load(&args).with_context(|| format!("cannot load {}", args.state.display()))?;
     let listener = TcpListener::bind(("127.0.0.1", args.port)).await.context("cannot listen on --port")?;
-    let sentinel = Arc::new(Sentinel { args, state: Mutex::new(state), reports: Mutex::default() });
+    let (reports, opinions) = Default::default();
+    let sentinel = Arc::new(Sentinel { args, state: Mutex::new(state), reports, opinions });
 
     tokio::spawn(sentinel.clone().contact_peers());
     tokio::spawn(sentinel.clone().guard());
     loop {
-        let (stream, _) = listener.accept().await?;
-        tokio::spawn(sentinel.clone().serve(Connection::new(stream)));
+        match listener.accept().await {
+            Ok((stream, _)) => _ = tokio::spawn(sentinel.clone().serve(Connection::new(stream))),
+            Err(error) => {
+                // The cause, such as too many open files, may pass. An immediate retry would only spin.
+                eprintln!("cannot accept a connection: {error}");
+                sleep(sentinel.args.period).await;
+            }
+        }
     }
 }
 
@@ -239,7 +253,7 @@ impl Sentinel {
             sleep(self.args.period * percent / 100).await;
 
             let old = self.config();
-            if self.is_objectively_down(old.master).await
+            if self.is_objectively_down(old.master)
                 && let Some(epoch) = self.become_candidate(old)
             {
                 match timeout(self.args.failover_timeout, self.fail_over(old, epoch)).await {
@@ -251,10 +265,14 @@ impl Sentinel {
         }
     }
 
-    async fn is_objectively_down(&self, master: SocketAddr) -> bool {
+    /// Asks the other sentinels again while the master is down, and decides by the replies received so far.
+    fn is_objectively_down(self: &Arc<Self>, master: SocketAddr) -> bool {
+        if !self.is_down(master) {
+            return false;
+        }
         let epoch = self.state().current_epoch;
-        let agrees = |reply: &[Frame]| reply.first() == Some(&Frame::Integer(1));
-        self.is_down(master) && self.ask_sentinels(master, epoch, "*", self.args.quorum, agrees).await
+        self.ask_sentinels(master, epoch, "*");
+        self.count(master, |reply| reply.first() == Some(&Frame::Integer(1))) >= self.args.quorum
     }
 
     /// Starts a new epoch with our own vote, unless the candidate that we last voted for may still be busy.
@@ -272,16 +290,17 @@ impl Sentinel {
     }
 
     /// One attempt. Each step is repeated until it succeeds, so the caller sets a timeout.
-    async fn fail_over(&self, old: Config, epoch: Epoch) -> Result<Config> {
-        while !self.is_elected(old.master, epoch).await {
+    async fn fail_over(self: &Arc<Self>, old: Config, epoch: Epoch) -> Result<Config> {
+        while !self.is_elected(old.master, epoch) {
+            self.ask_sentinels(old.master, epoch, &self.args.id);
             sleep(self.args.period).await;
+            self.check_attempt(old, epoch)?;
         }
         eprintln!("elected in epoch {epoch}");
 
         let replica = self.best_replica(old.master).context("no replica can be promoted")?;
         loop {
-            ensure!(self.config() == old, "another leader has replaced the master");
-            ensure!(self.state().leader_epoch == epoch, "we have voted in a later epoch");
+            self.check_attempt(old, epoch)?;
             // If a reply is lost, we ask the same replica again. Trying the next one could make two masters.
             match self.promote(replica).await {
                 Ok(()) => break,
@@ -296,37 +315,42 @@ impl Sentinel {
         Ok(new)
     }
 
-    async fn is_elected(&self, master: SocketAddr, epoch: Epoch) -> bool {
-        let known = self.state().sentinels.len() + 1;
-        let needed = self.args.quorum.max(known / 2 + 1);
-        let vote = [Frame::bulk(&self.args.id), Frame::Integer(epoch)];
-        self.ask_sentinels(master, epoch, &self.args.id, needed, |reply| reply.ends_with(&vote)).await
+    fn check_attempt(&self, old: Config, epoch: Epoch) -> Result<()> {
+        ensure!(self.config() == old, "another leader has replaced the master");
+        ensure!(self.state().leader_epoch == epoch, "we have voted in a later epoch");
+        Ok(())
     }
 
-    /// Asks all other sentinels at once. Returns true as soon as `needed` sentinels agree, including us.
-    async fn ask_sentinels(
-        &self,
-        master: SocketAddr,
-        epoch: Epoch,
-        candidate: &str,
-        needed: usize,
-        agrees: impl Fn(&[Frame]) -> bool,
-    ) -> bool {
+    fn is_elected(&self, master: SocketAddr, epoch: Epoch) -> bool {
+        let known = self.state().sentinels.len() + 1;
+        let vote = [Frame::bulk(&self.args.id), Frame::Integer(epoch)];
+        self.count(master, |reply| reply.ends_with(&vote)) >= self.args.quorum.max(known / 2 + 1)
+    }
+
+    /// Asks all other sentinels, and returns at once. Each reply is recorded when it arrives.
+    fn ask_sentinels(self: &Arc<Self>, master: SocketAddr, epoch: Epoch, candidate: &str) {
         let [ip, port] = ip_and_port(master);
         let question = ["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch.to_string(), candidate];
-        let mut replies: JoinSet<_> =
-            self.state().sentinels.values().map(|peer| self.request(*peer, &question)).collect();
-        let mut count = 1;
-        while count < needed {
-            match replies.join_next().await {
-                Some(Ok(Ok(reply))) if agrees(reply.elements()) => count += 1,
-                Some(_) => {}
-                None => return false,
-            }
+        for &peer in self.state().sentinels.values() {
+            let (sentinel, reply) = (self.clone(), self.request(peer, &question));
+            tokio::spawn(async move {
+                if let Ok(reply) = reply.await {
+                    sentinel.opinions().insert(peer, Opinion { master, reply, received_at: Instant::now() });
+                }
+            });
         }
-        // The remaining requests should still arrive, because a sentinel that has voted does not compete.
-        replies.detach_all();
-        true
+    }
+
+    /// Counts the sentinels that agree, including us. An old reply does not count, because its sender may
+    /// have reached the master since.
+    fn count(&self, master: SocketAddr, agrees: impl Fn(&[Frame]) -> bool) -> usize {
+        let is_recent = |opinion: &Opinion| opinion.received_at.elapsed() <= 5 * self.args.period;
+        let counts = |opinion: &Opinion| {
+            opinion.master == master && is_recent(opinion) && agrees(opinion.reply.elements())
+        };
+        let peers = self.state().sentinels.clone();
+        let opinions = self.opinions();
+        1 + peers.values().filter(|peer| opinions.get(peer).is_some_and(counts)).count()
     }
 
     fn best_replica(&self, master: SocketAddr) -> Option<SocketAddr> {
@@ -407,6 +431,10 @@ impl Sentinel {
 
     fn reports(&self) -> MutexGuard<'_, HashMap<SocketAddr, Report>> {
         self.reports.lock().expect("no task panics while it holds the lock")
+    }
+
+    fn opinions(&self) -> MutexGuard<'_, HashMap<SocketAddr, Opinion>> {
+        self.opinions.lock().expect("no task panics while it holds the lock")
     }
 }
 

@@ -9,6 +9,7 @@
 
 pub mod client;
 mod net;
+mod ports;
 mod process;
 pub mod replica;
 mod run;
@@ -19,7 +20,7 @@ use std::time::Duration;
 
 pub use net::{Conn, Listener};
 pub use process::Process;
-pub use run::Run;
+pub use run::{Part, Run};
 
 /// The error says what the program has done wrong, as whole sentences. It identifies a known mistake, so it
 /// contains nothing that varies between runs, such as a port or a time.
@@ -44,6 +45,9 @@ pub struct Program {
     pub directory: PathBuf,
     /// How long a stage waits for one thing to happen.
     pub timeout: Duration,
+    /// The same, until the program has first connected, accepted a connection or answered. It allows for a
+    /// command that builds the program.
+    pub start_timeout: Duration,
 }
 
 /// Why a stage has failed.

@@ -3,10 +3,12 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use kit::Frame;
+use socket2::SockRef;
 
 use crate::run::POLL;
 use crate::{Result, Run};
@@ -22,6 +24,8 @@ pub struct Conn(Arc<Socket>);
 struct Socket {
     run: Run,
     peer: String,
+    /// The peer, as a sentence names it.
+    receiver: String,
     stream: TcpStream,
     input: Mutex<Vec<u8>>,
     writing: Mutex<()>,
@@ -49,24 +53,25 @@ impl Run {
         let (run, peer, serve, stop) =
             (self.clone(), peer.to_owned(), Arc::new(serve), Arc::clone(&is_stopped));
         let thread = thread::spawn(move || {
-            let mut conns: Vec<Conn> = Vec::new();
+            let mut conns: Vec<Weak<Socket>> = Vec::new();
             for stream in listener.incoming().take_while(|_| !stop.load(Ordering::SeqCst)).flatten() {
-                conns.retain(|conn| !conn.is_closed());
+                conns.retain(|conn| conn.upgrade().is_some_and(|socket| !Conn(socket).is_closed()));
                 if conns.len() == MAX_CONNECTIONS {
+                    let receiver = receiver(&peer);
                     run.fail(format!(
-                        "Your program keeps more than {MAX_CONNECTIONS} connections to {peer} open."
+                        "Your program keeps more than {MAX_CONNECTIONS} connections to {receiver} open."
                     ));
                     break;
                 }
                 let (conn, serve) = (Conn::new(&run, &peer, stream), Arc::clone(&serve));
-                conns.push(conn.clone());
+                conns.push(Arc::downgrade(&conn.0));
                 thread::spawn(move || {
                     serve(&conn);
                     conn.close();
                 });
             }
             drop(listener);
-            conns.iter().for_each(Conn::close);
+            conns.iter().filter_map(Weak::upgrade).for_each(|socket| Conn(socket).close());
         });
         Ok(Listener { port, is_stopped, thread: Some(thread) })
     }
@@ -90,12 +95,14 @@ impl Drop for Listener {
 
 impl Conn {
     fn new(run: &Run, peer: &str, stream: TcpStream) -> Conn {
+        run.record_start();
         // These fail only if the connection has been closed already.
         let _ = stream.set_nodelay(true);
         let _ = stream.set_read_timeout(Some(5 * POLL));
         let _ = stream.set_write_timeout(Some(run.program().timeout));
         let (input, writing, is_closed) = Default::default();
-        Conn(Arc::new(Socket { run: run.clone(), peer: peer.into(), stream, input, writing, is_closed }))
+        let (peer, receiver) = (peer.into(), receiver(peer));
+        Conn(Arc::new(Socket { run: run.clone(), peer, receiver, stream, input, writing, is_closed }))
     }
 
     /// Whether either side has closed the connection. The program's close is noticed only by reading.
@@ -105,13 +112,29 @@ impl Conn {
 
     /// Whether more input arrived together with the last frame. Only the reading thread may ask.
     pub(crate) fn has_input(&self) -> bool {
-        !self.0.input.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+        !self.0.input.lock().unwrap_or_else(PoisonError::into_inner).trim_ascii().is_empty()
+    }
+
+    /// Whether more input has arrived, or does within a moment. Only the reading thread may ask.
+    pub fn receives_input(&self) -> bool {
+        if !self.has_input() {
+            self.receive(&mut self.0.input.lock().unwrap_or_else(PoisonError::into_inner));
+        }
+        self.has_input()
     }
 
     /// Closes the connection.
     pub fn close(&self) {
+        if !self.0.is_closed.swap(true, Ordering::SeqCst) {
+            let _ = self.0.stream.shutdown(Shutdown::Both);
+        }
+    }
+
+    /// Ends the connection with a TCP reset, which the program sees as an error instead of the end of its
+    /// input. The reset is sent when the last clone is dropped.
+    pub fn reset(&self) {
+        let _ = SockRef::from(&self.0.stream).set_linger(Some(Duration::ZERO));
         self.0.is_closed.store(true, Ordering::SeqCst);
-        let _ = self.0.stream.shutdown(Shutdown::Both);
     }
 
     /// Sends a frame.
@@ -121,15 +144,29 @@ impl Conn {
 
     /// Sends raw bytes, and records `label` for them. They go in two packets, because TCP may split anywhere.
     pub fn send_bytes(&self, bytes: &[u8], label: &str) {
+        self.send_pieces(bytes.chunks(bytes.len() / 2 + 1), Duration::ZERO, label);
+    }
+
+    /// Sends raw bytes with pauses in the middle and between the first and last few, so that the program's
+    /// reads end inside a length, a value and a line end.
+    pub fn send_slowly(&self, bytes: &[u8], label: &str) {
+        let (head, rest) = bytes.split_at(bytes.len().min(24));
+        let (middle, tail) = rest.split_at(rest.len().saturating_sub(12));
+        let pieces = head.chunks(1).chain(middle.chunks(middle.len() / 2 + 1)).chain(tail.chunks(1));
+        self.send_pieces(pieces, Duration::from_millis(1), &format!("{label}  (in small pieces)"));
+    }
+
+    fn send_pieces<'a>(&self, pieces: impl Iterator<Item = &'a [u8]>, pause: Duration, label: &str) {
         let _writing = self.0.writing.lock();
         if self.is_closed() {
             return;
         }
         self.0.run.record(&format!("{} → you: {label}", self.0.peer));
-        for part in bytes.chunks(bytes.len() / 2 + 1) {
-            if (&self.0.stream).write_all(part).is_err() {
+        for piece in pieces {
+            if (&self.0.stream).write_all(piece).is_err() {
                 return self.close();
             }
+            thread::sleep(pause);
         }
     }
 
@@ -137,11 +174,10 @@ impl Conn {
     /// or the run ends.
     pub fn read_command(&self) -> Option<Vec<String>> {
         while !self.is_closed() && self.0.run.check().is_ok() {
-            let Some(frame) = self.poll_frame().ok()? else { continue };
+            let Some(frame) = self.poll_frame(true).ok()? else { continue };
             let Ok(words) = frame.into_command() else {
-                self.0
-                    .run
-                    .fail(format!("Your program sends {} something that is not a command.", self.0.peer));
+                let receiver = &self.0.receiver;
+                self.0.run.fail(format!("What your program sends to {receiver} is not a command."));
                 break;
             };
             let mut words =
@@ -160,17 +196,21 @@ impl Conn {
 
     /// Waits for the program's next frame. If none comes, the run fails with the detail `otherwise`.
     pub fn read_frame(&self, otherwise: &str) -> Result<Frame> {
-        self.0.run.wait_for(otherwise, || match self.poll_frame()? {
+        self.0.run.wait_for(otherwise, || match self.poll_frame(false)? {
             None if self.is_closed() => Err(format!("{otherwise} It has closed the connection.")),
             frame => Ok(frame),
         })
     }
 
-    /// Reads a frame, unless the input stops for a moment.
-    fn poll_frame(&self) -> Result<Option<Frame>> {
-        let Socket { run, peer, stream, input, .. } = &*self.0;
+    /// Reads a frame, unless the input stops for a moment. Redis ignores empty lines between commands, and
+    /// its own replicas send them while they load a snapshot.
+    fn poll_frame(&self, skips_empty_lines: bool) -> Result<Option<Frame>> {
+        let Socket { run, peer, receiver, input, .. } = &*self.0;
         let mut input = input.lock().unwrap_or_else(PoisonError::into_inner);
         loop {
+            while skips_empty_lines && let [b'\n', ..] | [b'\r', b'\n', ..] = input[..] {
+                input.remove(0);
+            }
             match Frame::decode(&input) {
                 Ok(Some((frame, length))) if input[..length].ends_with(b"\r\n") => {
                     input.drain(..length);
@@ -180,20 +220,37 @@ impl Conn {
                 Ok(None) if input.len() < MAX_INPUT => {}
                 _ => {
                     run.record(&format!("you → {peer}: {}", input.escape_ascii()));
-                    return Err(run.fail(format!("Your program sends {peer} bytes that are not valid RESP.")));
+                    return Err(run.fail(format!(
+                        "What your program sends to {receiver} is not valid RESP. Each line must end with \\r\\n, \
+                         and a length counts bytes."
+                    )));
                 }
             }
-            let mut buffer = [0; 16 * 1024];
-            match (&*stream).read(&mut buffer).map_err(|error| error.kind()) {
-                Ok(count @ 1..) => input.extend_from_slice(&buffer[..count]),
-                Err(ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted) => return Ok(None),
-                Ok(0) | Err(_) => {
-                    self.close();
-                    return Ok(None);
-                }
+            if !self.receive(&mut input) {
+                return Ok(None);
             }
         }
     }
+
+    /// Appends to `input`, and returns false if nothing arrives for a moment.
+    fn receive(&self, input: &mut Vec<u8>) -> bool {
+        let mut buffer = [0; 16 * 1024];
+        match (&self.0.stream).read(&mut buffer).map_err(|error| error.kind()) {
+            Ok(count @ 1..) => {
+                input.extend_from_slice(&buffer[..count]);
+                return true;
+            }
+            Err(ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted) => {}
+            Ok(0) | Err(_) => self.close(),
+        }
+        false
+    }
+}
+
+/// The messages call a cluster's nodes by their ports. In a verdict, a port would read like a count, and
+/// would vary between runs.
+fn receiver(peer: &str) -> String {
+    if peer.parse::<u16>().is_ok() { "a node".into() } else { format!("`{peer}`") }
 }
 
 /// A frame without its outer brackets, so that a command looks as it is typed.

@@ -2,11 +2,13 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread::{self, JoinHandle};
 
 use crate::run::POLL;
-use crate::{Result, Run};
+use crate::{Result, Run, ports};
 
 /// How many bytes a program may print on each of its two outputs in one stage.
 const MAX_OUTPUT: u64 = 16 << 20;
@@ -14,7 +16,8 @@ const MAX_OUTPUT: u64 = 16 << 20;
 /// A running program. Dropping it is `kill -9`, also for its children. If it exits before, the run fails.
 pub struct Process {
     run: Run,
-    stdin: ChildStdin,
+    stdin: Option<ChildStdin>,
+    may_exit: Arc<AtomicBool>,
     stdout: Receiver<String>,
     /// Disconnects when both outputs have been read to their ends.
     collected: Receiver<()>,
@@ -30,13 +33,19 @@ impl Run {
         let mut command = Command::new(&program.command[0]);
         command.args(&program.command[1..]).args(args).current_dir(&program.directory);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut group = Group::spawn(command)
-            .map_err(|error| format!("`{}` cannot be started: {error}.", program.command[0]))?;
+        let spawned = {
+            let _ports = ports::lock();
+            Group::spawn(command)
+        };
+        let mut group =
+            spawned.map_err(|error| format!("`{}` cannot be started: {error}.", program.command[0]))?;
         let (lines, stdout) = mpsc::channel();
         let (collecting, collected) = mpsc::channel();
         self.collect(group.child.stdout.take().expect("it is piped"), Some(lines), collecting.clone());
         self.collect(group.child.stderr.take().expect("it is piped"), None, collecting);
-        let stdin = group.child.stdin.take().expect("it is piped");
+        let stdin = group.child.stdin.take();
+        let may_exit = Arc::new(AtomicBool::new(false));
+        let is_exit_allowed = Arc::clone(&may_exit);
         let ((stop, stopped), run) = (mpsc::channel(), self.clone());
         let supervisor = thread::spawn(move || {
             loop {
@@ -44,14 +53,24 @@ impl Run {
                 if let Ok(Some(status)) = group.child.try_wait() {
                     let how =
                         status.code().map_or("by a signal".into(), |code| format!("with exit code {code}"));
-                    run.fail(format!("Your program has ended {how}, but it must keep running."));
+                    if !is_exit_allowed.load(Ordering::SeqCst) {
+                        run.fail(format!("Your program has ended {how}, but it must keep running."));
+                    }
                     return;
                 } else if is_stopped {
                     return;
                 }
             }
         });
-        Ok(Process { run: self.clone(), stdin, stdout, collected, stop, supervisor: Some(supervisor) })
+        Ok(Process {
+            run: self.clone(),
+            stdin,
+            may_exit,
+            stdout,
+            collected,
+            stop,
+            supervisor: Some(supervisor),
+        })
     }
 
     fn collect(
@@ -65,7 +84,7 @@ impl Run {
             let mut output = output.take(MAX_OUTPUT);
             for line in BufReader::new(&mut output).split(b'\n').map_while(io::Result::ok) {
                 let line = String::from_utf8_lossy(&line).trim_end_matches('\r').to_owned();
-                run.record_output(&line);
+                run.record_output(&line, lines.is_none());
                 if let Some(lines) = &lines {
                     let _ = lines.send(line);
                 }
@@ -83,14 +102,43 @@ impl Process {
     pub fn type_line(&mut self, line: &str) {
         self.run.record(&format!("stdin → you: {line}"));
         // If the program has ended, its supervisor says so.
-        let _ = self.stdin.write_all(format!("{line}\n").as_bytes());
+        let _ = self.stdin.as_mut().map(|stdin| stdin.write_all(format!("{line}\n").as_bytes()));
+    }
+
+    /// From now on, the run does not fail if the program exits.
+    pub fn allow_exit(&self) {
+        self.may_exit.store(true, Ordering::SeqCst);
+    }
+
+    /// Closes the program's standard input, after which it may exit.
+    pub fn end_input(&mut self) {
+        self.run.note("the input ends");
+        self.allow_exit();
+        self.stdin = None;
+    }
+
+    /// Whether the program has exited.
+    pub fn has_exited(&self) -> bool {
+        self.supervisor.as_ref().is_none_or(JoinHandle::is_finished)
+    }
+
+    /// The next line of standard output, if it arrives within one poll. Fails if there can be no more.
+    pub fn poll_line(&mut self, otherwise: &str) -> Result<Option<String>> {
+        match self.stdout.recv_timeout(POLL) {
+            Ok(line) => {
+                self.run.record_start();
+                self.run.record(&format!("you → stdout: {line}"));
+                Ok(Some(line))
+            }
+            // While the input is open, the supervisor reports the exit.
+            Err(RecvTimeoutError::Disconnected) if self.stdin.is_none() => Err(otherwise.into()),
+            Err(_) => Ok(None),
+        }
     }
 
     /// Waits for the next line of standard output. If none comes, the run fails with the detail `otherwise`.
     pub fn read_line(&mut self, otherwise: &str) -> Result<String> {
-        let line = self.run.wait_for(otherwise, || Ok(self.stdout.recv_timeout(POLL).ok()))?;
-        self.run.record(&format!("you → stdout: {line}"));
-        Ok(line)
+        self.run.clone().wait_for(otherwise, || self.poll_line(otherwise))
     }
 }
 

@@ -2,25 +2,28 @@
 
 use std::collections::VecDeque;
 use std::net::UdpSocket;
-use std::ops::Range;
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use crate::{Failure, Program, Result};
-
-/// Below the ephemeral range, so that no outgoing connection can take a port while its owner is down.
-const PORTS: Range<u16> = 10_000..12_000;
+use crate::{Failure, Program, Result, ports};
 
 /// How many messages and how many lines of output are kept, and how many characters of each. The messages
 /// must reach back beyond the pings of a whole timeout.
 const MAX_LINES: usize = 20_000;
 const MAX_CHARS: usize = 200;
 
+/// How many parts of a stage may be waiting for their program to start.
+const MAX_STARTING: usize = 3;
+
 /// The longest time between two checks of a condition.
 pub(crate) const POLL: Duration = Duration::from_millis(10);
+
+/// A part of a stage that starts its own program and peers.
+pub type Part<'a> = &'a (dyn Fn(&Run) -> Result + Sync);
 
 /// A handle to the run, shared by the stage and the threads of its peers.
 #[derive(Clone)]
@@ -37,6 +40,9 @@ struct Shared {
 struct State {
     messages: VecDeque<String>,
     output: VecDeque<String>,
+    /// The lines of `output` that went to standard error.
+    stderr: VecDeque<String>,
+    has_started: bool,
     error: Option<String>,
     is_over: bool,
     reserved_ports: Vec<UdpSocket>,
@@ -70,13 +76,9 @@ impl Run {
         self.0.directory.path()
     }
 
-    /// A free port. Other runs avoid it until this one ends, because this one holds the same UDP port.
+    /// A port that no recent stage has used. Other runs avoid it until this one ends.
     pub fn free_port(&self) -> Result<u16> {
-        let reserve = |port: u16| {
-            let socket = UdpSocket::bind(("127.0.0.1", port)).ok()?;
-            is_free(port).then_some((port, socket))
-        };
-        let (port, socket) = PORTS.into_iter().find_map(reserve).ok_or("The test finds no free port.")?;
+        let (port, socket) = ports::reserve().ok_or("The test finds no free port.")?;
         self.state().reserved_ports.push(socket);
         Ok(port)
     }
@@ -99,13 +101,22 @@ impl Run {
         }
     }
 
-    pub(crate) fn record_output(&self, line: &str) {
-        push_line(&mut self.state().output, line);
+    pub(crate) fn record_output(&self, line: &str, is_stderr: bool) {
+        let mut state = self.state();
+        push_line(&mut state.output, line);
+        if is_stderr {
+            push_line(&mut state.stderr, line);
+        }
     }
 
-    /// Whether the program's last lines of output contain `word`, in any letter case.
-    pub(crate) fn has_printed(&self, word: &str) -> bool {
-        self.state().output.iter().any(|line| line.to_lowercase().contains(&word.to_lowercase()))
+    /// Ends the time that the program has for starting.
+    pub(crate) fn record_start(&self) {
+        self.state().has_started = true;
+    }
+
+    /// Whether the program's last lines on standard error contain `word`, in any letter case.
+    pub fn has_printed(&self, word: &str) -> bool {
+        self.state().stderr.iter().any(|line| line.to_lowercase().contains(&word.to_lowercase()))
     }
 
     /// Fails the run from any thread. Only the first error counts, and it is returned.
@@ -123,16 +134,96 @@ impl Run {
 
     /// Calls `probe` until it finds something. After the timeout, the run fails with the detail `otherwise`.
     pub fn wait_for<T>(&self, otherwise: &str, mut probe: impl FnMut() -> Result<Option<T>>) -> Result<T> {
-        let deadline = Instant::now() + self.program().timeout;
+        let Program { timeout, start_timeout, .. } = *self.program();
+        let (mut began, mut has_started) = (Instant::now(), self.state().has_started);
         loop {
             self.check()?;
-            let is_last = Instant::now() >= deadline;
+            if !has_started && self.state().has_started {
+                (began, has_started) = (Instant::now(), true);
+            }
+            let is_last = began.elapsed() >= if has_started { timeout } else { start_timeout };
             match probe()? {
                 Some(found) => return Ok(found),
-                None if is_last => return Err(self.fail(otherwise)),
-                None => drop(self.0.failed.wait_timeout(self.state(), POLL)),
+                None if is_last && has_started => return Err(self.fail(otherwise)),
+                None if is_last => {
+                    return Err(self.fail(format!(
+                        "{otherwise} The limit for starting is {} seconds, including any build. To raise it, \
+                         set SCORE_TIMEOUT_MS above {}.",
+                        start_timeout.as_secs_f64(),
+                        timeout.as_millis()
+                    )));
+                }
+                None => self.pause(),
             }
         }
+    }
+
+    fn pause(&self) {
+        drop(self.0.failed.wait_timeout(self.state(), POLL));
+    }
+
+    /// Watches for something that need not happen, and returns whether it has. The time is counted in polls
+    /// of 10 ms, so it grows when the machine is too busy to run the test and the program.
+    pub fn happens_within(&self, polls: usize, mut probe: impl FnMut() -> Result<bool>) -> Result<bool> {
+        for _ in 0..polls {
+            self.check()?;
+            if probe()? {
+                return Ok(true);
+            }
+            self.pause();
+        }
+        self.check().and_then(|()| probe())
+    }
+
+    /// Gives the program this many polls in which to make a mistake that a peer reports.
+    pub fn idle(&self, polls: usize) -> Result {
+        self.happens_within(polls, || Ok(false)).map(drop)
+    }
+
+    /// Whether `count` reaches `limit` without standing still for 40 polls. With a `--period` that never
+    /// ends, this shows a program that retries without waiting for it.
+    pub fn keeps_repeating(&self, limit: usize, count: impl Fn() -> usize) -> Result<bool> {
+        loop {
+            let before = count();
+            if before >= limit || !self.happens_within(40, || Ok(count() > before))? {
+                return Ok(before >= limit);
+            }
+        }
+    }
+
+    /// Fails the run with the detail `otherwise`, unless the condition holds.
+    pub fn require(&self, holds: bool, otherwise: &str) -> Result {
+        if holds { Ok(()) } else { Err(self.fail(otherwise)) }
+    }
+
+    /// Plays parts at the same time, because they mostly wait. The verdict is that of the first one in the
+    /// list that fails, so it does not depend on their speed.
+    pub fn play_parts(&self, parts: &[Part<'_>]) -> Result {
+        let runs = parts.iter().map(|_| Run::new(self.program())).collect::<Result<Vec<_>>>()?;
+        let failure = thread::scope(|scope| {
+            let mut threads = Vec::new();
+            for (index, (part, run)) in parts.iter().zip(&runs).enumerate() {
+                // A program may need seconds of CPU time to start, so only a few start at once.
+                let earlier = &runs[..index];
+                let is_starting = |run: &&Run| run.check().is_ok() && !run.state().has_started;
+                let _ = self
+                    .happens_within(300, || Ok(earlier.iter().filter(is_starting).count() < MAX_STARTING));
+                if earlier.iter().any(|run| run.state().error.is_some()) {
+                    break;
+                }
+                threads.push(scope.spawn(move || run.finish(part(run))));
+            }
+            let failure =
+                threads.into_iter().find_map(|thread| thread.join().expect("a stage does not panic"));
+            for run in &runs {
+                run.state().is_over = true;
+            }
+            failure
+        });
+        let Some(Failure { detail, messages, output }) = failure else { return Ok(()) };
+        let mut state = self.state();
+        (state.messages, state.output) = (messages.into(), output.into());
+        Err(detail)
     }
 
     /// Like [`wait_for`](Run::wait_for), for a condition.
@@ -143,13 +234,14 @@ impl Run {
     pub(crate) fn finish(&self, result: Result) -> Option<Failure> {
         let mut state = self.state();
         state.is_over = true;
-        let detail = state.error.clone().or(result.err())?;
+        state.reserved_ports.clear();
+        let mut detail = state.error.clone().or(result.err())?;
+        let is_port_taken = |line: &String| line.to_lowercase().contains("already in use");
+        if state.output.iter().any(is_port_taken) && !detail.contains("SO_REUSEADDR") {
+            detail.push_str(" To listen on the same port after a restart, set SO_REUSEADDR before you bind.");
+        }
         Some(Failure { detail, messages: state.messages.clone().into(), output: state.output.clone().into() })
     }
-}
-
-fn is_free(port: u16) -> bool {
-    std::net::TcpListener::bind(("127.0.0.1", port)).is_ok()
 }
 
 /// Keeps a line in a form that is safe to print.

@@ -10,8 +10,12 @@ const SHORT: Duration = Duration::from_millis(100);
 const LONG: Duration = Duration::from_secs(60);
 
 fn judge(command: &[&str], timeout: Duration, play: fn(&Run) -> Result) -> Option<Failure> {
+    Stage { name: "test", rule: "", play }.judge(&program(command, timeout))
+}
+
+fn program(command: &[&str], timeout: Duration) -> Program {
     let command = command.iter().map(ToString::to_string).collect();
-    Stage { name: "test", rule: "", play }.judge(&Program { command, directory: ".".into(), timeout })
+    Program { command, directory: ".".into(), timeout, start_timeout: timeout }
 }
 
 fn connect(run: &Run) -> Result {
@@ -23,6 +27,56 @@ fn connect(run: &Run) -> Result {
 fn a_program_that_does_not_listen_is_told_so() {
     let failure = judge(&["cat"], SHORT, connect).unwrap();
     assert!(failure.detail.contains("does not accept connections"), "{failure:?}");
+    assert!(failure.detail.contains("limit for starting is 0.1 seconds"), "{failure:?}");
+}
+
+#[test]
+fn a_first_build_may_take_longer_than_the_timeout() {
+    let program =
+        Program { start_timeout: LONG, ..program(&["sh", "-c", "sleep 0.3; echo built; cat"], SHORT) };
+    let play = |run: &Run| {
+        let mut process = run.start(&[])?;
+        process.read_line("no first line")?;
+        process.read_line("no second line").map(drop)
+    };
+    assert_eq!(Stage { name: "test", rule: "", play }.judge(&program).unwrap().detail, "no second line");
+}
+
+#[test]
+fn a_taken_port_is_explained() {
+    let failure = judge(&["sh", "-c", "echo 'OSError: Address already in use' >&2"], LONG, connect).unwrap();
+    assert!(failure.detail.contains("SO_REUSEADDR"), "{failure:?}");
+}
+
+#[test]
+fn a_peer_skips_empty_lines_and_is_not_named_by_its_port() {
+    let failure = judge(&["cat"], LONG, |run| {
+        let port = run.free_port()?;
+        let _listener = run.listen(&port.to_string(), port, |conn| {
+            while conn.read_command().is_some() {
+                conn.send_bytes(b":1\r\n", ":1");
+            }
+        })?;
+        let conn = run.connect("test", port)?;
+        conn.send_bytes(b"\n\r\n\n", "empty lines");
+        assert!(conn.call(&["PING"]).is_ok());
+        conn.send_bytes("*1\r\n$4\r\ncafé\r\n".as_bytes(), "a wrong length");
+        run.wait_until("no verdict", || false)
+    });
+    assert!(failure.unwrap().detail.starts_with("What your program sends to a node is not valid RESP."));
+}
+
+#[test]
+fn the_first_failing_part_gives_the_verdict_even_if_it_is_slower() {
+    let failure = judge(&["cat"], LONG, |run| {
+        run.play_parts(&[
+            &|_| Ok(()),
+            &|run| run.idle(5).and(Err("slow".into())),
+            &|_| Err("fast".into()),
+            &|run| run.wait_until("endless", || false),
+        ])
+    });
+    assert_eq!(failure.unwrap().detail, "slow");
 }
 
 #[test]

@@ -118,6 +118,22 @@ mod tests {
     }
 
     #[test]
+    fn the_commands_file_of_every_release_is_read() {
+        let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/releases");
+        let folders = files::sorted_entries(&releases).unwrap().into_iter().map(|path| path.join("stored"));
+        // Releases without this lab have no such file. All others store the same three commands.
+        let folders: Vec<_> = folders.filter(|folder| folder.join(COMMANDS).exists()).collect();
+        assert!(!folders.is_empty());
+        for folder in folders {
+            let command = |program: Program| program.command(&folder).unwrap().expect(program.name);
+            let client = folder.join("./build/client").display().to_string();
+            assert_eq!(command(REPLICA), ["python3", "my programs/replica.py"], "{}", folder.display());
+            assert_eq!(command(SENTINEL), ["go", "run", "./sentinel"], "{}", folder.display());
+            assert_eq!(command(CLIENT), [&client, "--verbose"], "{}", folder.display());
+        }
+    }
+
+    #[test]
     fn an_invalid_setting_is_explained() {
         for (text, expected) in [
             ("\nreplica = python3 a.py", "line 2 is not valid TOML"),

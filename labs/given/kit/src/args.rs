@@ -1,6 +1,6 @@
 //! The command lines of the three programs. Timers are arguments, so that tests can shorten them.
 
-use std::net::SocketAddr;
+use std::net::{AddrParseError, SocketAddr};
 use std::num::{NonZeroU32, ParseIntError};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -56,8 +56,8 @@ pub struct SentinelArgs {
 /// A client for Redis Cluster. It reads commands on standard input, and prints one reply a line.
 #[derive(Clone, Debug, Parser)]
 pub struct ClientArgs {
-    /// The address of any node of the cluster, such as 127.0.0.1:7000
-    #[arg(long)]
+    /// The address of any node of the cluster, such as 127.0.0.1:7000 (of a list with commas, the first)
+    #[arg(long, value_parser = first_address)]
     pub node: SocketAddr,
     /// Milliseconds to wait for a connection or a reply
     #[arg(long, default_value = "2000", value_parser = milliseconds)]
@@ -68,6 +68,11 @@ pub struct ClientArgs {
     /// Milliseconds after which no further attempt is made to send a command
     #[arg(long, default_value = "30000", value_parser = milliseconds)]
     pub give_up_after: Duration,
+}
+
+/// `cargo workbook drill client` passes several seed nodes, but lab 12's client uses only one.
+fn first_address(text: &str) -> Result<SocketAddr, AddrParseError> {
+    text.split_once(',').map_or(text, |(first, _)| first).parse()
 }
 
 fn milliseconds(text: &str) -> Result<Duration, ParseIntError> {

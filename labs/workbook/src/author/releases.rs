@@ -3,7 +3,7 @@
 //! `tests/releases/` has the starters of each release, which an update needs as its base. It also has two
 //! sets of answers: the reference's, and differently written ones in `answers/COMMIT/`. The check updates
 //! these answers to the current tree, with both `git merge` and `cargo workbook update`. Their score must not
-//! change.
+//! change, unless `answers/wrong.toml` says that an answer breaks a rule, and how it must fail.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,7 @@ use std::{env, fs};
 
 use anyhow::{Context, Result};
 use formats::report::{Score, State};
+use serde::Deserialize;
 
 use crate::repo::{self, Repo};
 use crate::update::releases::{Base, FOLDER, Release, Releases, is_learners};
@@ -21,6 +22,29 @@ use crate::{region, scoring};
 
 /// The answers to earlier releases, relative to the repository root. Handouts omit them.
 pub(super) const ANSWERS: &str = "tests/releases/answers";
+
+/// `answers/wrong.toml`. It is not part of `releases.toml`, because released programs reject new keys there.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WrongAnswers {
+    answer: Vec<WrongAnswer>,
+}
+
+/// A recorded answer that breaks a rule of its own release, which that release's suite did not check.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WrongAnswer {
+    commit: String,
+    exercise: String,
+    fingerprint: String,
+}
+
+impl WrongAnswer {
+    fn explains(&self, score: &Score) -> bool {
+        score.id == self.exercise
+            && score.diagnosis.as_ref().is_some_and(|found| found.fingerprint == self.fingerprint)
+    }
+}
 
 /// Stores the files that later updates from this commit need.
 pub(super) fn record(repo: &Repo, commit: &str) -> Result<()> {
@@ -68,7 +92,7 @@ struct Learner {
 
 /// Updates each simulated learner to this release in `folder`, a copy of this tree. The copy is kept, with
 /// the last release's reference answers in its labs. Returns true if all exercises pass, except those
-/// declared as changed.
+/// declared as changed or wrong.
 pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool> {
     let release = carried::around(repo)?;
     release.write_changes(folder)?;
@@ -76,7 +100,9 @@ pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool> {
     let releases = Releases::of(&release)?;
     let mut good = true;
     let mut scored = BTreeSet::new();
+    let wrong: WrongAnswers = repo::read_toml(&repo.path(ANSWERS).join("wrong.toml"))?;
     for one in &releases.all {
+        let wrong = Vec::from_iter(wrong.answer.iter().filter(|answer| answer.commit == one.commit));
         for learner in learners(&release, &one.commit)? {
             let read = |path: &Path| learner.labs.0.get(path).map(|file| file.bytes.clone());
             let updated = plan::plan(&release, &learner.base, false, &read)?.write;
@@ -84,7 +110,8 @@ pub(super) fn check(repo: &Repo, folder: &Path) -> Result<bool> {
             for (method, labs) in [("by `git merge`", merged), ("by `update`", updated)] {
                 println!("  {}, {method}:", learner.name);
                 let since = releases.since(&Releases::of(&learner.base.texts)?).all;
-                good &= score(&copy, &labs, &old_exercises(&learner.base.texts)?, &since, &mut scored)?;
+                good &=
+                    score(&copy, &labs, &old_exercises(&learner.base.texts)?, &since, &wrong, &mut scored)?;
             }
         }
     }
@@ -153,12 +180,13 @@ fn old_exercises(starters: &Tree) -> Result<BTreeSet<String>> {
 }
 
 /// Scores the labs whose sources have not been scored yet. Every exercise must pass, unless it is declared as
-/// changed or was added after the learner's release.
+/// changed or was added after the learner's release. A wrong answer must fail as declared.
 fn score(
     copy: &Repo,
     labs: &Tree,
     old_exercises: &BTreeSet<String>,
     since: &[Release],
+    wrong: &[&WrongAnswer],
     scored: &mut BTreeSet<Vec<u8>>,
 ) -> Result<bool> {
     labs.write_changes(&copy.root)?;
@@ -173,8 +201,17 @@ fn score(
         }
         let report = scoring::run_suite(copy, &lab.package(), &[], false)?;
         let is_new = |score: &Score| score.state == State::NotStarted && !old_exercises.contains(&score.id);
+        let scores = || report.iter().flat_map(|report| &report.exercises);
+        for answer in wrong.iter().filter(|answer| scores().any(|score| score.id == answer.exercise)) {
+            let is_rejected = scores().any(|score| answer.explains(score));
+            let result = if is_rejected { "fails" } else { "DOES NOT FAIL" };
+            println!("      {} is wrong, and {result} with: {}", answer.exercise, answer.fingerprint);
+            good &= is_rejected;
+        }
+        let is_wrong = |score: &Score| wrong.iter().any(|answer| answer.explains(score));
         let failed: Option<Vec<String>> = report.map(|report| {
-            let lost = report.open().filter(|score| !is_new(score) && !changed(&score.id));
+            let lost =
+                report.open().filter(|score| !is_new(score) && !changed(&score.id) && !is_wrong(score));
             lost.map(Score::to_string).collect()
         });
         let result = match &failed {

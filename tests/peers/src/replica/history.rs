@@ -4,6 +4,10 @@ use kit::Frame;
 
 use super::rdb::Keys;
 
+/// How many characters describe a command, and how many commands of one packet are described.
+const MAX_LABEL: usize = 60;
+const MAX_LABELS: usize = 12;
+
 #[derive(Clone, Default)]
 pub(super) struct History {
     pub(super) id: String,
@@ -35,6 +39,13 @@ impl History {
         self.start + self.backlog.len()
     }
 
+    /// Drops the backlog, so that every replica that lags needs a snapshot.
+    pub(super) fn trim_backlog(&mut self) {
+        self.start = self.offset();
+        self.backlog.clear();
+        self.commands.clear();
+    }
+
     pub(super) fn promote(&mut self, id: &str) {
         self.secondary = Some((std::mem::replace(&mut self.id, id.into()), self.offset()));
     }
@@ -49,10 +60,10 @@ impl History {
     pub(super) fn execute(&mut self, words: &[&[u8]]) {
         let text = |word: &[u8]| String::from_utf8_lossy(word).into_owned();
         match (text(words[0]).to_uppercase().as_str(), &words[1..]) {
-            ("SET", [key, value]) => _ = self.keys.insert(text(key), value.to_vec()),
-            ("DEL", deleted) => self.keys.retain(|key, _| !deleted.contains(&key.as_bytes())),
+            ("SET", [key, value]) => _ = self.keys.insert(key.to_vec(), value.to_vec()),
+            ("DEL", deleted) => self.keys.retain(|key, _| !deleted.contains(&key.as_slice())),
             ("INCR", [key]) => {
-                let value = self.keys.entry(text(key)).or_insert_with(|| "0".into());
+                let value = self.keys.entry(key.to_vec()).or_insert_with(|| "0".into());
                 let number: i64 = text(value).parse().expect("the stages increment only numbers");
                 *value = (number + 1).to_string().into();
             }
@@ -60,7 +71,8 @@ impl History {
             _ => {}
         }
         self.backlog.extend(Frame::strings(words).encode());
-        let label = Vec::from_iter(words.iter().map(|word| Frame::bulk(word).to_string())).join(" ");
+        let shown = |word: &&[u8]| Frame::bulk(&word[..word.len().min(MAX_LABEL)]).to_string();
+        let label = Vec::from_iter(words.iter().map(shown)).join(" ");
         self.commands.push(Command { end: self.offset(), label, in_transaction: self.in_transaction });
     }
 
@@ -78,8 +90,12 @@ impl History {
     pub(super) fn stream(&self, from: usize, to: usize) -> (&[u8], Vec<String>) {
         let commands = self.commands.iter().filter(|command| from < command.end && command.end <= to);
         let mut labels = Vec::from_iter(
-            commands.map(|command| format!("{:.60}  (offset {})", command.label, command.end)),
+            commands.map(|command| format!("{:.MAX_LABEL$}  (offset {})", command.label, command.end)),
         );
+        if labels.len() > MAX_LABELS {
+            let omitted = 3..labels.len() - 2;
+            labels.splice(omitted.clone(), [format!("({} more commands)", omitted.len())]);
+        }
         if from < to && self.command_ending_at(to).is_none() {
             labels.push("(the first bytes of a command)".into());
         }

@@ -1,11 +1,13 @@
-//! A model of a Redis master with one replica. It checks each `PSYNC` and `ACK` against what it has sent.
+//! A model of a Redis master with one replica.
 
 use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use kit::Frame;
 
+use super::audit::NOT_A_FIRST_REQUEST;
 use super::history::History;
+use super::plan::{Fault, Plan};
 use super::rdb;
 use crate::{Conn, Result, Run};
 
@@ -18,22 +20,8 @@ pub(super) struct Master {
     pub(super) plan: Plan,
     pub(super) replica: Replica,
     link: Option<Link>,
-}
-
-/// What the stage wants the master to do and to check.
-#[derive(Default)]
-pub(super) struct Plan {
-    /// `PSYNC` gets no reply, as if the snapshot took very long to start.
-    pub(super) delays_sync: bool,
-    /// The number of requests still to be refused with `-LOADING`.
-    pub(super) refusals: usize,
-    /// The link breaks in the middle of the next snapshot.
-    pub(super) truncates_snapshot: bool,
-    pub(super) writes_during_sync: &'static [&'static str],
-    /// The number of bytes at the end of the stream that are still in transit on this link.
-    pub(super) withheld: usize,
-    pub(super) checks_acks: bool,
-    pub(super) expects_resume: bool,
+    /// The connections on which a fault has left the program waiting.
+    stalled: Vec<Conn>,
 }
 
 /// What the master knows of the program, across all links.
@@ -41,11 +29,14 @@ pub(super) struct Plan {
 pub(super) struct Replica {
     pub(super) port: u16,
     /// The ID that came with its last complete snapshot or `+CONTINUE`.
-    id: Option<String>,
+    pub(super) id: Option<String>,
     /// The offsets up to which the stream has been sent and acknowledged.
-    sent: usize,
+    pub(super) sent: usize,
     pub(super) acked: usize,
+    pub(super) command_count: usize,
     pub(super) psync_count: usize,
+    /// How many of its attempts a fault has ended.
+    pub(super) fault_count: usize,
     pub(super) ack_count: usize,
     pub(super) has_closed_link: bool,
 }
@@ -58,10 +49,15 @@ struct Link {
 
 /// What the program has said on one connection.
 #[derive(Default)]
-struct Session {
-    port: Option<u16>,
+pub(super) struct Session {
+    pub(super) has_pinged: bool,
+    /// Whether the reply to its last `PING` was an error.
+    pub(super) is_refused: bool,
+    pub(super) port: Option<u16>,
     capabilities: Vec<String>,
-    has_pending_reply: bool,
+    /// The offset of a snapshot whose transfer has stopped.
+    incomplete_snapshot: Option<usize>,
+    pub(super) has_pending_reply: bool,
     /// The number of the `PSYNC` that made this connection a replication link.
     psync: Option<usize>,
 }
@@ -86,8 +82,13 @@ pub(super) fn serve(run: &Run, master: &Mutex<Master>, conn: &Conn) {
     }
 }
 
+fn close(run: &Run, conn: &Conn) {
+    run.note("the master closes the connection");
+    conn.close();
+}
+
 impl Session {
-    fn is_capable_of(&self, name: &str) -> bool {
+    pub(super) fn is_capable_of(&self, name: &str) -> bool {
         self.capabilities.iter().any(|capability| capability.eq_ignore_ascii_case(name))
     }
 
@@ -119,11 +120,62 @@ impl Master {
         if let Some(link) = self.link.take() {
             link.conn.close();
         }
+        self.stalled.drain(..).for_each(|conn| conn.close());
+    }
+
+    pub(super) fn reset_link(&mut self) {
+        if let Some(link) = self.link.take() {
+            link.conn.reset();
+        }
+    }
+
+    /// The fault that strikes at this command, if one does.
+    fn take_fault(&mut self, command: &str) -> Option<Fault> {
+        let fault = self.plan.faults.front().copied().or(self.plan.lasting_fault);
+        let fault = fault.filter(|fault| fault.command() == command)?;
+        self.plan.faults.pop_front();
+        self.replica.fault_count += 1;
+        Some(fault)
+    }
+
+    fn strike(&mut self, run: &Run, conn: &Conn, session: &mut Session, fault: Fault) {
+        match fault {
+            Fault::Error(command, error) => {
+                session.is_refused = command == "PING";
+                conn.send(&Frame::Error(error.into()));
+            }
+            Fault::Close(_) => close(run, conn),
+            Fault::Silence(_) => self.stalled.push(conn.clone()),
+            Fault::CloseBeforeSnapshot => {
+                self.announce_snapshot(conn);
+                close(run, conn);
+            }
+            Fault::HalfSnapshot => {
+                let snapshot = rdb::snapshot(&self.history.keys, self.plan.format);
+                self.announce_snapshot(conn);
+                let header = format!("${}", snapshot.len());
+                conn.send_bytes(format!("{header}\r\n").as_bytes(), &header);
+                conn.send_bytes(&snapshot[..snapshot.len() - 12], "(the snapshot, without its last bytes)");
+                session.incomplete_snapshot = Some(self.history.offset());
+                self.stalled.push(conn.clone());
+            }
+            Fault::CloseAfterSync => {
+                self.full_sync(run, conn, session.is_capable_of("eof"));
+                self.link = None;
+                close(run, conn);
+            }
+        }
     }
 
     fn handle(&mut self, run: &Run, conn: &Conn, session: &mut Session, words: &[&str]) -> Result {
+        self.replica.command_count += 1;
         let reply = match words {
             ["REPLCONF", option, offset, ..] if option.eq_ignore_ascii_case("ACK") => {
+                let is_early = session.incomplete_snapshot.is_some_and(|end| offset.parse() == Ok(end));
+                run.require(
+                    !is_early,
+                    "Your replica acknowledges a snapshot before it has arrived completely.",
+                )?;
                 return if self.is_link(session) { self.acknowledge(run, offset) } else { Ok(()) };
             }
             _ if session.psync.is_some() => {
@@ -131,14 +183,19 @@ impl Master {
                     "After PSYNC, your replica sends a command other than REPLCONF ACK <offset>.".into()
                 );
             }
-            ["PING" | "PSYNC", ..] if self.plan.refusals > 0 => {
-                self.plan.refusals -= 1;
-                Frame::Error("LOADING Redis is loading the dataset in memory".into())
-            }
             ["PSYNC", id, next] => return self.psync(run, conn, session, id, next),
-            ["REPLCONF", options @ ..] => session.configure(options),
-            ["PING"] => Frame::Simple("PONG".into()),
-            ["PING" | "ECHO", text] => Frame::bulk(text),
+            [command @ ("PING" | "REPLCONF"), arguments @ ..] => {
+                if let Some(fault) = self.take_fault(command) {
+                    self.strike(run, conn, session, fault);
+                    return Ok(());
+                } else if *command == "REPLCONF" {
+                    session.configure(arguments)
+                } else {
+                    (session.has_pinged, session.is_refused) = (true, false);
+                    arguments.first().map_or(Frame::Simple("PONG".into()), Frame::bulk)
+                }
+            }
+            ["ECHO", text] => Frame::bulk(text),
             ["CLIENT", _, _, ..] | ["SELECT", "0"] => Frame::Simple("OK".into()),
             ["INFO", ..] => Frame::bulk(format!(
                 "# Replication\r\nrole:master\r\nmaster_replid:{}\r\nmaster_repl_offset:{}\r\n",
@@ -148,7 +205,10 @@ impl Master {
             ["PSYNC", ..] => Frame::Error("ERR wrong number of arguments for 'psync' command".into()),
             _ => Frame::Error(format!("ERR unknown command '{}'", words[0])),
         };
-        session.has_pending_reply = conn.has_input();
+        // A program that does not wait for the last reply sends its PSYNC while that reply is held back.
+        let is_held = self.plan.delays_sync && session.port.is_some() && session.is_capable_of("psync2");
+        session.has_pending_reply =
+            if is_held { (0..7).any(|_| conn.receives_input()) } else { conn.has_input() };
         conn.send(&reply);
         Ok(())
     }
@@ -157,7 +217,12 @@ impl Master {
         self.check_handshake(session)?;
         let next: i64 = next.parse().map_err(|_| "The offset in your PSYNC is not an integer.")?;
         let offset = usize::try_from(next.saturating_sub(1)).unwrap_or(0);
+        run.require(id != "?" || next == -1, NOT_A_FIRST_REQUEST)?;
         self.check_position(id, offset)?;
+        if let Some(fault) = self.take_fault("PSYNC") {
+            self.strike(run, conn, session, fault);
+            return Ok(());
+        }
         self.replica.psync_count += 1;
         session.psync = Some(self.replica.psync_count);
         if self.plan.delays_sync {
@@ -175,69 +240,37 @@ impl Master {
         Ok(())
     }
 
-    fn check_handshake(&self, session: &Session) -> Result {
-        let detail = if session.has_pending_reply {
-            "Your replica sends PSYNC before it has read the earlier replies. Redis refuses that."
-        } else if session.port.is_none() {
-            "Your replica sends PSYNC without REPLCONF listening-port <port> before it."
-        } else if session.port != Some(self.replica.port) {
-            "The port in your REPLCONF listening-port is not the one given by --port."
-        } else if !session.is_capable_of("psync2") {
-            "Your replica sends PSYNC without REPLCONF capa psync2 before it."
-        } else {
-            return Ok(());
-        };
-        Err(detail.into())
-    }
-
-    fn check_position(&self, id: &str, offset: usize) -> Result {
-        let Replica { acked, sent, .. } = self.replica;
-        let detail = match self.replica.id.as_deref() {
-            _ if id == "?" && !self.plan.expects_resume => return Ok(()),
-            None => "Your replica has no data yet, but its request is not PSYNC ? -1.",
-            _ if id == "?" => "Your replica sends PSYNC ? -1, although it has data and could resume.",
-            Some(known) if id == known => {
-                if !self.plan.expects_resume || (acked..=sent).contains(&offset) {
-                    return Ok(());
-                } else if offset + 1 == acked {
-                    "Your PSYNC asks for the last byte that your replica has, not for the first that it lacks."
-                } else {
-                    "The number in your PSYNC is not your replica's offset plus 1."
-                }
-            }
-            _ if id == self.history.id => {
-                "Your PSYNC has the ID of a snapshot that never arrived completely."
-            }
-            _ if self.history.secondary.as_ref().is_some_and(|(old, _)| id == old) => {
-                "Your PSYNC has the old replication ID, although the master has announced a new one."
-            }
-            _ => "Your PSYNC does not have the replication ID that the master announced last.",
-        };
-        Err(detail.into())
-    }
-
     fn attach(&mut self, conn: &Conn, offset: usize, awaits_ack: bool) {
         self.link = Some(Link { conn: conn.clone(), awaits_ack });
         self.replica.id = Some(self.history.id.clone());
         self.replica.sent = offset;
     }
 
+    fn announce_snapshot(&self, conn: &Conn) {
+        let keep_alive = |newlines: &str| {
+            if !self.plan.omits_keepalives {
+                conn.send_bytes(newlines.as_bytes(), &newlines.escape_default().to_string());
+            }
+        };
+        let reply = Frame::Simple(format!("FULLRESYNC {} {}", self.history.id, self.history.offset()));
+        keep_alive("\n\n");
+        self.send(conn, &reply.encode(), &reply.to_string());
+        keep_alive("\n\n\n");
+    }
+
+    fn send(&self, conn: &Conn, bytes: &[u8], label: &str) {
+        if self.plan.sends_slowly { conn.send_slowly(bytes, label) } else { conn.send_bytes(bytes, label) }
+    }
+
     fn full_sync(&mut self, run: &Run, conn: &Conn, is_diskless: bool) {
-        let snapshot = rdb::snapshot(&self.history.keys);
+        let snapshot = rdb::snapshot(&self.history.keys, self.plan.format);
         let (header, trailer) = if is_diskless {
             (format!("$EOF:{EOF_MARK}"), EOF_MARK)
         } else {
             (format!("${}", snapshot.len()), "")
         };
-        conn.send_bytes(b"\n\n", r"\n\n");
-        conn.send(&Frame::Simple(format!("FULLRESYNC {} {}", self.history.id, self.history.offset())));
-        conn.send_bytes(b"\n\n\n", r"\n\n\n");
-        conn.send_bytes(format!("{header}\r\n").as_bytes(), &header);
-        if mem::take(&mut self.plan.truncates_snapshot) {
-            conn.send_bytes(&snapshot[..snapshot.len() / 2], "(half of the snapshot)");
-            run.note("the link breaks");
-            return conn.close();
-        }
+        self.announce_snapshot(conn);
+        self.send(conn, format!("{header}\r\n").as_bytes(), &header);
         self.attach(conn, self.history.offset(), is_diskless);
         self.replica.acked = 0;
         self.history.write(mem::take(&mut self.plan.writes_during_sync));
@@ -261,7 +294,7 @@ impl Master {
             for label in earlier {
                 run.record(&format!("master → you: {label}"));
             }
-            link.conn.send_bytes(&[prefix, stream].concat(), last);
+            self.send(&link.conn, &[prefix, stream].concat(), last);
         }
     }
 
@@ -279,20 +312,5 @@ impl Master {
             self.send_stream(run);
         }
         Ok(())
-    }
-
-    fn check_ack(&self, offset: usize) -> Result {
-        let detail = match self.history.command_ending_at(offset) {
-            _ if offset > self.replica.sent => "Your replica acknowledges more than the master has sent.",
-            _ if offset < self.history.start => {
-                "Your replica acknowledges less than the offset in +FULLRESYNC."
-            }
-            None if offset > self.history.start => {
-                "Your replica acknowledges an offset at which no command ends."
-            }
-            Some(command) if command.in_transaction => "Your replica acknowledges a part of a transaction.",
-            _ => return Ok(()),
-        };
-        Err(detail.into())
     }
 }

@@ -2,23 +2,51 @@
 
 use std::collections::BTreeMap;
 
-pub(super) type Keys = BTreeMap<String, Vec<u8>>;
+pub(super) type Keys = BTreeMap<Vec<u8>, Vec<u8>>;
+
+/// What a snapshot contains besides its keys.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Format {
+    #[default]
+    Redis,
+    /// Valkey's header, and table sizes in the longest encoding.
+    Valkey,
+    /// A last key with an expiry time.
+    WithExpiry,
+    /// A last key in database 1.
+    WithSecondDatabase,
+}
+
+/// Longer strings are left uncompressed, as if they were random.
+const MAX_COMPRESSED: usize = 30_000;
 
 /// The limits of LZF, in bytes.
 const MAX_LITERAL: usize = 32;
 const MAX_MATCH: usize = 264;
 const MAX_DISTANCE: usize = 8192;
 
-pub(super) fn snapshot(keys: &Keys) -> Vec<u8> {
-    let mut bytes = b"REDIS0010".to_vec();
+pub(super) fn snapshot(keys: &Keys, format: Format) -> Vec<u8> {
+    let mut bytes = if format == Format::Valkey { b"VALKEY080" } else { b"REDIS0010" }.to_vec();
     for (name, value) in [("redis-ver", "7.0.15"), ("redis-bits", "64"), ("ctime", "1700000000")] {
         bytes.extend([vec![0xFA], string(name.as_bytes()), string(value.as_bytes())].concat());
     }
     if !keys.is_empty() {
-        bytes.extend([vec![0xFE, 0, 0xFB], length(keys.len()), length(0)].concat());
+        let size = |size: usize| match format {
+            Format::Valkey => [&[0x81][..], &(size as u64).to_be_bytes()].concat(),
+            _ => length(size),
+        };
+        bytes.extend([vec![0xFE, 0, 0xFB], size(keys.len()), size(0)].concat());
     }
     for (key, value) in keys {
-        bytes.extend([vec![0], string(key.as_bytes()), string(value)].concat());
+        bytes.extend([vec![0], string(key), string(value)].concat());
+    }
+    let last_key = [vec![0], string(b"session"), string(b"open")].concat();
+    match format {
+        Format::WithExpiry => {
+            bytes.extend([&[0xFC][..], &4_102_444_800_000_u64.to_le_bytes(), &last_key].concat());
+        }
+        Format::WithSecondDatabase => bytes.extend([&[0xFE, 1, 0xFB, 1, 0][..], &last_key].concat()),
+        Format::Redis | Format::Valkey => {}
     }
     bytes.push(0xFF);
     bytes.extend(crc64(&bytes).to_le_bytes());
@@ -43,8 +71,8 @@ fn string(bytes: &[u8]) -> Vec<u8> {
         };
         return [&[encoding], &number.to_le_bytes()[..size]].concat();
     }
-    let compressed = compress(bytes);
-    if bytes.len() > 20 && compressed.len() + 4 <= bytes.len() {
+    let compressed = (21..=MAX_COMPRESSED).contains(&bytes.len()).then(|| compress(bytes));
+    if let Some(compressed) = compressed.filter(|compressed| compressed.len() + 4 <= bytes.len()) {
         [vec![0xC3], length(compressed.len()), length(bytes.len()), compressed].concat()
     } else {
         [&length(bytes.len()), bytes].concat()

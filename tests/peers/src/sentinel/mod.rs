@@ -1,15 +1,23 @@
 //! The stages of the sentinel.
 //!
-//! On a slow machine, a correct program may consider any node down for a moment, or run out of time in any
-//! attempt. So a stage that forbids something either sets the timer in question to an hour, or lets the other
-//! sentinels withhold their agreement.
+//! Each stage plays several scenes at once. On a slow machine, a correct program may consider any node down
+//! for a moment, or run out of time in any attempt. So a scene that forbids something sets the timer in
+//! question to a long time, lets the other sentinels withhold their agreement, or is repeated after a stall.
 
 mod audit;
-mod failover;
+mod configuration;
+mod discovery;
+mod election;
 mod group;
+mod info;
 mod model;
-mod monitoring;
+mod promotion;
+mod quorum;
+mod scene;
+mod sdown;
 mod session;
+mod steps;
+mod vote;
 
 use crate::Stage;
 
@@ -18,41 +26,41 @@ pub const STAGES: &[Stage] = &[
     Stage {
         name: "sdown",
         rule: "The master is down while it has given no valid reply to PING for --down-after.",
-        play: monitoring::sdown,
+        play: sdown::play,
     },
     Stage {
         name: "replicas",
         rule: "A sentinel monitors every replica that the master has ever listed in INFO.",
-        play: monitoring::replicas,
+        play: discovery::replicas,
     },
     Stage {
         name: "hello",
         rule: "A sentinel sends its hello to every node and sentinel, and learns of the others from theirs.",
-        play: monitoring::hello,
+        play: discovery::hello,
     },
     Stage {
         name: "quorum",
         rule: "A sentinel becomes a candidate in a new epoch when a quorum considers the master down.",
-        play: monitoring::quorum,
+        play: quorum::play,
     },
     Stage {
         name: "vote",
         rule: "A sentinel votes once per epoch, and saves the vote before it replies.",
-        play: failover::vote,
+        play: vote::play,
     },
     Stage {
         name: "election",
         rule: "A leader needs the quorum and a majority in one epoch, and a voter waits before it competes.",
-        play: failover::election,
+        play: election::play,
     },
     Stage {
         name: "promotion",
         rule: "The leader promotes the best replica, and only then announces it and reconfigures the others.",
-        play: failover::promotion,
+        play: promotion::play,
     },
     Stage {
         name: "configuration",
         rule: "A sentinel adopts, saves and announces the configuration with the greatest epoch.",
-        play: failover::configuration,
+        play: configuration::play,
     },
 ];

@@ -1,12 +1,12 @@
 //! Models of Redis nodes and sentinels: what they reply to the program's commands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Index, IndexMut};
 use std::time::{Duration, Instant};
 
 use kit::Frame;
 
-use super::audit::Audit;
+use super::audit::{Audit, Hello};
 use crate::{Conn, Result};
 
 pub(super) const IP: &str = "127.0.0.1";
@@ -15,6 +15,9 @@ pub(super) const CHANNEL: &str = "__sentinel__:hello";
 pub(super) const ID: &str = "0123456789012345678901234567890123456789";
 pub(super) const RIVAL: &str = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
 pub(super) const OTHER_RIVAL: &str = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
+
+pub(super) const BUSY: &str = "BUSY Redis is busy running a script";
+pub(super) const LOADING: &str = "LOADING Redis is loading the dataset in memory";
 
 /// A peer's name also gives its role at the start: "master", "r1" for a replica, "s1" for a sentinel.
 pub(super) type Name = &'static str;
@@ -29,41 +32,83 @@ pub(super) enum Health {
     Closing,
     /// Never replies again on a connection on which a command arrives.
     Silent,
+    /// Executes commands, but holds their replies back until its health changes.
+    Frozen,
+}
+
+/// What a sentinel does with the program's request for its vote.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Voting {
+    #[default]
+    Grants,
+    /// A rival's request has arrived first.
+    PrefersRival,
+    /// It only repeats its last vote.
+    Withholds,
+    /// It votes only if the program keeps asking after the attempt has timed out.
+    TooLate,
+}
+
+/// What happens to a `REPLICAOF NO ONE`.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Fate {
+    #[default]
+    Executed,
+    /// The connection breaks before the command is executed.
+    Lost,
+    /// The replica's connections go silent before the command is executed.
+    Ignored,
+    /// The reply is an error.
+    Refused,
+    /// The connection breaks after the command is executed.
+    ReplyLost,
+    /// The replica freezes after the command is executed.
+    ReplyDelayed,
 }
 
 #[derive(Default)]
 pub(super) struct Peer {
     pub port: u16,
     pub health: Health,
-    /// How often each command has arrived.
-    pub received: BTreeMap<String, usize>,
-    pub pinged_at: Option<Instant>,
-    pub longest_ping_gap: Duration,
+    pub is_dead: bool,
+    /// When each command has arrived, except on a silent connection.
+    pub received: BTreeMap<String, Vec<Instant>>,
+    /// The program's latest hello.
+    pub hello: Option<Hello>,
+    /// How many connections have been accepted, and how many of the first ones have gone silent.
+    pub accepted: usize,
+    pub silenced: usize,
+    /// The connections on which the program waits in vain for a reply.
+    pub unanswered: Vec<Conn>,
 
     // Only for a node.
     pub master_port: Option<u16>,
     pub priority: u32,
     pub offset: u64,
     pub is_unlisted: bool,
+    /// Whether its connections go silent when it is told to follow another master.
+    pub hangs_on_replicaof: bool,
     pub subscribers: Vec<Conn>,
 
     // Only for a sentinel.
     pub sees_master_down: bool,
-    /// Whether a rival's request arrives before the program's in every epoch.
-    pub prefers_rival: bool,
+    pub voting: Voting,
     pub current_epoch: i64,
     pub vote: Option<(&'static str, i64)>,
+    /// The epoch in the program's latest question with `*`.
+    pub asked_in: Option<i64>,
 }
 
 #[derive(Default)]
 pub(super) struct World {
     pub peers: BTreeMap<Name, Peer>,
     pub audit: Audit,
-    pub is_master_dead: bool,
-    /// Whether the connection breaks before the next `REPLICAOF NO ONE` is executed.
-    pub loses_promotion: bool,
-    /// Called with the attempt's number and epoch, before its first request for a vote is answered.
-    pub on_attempt: Option<fn(&mut World, usize, i64)>,
+    /// The node that the other sentinels consider the master.
+    pub master: Name,
+    /// The fates of the next `REPLICAOF NO ONE` commands. The last one applies to all later commands.
+    pub fates: VecDeque<Fate>,
+    /// Called with the attempt's number, before its first request for a vote is answered.
+    pub on_attempt: Option<fn(&mut World, usize)>,
 }
 
 pub(super) fn is_sentinel(name: Name) -> bool {
@@ -80,17 +125,33 @@ pub(super) fn answer(is_down: bool, leader: &str, epoch: i64) -> Frame {
 }
 
 impl Peer {
+    pub(super) fn arrivals(&self, command: &str) -> &[Instant] {
+        self.received.get(command).map_or(&[], Vec::as_slice)
+    }
+
     pub(super) fn count(&self, command: &str) -> usize {
-        self.received.get(command).copied().unwrap_or(0)
+        self.arrivals(command).len()
+    }
+
+    pub(super) fn count_all(&self) -> usize {
+        self.received.values().map(Vec::len).sum()
     }
 
     pub(super) fn id(&self) -> String {
         format!("{:c>40}", self.port)
     }
 
-    /// The longest time without a PING, including the time since the last one.
-    pub(super) fn ping_gap(&self) -> Duration {
-        self.longest_ping_gap.max(self.pinged_at.map_or(Duration::ZERO, |at| at.elapsed()))
+    /// The longest time without a PING that has ended after `since`, or has not ended yet.
+    pub(super) fn ping_gap(&self, since: Instant) -> Duration {
+        let pings = [self.arrivals("PING"), &[Instant::now()]].concat();
+        let gaps = pings.windows(2).filter(|pair| pair[1] >= since).map(|pair| pair[1] - pair[0]);
+        gaps.max().unwrap_or_default()
+    }
+
+    /// Lets the open connections go silent, as a firewall does that has forgotten them. New ones work.
+    pub(super) fn silence_connections(&mut self) {
+        self.silenced = self.accepted;
+        self.subscribers.clear();
     }
 }
 
@@ -100,17 +161,13 @@ impl World {
         let is = |word: &str, keyword| word.eq_ignore_ascii_case(keyword);
         let is_node = !is_sentinel(name);
         Ok(Some(match *words {
-            ["PING"] => {
-                let peer = &mut self[name];
-                (peer.longest_ping_gap, peer.pinged_at) = (peer.ping_gap(), Some(Instant::now()));
-                match peer.health {
-                    Health::Error(error) => Frame::Error(error.into()),
-                    _ => Frame::Simple("PONG".into()),
-                }
-            }
+            ["PING"] => match self[name].health {
+                Health::Error(error) => Frame::Error(error.into()),
+                _ => Frame::Simple("PONG".into()),
+            },
             ["PING", text] => Frame::bulk(text),
             ["PUBLISH", CHANNEL, hello] => {
-                self.check_hello(hello)?;
+                self.check_hello(name, hello)?;
                 Frame::Integer(if is_node { self[name].subscribers.len() as i64 } else { 1 })
             }
             ["PUBLISH", _, _] if is_node => Frame::Integer(0),
@@ -120,22 +177,19 @@ impl World {
             ["CLIENT", action, ..] if is(action, "setname") || is(action, "setinfo") => ok(),
             ["CONFIG", action] if is_node && is(action, "rewrite") => ok(),
             ["REPLICAOF" | "SLAVEOF", no, one] if is_node && is(no, "no") && is(one, "one") => {
-                self.check_promotion(name)?;
-                if std::mem::take(&mut self.loses_promotion) {
-                    return Ok(None);
-                }
-                self[name].master_port = None;
-                self.audit.promoted.insert(self[name].port);
-                ok()
+                return self.promote(name);
             }
             ["REPLICAOF" | "SLAVEOF", IP, port] if is_node && port.parse::<u16>().is_ok() => {
                 self[name].master_port = port.parse().ok();
                 self.check_reconfiguration(name)?;
+                if std::mem::take(&mut self[name].hangs_on_replicaof) {
+                    self[name].silence_connections();
+                }
                 ok()
             }
             ["SENTINEL", action, ip, port, epoch, id] if !is_node && is(action, "is-master-down-by-addr") => {
                 match epoch.parse() {
-                    Ok(epoch) if ip == IP && port == self["master"].port.to_string() => {
+                    Ok(epoch) if ip == IP && port == self[self.master].port.to_string() => {
                         self.ask(name, epoch, id)?
                     }
                     Ok(_) => answer(false, "*", 0),
@@ -146,91 +200,52 @@ impl World {
         }))
     }
 
+    fn promote(&mut self, name: Name) -> Result<Option<Frame>> {
+        self.check_promotion(name)?;
+        let fate = if self.fates.len() > 1 { self.fates.pop_front() } else { self.fates.front().copied() };
+        let fate = fate.unwrap_or_default();
+        if matches!(fate, Fate::Executed | Fate::ReplyLost | Fate::ReplyDelayed) {
+            self[name].master_port = None;
+            self.audit.promoted.insert(self[name].port);
+        }
+        match fate {
+            Fate::Executed => {}
+            Fate::Lost | Fate::ReplyLost => return Ok(None),
+            Fate::Refused => return Ok(Some(Frame::Error(LOADING.into()))),
+            Fate::Ignored => self[name].silence_connections(),
+            Fate::ReplyDelayed => {
+                self[name].health = Health::Frozen;
+                self.fates.clear();
+            }
+        }
+        Ok(Some(ok()))
+    }
+
     fn ask(&mut self, name: Name, epoch: i64, candidate: &str) -> Result<Frame> {
         if candidate == "*" {
+            self[name].asked_in = Some(epoch);
             return Ok(answer(self[name].sees_master_down, "*", 0));
         }
-        self.check_candidacy(candidate)?;
-        if !self.audit.attempts.contains_key(&epoch) {
-            self.begin_attempt(epoch)?;
-        }
+        self.check_candidacy(candidate, epoch)?;
+        let choice = match self[name].voting {
+            Voting::Grants => Some(ID),
+            Voting::PrefersRival => Some(RIVAL),
+            Voting::Withholds => None,
+            Voting::TooLate => self.audit.is_overdue(epoch).then_some(ID),
+        };
         let peer = &mut self[name];
         peer.current_epoch = peer.current_epoch.max(epoch);
-        if epoch == peer.current_epoch && epoch > peer.vote.map_or(0, |(_, epoch)| epoch) {
-            peer.vote = Some((if peer.prefers_rival { RIVAL } else { ID }, epoch));
+        if let Some(choice) = choice
+            && epoch == peer.current_epoch
+            && epoch > peer.vote.map_or(0, |(_, epoch)| epoch)
+        {
+            peer.vote = Some((choice, epoch));
+            if peer.voting == Voting::Grants {
+                self.audit.record_vote(name, epoch);
+            }
         }
-        let (leader, leader_epoch) = peer.vote.unwrap_or(("*", 0));
-        if (leader, leader_epoch) == (ID, epoch) {
-            self.audit.attempts.entry(epoch).or_default().insert(name);
-        }
+        let (leader, leader_epoch) = self[name].vote.unwrap_or(("*", 0));
         Ok(answer(self[name].sees_master_down, leader, leader_epoch))
-    }
-
-    fn replicas_of(&self, name: Name) -> impl Iterator<Item = &Peer> {
-        self.peers.values().filter(move |peer| peer.master_port == Some(self[name].port) && !peer.is_unlisted)
-    }
-
-    fn is_link_up(&self, master_port: u16) -> bool {
-        !self.is_master_dead || master_port != self["master"].port
-    }
-
-    fn info(&self, name: Name, sections: &[&str]) -> String {
-        let wants = |section| {
-            let names = [section, "all", "default", "everything"];
-            sections.is_empty() || sections.iter().any(|word| names.contains(&word.to_lowercase().as_str()))
-        };
-        let mut parts = Vec::new();
-        if wants("server") {
-            parts.push(format!("# Server\nrun_id:{}\ntcp_port:{}\n", self[name].id(), self[name].port));
-        }
-        if wants("stats") {
-            parts.push("# Stats\nslave_expires_tracked_keys:0\n".into());
-        }
-        if wants("replication") && !is_sentinel(name) {
-            parts.push(format!("# Replication\n{}", self.replication_info(name)));
-        }
-        parts.join("\n").replace('\n', "\r\n")
-    }
-
-    fn replication_info(&self, name: Name) -> String {
-        let Peer { master_port, priority, offset, .. } = self[name];
-        let mut text = master_port.map_or("role:master\n".into(), |port| {
-            let link = if self.is_link_up(port) { "up" } else { "down\nmaster_link_down_since_seconds:0" };
-            format!(
-                "role:slave\nmaster_host:{IP}\nmaster_port:{port}\nmaster_link_status:{link}\n\
-                 master_sync_in_progress:0\nslave_read_repl_offset:{offset}\nslave_repl_offset:{offset}\n\
-                 slave_priority:{priority}\nslave_read_only:1\nreplica_announced:1\n"
-            )
-        });
-        text += &format!("connected_slaves:{}\n", self.replicas_of(name).count());
-        for (index, Peer { port, offset, .. }) in self.replicas_of(name).enumerate() {
-            text += &format!("slave{index}:ip={IP},port={port},state=online,offset={offset},lag=0\n");
-        }
-        text + &format!("master_repl_offset:{offset}\nsecond_repl_offset:-1\n")
-    }
-
-    fn role(&self, name: Name) -> Frame {
-        let offset = Frame::Integer(self[name].offset as i64);
-        let entry = |peer: &Peer| Frame::strings(&[IP, &peer.port.to_string(), &peer.offset.to_string()]);
-        Frame::Array(match self[name].master_port {
-            None => {
-                vec![Frame::bulk("master"), offset, Frame::Array(self.replicas_of(name).map(entry).collect())]
-            }
-            Some(port) => {
-                let (link, offset) = if self.is_link_up(port) {
-                    ("connected", offset)
-                } else {
-                    ("connect", Frame::Integer(-1))
-                };
-                vec![
-                    Frame::bulk("slave"),
-                    Frame::bulk(IP),
-                    Frame::Integer(port.into()),
-                    Frame::bulk(link),
-                    offset,
-                ]
-            }
-        })
     }
 }
 

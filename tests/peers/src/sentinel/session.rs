@@ -1,11 +1,17 @@
 //! One connection from the program to a peer: failures, Pub/Sub and transactions.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::Instant;
 
 use kit::Frame;
 
 use super::model::{CHANNEL, Health, Name, World, is_sentinel, ok};
+use crate::run::POLL;
 use crate::{Conn, Result};
+
+/// A correct program may open a connection in every period, and wait on each for a `--down-after` of an hour.
+const MAX_UNANSWERED: usize = 32;
 
 pub(super) fn lock(world: &Mutex<World>) -> MutexGuard<'_, World> {
     world.lock().unwrap_or_else(PoisonError::into_inner)
@@ -21,15 +27,23 @@ pub(super) fn publish(world: &Mutex<World>, node: Name, hello: &str) {
 pub(super) fn serve(world: &Mutex<World>, name: Name, conn: &Conn) -> Result {
     let mut is_subscribed = false;
     let mut transaction: Option<Vec<Vec<String>>> = None;
+    let number = {
+        let peer = &mut lock(world)[name];
+        peer.accepted += 1;
+        peer.accepted
+    };
+    let health = || {
+        let peer = &lock(world)[name];
+        if number <= peer.silenced { Health::Silent } else { peer.health }
+    };
     while let Some(words) = conn.read_command() {
-        let health = lock(world)[name].health;
-        *lock(world)[name].received.entry(words[0].clone()).or_default() += 1;
+        if health() == Health::Silent {
+            stay_silent(world, name, conn);
+            break;
+        }
+        lock(world)[name].received.entry(words[0].clone()).or_default().push(Instant::now());
         let reply = match (words[0].as_str(), &mut transaction) {
-            _ if health == Health::Closing => None,
-            _ if health == Health::Silent => {
-                while conn.read_command().is_some() {}
-                None
-            }
+            _ if health() == Health::Closing => None,
             ("SUBSCRIBE", None) if words.len() > 1 => {
                 for (channel, count) in words[1..].iter().zip(1..) {
                     let reply = vec![Frame::bulk("subscribe"), Frame::bulk(channel), Frame::Integer(count)];
@@ -61,6 +75,13 @@ pub(super) fn serve(world: &Mutex<World>, name: Name, conn: &Conn) -> Result {
             (_, None) => execute(world, name, &words)?,
         };
         let Some(reply) = reply else { break };
+        while health() == Health::Frozen && !conn.is_closed() {
+            thread::sleep(POLL);
+        }
+        if health() == Health::Silent {
+            stay_silent(world, name, conn);
+            break;
+        }
         match reply.as_text() {
             Some(info) if info.starts_with('#') => conn.send_bytes(&reply.encode(), &summary(info)),
             _ if words[0] == "PUBLISH" => {
@@ -70,6 +91,18 @@ pub(super) fn serve(world: &Mutex<World>, name: Name, conn: &Conn) -> Result {
         }
     }
     Ok(())
+}
+
+fn stay_silent(world: &Mutex<World>, name: Name, conn: &Conn) {
+    {
+        let unanswered = &mut lock(world)[name].unanswered;
+        unanswered.retain(|conn| !conn.is_closed());
+        unanswered.push(conn.clone());
+        if unanswered.len() > MAX_UNANSWERED {
+            unanswered.remove(0).close();
+        }
+    }
+    while conn.read_command().is_some() {}
 }
 
 fn execute(world: &Mutex<World>, name: Name, words: &[String]) -> Result<Option<Frame>> {
