@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use formats::report::Report;
+use formats::report::{Report, Stars};
 use formats::run::FailedRun;
 use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
@@ -19,7 +19,7 @@ use crate::copies::Purpose;
 use crate::exercises::Exercise;
 use crate::nodes::building;
 use crate::repo::{self, Lab, Repo};
-use crate::scoring::cargo;
+use crate::scoring::{self, cargo};
 
 /// The folder of the marker files, inside the copy.
 const MARKS: &str = "reached";
@@ -72,6 +72,19 @@ impl Runner {
         command.env(CHOSEN, choice).env("COLUMNS", "80").args([id, "--color", "never"]);
         let report = self.run(command.stdout(fs::File::create(&screen)?))?;
         Ok((report, repo::read(&screen)?))
+    }
+
+    /// Scores the design task with one choice, in this many storms. Returns the stars and the screen. Several
+    /// calls may run at a time.
+    pub(crate) fn stars(&self, choice: &str, id: &str, storms: Option<u64>) -> Result<(Stars, String)> {
+        let json = scoring::temporary_file()?;
+        let mut command = self.command();
+        command.arg(id).env(CHOSEN, choice).env("SCORE_JSON", &json).stdout(Stdio::piped());
+        command.envs(storms.map(|storms| ("STORM_SEEDS", storms.to_string())));
+        let output = command.output().with_context(|| format!("cannot run {}", self.program.display()))?;
+        let design = Report::read(&json).and_then(|report| report.task);
+        let stars = design.context("the suite did not score the design")?.stars;
+        Ok((stars, String::from_utf8_lossy(&output.stdout).into()))
     }
 
     /// Runs the suite with all of these choices, and returns whether `cargo test` would succeed.
@@ -135,21 +148,25 @@ pub(crate) fn compile_failure(what: &str, errors: &[CompileError]) -> anyhow::Er
     anyhow!("{}the {what} do not compile", errors.iter().map(|error| error.text.as_str()).collect::<String>())
 }
 
-/// Builds the suite with these choices, or returns the compiler's errors.
+/// Builds the suite with these choices, or returns the compiler's errors. With a `task`, the suite judges
+/// that design, and does not record which regions have run.
 pub(crate) fn build(
     repo: &Repo,
     lab: &Lab,
     purpose: Purpose,
     sources: &[Source],
     choices: &[Choice],
+    task: Option<&Exercise>,
     timeout_ms: &'static str,
 ) -> Result<Result<Runner, Vec<CompileError>>> {
     let (crate_dir, package) = (purpose.folder(repo, lab), lab.package());
     let marks = crate_dir.join(MARKS);
-    Generator::new(&crate_dir)
-        .write_crate(sources, choices, |region| Fallback::After(mark(&marks, &region.id)))?;
+    Generator::new(&crate_dir).write_crate(sources, choices, |region| match task {
+        Some(_) => Fallback::Own,
+        None => Fallback::After(mark(&marks, &region.id)),
+    })?;
     let shim =
-        generate::shim(lab, &package, None).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));
+        generate::shim(lab, &package, task).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));
     write_if_changed(&crate_dir.join("tests/score.rs"), &shim)?;
     let mut command = cargo();
     command.current_dir(&repo.root).args(["test", "--quiet", "--no-run", "--test", "score"]);
@@ -158,7 +175,8 @@ pub(crate) fn build(
     let output = command.output().context("cannot run cargo")?;
     let messages = String::from_utf8_lossy(&output.stdout);
     if !output.status.success() {
-        let errors: Vec<_> = messages.lines().filter_map(compile_error).collect();
+        let errors: Vec<_> =
+            json_lines(&messages).filter_map(|line| compile_error(&line["message"])).collect();
         ensure!(!errors.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
         return Ok(Err(errors));
     }
@@ -167,13 +185,43 @@ pub(crate) fn build(
     Ok(Ok(Runner { program, crate_dir, snapshots, timeout_ms }))
 }
 
-fn compile_error(line: &str) -> Option<CompileError> {
-    let message: Value = serde_json::from_str(line).ok()?;
-    let message = Some(&message["message"]).filter(|message| message["level"] == "error")?;
-    let primary = message["spans"].as_array()?.iter().filter(|span| span["is_primary"] == true);
+/// The messages of cargo or of the compiler.
+pub(crate) fn json_lines(text: &str) -> impl Iterator<Item = Value> {
+    text.lines().filter_map(|line| serde_json::from_str(line).ok())
+}
+
+/// The error that a diagnostic of the compiler describes, unless it is a warning.
+pub(crate) fn compile_error(diagnostic: &Value) -> Option<CompileError> {
+    let text = diagnostic["rendered"].as_str().filter(|_| diagnostic["level"] == "error")?.to_string();
+    // A future that is not `Send` is an error where it is spawned, and only a note points at the body that
+    // has caused it. The notes of other errors may point at innocent bodies, which define a missing variable.
+    let is_in_notes = text.contains("cannot be sent between threads");
+    let parts = diagnostic["children"].as_array()?.iter().filter(|_| is_in_notes).chain([diagnostic]);
+    let spans = parts.filter_map(|part| part["spans"].as_array()).flatten();
+    let primary = spans.filter(|span| span["is_primary"] == true);
     // An error inside a macro belongs to the code that calls the macro.
     let mut spans =
         primary.flat_map(|span| std::iter::successors(Some(span), |span| span["expansion"].get("span")));
     let choice = spans.find_map(|span| copy::choice_in(span["file_name"].as_str()?.as_ref()));
-    Some(CompileError { text: message["rendered"].as_str()?.to_string(), choice })
+    Some(CompileError { text, choice })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_error_belongs_to_the_body_that_has_caused_it() {
+        let spans = |name| json!([{ "is_primary": true, "file_name": format!("choices/{name}.rs") }]);
+        let blamed = |text: &str| {
+            let notes = json!([{ "spans": spans("note") }]);
+            let error =
+                json!({ "level": "error", "rendered": text, "spans": spans("own"), "children": notes });
+            compile_error(&error).unwrap().choice.unwrap()
+        };
+        assert_eq!(blamed("cannot find value `time` in this scope"), "own");
+        assert_eq!(blamed("future cannot be sent between threads safely"), "note");
+    }
 }

@@ -156,7 +156,7 @@ pub(super) fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
 fn build(repo: &Repo, lab: &Lab, sources: &[Source], unwritten: &[Choice]) -> Result<Runner> {
     let mut all = lessons::mistakes::choices(&repo.path(&lab.solution), sources)?;
     all.extend_from_slice(unwritten);
-    let built = choices::build(repo, lab, Purpose::Mistakes, sources, &all, TIMEOUT_MS)?;
+    let built = choices::build(repo, lab, Purpose::Mistakes, sources, &all, None, TIMEOUT_MS)?;
     built.map_err(|errors| choices::compile_failure("mistakes", &errors))
 }
 

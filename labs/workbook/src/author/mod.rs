@@ -22,7 +22,6 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Subcommand;
 
-use crate::exercises::Exercise;
 use crate::handout::Handout;
 use crate::name::Name;
 use crate::repo::{Lab, Repo};
@@ -49,13 +48,7 @@ pub(crate) enum Task {
         record: bool,
     },
     /// Check that small changes to the answers are detected, and get help that fits (needs cargo-mutants)
-    Mutants {
-        /// Only this lab, or this exercise
-        name: Option<Name>,
-        /// Only the core exercises
-        #[arg(long)]
-        core: bool,
-    },
+    Mutants(mutants::Options),
     /// Check that answers to earlier releases still score as they did, after `git merge` and after `update`
     Releases {
         /// Create the test copy in this directory, and keep it with the answers in its labs
@@ -116,17 +109,10 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
             }
             Ok(good)
         }
-        Task::Mutants { name, core } => {
-            let exercise = name.filter(|name| name.exercise.is_some()).map(|name| name.to_string());
-            let is_wanted =
-                |one: &Exercise| (one.core || !core) && exercise.as_ref().is_none_or(|id| *id == one.id);
+        Task::Mutants(options) => {
             let mut good = true;
-            for lab in chosen(repo, name.as_ref())? {
-                if lab.has_programs() {
-                    println!("\n  Lab {} is skipped: each mutant of a program would need a build.", lab.id);
-                } else {
-                    good &= mutants::mutants(repo, &lab, &is_wanted)?;
-                }
+            for lab in chosen(repo, options.name.as_ref())? {
+                good &= mutants::mutants(repo, &lab, options)?;
             }
             Ok(good)
         }

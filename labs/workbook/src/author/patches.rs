@@ -27,7 +27,7 @@ const TIMEOUT_MS: &str = "5000";
 
 /// Returns true if every patched program fails first at its stage, with the recorded fingerprint.
 pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
-    let build = Build::new(repo, lab)?;
+    let build = Build::new(repo, lab, Purpose::Mistakes)?;
     let recorded = catalog::read(repo, lab)?;
     let mut found = BTreeMap::new();
     let mut good = true;
@@ -66,15 +66,15 @@ pub(super) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool> {
 }
 
 /// The solution's suite and libraries, as cargo has built them.
-struct Build {
+pub(super) struct Build {
     suite: PathBuf,
     /// The compiler's options for the solution's dependencies.
     options: Vec<String>,
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
 }
 
 impl Build {
-    fn new(repo: &Repo, lab: &Lab) -> Result<Build> {
+    pub(super) fn new(repo: &Repo, lab: &Lab, purpose: Purpose) -> Result<Build> {
         let mut cargo = scoring::suite(repo, &lab.solution_package());
         cargo.args(["--no-run", "--message-format=json-render-diagnostics"]).stderr(Stdio::inherit());
         let output = cargo.output().context("cannot run cargo")?;
@@ -91,7 +91,31 @@ impl Build {
         options.sort();
         options.dedup();
         let suite = building::executable(&messages, "score")?;
-        Ok(Build { suite, options, folder: Purpose::Mistakes.folder(repo, lab) })
+        Ok(Build { suite, options, folder: purpose.folder(repo, lab) })
+    }
+
+    /// The command that compiles a changed program in `folder`.
+    pub(super) fn rustc(&self, folder: &Path) -> Command {
+        let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
+        rustc.args(["--edition=2024", "--cap-lints=allow", "-Cstrip=symbols"]);
+        rustc.args(&self.options).current_dir(folder);
+        rustc
+    }
+
+    /// Scores the [binary] in `folder` with further environment variables. The verdict goes to `screen`.
+    pub(super) fn report(
+        &self,
+        program: Program,
+        folder: &Path,
+        screen: &Path,
+        variables: &[(&str, &str)],
+    ) -> Result<Report> {
+        let json = scoring::temporary_file()?;
+        let mut suite = Command::new(&self.suite);
+        suite.arg(program.id).current_dir(folder).stdout(fs::File::create(screen)?);
+        suite.env("SCORE_JSON", &json).env("SCORE_TIMEOUT_MS", TIMEOUT_MS).env("COLUMNS", "80");
+        suite.envs(variables.iter().copied()).status().context("cannot run the suite")?;
+        Report::read(&json).context("the suite wrote no score")
     }
 
     /// The fingerprint of each patch. The runs mostly wait, so each gets a thread.
@@ -109,34 +133,21 @@ impl Build {
     /// Returns the folder with the patched program.
     fn compile(&self, program: Program, reference: &str, patch: &Patch) -> Result<PathBuf> {
         let patched = patch.apply(reference).context("`old` must occur exactly once in the reference")?;
-        let (source, binary) = (format!("{}.rs", program.name), format!("{}{EXE_SUFFIX}", program.name));
+        let source = format!("{}.rs", program.name);
         repo::write(&self.folder.join(&source), &patched)?;
-        let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
-        rustc.args([
-            &source,
-            "--edition=2024",
-            "--cap-lints=allow",
-            "-Cincremental=cache",
-            "-Cstrip=symbols",
-        ]);
-        let output =
-            rustc.args(&self.options).current_dir(&self.folder).output().context("cannot run rustc")?;
+        let output = self.rustc(&self.folder).args([&source, "-Cincremental=cache"]).output();
+        let output = output.context("cannot run rustc")?;
         ensure!(output.status.success(), "does not compile:\n{}", String::from_utf8_lossy(&output.stderr));
         let folder = self.folder.join(program.id).join(&patch.name);
-        repo::write(&folder.join(COMMANDS), &format!("{} = ['./{binary}']\n", program.name))?;
+        let binary = binary(program, &folder)?;
         fs::rename(self.folder.join(&binary), folder.join(&binary)).context("cannot move the program")?;
         Ok(folder)
     }
 
     /// Scores a patched program, and leaves the screen in its folder for the author to read.
     fn score(&self, program: Program, patch: &Patch, folder: &Path) -> Result<String> {
-        let json = scoring::temporary_file()?;
-        let mut suite = Command::new(&self.suite);
-        suite.arg(program.id).current_dir(folder).stdout(fs::File::create(folder.join("screen.txt"))?);
-        suite.env("SCORE_JSON", &json).env("SCORE_TIMEOUT_MS", TIMEOUT_MS).env("COLUMNS", "80");
-        suite.status().context("cannot run the suite")?;
-        let fingerprint =
-            mistakes::caught(&Report::read(&json).context("the suite wrote no score")?, program.id)?;
+        let report = self.report(program, folder, &folder.join("screen.txt"), &[])?;
+        let fingerprint = mistakes::caught(&report, program.id)?;
         let stage = &patch.stage;
         ensure!(
             fingerprint.starts_with(&format!("stage {stage} |")),
@@ -144,6 +155,13 @@ impl Build {
         );
         Ok(if patch.ambiguous { String::new() } else { fingerprint })
     }
+}
+
+/// Tells the suite in `folder` to run a binary there instead of the reference, and returns its file name.
+pub(super) fn binary(program: Program, folder: &Path) -> Result<String> {
+    let binary = format!("{}{EXE_SUFFIX}", program.name);
+    repo::write(&folder.join(COMMANDS), &format!("{} = ['./{binary}']\n", program.name))?;
+    Ok(binary)
 }
 
 /// The name and the file of the crate that a message from cargo reports as built.

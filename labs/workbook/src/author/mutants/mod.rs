@@ -1,35 +1,89 @@
 //! `cargo workbook author mutants`: tests the suites and their help with mistakes that nobody has declared.
 //!
 //! A mutant is a reference answer with one small change, which a learner could make too. Its exercise must
-//! fail, and neither the cause nor the hints may be about another function. A mutant that passes must be
-//! listed as a correct answer.
-//! All mutants share one build: each is an [alternative body](crate::author::choices) of a marked region.
+//! fail, or else the mutant must be [listed](survivors) as a correct answer.
+//!
+//! Each mutant is an [alternative body](crate::author::choices) of a function, so the [small] exercises of a
+//! lab share one build, and a design or a program needs one as a [whole].
 
 mod deletions;
+mod design;
+mod functions;
+mod program;
 mod replacements;
+mod small;
+mod statements;
+mod survivors;
+mod swaps;
+mod whole;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
+use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
+use std::str::FromStr;
 
 use anyhow::{Context, Result, ensure};
-use formats::report::Score;
-use lessons::hints::{self, Topic};
-use regions::copy::{self, Choice, Source};
-use serde::Deserialize;
+use clap::Args;
+use lessons::programs::Program;
+use regions::copy::{Choice, Source};
 
-use crate::author::choices::{self, Runner};
-use crate::author::mistakes::cause;
-use crate::copies::Purpose;
+use self::swaps::Effects;
+use crate::author::choices::{self, CompileError};
 use crate::exercises::{self, Exercise};
-use crate::repo::{self, Lab, Repo};
+use crate::name::Name;
+use crate::repo::{Lab, Repo};
 
-/// How long to wait for a mutant that loops.
-const TIMEOUT_MS: &str = "5000";
-/// The height of a small terminal.
-const MAX_ROWS: usize = 24;
-/// The mutants of a solution that are correct answers. Their names quote the reference answers, so the list
-/// is in a folder that handouts omit.
-const SURVIVORS: &str = "tests/survivors.toml";
+/// Which mutants to run.
+#[derive(Args)]
+pub(crate) struct Options {
+    /// Only this lab, or this exercise
+    pub(super) name: Option<Name>,
+    /// Only the core exercises
+    #[arg(long)]
+    core: bool,
+    /// Only the mutants whose name contains this text (may be repeated)
+    #[arg(long, value_name = "TEXT")]
+    only: Vec<String>,
+    /// Only the mutants that survived when they last ran, and are not listed
+    #[arg(long)]
+    survivors: bool,
+    /// Of the slow mutants of designs and programs, only every Nth, starting with number K (from 0)
+    #[arg(long, value_name = "K/N")]
+    shard: Option<Shard>,
+    /// How many slow mutants run at a time [default: 1 per core for a design, 8 for a program]
+    #[arg(long, value_name = "N")]
+    jobs: Option<NonZeroUsize>,
+}
+
+impl Options {
+    fn wants(&self, exercise: &Exercise) -> bool {
+        let named = self.name.filter(|name| name.exercise.is_some());
+        (exercise.core || !self.core) && named.is_none_or(|name| name.to_string() == exercise.id)
+    }
+
+    /// Whether `--only` and `--shard` select the mutant with this index in its exercise.
+    fn selects(&self, index: usize, mutant: &Mutant<'_>) -> bool {
+        let shard = self.shard.filter(|_| is_whole(mutant.exercise));
+        shard.is_none_or(|shard| index % shard.count == shard.index)
+            && (self.only.is_empty() || self.only.iter().any(|text| mutant.name.contains(text)))
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Shard {
+    index: usize,
+    count: usize,
+}
+
+impl FromStr for Shard {
+    type Err = anyhow::Error;
+
+    fn from_str(text: &str) -> Result<Shard> {
+        let (index, count) = text.split_once('/').context("a shard looks like 0/7")?;
+        let shard = Shard { index: index.parse()?, count: count.parse()? };
+        ensure!(shard.index < shard.count, "K must be less than N");
+        Ok(shard)
+    }
+}
 
 struct Mutant<'a> {
     /// The region and the change. It has no line number, so that it survives edits elsewhere.
@@ -40,118 +94,69 @@ struct Mutant<'a> {
     choice: Choice,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Survivors {
-    survivor: Vec<Survivor>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Survivor {
-    mutants: Vec<String>,
-    /// Why these mutants are correct answers.
-    why: String,
+/// What the exercises of one lab have in common.
+struct Session<'a> {
+    repo: &'a Repo,
+    lab: &'a Lab,
+    options: &'a Options,
+    replacements: Vec<replacements::Mutant>,
 }
 
 /// Tests the mutants of a lab or of some exercises. Returns false if it has printed a problem.
-pub(crate) fn mutants(repo: &Repo, lab: &Lab, is_wanted: &dyn Fn(&Exercise) -> bool) -> Result<bool> {
+pub(crate) fn mutants(repo: &Repo, lab: &Lab, options: &Options) -> Result<bool> {
     println!("\n  Lab {} · {}", lab.id, lab.title);
-    let (exercises, skipped): (Vec<_>, Vec<_>) = exercises::load(repo, lab)?.into_iter().partition(is_wanted);
-    let sources = copy::reference(&repo.path(&lab.solution))?;
-    let mut mutants = generate(&replacements::list(repo, lab)?, &sources, &exercises);
-    let runner = build(repo, lab, &sources, &mut mutants)?;
-    ensure!(
-        runner.run_unchanged(&exercises)?.0.open().next().is_none(),
-        "the solution itself does not pass, so its mutants cannot be tested"
-    );
-    let topics = hints::load(&repo.path(&lab.solution))?;
-    let mut listed = survivors(repo, lab)?;
-    listed.retain(|name| skipped.iter().all(|other| name.split([' ', ':']).next() != Some(&other.id)));
-    let (mut detected, mut named, mut with_topic, mut fitting) = (0, 0, 0, 0);
-    let (mut problems, mut log) = (Vec::new(), String::new());
-    for mutant @ Mutant { name, .. } in &mutants {
-        let (report, screen) = runner.screen(&mutant.choice.name, &mutant.exercise.id)?;
-        let Some(score) = report.open().next() else {
-            problems.extend((!listed.remove(name)).then(|| format!("not detected: {name}")));
-            continue;
-        };
-        let topic = crate::hints::of_failure(&topics, score);
-        problems.extend(misleading(mutant, score, topic).map(|what| format!("{what}: {name}")));
-        detected += 1;
-        named += usize::from(cause(score).is_some());
-        with_topic += usize::from(topic.is_some());
-        match screen.trim_matches('\n').lines().count() {
-            rows if rows > MAX_ROWS => println!("  ! a verdict of {rows} rows: {name}"),
-            _ => fitting += 1,
-        }
-        let fingerprint = score.diagnosis.as_ref().map_or("", |diagnosis| &diagnosis.fingerprint);
-        let topic = topic.map_or("none".into(), Topic::name);
-        writeln!(log, "Mutant: {name}\nFingerprint: {fingerprint}\nTopic: {topic}\n{screen}")?;
+    let session = Session { repo, lab, options, replacements: replacements::list(repo, lab)? };
+    let wanted = exercises::load_all(repo, lab)?.into_iter().filter(|exercise| options.wants(exercise));
+    let (whole, small): (Vec<_>, Vec<_>) = wanted.partition(is_whole);
+    let mut good = small::test(&session, &small)?;
+    for exercise in &whole {
+        good &= whole::test(&session, exercise)?;
     }
-    problems.extend(listed.iter().map(|name| format!("listed in {SURVIVORS}, but not a survivor: {name}")));
-    problems.iter().for_each(|problem| println!("  ✗ {problem}"));
-    let path = runner.crate_dir.join("verdicts.txt");
-    repo::write(&path, &log)?;
-    println!("  {detected} of {} mutants are detected. Their verdicts: {}", mutants.len(), path.display());
-    println!("  {named} get a cause, and {with_topic} get the hints of a topic.");
-    println!("  {fitting} of {detected} verdicts fit on {MAX_ROWS} rows.");
-    Ok(problems.is_empty())
+    Ok(good)
 }
 
-/// Describes the help that would send the learner to another function than the mutated one.
-fn misleading(mutant: &Mutant<'_>, score: &Score, topic: Option<&Topic>) -> Option<String> {
-    let known = mutant.exercise.mistakes.iter().find(|mistake| cause(score) == Some(&mistake.name));
-    let about = |help: &str, function: &Option<String>| {
-        function
-            .as_ref()
-            .filter(|_| *function != mutant.function)
-            .map(|other| format!("{help} about {other}"))
-    };
-    known.and_then(|known| about("a cause", &known.region)).or_else(|| about("hints", &topic?.function))
+/// Whether the exercise is a design or a program.
+fn is_whole(exercise: &Exercise) -> bool {
+    exercise.world.is_some() || Program::of(&exercise.id).is_some()
 }
 
-/// The names of the mutants that are listed as correct answers.
-fn survivors(repo: &Repo, lab: &Lab) -> Result<BTreeSet<String>> {
-    let path = repo.path(&lab.solution).join(SURVIVORS);
-    if !path.exists() {
-        return Ok(BTreeSet::new());
-    }
-    let Survivors { survivor } =
-        toml::from_str(&repo::read(&path)?).with_context(|| path.display().to_string())?;
-    ensure!(survivor.iter().all(|one| !one.why.trim().is_empty()), "{}: a `why` is empty", path.display());
-    Ok(survivor.into_iter().flat_map(|one| one.mutants).collect())
-}
-
-fn generate<'a>(
-    all: &[replacements::Mutant],
-    sources: &[Source],
-    exercises: &'a [Exercise],
-) -> Vec<Mutant<'a>> {
-    let (mut mutants, mut counts) = (Vec::new(), BTreeMap::new());
-    for source in sources {
-        for region in &source.regions {
-            let Some(exercise) = exercises.iter().find(|exercise| exercise.id == region.id) else { continue };
-            let deleted = deletions::of_body(&region.body(&source.text));
-            for (change, body) in replacements::of_region(all, source, region).into_iter().chain(deleted) {
-                let name = format!("{}: {change}", region.name());
-                let count = *counts.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1);
-                let name = if count == 1 { name } else { format!("{name} ({count})") };
-                let choice =
-                    Choice { name: format!("{}/{}", region.id, mutants.len()), region: region.name(), body };
-                mutants.push(Mutant { name, exercise, function: region.label.clone(), choice });
+impl Session<'_> {
+    /// All mutants of an exercise, including those that will not compile.
+    fn generate<'a>(&self, sources: &[Source], exercise: &'a Exercise) -> Vec<Mutant<'a>> {
+        let (mut mutants, mut counts) = (Vec::new(), BTreeMap::new());
+        for source in sources {
+            let effects = is_whole(exercise).then(|| Effects::of(source));
+            for region in source.regions.iter().filter(|region| region.id == exercise.id) {
+                let lines = region.body(&source.text);
+                let mut changes = replacements::of_region(&self.replacements, source, region);
+                changes.extend(deletions::of_body(&lines));
+                changes.extend(effects.iter().flat_map(|effects| swaps::of_body(&lines, effects)));
+                for (change, body) in changes {
+                    let name = format!("{}: {change}", region.name());
+                    let count = *counts.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1);
+                    let name = if count == 1 { name } else { format!("{name} ({count})") };
+                    let choice = Choice {
+                        name: format!("{}/{}", region.id, mutants.len()),
+                        region: region.name(),
+                        body,
+                    };
+                    mutants.push(Mutant { name, exercise, function: region.label.clone(), choice });
+                }
             }
         }
+        mutants
     }
-    mutants
 }
 
-/// Builds the suite with the mutants, dropping those that do not compile.
-fn build(repo: &Repo, lab: &Lab, sources: &[Source], mutants: &mut Vec<Mutant<'_>>) -> Result<Runner> {
+/// Calls `compile` until it succeeds, and drops the mutants that it rejects.
+fn build<T>(
+    mutants: &mut Vec<Mutant<'_>>,
+    compile: impl Fn(&[Choice]) -> Result<Result<T, Vec<CompileError>>>,
+) -> Result<T> {
     loop {
         let bodies: Vec<Choice> = mutants.iter().map(|mutant| mutant.choice.clone()).collect();
-        let errors = match choices::build(repo, lab, Purpose::Mutants, sources, &bodies, TIMEOUT_MS)? {
-            Ok(runner) => return Ok(runner),
+        let errors = match compile(&bodies)? {
+            Ok(built) => return Ok(built),
             Err(errors) => errors,
         };
         mutants

@@ -1,0 +1,56 @@
+//! Builds the mutants of a reference design, and judges them in its storms.
+
+use anyhow::Result;
+use regions::copy::{self, Source};
+
+use super::whole::Suite;
+use super::{Mutant, Session};
+use crate::author::choices::{self, Runner};
+use crate::copies::Purpose;
+use crate::exercises::Exercise;
+
+/// The limit of one storm, which stops a mutant that loops. All storms together may take six times as long,
+/// and a correct mutant must stay well below that on a busy machine.
+const TIMEOUT_MS: &str = "10000";
+
+/// Most mutants already fail in these first storms. That saves the others, and the verdict has fewer failures
+/// to shrink.
+const FIRST_STORMS: u64 = 2;
+
+pub(super) struct Storms<'a> {
+    runner: Runner,
+    id: &'a str,
+}
+
+/// Builds the lab's suite with the mutants of `design` that compile.
+pub(super) fn build<'a>(
+    session: &Session<'_>,
+    task: &'a Exercise,
+    design: Source,
+    mutants: &mut Vec<Mutant<'_>>,
+) -> Result<Storms<'a>> {
+    let Session { repo, lab, .. } = *session;
+    let mut sources = copy::reference(&repo.path(&lab.solution))?;
+    sources.retain(|source| source.file != design.file);
+    sources.push(design);
+    let runner = super::build(mutants, |bodies| {
+        choices::build(repo, lab, Purpose::Mutants, &sources, bodies, Some(task), TIMEOUT_MS)
+    })?;
+    Ok(Storms { runner, id: &task.id })
+}
+
+impl Suite for Storms<'_> {
+    fn jobs_per_core(&self) -> usize {
+        1
+    }
+
+    fn failure(&self, choice: &str) -> Result<Option<String>> {
+        let (stars, screen) = self.runner.stars(choice, self.id, Some(FIRST_STORMS))?;
+        // The budgets apply to the average of all storms, so the first ones say nothing about *lean*.
+        if !stars.safe || !stars.live {
+            return Ok(Some(screen));
+        }
+        let (stars, screen) = self.runner.stars(choice, self.id, None)?;
+        Ok((!stars.all()).then_some(screen))
+    }
+}
