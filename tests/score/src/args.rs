@@ -1,4 +1,4 @@
-//! Parses the command line: libtest's arguments and `--seed N`.
+//! Parses the command line: libtest's arguments, `--seed N` and `--in-process`.
 
 use std::ffi::OsString;
 
@@ -19,6 +19,7 @@ A filter is an exercise's ID, the name of one of its functions, or part of its t
   --ignored            Score only the extras that are not started
   --include-ignored    Score these extras, too
   --nocapture          Show what your code prints
+  --in-process         Run your code in this process, for a debugger (labs/README.md)
   --test-threads N     Score this many exercises at a time
   --color WHEN         auto, always or never";
 
@@ -35,6 +36,8 @@ pub(crate) struct Arguments {
     pub(crate) ignored: bool,
     pub(crate) include_ignored: bool,
     pub(crate) nocapture: bool,
+    /// Run the answers in this process, where a debugger can stop them.
+    pub(crate) in_process: bool,
     pub(crate) terse: bool,
     pub(crate) bench: bool,
     pub(crate) list: bool,
@@ -61,6 +64,7 @@ impl Arguments {
                 Long("ignored") => parsed.ignored = true,
                 Long("include-ignored") => parsed.include_ignored = true,
                 Long("nocapture" | "no-capture" | "show-output") => parsed.nocapture = true,
+                Long("in-process") => parsed.in_process = true,
                 Long("bench") => parsed.bench = true,
                 Long("list") => parsed.list = true,
                 Long("help") | Short('h') => parsed.help = true,

@@ -91,6 +91,13 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     std::process::exit(0)
 }
 
+/// Does a child's work in the calling process, because a debugger does not follow child processes. There is
+/// no timeout, so the answer can wait at a breakpoint.
+pub(crate) fn score_in_process(lab: &Lab, id: &str, job: &Job) -> Result<Outcome, Error> {
+    panic::set_hook(settings::backtrace());
+    score(lab, id, job, |_| {})
+}
+
 /// The number of events in the current run.
 pub(crate) fn events() -> usize {
     EVENTS.load(Relaxed)

@@ -12,6 +12,8 @@ pub(crate) enum Error {
     Seed(Option<String>),
     /// This lab has no exercise with this ID.
     NoExercise(u32, String),
+    /// `--in-process` was given for a lab of whole programs.
+    ProgramInProcess,
     /// The catalog of this lab is invalid.
     Catalog(u32, serde_json::Error),
     /// The suite of this lab is not in or above the current directory.
@@ -38,6 +40,9 @@ impl fmt::Display for Error {
             Error::NoExercise(lab, id) => {
                 write!(f, "lab {lab} has no exercise {id}. `-- --list` lists all exercises")
             }
+            Error::ProgramInProcess => f.write_str(
+                "--in-process does not work for whole programs. labs/README.md explains how to debug them",
+            ),
             Error::Catalog(lab, error) => write!(f, "tests/lab-{lab}/catalog.json: {error}"),
             Error::NoRepository(lab) => {
                 write!(f, "cannot find tests/lab-{lab} from here: run `cargo test` in the repository instead")

@@ -19,6 +19,9 @@
 //! filter, `--ignored` or `--include-ignored` selects them. The design task affects the result only if it is
 //! scored alone. A lab of whole [`Program`]s passes if one of them passes and no started one fails.
 //!
+//! For a debugger, `--in-process` runs the exercises in this process and without timeouts. Because a score
+//! depends on those limits, the result is not saved.
+//!
 //! Tools can set these environment variables: `SCORE_JSON=file`, `SCORE_TIMEOUT_MS`, `SCORE_MEMORY_MB`,
 //! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`, `SCORE_ROWS`, `SCORE_HISTORY=directory`.
 
@@ -80,6 +83,9 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         println!("{}", args::USAGE);
         return Ok(ExitCode::SUCCESS);
     }
+    if arguments.in_process && lab.has_programs() {
+        return Err(Error::ProgramInProcess);
+    }
     let catalog = &lab.parse_catalog()?;
     let exercise = |check: &Check| {
         let title = "(not in the catalogue yet)".to_string();
@@ -139,7 +145,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     }
     #[expect(clippy::disallowed_methods, reason = "only for `finished in 0.21s`")]
     let begun = Instant::now();
-    let echo = arguments.nocapture;
+    let echo = arguments.nocapture || arguments.in_process;
     let cores = thread::available_parallelism().ok().map(usize::from);
     // Programs mostly wait for their timers, so they need no core each.
     let threads = arguments.test_threads.or(if lab.has_programs() { Some(chosen.len()) } else { cores });
@@ -149,6 +155,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         // Run one exercise at a time when echoing, so that their output is not interleaved.
         threads: threads.filter(|_| !echo).unwrap_or(1),
         echo,
+        in_process: arguments.in_process,
     };
     // An unchanged starter design counts as not started. It is judged, and fails, only if scored alone.
     let waits = |index: usize| {
@@ -180,6 +187,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         row((index, Outcome::NotStarted { reached, missing: None }))
     }));
     let task = if chosen.last() == Some(&lab.subject.len()) { rows.pop() } else { None };
+    let may_offer_quiz = arguments.seed.is_none() && !arguments.in_process && !lab.has_programs();
     let screen = screen::Screen {
         lab: lab.id,
         package: lab.package,
@@ -188,7 +196,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         own_tests,
         rows: &rows,
         task: task.as_ref(),
-        offers_quiz: arguments.seed.is_none() && !lab.has_programs() && offer::make_once(lab, catalog, &rows),
+        offers_quiz: may_offer_quiz && offer::make_once(lab, catalog, &rows),
         filtered_out: exercises.len() - chosen.len(),
         seed: arguments.seed,
         seconds: begun.elapsed().as_secs_f64(),
@@ -197,7 +205,9 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     // `print!` would panic when the pipe closes, as in `cargo test -p lab-0 | head`.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
-    report::write(&screen, &digests)?;
+    if !arguments.in_process {
+        report::write(&screen, &digests)?;
+    }
     Ok(if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) })
 }
 

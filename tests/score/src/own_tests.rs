@@ -24,7 +24,7 @@ pub(crate) fn folder(lab: &Lab, catalog: &Catalog) -> Option<PathBuf> {
 /// Runs the learner's tests with libtest's usual output, and returns whether they pass. Returns `None` if
 /// there are none, or if only exercises were requested.
 pub(crate) fn run(lab: &Lab, catalog: &Catalog, arguments: &Arguments) -> Option<bool> {
-    let is_selection = arguments.ids().next().is_some() || arguments.seed.is_some();
+    let is_selection = arguments.ids().next().is_some() || arguments.seed.is_some() || arguments.in_process;
     let has_name = |filters: &[String]| filters.iter().any(|filter| filter == NAME);
     let wants_all = has_name(&arguments.filters);
     if !settings::has_reader() || is_selection && !wants_all || has_name(&arguments.skip) {

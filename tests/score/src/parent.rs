@@ -10,7 +10,7 @@ use formats::report::Stars;
 use tempfile::NamedTempFile;
 use trace::Trace;
 
-use crate::child::{End, Job};
+use crate::child::{self, End, Job};
 use crate::compare::{self, Window};
 use crate::error::Error;
 use crate::printed::Printed;
@@ -23,6 +23,8 @@ pub(crate) struct Options {
     pub(crate) threads: usize,
     /// Forward everything that the answers print.
     pub(crate) echo: bool,
+    /// Start no children, and run the answers in this process.
+    pub(crate) in_process: bool,
 }
 
 /// Scores these exercises in parallel, and returns their outcomes in the same order. An ID that is not in the
@@ -57,6 +59,9 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
     let check = lab.subject.iter().find(|check| check.id == id);
     if let Some(program) = check.and_then(|check| check.program.as_ref()) {
         return Ok(program::judge(lab, id, program, options));
+    }
+    if options.in_process {
+        return child::score_in_process(lab, id, &options.job);
     }
     let first = attempt(lab, id, options.job.clone(), options.echo)?;
     let events = match first.report.end {
@@ -163,7 +168,7 @@ impl Report {
 fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> {
     let spawn_error = |error: io::Error| Error::Spawn(id.into(), error);
     let report = NamedTempFile::new().map_err(spawn_error)?.into_temp_path();
-    let backtrace = env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0");
+    let backtrace = settings::backtrace();
     let job = serde_json::to_string(&Job { report: report.to_path_buf(), backtrace, ..job });
     let (output, writer) = io::pipe().map_err(spawn_error)?;
     let mut command = Command::new(env::current_exe().map_err(spawn_error)?);

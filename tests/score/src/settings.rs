@@ -29,6 +29,11 @@ pub(crate) fn nextest_run() -> Option<String> {
     env::var("NEXTEST_RUN_ID").ok()
 }
 
+/// Whether a verdict shows the stack frames of a panic (`RUST_BACKTRACE`).
+pub(crate) fn backtrace() -> bool {
+    env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0")
+}
+
 /// The number of storms in which a design is tested (`STORM_SEEDS`).
 pub(crate) fn storms() -> u64 {
     number("STORM_SEEDS").unwrap_or(200)

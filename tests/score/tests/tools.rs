@@ -138,6 +138,17 @@ fn a_run_records_the_code_that_it_scored() {
     assert_eq!(history.selection, ["9.2"]);
 }
 
+fn a_run_for_a_debugger_is_not_saved() {
+    let checkout = Checkout::untouched("functions");
+    let (_, screen) = checkout.run("9.1 --in-process");
+    assert!(screen.contains("test result") && !checkout.path(HISTORY).exists(), "{screen}");
+}
+
+fn programs_cannot_run_in_process() {
+    let (succeeds, screen) = Checkout::untouched("programs").run("9.1 --in-process");
+    assert!(!succeeds && screen.contains("does not work for whole programs"), "{screen}");
+}
+
 fn main() -> ExitCode {
     if let Ok(kind) = env::var("FAKE_LAB") {
         return score::main(lab(kind == "programs"));
@@ -155,6 +166,8 @@ fn main() -> ExitCode {
         nextest_runs_the_learners_own_tests,
         parallel_processes_keep_all_results,
         a_run_records_the_code_that_it_scored,
+        a_run_for_a_debugger_is_not_saved,
+        programs_cannot_run_in_process,
     ];
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
