@@ -147,7 +147,7 @@ enum Task {
     /// Start, crash or partition background nodes: a pair, star, tree, chain, Sentinel group or cluster
     #[command(subcommand)]
     Cluster(nodes::cluster::Task),
-    /// Run your code in real nodes under load, inject a fault, and check that they recover
+    /// Inject faults into real nodes that run your code, or that serve your own client (`drill client`)
     Drill(nodes::drill::Options),
     /// Start real nodes that break one promise of a chapter, and find out which
     Riddle(nodes::riddle::Options),

@@ -15,6 +15,11 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
+/// The copy of this repository that `HA_SCRATCH_TREE` names. Tests may overwrite its labs.
+fn scratch_tree() -> Option<PathBuf> {
+    env::var_os("HA_SCRATCH_TREE").map(PathBuf::from)
+}
+
 /// A terminal whose nodes have their own ports and folder, and are stopped on drop.
 struct Terminal {
     folder: tempfile::TempDir,
@@ -35,14 +40,14 @@ impl Terminal {
         Terminal { folder: tempfile::tempdir().expect("a temporary folder"), port, _reservation }
     }
 
-    /// Runs a command line, and returns its output.
+    /// Runs a command line, in the scratch tree if there is one, and returns its output.
     fn run(&self, line: &str) -> String {
         let line = line
             .replace("cargo workbook", "\"$WORKBOOK\"")
             .replace("ha-cli", "\"${CARGO_TARGET_DIR:-target}/reader/ha-cli\"")
             .replace("target/cluster", "\"$WORKBOOK_NODES\"");
         let mut shell = Command::new("sh");
-        shell.args(["-c", &line]).current_dir(root());
+        shell.args(["-c", &line]).current_dir(scratch_tree().unwrap_or_else(root));
         shell.env("WORKBOOK", env!("CARGO_BIN_EXE_workbook")).env("WORKBOOK_NODES", self.folder.path());
         let output = shell.output().expect("a shell");
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
@@ -141,38 +146,57 @@ fn play(chapter: u32, experiment: &Experiment, missing: &str) {
     assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {output:?}", experiment.promise);
 }
 
-/// `drill all` with four sets of answers. `HA_SCRATCH_TREE` names a copy of this repository, whose labs are
-/// overwritten.
+#[test]
+#[ignore = "builds the nodes twice, and waits for real failovers"]
+fn a_drill_passes_with_the_reference_answers_and_fails_with_a_known_mistake() {
+    let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
+    write_answers(&tree, |_| true);
+    drill("9", &["Your code decided", "Recovered.", "exit 0"]);
+    refuse_votes_in_the_current_epoch(&tree);
+    drill("9", &["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
+}
+
+/// `drill all` with four sets of answers.
 #[test]
 #[ignore = "builds the nodes four times, and waits for real failovers"]
 fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
-    let tree = PathBuf::from(env::var_os("HA_SCRATCH_TREE").expect("HA_SCRATCH_TREE names a copy"));
-    let drill = |expected: &[&str]| {
-        let terminal = Terminal::new();
-        let drill = format!("cargo workbook drill all --port {}", terminal.port);
-        let output = terminal.run(&format!("cd \"$HA_SCRATCH_TREE\" && {drill}; echo exit $?"));
-        println!("{output}");
-        for part in expected {
-            assert!(output.contains(part), "no {part:?} above");
-        }
+    let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
+    let drill_all = |expected: &[&str]| {
+        let output = drill("all", expected);
         // Two titles with an empty line before each, and at most ten phases, precede the first table.
         let progress = output.lines().skip_while(|line| !line.contains("drill.log")).skip(1);
         assert!((1..=15).contains(&progress.take_while(|line| !line.contains("Report:")).count()));
-        terminal.expect("cargo workbook cluster down", "No node");
     };
     write_answers(&tree, |_| true);
+    refuse_votes_in_the_current_epoch(&tree);
+    drill_all(&["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
+    write_answers(&tree, |_| true);
+    drill_all(&["Your code decided", "Recovered.", "exit 0"]);
+    write_answers(&tree, |exercise| exercise.core);
+    drill_all(&["Your code decided", "reference: ", "Recovered.", "exit 0"]);
+    write_answers(&tree, |_| false);
+    drill_all(&["You have written nothing yet", "Recovered.", "exit 0"]);
+}
+
+/// Runs a drill, which must print these texts and leave no node running. Returns its output.
+fn drill(lab: &str, expected: &[&str]) -> String {
+    let terminal = Terminal::new();
+    let output = terminal.run(&format!("cargo workbook drill {lab} --port {}; echo exit $?", terminal.port));
+    println!("{output}");
+    for part in expected {
+        assert!(output.contains(part), "no {part:?} above");
+    }
+    terminal.expect("cargo workbook cluster down", "No node");
+    output
+}
+
+/// Puts a mistake into the answer to exercise 9.3, with which no election is won.
+fn refuse_votes_in_the_current_epoch(tree: &Path) {
     let votes = tree.join("labs/lab-9-election/src/votes.rs");
     let right = files::read(&votes).expect("lab 9");
     let wrong = right.replace("request.epoch < voter", "request.epoch <= voter");
     assert_ne!(right, wrong);
     files::write(&votes, &wrong).expect("lab 9");
-    drill(&["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
-    write_answers(&tree, |_| true);
-    drill(&["Your code decided", "Recovered.", "exit 0"]);
-    write_answers(&tree, |exercise| exercise.core);
-    drill(&["Your code decided", "reference: ", "Recovered.", "exit 0"]);
-    write_answers(&tree, |_| false);
-    drill(&["You have written nothing yet", "Recovered.", "exit 0"]);
 }
 
 /// Writes this repository's labs into `tree`, with the reference answers to the chosen exercises.

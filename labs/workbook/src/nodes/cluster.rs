@@ -317,6 +317,11 @@ pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
     Ok(pid)
 }
 
+/// Sends a signal, such as `STOP` or `CONT`, to a node. Windows has no signals.
+pub(super) fn signal(repo: &Repo, node: &Node, name: &str) -> Result<()> {
+    process::signal(running(repo, node).with_context(|| format!("{} has exited", node.name))?, name)
+}
+
 fn kill(repo: &Repo, node: &Node) -> Result<()> {
     let pid = crash(repo, node)?;
     say!("  {} (process {pid}) has crashed. To restart it: cargo workbook cluster up", node.name);

@@ -8,8 +8,10 @@
 //!
 //! No verdict depends on the nodes' speed, except that each wait has a generous timeout.
 //!
-//! Lab 12's answers are whole programs, so they have [their own drill](from_scratch).
+//! Lab 12's answers are whole programs, so they have [their own drill](from_scratch). The reader's own client
+//! library has [another](application).
 
+mod application;
 mod client;
 mod driver;
 mod from_scratch;
@@ -18,6 +20,7 @@ mod narration;
 mod record;
 mod report;
 mod script;
+mod testbed;
 
 use std::env;
 use std::path::PathBuf;
@@ -50,11 +53,15 @@ fn is_interrupted() -> bool {
 /// The options of `drill`.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Options {
-    /// The lab, or `all`: all your code, first with sentinels and then in a cluster
+    /// The lab; `all` for all your code; or `client` for your application's client library
+    ///
+    /// `all` runs your code first with sentinels, and then in a cluster.
     ///
     /// Lab 12 runs each of your finished programs among real nodes. 12.1, 12.2 or 12.3 selects one.
-    #[arg(value_name = "LAB", value_parser = scope)]
-    scope: Scope,
+    ///
+    /// `client` needs no lab. It shows what your own program does when a master fails.
+    #[arg(value_name = "LAB", value_parser = subject)]
+    subject: Subject,
     /// Leave the nodes running
     #[arg(long)]
     keep: bool,
@@ -64,9 +71,23 @@ pub(crate) struct Options {
     /// Run lab 12's reference programs instead of the learner's (used by tests)
     #[arg(long, hide = true)]
     reference: bool,
-    /// The path of the redis-server, valkey-server or ha-server for lab 12's nodes (used by tests)
+    /// The path of the redis-server, valkey-server or ha-server for lab 12 or `client` (used by tests)
     #[arg(long, hide = true)]
     server: Option<PathBuf>,
+    #[command(flatten)]
+    client: application::Options,
+}
+
+/// Whose code is drilled.
+#[derive(Clone, Copy, Debug)]
+enum Subject {
+    Answers(Scope),
+    /// The reader's own client library.
+    Client,
+}
+
+fn subject(text: &str) -> Result<Subject> {
+    if text.eq_ignore_ascii_case("client") { Ok(Subject::Client) } else { scope(text).map(Subject::Answers) }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,13 +105,21 @@ fn scope(text: &str) -> Result<Scope> {
     if let Some(program) = Program::of(text) {
         return Ok(Scope::Program(program));
     }
-    name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all")
+    name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all or client")
 }
 
 /// Runs a drill, and prints its report. Returns false if the nodes did not recover or broke a promise.
 pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let port = options.port.unwrap_or(Plan::default().port);
-    let stages = match options.scope {
+    let scope = match options.subject {
+        Subject::Client => return application::run(repo, port, options),
+        Subject::Answers(scope) => scope,
+    };
+    ensure!(
+        options.client == application::Options::default(),
+        "name only one lab. A command, --shape and --fault are only for `drill client`"
+    );
+    let stages = match scope {
         Scope::Lab(programs::LAB) => return from_scratch::run(repo, &programs::ALL, port, options),
         Scope::Program(program) => return from_scratch::run(repo, &[program], port, options),
         Scope::Lab(lab) => vec![script::of_lab(lab, port)?],
@@ -99,18 +128,18 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     ensure!(!options.reference && options.server.is_none(), "--reference and --server are only for lab 12");
     let mut authors = Vec::new();
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
-        if [Scope::All, Scope::Lab(lab.id)].contains(&options.scope) {
+        if [Scope::All, Scope::Lab(lab.id)].contains(&scope) {
             authors.extend(mine::authors(repo, lab)?);
         }
     }
-    let programs = prepare(repo, &stages, options.scope)?;
-    let narration = narration(repo, options.scope)?;
+    let programs = prepare(repo, &stages, scope)?;
+    let narration = narration(repo, scope)?;
     let records = with_cleanup(repo, || play(repo, &programs, &stages, options, &narration))?;
     if is_interrupted() {
         say!("\n  Interrupted. The nodes are stopped.\n");
         return Ok(false);
     }
-    say!("{}", report::render(&records, &authors, options.scope));
+    say!("{}", report::render(&records, &authors, scope));
     let Some(failed) = records.iter().find(|record| !record.passes()) else { return Ok(true) };
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
     let written: Vec<&str> = written.map(|(exercise, _)| exercise.id.as_str()).collect();

@@ -3,34 +3,37 @@
 use std::fs;
 use std::path::Path;
 
-/// How many lines from the end of a log are shown.
+/// How many lines from the end of a node's log are shown.
 const TAIL: usize = 8;
+
+/// The same for a learner's program, whose runtime may print a long stack trace after the message.
+const PROGRAM_TAIL: usize = 24;
 
 /// How many lines of an earlier panic are shown: its location, and a message as long as `assert_eq!`'s.
 const PANIC: usize = 4;
 
 /// The end of the log of a process that exits when it panics. An earlier panic is from before a restart.
 pub(super) fn log_tail(path: &Path) -> String {
-    render(path, false)
+    render(path, TAIL, false)
 }
 
 /// The end of the log of a learner's program, which keeps running after one of its tasks has panicked.
 pub(super) fn program_log_tail(path: &Path) -> String {
-    render(path, true)
+    render(path, PROGRAM_TAIL, true)
 }
 
-fn render(path: &Path, with_panic: bool) -> String {
+fn render(path: &Path, length: usize, with_panic: bool) -> String {
     let bytes = fs::read(path).unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
+    let text = terminal::plain(&String::from_utf8_lossy(&bytes));
     let tail: String =
-        excerpt(&text, with_panic).into_iter().flat_map(|line| ["      ", line, "\n"]).collect();
+        excerpt(&text, length, with_panic).into_iter().flat_map(|line| ["      ", line, "\n"]).collect();
     format!("  The end of {}:\n{tail}", path.display())
 }
 
-/// The last lines. If `with_panic` is set, they are preceded by the last panic, however early it was.
-fn excerpt(log: &str, with_panic: bool) -> Vec<&str> {
+/// The last `length` lines. If `with_panic` is set, the last panic precedes them, however early it was.
+fn excerpt(log: &str, length: usize, with_panic: bool) -> Vec<&str> {
     let mut lines = without_backtraces(log);
-    let tail = lines.len().saturating_sub(TAIL);
+    let tail = lines.len().saturating_sub(length);
     let panic = lines.iter().rposition(|line| with_panic && line.contains(" panicked at "));
     let start = panic.map_or(tail, |panic| panic.min(tail));
     if start + PANIC < tail {
@@ -73,7 +76,7 @@ mod tests {
             let log = format!("ready\n{head} backtrace:\n{frames}tick\n{frames}");
             let start = Vec::from_iter(log.lines().take(3));
             assert_eq!(
-                excerpt(&log, false),
+                excerpt(&log, TAIL, false),
                 [start, vec!["(the backtrace is in the file)", "tick"]].concat()
             );
         }
@@ -82,8 +85,8 @@ mod tests {
     #[test]
     fn later_output_does_not_hide_a_panic() {
         let ticks = "tick\n".repeat(30);
-        assert_eq!(excerpt(&ticks, true), ["tick"; TAIL]);
+        assert_eq!(excerpt(&ticks, TAIL, true), ["tick"; TAIL]);
         let log = format!("{ticks}x panicked at y\nwhy\n{ticks}");
-        assert_eq!(excerpt(&log, true)[..6], ["x panicked at y", "why", "tick", "tick", "…", "tick"]);
+        assert_eq!(excerpt(&log, TAIL, true)[..6], ["x panicked at y", "why", "tick", "tick", "…", "tick"]);
     }
 }

@@ -41,6 +41,18 @@ pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<()> {
     Ok(())
 }
 
+/// The first node's port, or 100 more if AirPlay listens there. AirPlay would answer in place of a crashed
+/// node, and a learner's program need not cope with that.
+pub(super) fn without_airplay(port: u16) -> u16 {
+    match (talk::listener(port), port.checked_add(100)) {
+        (Listener::Web(found), Some(other)) if found.is_airplay() => {
+            say!("  AirPlay listens on port {port}, so the nodes begin at port {other}.");
+            other
+        }
+        _ => port,
+    }
+}
+
 /// The book's port: the requested one, or else the first free one.
 pub(super) fn for_book(requested: Option<u16>) -> Result<u16> {
     let first = requested.unwrap_or(BOOK_PORT);
@@ -88,6 +100,20 @@ fn holder(port: u16) -> Option<String> {
 mod tests {
     use super::super::shape::Plan;
     use super::*;
+
+    #[test]
+    fn a_drill_avoids_the_port_of_airplay() {
+        use std::io::{Read, Write};
+        let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
+        let port = listener.local_addr().expect("an address").port();
+        let airplay = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept()?;
+            _ = stream.read(&mut [0; 1024])?;
+            stream.write_all(b"HTTP/1.1 403 Forbidden\r\nServer: AirTunes/595.13.1\r\n\r\n")
+        });
+        assert_eq!(without_airplay(port), port.checked_add(100).unwrap_or(port));
+        airplay.join().expect("no panic").expect("a reply");
+    }
 
     #[test]
     fn a_port_in_use_is_reported() {

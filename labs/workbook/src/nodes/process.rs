@@ -60,6 +60,14 @@ pub(super) fn kill(pid: u32) -> Result<()> {
     Ok(())
 }
 
+/// Sends the signal with this name. Check [`is_ours`] first.
+pub(super) fn signal(pid: u32, name: &str) -> Result<()> {
+    let status = Command::new("kill").args(["-s", name, &pid.to_string()]).status();
+    let status = status.context("cannot run kill")?;
+    ensure!(status.success(), "cannot signal process {pid}: {status}");
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

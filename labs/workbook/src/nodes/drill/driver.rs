@@ -25,7 +25,7 @@ use crate::repo::Repo;
 /// The timeouts of one step. Each allows three elections: after a split vote, a cluster retries in 20 s, and
 /// sentinels in 40 s.
 pub(super) const LIMIT: Duration = Duration::from_secs(70);
-const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
+pub(super) const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
 
 /// A reshard saves `nodes.conf` hundreds of times, which takes long on a slow disk.
 const RESHARD_LIMIT: Duration = Duration::from_secs(300);

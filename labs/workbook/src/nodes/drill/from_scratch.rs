@@ -5,26 +5,23 @@
 //! scenario that requires no more than the chapter specifies.
 
 mod client;
-mod program;
 mod replica;
 mod sentinel;
-mod testbed;
 
-use std::path::{self, Path, PathBuf};
+use std::path::Path;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use colored::Colorize;
 use formats::report::State;
 use lessons::programs::{LAB, Program, REPLICA, SENTINEL};
 use terminal::say;
 
+use super::testbed::{self, Executable, Testbed};
 use super::{Options, is_interrupted, with_cleanup};
 use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::{building, cluster, nodes_folder, ports, programs};
+use crate::nodes::{building, nodes_folder, ports};
 use crate::repo::Repo;
 use crate::scoring;
-use program::Executable;
-use testbed::Testbed;
 
 /// Drills the finished ones among these programs. Returns false if one fails, or if none is finished.
 pub(super) fn run(repo: &Repo, selected: &[Program], port: u16, options: &Options) -> Result<bool> {
@@ -33,9 +30,7 @@ pub(super) fn run(repo: &Repo, selected: &[Program], port: u16, options: &Option
         "this drill stops each program together with its nodes, so it has no --keep. Chapter {LAB} shows how \
          to run your program among real nodes by hand"
     );
-    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
-        bail!("{} is running. Stop it first: cargo workbook cluster down", running.describe());
-    }
+    let port = testbed::choose_port(repo, port)?;
     // The ports of a cluster include those of the other two scenarios.
     let nodes = Plan { shape: Shape::Cluster, port, ..Plan::default() }.nodes();
     ports::require_free(&Vec::from_iter(&nodes), false)?;
@@ -48,9 +43,10 @@ pub(super) fn run(repo: &Repo, selected: &[Program], port: u16, options: &Option
     }
     let executables = finished.iter().map(|program| executable(repo, *program, options.reference));
     let executables = executables.collect::<Result<Vec<_>>>()?;
-    let server = server(repo, options)?;
+    let server = testbed::choose_server(repo, options.server.as_deref())?;
     // Stop at the first failure, because the next scenario would overwrite the logs.
-    let passes = with_cleanup(repo, || executables.iter().all(|each| play(repo, each, &server, port)))?;
+    let play = |(program, executable): (&Program, _)| play(repo, *program, executable, &server, port);
+    let passes = with_cleanup(repo, || finished.iter().zip(&executables).all(play))?;
     if is_interrupted() {
         say!("\n  Interrupted. The nodes are stopped.\n");
         return Ok(false);
@@ -86,7 +82,7 @@ fn executable(repo: &Repo, program: Program, is_reference: bool) -> Result<Execu
     let (package, binary) = if is_reference {
         (lab.solution_package(), program.reference_binary())
     } else if let Some(command) = program.command(&directory)? {
-        return Ok(Executable { program, command, directory });
+        return Ok(Executable { name: program.binary(), command, directory });
     } else {
         (lab.package(), program.binary())
     };
@@ -95,29 +91,16 @@ fn executable(repo: &Repo, program: Program, is_reference: bool) -> Result<Execu
     let output = cargo.output().context("cannot run cargo")?;
     ensure!(output.status.success(), "cannot build {binary}:\n{}", String::from_utf8_lossy(&output.stderr));
     let path = building::executable(&String::from_utf8_lossy(&output.stdout), &binary)?;
-    Ok(Executable { program, command: vec![path.display().to_string()], directory })
-}
-
-/// The program of the real nodes.
-fn server(repo: &Repo, options: &Options) -> Result<PathBuf> {
-    let installed = || ["redis-server", "valkey-server"].into_iter().find_map(programs::find_in_path);
-    match options.server.clone().or_else(installed) {
-        // Each node has its own working directory.
-        Some(server) => Ok(path::absolute(server)?),
-        None => {
-            say!("  Neither redis-server nor valkey-server is in PATH, so the nodes run ha-server.");
-            Ok(programs::build_reference(repo)?.0)
-        }
-    }
+    Ok(Executable { name: program.binary(), command: vec![path.display().to_string()], directory })
 }
 
 /// Runs one program's scenario, stops the nodes, and prints the verdict.
-fn play(repo: &Repo, executable: &Executable, server: &Path, port: u16) -> bool {
-    let Program { id, name, .. } = executable.program;
+fn play(repo: &Repo, program: Program, executable: &Executable, server: &Path, port: u16) -> bool {
+    let Program { id, name, .. } = program;
     let server_name = server.file_stem().unwrap_or_default().display();
     say!("\n  {}\n", format!("{id}  Your {name}, with {server_name}").bold());
     let mut testbed = Testbed::new(repo, executable, server, port);
-    let result = match executable.program {
+    let result = match program {
         REPLICA => replica::play(&mut testbed),
         SENTINEL => sentinel::play(&mut testbed),
         _ => client::play(&mut testbed),

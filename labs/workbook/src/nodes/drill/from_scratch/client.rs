@@ -1,25 +1,26 @@
 //! The learner's client increments counters in a real cluster, while a slot migrates and masters fail.
 
-use std::process::Command;
-
 use anyhow::{Context, Result, bail, ensure};
 
-use super::testbed::{Testbed, address, execute, info};
-use crate::nodes::cluster;
+use crate::nodes::drill::driver::LIMIT;
 use crate::nodes::drill::is_interrupted;
+use crate::nodes::drill::testbed::sharding::{Migration, create_cluster, set_node_timeout};
+use crate::nodes::drill::testbed::{Testbed, address, execute, info};
 use crate::nodes::shape::{Node, Shape};
+use crate::nodes::{cluster, now, pause};
 
-/// The slots of the three masters, and a key on each.
-const SHARDS: [(&str, &str); 3] =
-    [("0 5460", "{b}:visits"), ("5461 10922", "{c}:visits"), ("10923 16383", "{a}:visits")];
+/// A key on each of the three masters.
+const KEYS: [&str; 3] = ["{b}:visits", "{c}:visits", "{a}:visits"];
 
 /// How many poll intervals a master stays frozen at most. That is several of the client's timeouts.
 const FROZEN_POLLS: u32 = 160;
 
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.step("start", "Three masters with a replica each form a cluster.");
-    let nodes = create_cluster(testbed)?;
-    let mut counters = SHARDS.map(|(_, key)| Counter::new(key));
+    let nodes = testbed.plan(Shape::Cluster)?;
+    testbed.start_nodes(&nodes)?;
+    create_cluster(testbed, &nodes)?;
+    let mut counters = KEYS.map(Counter::new);
 
     testbed.step("routing", "Your client knows only node-0, and increments a counter on each master.");
     testbed.start_program(&[["--node", &address(&nodes[0])], ["--give-up-after", "60000"]])?;
@@ -56,57 +57,19 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Does the work of `--cluster create`, so that the drill needs neither `redis-cli` nor a build of `ha-cli`.
-fn create_cluster(testbed: &mut Testbed<'_>) -> Result<Vec<Node>> {
-    let nodes = testbed.plan(Shape::Cluster)?;
-    testbed.start_nodes(&nodes)?;
-    // A short timeout makes the heartbeats frequent, so the nodes agree sooner.
-    set_node_timeout(&nodes, 2000)?;
-    for (master, (slots, _)) in nodes.iter().zip(SHARDS) {
-        execute(master, &format!("CLUSTER ADDSLOTSRANGE {slots}"))?;
-    }
-    for (index, node) in nodes.iter().enumerate() {
-        execute(node, &format!("CLUSTER SET-CONFIG-EPOCH {}", index + 1))?;
-        for other in &nodes[..index] {
-            execute(node, &format!("CLUSTER MEET 127.0.0.1 {}", other.port))?;
-        }
-    }
-    for (master, replica) in nodes.iter().zip(&nodes[SHARDS.len()..]) {
-        let id = execute(master, "CLUSTER MYID")?;
-        testbed.wait_for_reply(replica, &format!("CLUSTER REPLICATE {id}"), "OK")?;
-    }
-    testbed.wait_until_healthy(&nodes)?;
-    // A frozen master must not be replaced.
-    set_node_timeout(&nodes, 60_000)?;
-    Ok(nodes)
-}
-
-fn set_node_timeout(nodes: &[Node], milliseconds: u32) -> Result<()> {
-    let command = format!("CONFIG SET cluster-node-timeout {milliseconds}");
-    nodes.iter().try_for_each(|node| execute(node, &command).map(drop))
-}
-
 /// Moves a counter's slot from node-1 to node-2, one key at a time.
 fn migrate(testbed: &mut Testbed<'_>, nodes: &[Node], first: &mut Counter) -> Result<()> {
-    let (source, target) = (&nodes[1], &nodes[2]);
-    let (source_id, target_id) = (execute(source, "CLUSTER MYID")?, execute(target, "CLUSTER MYID")?);
-    let slot = execute(source, &format!("CLUSTER KEYSLOT {}", first.key))?;
-    let move_key = |key| execute(source, &format!("MIGRATE 127.0.0.1 {} {key} 0 10000", target.port));
-
+    let slot = execute(&nodes[1], &format!("CLUSTER KEYSLOT {}", first.key))?;
     testbed.step("ASK", &format!("Slot {slot} migrates to node-2. One of its two keys has moved so far."));
     let mut second = Counter::new("{c}:orders");
     second.increment(testbed)?;
-    execute(target, &format!("CLUSTER SETSLOT {slot} IMPORTING {source_id}"))?;
-    execute(source, &format!("CLUSTER SETSLOT {slot} MIGRATING {target_id}"))?;
-    move_key(first.key)?;
+    let migration = Migration::begin(&nodes[1], &nodes[2], first.key)?;
+    migration.move_key(first.key)?;
     without_moved(nodes, || first.increment(testbed).and_then(|()| second.increment(testbed)))?;
     testbed.observe("It follows ASK for that key, and still finds the other on node-1.");
 
     testbed.step("MOVED", "The migration finishes.");
-    move_key(second.key)?;
-    for node in [target, source, &nodes[0]] {
-        execute(node, &format!("CLUSTER SETSLOT {slot} NODE {target_id}"))?;
-    }
+    migration.finish(&nodes[0])?;
     // The client may reload its slot table from any node.
     testbed.wait_until_healthy(nodes)?;
     first.increment(testbed)?;
@@ -130,19 +93,11 @@ fn without_moved(nodes: &[Node], action: impl FnOnce() -> Result<()>) -> Result<
 /// `INCR` after the timeout, the counter shows it.
 fn freeze(testbed: &mut Testbed<'_>, master: &Node, counter: &mut Counter) -> Result<()> {
     testbed.step("timeout", &format!("{} freezes during an INCR, and resumes later.", master.name));
-    let pid =
-        cluster::running(testbed.repo, master).with_context(|| format!("{} has exited", master.name))?;
-    let signal = |name: &str| {
-        let status =
-            Command::new("kill").args([name, &pid.to_string()]).status().context("cannot run kill")?;
-        ensure!(status.success(), "cannot signal process {pid}: {status}");
-        Ok(())
-    };
-    signal("-STOP")?;
+    cluster::signal(testbed.repo, master, "STOP")?;
     testbed.program().type_line(&format!("INCR {}", counter.key));
     let reply =
         (0..FROZEN_POLLS).take_while(|_| !is_interrupted()).find_map(|_| testbed.program().read_line());
-    signal("-CONT")?;
+    cluster::signal(testbed.repo, master, "CONT")?;
     let reply = reply.map_or_else(|| read_reply(testbed), Ok)?;
     counter.record(&reply)?;
     counter.increment(testbed)?;
@@ -168,13 +123,16 @@ impl Counter {
         Counter { key, min: 0, max: 0 }
     }
 
-    /// Gives the client `INCR` commands until one is acknowledged. On a busy machine any may time out.
+    /// Gives the client `INCR` commands until one is acknowledged. On a busy machine any may time out, and
+    /// until a failover ends, another program on the dead master's port may accept them.
     fn increment(&mut self, testbed: &mut Testbed<'_>) -> Result<()> {
-        for _ in 0..10 {
+        let began = now();
+        while now() - began <= LIMIT {
             testbed.program().type_line(&format!("INCR {}", self.key));
             if self.record(&read_reply(testbed)?)? {
                 return Ok(());
             }
+            pause();
         }
         bail!("your client answers every `INCR {}` with `(unknown)`", self.key)
     }

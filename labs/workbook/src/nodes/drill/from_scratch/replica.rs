@@ -4,8 +4,8 @@
 
 use anyhow::{Result, ensure};
 
-use super::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::cluster;
+use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::shape::{Node, Shape};
 
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {

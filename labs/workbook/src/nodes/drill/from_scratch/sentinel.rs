@@ -7,7 +7,7 @@ use std::fs;
 
 use anyhow::{Context, Result, ensure};
 
-use super::testbed::{Testbed, address, execute, info};
+use crate::nodes::drill::testbed::{Testbed, address, execute, info};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{Node, Shape};
 use crate::nodes::{cluster, log_path};

@@ -7,20 +7,19 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
-use lessons::programs::Program;
-
 use crate::nodes::PAUSE;
 
 /// How to start a program.
-pub(super) struct Executable {
-    pub(super) program: Program,
-    pub(super) command: Vec<String>,
-    pub(super) directory: PathBuf,
+pub(crate) struct Executable {
+    /// The name of its log, without the extension.
+    pub(crate) name: String,
+    pub(crate) command: Vec<String>,
+    pub(crate) directory: PathBuf,
 }
 
 /// A running program. Dropping it also kills its children, because a command such as `go run` is only the
 /// parent of the real program.
-pub(super) struct Running {
+pub(crate) struct Running {
     child: Child,
     stdout: Receiver<String>,
     log: File,
@@ -32,9 +31,9 @@ pub(super) struct Running {
 
 impl Running {
     /// Starts a program, and appends its input and both of its outputs to `log`.
-    pub(super) fn start(executable: &Executable, args: &[&str], log: &Path) -> io::Result<Running> {
+    pub(crate) fn start(executable: &Executable, args: &[&str], log: &Path) -> io::Result<Running> {
         let log = File::options().create(true).append(true).open(log)?;
-        writeln!(&log, "(started with {})", args.join(" "))?;
+        writeln!(&log, "(started {} {})", executable.command.join(" "), args.join(" "))?;
         let mut stdout_log = log.try_clone()?;
         let mut command = Command::new(&executable.command[0]);
         command.args(&executable.command[1..]).args(args).current_dir(&executable.directory);
@@ -67,11 +66,11 @@ impl Running {
         })
     }
 
-    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
 
-    pub(super) fn type_line(&self, line: &str) {
+    pub(crate) fn type_line(&self, line: &str) {
         let _ = (&self.log).write_all(format!("> {line}\n").as_bytes());
         let mut stdin = self.child.stdin.as_ref().expect("standard input is piped");
         // If the program has exited, the wait for its reply reports that.
@@ -79,7 +78,7 @@ impl Running {
     }
 
     /// The next line of standard output, if it arrives within one poll interval.
-    pub(super) fn read_line(&self) -> Option<String> {
+    pub(crate) fn read_line(&self) -> Option<String> {
         self.stdout.recv_timeout(PAUSE).ok()
     }
 }

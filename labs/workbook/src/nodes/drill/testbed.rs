@@ -1,19 +1,49 @@
-//! What the three scenarios share: the real nodes, the learner's program, named steps, and waiting.
+//! What the drills of whole programs share: the real nodes, the learner's program, named steps, and waiting.
+
+mod program;
+pub(super) mod sharding;
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
+use std::process::ExitStatus;
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
 use terminal::say;
 
-use super::program::{Executable, Running};
 use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
 use crate::nodes::drill::{health, is_interrupted};
 use crate::nodes::excerpt::program_log_tail;
 use crate::nodes::shape::{Node, Plan, Shape};
-use crate::nodes::{cluster, nodes_folder, now, pause, talk};
+use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, talk};
 use crate::repo::Repo;
+pub(super) use program::Executable;
+use program::Running;
+
+/// Fails if other nodes are running. Returns the first node's port, which is `port` unless AirPlay uses that.
+pub(super) fn choose_port(repo: &Repo, port: u16) -> Result<u16> {
+    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+        bail!(
+            "{} is running. If it belongs to another drill, wait for that to finish. Otherwise stop it first: \
+             cargo workbook cluster down",
+            running.describe()
+        );
+    }
+    Ok(ports::without_airplay(port))
+}
+
+/// The program of the real nodes: the `requested` one, an installed one, or else `ha-server`.
+pub(super) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<PathBuf> {
+    let installed = || ["redis-server", "valkey-server"].into_iter().find_map(programs::find_in_path);
+    match requested.map(Path::to_path_buf).or_else(installed) {
+        // Each node has its own working directory.
+        Some(server) => Ok(path::absolute(server)?),
+        None => {
+            say!("  Neither redis-server nor valkey-server is in PATH, so the nodes run ha-server.");
+            Ok(programs::build_reference(repo)?.0)
+        }
+    }
+}
 
 pub(super) struct Testbed<'a> {
     pub(super) repo: &'a Repo,
@@ -45,7 +75,7 @@ impl<'a> Testbed<'a> {
 
     /// A file of the learner's program, beside the nodes' logs.
     pub(super) fn file(&self, extension: &str) -> PathBuf {
-        nodes_folder(self.repo).join(self.executable.program.binary()).with_extension(extension)
+        nodes_folder(self.repo).join(&self.executable.name).with_extension(extension)
     }
 
     /// The nodes of a shape, not yet started. The plan is saved, so that the cleanup process finds them.
@@ -77,9 +107,18 @@ impl<'a> Testbed<'a> {
         self.running.as_ref().expect("the scenario has started the program")
     }
 
+    /// `None` while the program is running, or if none was started.
+    pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
+        self.running.as_mut().and_then(Running::exit_status)
+    }
+
+    pub(super) fn stop_program(&mut self) {
+        self.running = None;
+    }
+
     /// Stops the program first, so that its log does not end in connection errors.
     pub(super) fn stop(&mut self) {
-        self.running = None;
+        self.stop_program();
         cluster::stop_all(self.repo, |_| ());
     }
 
@@ -88,7 +127,7 @@ impl<'a> Testbed<'a> {
         let (began, mut polls) = (now(), 0);
         loop {
             ensure!(!is_interrupted(), "interrupted");
-            if let Some(status) = self.running.as_mut().and_then(Running::exit_status) {
+            if let Some(status) = self.exit_status() {
                 bail!("your program has exited ({status})");
             }
             let result = check(self);

@@ -1,0 +1,29 @@
+// Connects an ioredis client to `cargo workbook drill client`.
+
+import process from "node:process";
+import { createInterface } from "node:readline";
+
+/** @typedef {{ host: string, port: number }[]} Addresses */
+
+/**
+ * @param {(sentinels: Addresses) => import("ioredis").Redis} connectSentinel
+ * @param {(seeds: Addresses) => import("ioredis").Cluster} connectCluster
+ */
+export async function serve(connectSentinel, connectCluster) {
+  const [option, text] = process.argv.slice(2);
+  const pairs = text.split(",").map((address) => address.split(":"));
+  const connect = option === "--sentinel" ? connectSentinel : connectCluster;
+  const client = connect(pairs.map(([host, port]) => ({ host, port: Number(port) })));
+  client.on("error", (error) => console.error(String(error)));
+
+  for await (const line of createInterface({ input: process.stdin })) {
+    const [command, key] = line.split(" ");
+    try {
+      const reply = await (command === "INCR" ? client.incr(key) : client.get(key));
+      console.log(String(reply ?? "(nil)"));
+    } catch (error) {
+      console.log(`(error) ${error}`);
+    }
+  }
+  client.disconnect();
+}

@@ -1,0 +1,279 @@
+//! Plays one fault while the program writes, and measures how long the servers and the program need.
+
+use std::hash::{BuildHasher, RandomState};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, bail, ensure};
+
+use super::deployment::{Deployment, Shape, TAG};
+use super::fault::Fault;
+use super::ledger::{Ledger, Outcome};
+use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
+use crate::nodes::drill::driver::SENTINEL_LIMIT;
+use crate::nodes::drill::is_interrupted;
+use crate::nodes::drill::testbed::sharding::Migration;
+use crate::nodes::drill::testbed::{Testbed, execute};
+use crate::nodes::{now, pause};
+
+/// Longer than the 5 s and 10 s that many libraries use as their timeout.
+const STALL: Duration = Duration::from_secs(12);
+
+/// How long the program may need to start. `cargo run` or `go run` may have to compile it first.
+const START_LIMIT: Duration = Duration::from_secs(180);
+
+/// How long the program may report errors while the nodes are healthy.
+const HEALTHY_LIMIT: Duration = Duration::from_secs(10);
+
+/// The program has recovered when this many writes in a row succeed.
+const STREAK: usize = 5;
+
+/// Returns an error if the fault says nothing about the program, for example because that does not start.
+pub(super) fn play(testbed: &mut Testbed<'_>, shape: Shape, fault: Fault) -> Result<Row> {
+    let mut trial = Trial {
+        deployment: Deployment::start(testbed, shape, fault == Fault::LostReply)?,
+        testbed,
+        fault,
+        probe_key: format!("{TAG}:drill"),
+        // A number that fits in 31 bits survives any conversion that the program applies to counters.
+        probe_value: (RandomState::new().hash_one(()) % 1_000_000_000 + 1_000_000_000).to_string(),
+        ledger: Ledger::default(),
+        start_needed: Duration::ZERO,
+        fault_began: None,
+        servers_needed: None,
+    };
+    trial.warm_up()?;
+    let recovery = match trial.inject() {
+        Ok(duration) => Ok(duration),
+        Err(error) => Err(error.downcast::<Failure>()?),
+    };
+    trial.finish(recovery)
+}
+
+struct Trial<'a, 'b> {
+    testbed: &'a mut Testbed<'b>,
+    deployment: Deployment,
+    fault: Fault,
+    /// Only the drill's nodes have this key with this value.
+    probe_key: String,
+    probe_value: String,
+    ledger: Ledger,
+    /// How long the program took to start and connect while all nodes were up.
+    start_needed: Duration,
+    fault_began: Option<Instant>,
+    /// The time from the fault until a master could take writes. `None` until then.
+    servers_needed: Option<Duration>,
+}
+
+/// A line from the program.
+enum Reply {
+    Value(String),
+    Error(String),
+}
+
+impl Reply {
+    fn parse(line: String, command: &str) -> Result<Reply> {
+        if line.starts_with("(error)") || line == "(unknown)" {
+            return Ok(Reply::Error(line));
+        }
+        ensure!(
+            line.parse::<i64>().is_ok() || (line == "(nil)" && command.starts_with("GET")),
+            "your program answers `{command}` with {}. Print one line for each command: the number, `(nil)` for \
+             a missing key, or `(error)` and a reason. Logs belong on standard error",
+            quote(&line)
+        );
+        Ok(Reply::Value(line))
+    }
+}
+
+impl Trial<'_, '_> {
+    /// Checks that the program works while nothing is wrong, and that it writes to the drill's nodes.
+    fn warm_up(&mut self) -> Result<()> {
+        self.deployment.store(self.testbed, &self.probe_key, &self.probe_value)?;
+        let started = now();
+        self.connect(START_LIMIT, HEALTHY_LIMIT).context("before the fault")?;
+        self.start_needed = now() - started;
+        let (began, mut successes) = (now(), 0);
+        while successes < STREAK {
+            let key = self.ledger.next_key();
+            match self.write().context("before the fault")? {
+                Reply::Value(_) if self.deployment.has_key(&key) => successes += 1,
+                Reply::Value(value) => bail!(
+                    "your program answers `INCR {key}` with {}, but none of the drill's nodes has that key. \
+                     It must send the command, and print the server's reply",
+                    quote(&value)
+                ),
+                Reply::Error(line) if now() - began > HEALTHY_LIMIT => {
+                    bail!("the nodes are healthy, but your program answers INCR with {}", quote(&line))
+                }
+                Reply::Error(_) => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts the program, and lets it read the probe. It gets no write until it has returned the right
+    /// value, because it might still be configured for a production server.
+    fn connect(&mut self, start_limit: Duration, error_limit: Duration) -> Result<()> {
+        self.deployment.start_program(self.testbed)?;
+        let mut first_error = None;
+        loop {
+            match self.request(&format!("GET {}", self.probe_key), start_limit)? {
+                Reply::Value(value) if value == self.probe_value => return Ok(()),
+                Reply::Value(value) => bail!(
+                    "your program answers `GET {}` with {}, but the drill's nodes hold {}. It may be \
+                     connected to another server, so the drill gives it no write. Use only the addresses in \
+                     its last argument, database 0, and no key prefix",
+                    self.probe_key,
+                    quote(&value),
+                    self.probe_value
+                ),
+                Reply::Error(line) if now() - *first_error.get_or_insert_with(now) > error_limit => {
+                    bail!(Failure::Errors(line))
+                }
+                Reply::Error(_) => {}
+            }
+        }
+    }
+
+    /// Causes the fault, and returns how long the program needed to write again.
+    fn inject(&mut self) -> Result<Duration> {
+        let nodes = self.deployment.nodes.clone();
+        if matches!(self.fault, Fault::Crash | Fault::Freeze | Fault::DeadSeed) {
+            self.deployment.allow_failover(self.testbed)?;
+        }
+        self.start_clock();
+        match self.fault {
+            Fault::LostReply => {
+                self.deployment.relay.iter().for_each(|relay| relay.lose_reply_to(self.ledger.next_key()));
+            }
+            Fault::Stall | Fault::Freeze => self.deployment.freeze_master(self.testbed)?,
+            Fault::Crash => self.deployment.crash(self.testbed, &nodes[0])?,
+            Fault::Planned => self.deployment.hand_over(self.testbed)?,
+            Fault::Migration => {
+                // New keys belong on the target, so each write gets `ASK` until the migration finishes.
+                let migration = Migration::begin(&nodes[0], &nodes[1], &self.probe_key)?;
+                let with_ask = self.recover();
+                self.start_clock();
+                migration.finish(&nodes[2])?;
+                return Ok(with_ask?.max(self.recover()?));
+            }
+            Fault::DeadSeed => {
+                self.testbed.stop_program();
+                self.deployment.crash(self.testbed, &self.deployment.seeds()[0].clone())?;
+                // In a cluster that node was a master, and its failover is not the subject here.
+                self.wait_for_servers()?;
+                self.start_clock();
+                // A slow start, of a large runtime or on a busy machine, is no failure to connect.
+                self.connect(RECOVERY_LIMIT + (3 * self.start_needed).min(START_LIMIT), RECOVERY_LIMIT)?;
+            }
+        }
+        self.recover()
+    }
+
+    fn start_clock(&mut self) {
+        (self.fault_began, self.servers_needed) = (Some(now()), None);
+    }
+
+    fn elapsed(&self) -> Duration {
+        self.fault_began.map_or(Duration::ZERO, |began| now() - began)
+    }
+
+    /// Writes until the servers are ready and a streak of writes succeeds. Returns when the streak began.
+    fn recover(&mut self) -> Result<Duration> {
+        self.poll_servers()?;
+        let mut streak = Vec::new();
+        while streak.len() < STREAK {
+            match (self.write()?, self.servers_needed) {
+                (_, None) => {}
+                (Reply::Value(_), Some(_)) => streak.push(self.elapsed()),
+                (Reply::Error(line), Some(servers)) if self.elapsed() > servers + RECOVERY_LIMIT => {
+                    bail!(Failure::Errors(line))
+                }
+                (Reply::Error(_), Some(_)) => streak.clear(),
+            }
+        }
+        Ok(streak[0])
+    }
+
+    fn write(&mut self) -> Result<Reply> {
+        let key = self.ledger.begin();
+        let reply = self.request(&format!("INCR {key}"), RECOVERY_LIMIT)?;
+        self.ledger.end(match &reply {
+            Reply::Error(_) => Outcome::Error,
+            Reply::Value(_) if self.deployment.has_key(&key) => Outcome::Stored,
+            Reply::Value(_) => Outcome::Claimed,
+        });
+        Ok(reply)
+    }
+
+    /// Gives the program a command. The `limit` for its reply counts only while the servers are ready.
+    fn request(&mut self, command: &str, limit: Duration) -> Result<Reply> {
+        pause();
+        self.testbed.program().type_line(command);
+        let mut since = now();
+        loop {
+            let line = self.testbed.program().read_line();
+            if !self.poll_servers()? {
+                since = now();
+            }
+            if let Some(line) = line {
+                return Reply::parse(line, command);
+            }
+            if let Some(status) = self.testbed.exit_status() {
+                bail!(Failure::Exited(status));
+            }
+            ensure!(now() - since <= limit, Failure::Hung(limit));
+        }
+    }
+
+    /// Whether the servers can take writes. Also ends a stall when its time is up.
+    fn poll_servers(&mut self) -> Result<bool> {
+        ensure!(!is_interrupted(), "interrupted");
+        if self.fault_began.is_none() || self.servers_needed.is_some() {
+            return Ok(true);
+        }
+        if self.fault == Fault::Stall && self.elapsed() >= STALL {
+            self.deployment.resume_master(self.testbed)?;
+        }
+        match self.deployment.master(&self.probe_key) {
+            Ok(_) => self.servers_needed = Some(self.elapsed()),
+            Err(error) if self.elapsed() > SENTINEL_LIMIT => {
+                bail!("the servers have not recovered, which is not your program's fault: {error:#}")
+            }
+            Err(_) => {}
+        }
+        Ok(self.servers_needed.is_some())
+    }
+
+    fn wait_for_servers(&mut self) -> Result<()> {
+        while !self.poll_servers()? {
+            pause();
+        }
+        Ok(())
+    }
+
+    /// Stops the program, and reads from the master what has become of each write.
+    fn finish(mut self, recovery: Result<Duration, Failure>) -> Result<Row> {
+        self.testbed.stop_program();
+        self.wait_for_servers()?;
+        let tally = self.testbed.wait(|_| {
+            let master = self.deployment.master(&self.probe_key)?;
+            self.ledger.tally(|key| match execute(master, &format!("GET {key}"))?.as_str() {
+                "(nil)" => Ok(0),
+                value => value.parse().with_context(|| format!("{key} holds {}, not a number", quote(value))),
+            })
+        })?;
+        let row = Row {
+            fault: self.fault,
+            servers: self.servers_needed.unwrap_or_default(),
+            recovery,
+            tally,
+            log: self.testbed.file("log"),
+        };
+        ensure!(
+            !row.passes() || self.deployment.relay.as_ref().is_none_or(|relay| relay.has_lost_reply()),
+            "the write whose reply was to be lost never reached the master. Run this fault again"
+        );
+        Ok(row)
+    }
+}
