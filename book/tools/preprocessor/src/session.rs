@@ -56,9 +56,6 @@ pub const SERVERS: [&str; 4] = [OUR_SERVER, "redis-7", "redis-8", "valkey-9"];
 /// The real servers among them.
 pub const REAL_SERVERS: [&str; 3] = ["redis-7", "redis-8", "valkey-9"];
 
-/// Separates the programs of a command that spans several lines, which a reader pastes as one.
-pub const COMMAND_SEPARATOR: &str = "; \\\n";
-
 /// Whether `text` is a node ID.
 pub fn is_id(text: &str) -> bool {
     text.len() == 40 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
@@ -182,6 +179,10 @@ pub enum Action {
         /// The row that the result gets in the table of costs.
         row: Option<String>,
     },
+    /// `#cost baseline`: stops that client too, and notes its lost writes and its outage.
+    RememberCost,
+    /// `#cost no-higher`: stops that client, and compares its result with the baseline.
+    CompareCost,
     /// `#vary trait…` or `#given trait…`: each run of the session has one trait from each of these lists.
     Vary(Vec<Vec<String>>),
     /// `#if trait… #directive` or `#unless trait… #directive`.
@@ -235,6 +236,8 @@ impl Action {
             | Action::RememberValues
             | Action::CheckValues { .. }
             | Action::Lost { .. }
+            | Action::RememberCost
+            | Action::CompareCost
             | Action::File { .. } => None,
         }
     }
@@ -417,7 +420,7 @@ $ ha-cli -p 7000 GET \"a<b\"
 
     #[test]
     fn a_backslash_continues_a_command() {
-        let text = "```session s\n$ a; \\\n  b\nOK\n```";
+        let text = "```session s\n$ a | \\\n  b\nOK\n```";
         let fenced = markdown::blocks(text, "session").next().unwrap();
         assert_eq!(blocks(text)[0].to_html(&English), console(&fenced));
     }
@@ -446,9 +449,16 @@ $ ha-cli -p 7000 GET \"a<b\"
         for wrong in ["#vary", "#if a", "#if #kill 7000", "#unless a #sleep", "#if a #slow", "#values"] {
             assert_eq!(parse(wrong), 2, "{wrong}");
         }
-        for wrong in
-            ["#lost", "#lost some", "#lost ..5", "#lost 1..x ~ row", "#repeat 3", "#include", "#include a b"]
-        {
+        for wrong in [
+            "#cost",
+            "#lost",
+            "#lost some",
+            "#lost ..5",
+            "#lost 1..x ~ row",
+            "#repeat 3",
+            "#include",
+            "#include a b",
+        ] {
             assert_eq!(parse(wrong), 2, "{wrong}");
         }
     }

@@ -47,6 +47,8 @@ struct Entry {
     quotes: Vec<String>,
     #[serde(default)]
     redis: Vec<String>,
+    #[serde(default, rename = "redis-8")]
+    redis_8: Vec<String>,
     #[serde(default)]
     valkey: Vec<String>,
     #[serde(rename = "cause")]
@@ -167,9 +169,10 @@ impl Symptoms {
 
 impl Entry {
     fn quotes(&self) -> impl Iterator<Item = Quote<'_>> {
-        let lists: [(_, _, &[_]); 3] = [
+        let lists: [(_, _, &[_]); 4] = [
             (&self.quotes, "", &REAL_SERVERS),
             (&self.redis, "Redis", &["redis-7", "redis-8"]),
+            (&self.redis_8, "Redis 8", &["redis-8"]),
             (&self.valkey, "Valkey", &["valkey-9"]),
         ];
         lists

@@ -21,6 +21,8 @@ static PRINTED_PORT: LazyLock<Regex> =
 /// The ports that a page may name.
 pub(super) const PAGE_PORTS: Range<u16> = 7000..8000;
 
+/// The first substitute. The system tests avoid the bus ports of this range, because only a client port is
+/// reserved while its server is down.
 const FIRST: u16 = 8000;
 const COUNT: u16 = 2000;
 

@@ -28,6 +28,9 @@ pub(super) const OLD_SERVER: &str = "old/redis-server";
 /// The system's programs that a session may run on its own files.
 pub(super) const FILE_COMMANDS: [&str; 4] = ["cp", "mv", "mkdir", "grep"];
 
+/// Filters the output of the previous program in a pipeline.
+const FILTER: &str = "awk";
+
 /// The server programs. They keep running, and the page shows part of their log.
 const SERVERS: [&str; 5] = ["ha-server", "ha-proxy", "redis-server", "valkey-server", OLD_SERVER];
 
@@ -60,7 +63,7 @@ impl CommandLine {
         let appends = matches!(&words[..], [echo, _, arrow, _] if echo == "echo" && arrow == ">>");
         let is_operator = |word: &&String| ["|", ">", "<", "&&", "||", ";", ">>"].contains(&word.as_str());
         if let Some(word) = words.iter().find(is_operator).filter(|_| !appends) {
-            bail!("a session runs one program at a time and no shell: no `{word}`");
+            bail!("a session has no shell: no `{word}`");
         }
         if words.first().is_some_and(|word| word == "cargo") {
             let dashes = words.iter().position(|word| word == "--").unwrap_or(words.len());
@@ -123,7 +126,7 @@ impl Programs {
             let client = client.with_context(|| format!("no client beside {}", server.display()))?;
             programs.real.insert(name, [server, client]);
         }
-        let names = OF_REDIS.into_iter().chain([CHECK_RDB]).chain(FILE_COMMANDS);
+        let names = OF_REDIS.into_iter().chain([CHECK_RDB, FILTER]).chain(FILE_COMMANDS);
         let old = programs.real.get("redis-7").map(|[server, _]| (OLD_SERVER, server.clone()));
         let installed = names.filter_map(|name| Some((name, on_path(name)?))).chain(old);
         let programs = installed.fold(programs, |programs, (name, path)| programs.with_installed(name, path));

@@ -1,6 +1,7 @@
 //! Runs a session with real processes and sockets, and a timeout for every step.
 
 mod commands;
+mod costs;
 mod servers;
 mod values;
 
@@ -20,7 +21,7 @@ use chapters::session::{Action, Block, OUR_SERVER, Step, is_id};
 use super::ports::Ports;
 use super::process::{Deadline, Process};
 use super::programs::{CommandLine, OF_VALKEY, Programs};
-use super::tally::{self, Cost};
+use super::tally::Cost;
 
 /// The settings for running sessions.
 #[derive(Clone, Debug)]
@@ -98,6 +99,7 @@ impl Runner {
             servers: BTreeMap::new(),
             addresses: BTreeMap::new(),
             remembered: BTreeMap::new(),
+            baseline: None,
             background: Vec::new(),
             client: None,
             interrupt: None,
@@ -155,6 +157,8 @@ struct Session<'a> {
     addresses: BTreeMap<u16, SocketAddr>,
     /// What `#values remember` has found, each value with a copy that had it.
     remembered: BTreeMap<values::Value, String>,
+    /// What `#cost baseline` has measured.
+    baseline: Option<Cost>,
     /// The background processes, each with its command without the `&`.
     background: Vec<(String, Process)>,
     /// The interactive client, and how many lines of its output have been consumed.
@@ -177,7 +181,7 @@ impl Session<'_> {
         match &step.action {
             Action::Shown { command, expected, at, stays } => {
                 self.end_client()?;
-                let is_server = CommandLine::parse(command)?.is_server();
+                let is_server = CommandLine::parse(commands::stages(command)[0])?.is_server();
                 let is_interrupted = expected.iter().rfind(|line| !line.trim().is_empty());
                 let is_interrupted = is_interrupted.is_some_and(|line| line.trim() == BREAK);
                 let has_break = expected.iter().any(|line| line.trim() == BREAK);
@@ -246,6 +250,8 @@ impl Session<'_> {
             Action::Fill { port, prefix, numbers } => self.fill(*port, prefix, numbers.clone())?,
             Action::Repeat => self.repeats = true,
             Action::Lost { count, row } => self.count_lost(count, row.as_deref())?,
+            Action::RememberCost => self.baseline = Some(self.stop_tally()?),
+            Action::CompareCost => self.compare_cost()?,
             Action::RememberValues => self.remember_values()?,
             Action::CheckValues { kept } => self.check_values(*kept)?,
             Action::Include { .. } | Action::If { .. } => bail!("the directive has not been expanded"),
@@ -400,16 +406,6 @@ impl Session<'_> {
             }
             ensure!(deadline.pause(), "`{command}`: {}", compare::difference(expected, &output, &self.masks));
         }
-    }
-
-    /// Stops the tally once all its writes succeed again, and checks how many it has lost.
-    fn count_lost(&mut self, allowed: &RangeInclusive<usize>, row: Option<&str>) -> Result<()> {
-        let index = self.background.iter().position(|(command, _)| command.contains("--tally --json"));
-        let (_, process) = self.background.remove(index.context("no `ha-cli --tally --json` is running")?);
-        let cost = tally::finish(process, self.limit)?;
-        ensure!(allowed.contains(&cost.lost), "{} acknowledged writes were lost", cost.lost);
-        self.outcome.costs.extend(row.map(|row| (row.into(), cost)));
-        Ok(())
     }
 
     /// Replaces the actual ports and IDs in the output by those of the page. Drops the time that `redis-cli`

@@ -1,5 +1,6 @@
 //! Reads the output of `ha-cli --tally --json`, the client that writes while a runbook is followed.
 
+use std::fmt;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -20,6 +21,24 @@ pub(crate) struct Cost {
     pub(crate) lost: usize,
     /// The total time in which at least one key could not be written.
     pub(crate) outage_ms: u64,
+}
+
+impl Cost {
+    /// How much two equal failovers can differ. Any crash may lose the writes in flight, and the time
+    /// depends on when the servers' periodic checks happen to run.
+    const NOISE: Cost = Cost { lost: 5, outage_ms: 10_000 };
+
+    /// Whether this is higher than `baseline` by more than chance explains.
+    pub(super) fn exceeds(self, baseline: Cost) -> bool {
+        self.lost > baseline.lost + Cost::NOISE.lost
+            || self.outage_ms > baseline.outage_ms + Cost::NOISE.outage_ms
+    }
+}
+
+impl fmt::Display for Cost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} acknowledged writes were lost, and the outage lasted {} ms", self.lost, self.outage_ms)
+    }
 }
 
 #[derive(Deserialize)]
@@ -104,6 +123,13 @@ mod tests {
         assert_eq!(outage_ms(&writes(|number| number < 48 && number % 16 == 0)), 481);
         // Overlapping outages count once, and separate ones add up.
         assert_eq!(outage_ms(&writes(|number| [0, 1, 50].contains(&number))), 171 + 161);
+    }
+
+    #[test]
+    fn more_lost_writes_or_a_longer_outage_exceed_the_baseline() {
+        let exceeds = |lost, outage_ms| Cost { lost, outage_ms }.exceeds(Cost { lost: 1, outage_ms: 7_000 });
+        assert!(!exceeds(0, 0) && !exceeds(2, 9_000));
+        assert!(exceeds(948, 7_000) && exceeds(1, 61_000));
     }
 
     #[test]

@@ -82,7 +82,8 @@ fn a_server_that_exits_immediately_is_reported() {
 fn a_session_cannot_run_unknown_programs() {
     for (command, what) in [
         ("rm -rf x", "and not `rm`"),
-        ("ha-cli -p 7000 GET a | wc", "no shell"),
+        ("ha-cli -p 7000 GET a > b", "no shell"),
+        ("ha-cli -p 7000 GET a | wc", "and not `wc`"),
         ("ha-server --port 6379", "between 7000 and 7999"),
     ] {
         has_problem(&format!("# A\n\n```session s\n$ {command}\n```\n"), LONG, what);
@@ -217,10 +218,12 @@ fn a_condition_on_an_unknown_trait_is_reported() {
 }
 
 #[test]
-fn each_program_of_a_continued_command_is_run_and_guarded() {
-    let chapter = with_server("$ ha-cli -p 7000 SET a 1; \\\n  ha-cli -p 7000 GET a\nOK\n1");
+fn each_program_of_a_pipeline_is_run_and_guarded() {
+    let chapter = with_server(
+        "#run ha-cli -p 7000 SET a COUNT\n$ ha-cli -p 7000 GET a | \\\n  ha-cli -p 7000\n(integer) 1",
+    );
     assert_eq!(SmallBook::new(&chapter).sessions(false, LONG), [""; 0]);
-    has_problem(&chapter.replace("-p 7000 GET", "GET"), LONG, "a port between 7000 and 7999");
+    has_problem(&chapter.replace("  ha-cli -p 7000", "  ha-cli"), LONG, "a port between 7000 and 7999");
 }
 
 #[test]

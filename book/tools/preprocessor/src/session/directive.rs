@@ -93,6 +93,11 @@ pub(super) fn parse(text: &str) -> Result<Action> {
             let count = least.parse().and_then(|least| Ok(least..=most?));
             Ok(Action::Lost { count: count.context("`#lost` needs `0`, `1..` or `0..5`")?, row })
         }
+        "cost" => match rest {
+            "baseline" => Ok(Action::RememberCost),
+            "no-higher" => Ok(Action::CompareCost),
+            _ => Err(anyhow!("`#cost` takes `baseline` or `no-higher`")),
+        },
         "mask" => Regex::new(rest).map(Action::Mask).context("`#mask`"),
         "file" => halves().map(|(name, content)| Action::File { name: name.into(), content: content.into() }),
         _ => Err(anyhow!("there is no directive `#{name}` in sessions")),

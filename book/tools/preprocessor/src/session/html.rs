@@ -44,7 +44,9 @@ impl Action {
             | Action::If { .. }
             | Action::RememberValues
             | Action::CheckValues { .. }
-            | Action::Lost { .. } => return None,
+            | Action::Lost { .. }
+            | Action::RememberCost
+            | Action::CompareCost => return None,
         };
         let lines: Vec<String> = command.lines().map(escape).collect();
         let lines = lines.join("</span>\n<span class=\"command more\">");

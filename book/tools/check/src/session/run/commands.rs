@@ -8,20 +8,29 @@ use super::Session;
 use crate::session::guard;
 use crate::session::process::{Deadline, Process};
 use crate::session::programs::CommandLine;
-use chapters::session::COMMAND_SEPARATOR;
 
 /// What `redis-cli` prints if its connection is closed while it logs in, or before the reply.
 const DISCONNECTED: [&str; 3] =
     ["I/O error", "Error: Server closed the connection", "Error: Connection reset by peer"];
 
+/// The programs of a pipeline, which may continue on the next line after a `|`.
+pub(super) fn stages(command: &str) -> Vec<&str> {
+    command.split(" | ").map(|stage| stage.trim_start_matches(['\\', '\n'])).collect()
+}
+
 impl Session<'_> {
     /// Runs a command to its end. Returns its output with the page's ports, and whether it succeeded.
     pub(super) fn once(&mut self, command: &str) -> Result<(Vec<String>, bool)> {
-        if let Some((first, rest)) = command.split_once(COMMAND_SEPARATOR) {
-            let ((before, _), (after, success)) = (self.once(first)?, self.once(rest)?);
-            return Ok(([before, after].concat(), success));
-        }
         let (command, answer) = command.split_once(" <<< ").unwrap_or((command, ""));
+        let mut result = (Vec::from_iter(answer.lines().map(String::from)), true);
+        for stage in stages(command) {
+            result = self.run_stage(stage, &result.0)?;
+        }
+        Ok(result)
+    }
+
+    /// Like [`Self::once`], for one stage of a pipeline, which reads the lines of `input`.
+    fn run_stage(&mut self, command: &str, input: &[String]) -> Result<(Vec<String>, bool)> {
         let line = CommandLine::parse(command)?;
         match (line.program.as_str(), &line.arguments[..]) {
             ("kill", [signal, pid]) => return self.signal(signal, pid).map(|()| (Vec::new(), true)),
@@ -35,23 +44,22 @@ impl Session<'_> {
             }
             _ => {}
         }
-        let (output, success) = self.run_program(command, answer)?;
+        let (output, success) = self.run_program(command, input)?;
         // A sentinel disconnects all clients of a node that it reconfigures. An operator would type it again.
         let is_disconnected = output.iter().any(|line| DISCONNECTED.contains(&line.as_str()));
         if is_disconnected && self.has_sentinels {
-            self.run_program(command, answer)
+            self.run_program(command, input)
         } else {
             Ok((output, success))
         }
     }
 
-    /// Like [`Self::once`], for a single program. `answer` is typed into it, unless it is empty.
-    fn run_program(&mut self, command: &str, answer: &str) -> Result<(Vec<String>, bool)> {
+    fn run_program(&mut self, command: &str, input: &[String]) -> Result<(Vec<String>, bool)> {
         let deadline = Deadline::after(self.limit);
-        let mut process =
-            self.spawn(command, if answer.is_empty() { Stdio::null() } else { Stdio::piped() })?;
-        // This fails if there is no answer, or if the command has ended without asking.
-        let _ = process.type_line(answer);
+        let mut process = self.spawn(command, Stdio::piped())?;
+        // This fails if the program has ended without reading its input.
+        let _ = input.iter().try_for_each(|line| process.type_line(line));
+        process.stop_typing();
         let output = process.output(deadline, |_| false);
         let status = process
             .wait(deadline)
