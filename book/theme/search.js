@@ -2,11 +2,12 @@
 // of the query, and a pasted line also has timestamps, addresses and the name of an exception.
 //
 // In the index, a section has its quoted texts between « and », and its keywords between ‹ and ›. Neither is
-// translated, so this works alike in every language. A runbook has whole queries there instead, separated by
-// commas, to which a translation adds its own.
+// translated, so this works alike in every language. Commas divide the keywords into items: the words of a
+// question, a short query, or a field of `INFO`. A translation adds its own queries to those of a runbook.
 
 {
     /** @typedef {{ body: string }} Section */
+    /** @typedef {{ name: string, value: string }} Field */
     /** @typedef {{ ref: string, doc: Section }} Result */
     /** @typedef {{ documentStore: { docs: Record<string, Section> }, pipeline: { run(words: string[]): string[] } }} Index */
 
@@ -21,6 +22,8 @@
     const CODE = /^(?!ERR\b)(?:[A-Z]{3,}\b(?! [a-z]+:)|[+-][a-z-]+)/;
     const QUOTE = /«\s*(.*?)\s*»/g;
     const KEYWORDS = /‹(.*?)›/;
+    /** `name:value` or `name=value`. Only a name with an underscore may have a space or nothing after its colon. */
+    const FIELD = /\b([a-z]\w*_\w+)[:=] ?([\w.*-]*)|\b([a-z][\w-]*)[:=]([\w.*-]+)/g;
     const ADDRESS_DELAY_MS = 400;
 
     const elasticlunr = Reflect.get(globalThis, "elasticlunr");
@@ -73,14 +76,34 @@
     };
 
     /**
-     * 1 if the query is one of the phrases in a list with commas, and otherwise 0.
+     * Whether two texts are equal but for case, spaces and articles.
      * @param {string} query
-     * @param {string} list
+     * @param {string} phrase
      */
-    const phraseScore = (query, list) => {
+    const isPhrase = (query, phrase) => {
         const compact = (/** @type {string} */ text) => text.toLowerCase().replace(/\b(?:an?|the)\b|\s/g, "");
-        return Number(list.split(",").some(phrase => compact(phrase) !== "" && compact(phrase) === compact(query)));
+        return compact(phrase) !== "" && compact(phrase) === compact(query);
     };
+
+    /**
+     * @param {string} text
+     * @returns {Field[]}
+     */
+    const fieldsOf = text => [...text.toLowerCase().matchAll(FIELD)].map(match => ({ name: match[1] ?? match[3], value: match[2] ?? match[4] }));
+
+    /**
+     * How many of the `listed` fields are among the `pasted` ones. The value `*` matches any value.
+     * @param {Field[]} pasted
+     * @param {Field[]} listed
+     */
+    const fieldScore = (pasted, listed) =>
+        listed.filter(({ name, value }) => pasted.some(field => field.name === name && [field.value, "*"].includes(value))).length;
+
+    /**
+     * @template {{ score: number }} Scored
+     * @param {Scored[]} scored
+     */
+    const bestFirst = scored => scored.filter(({ score }) => score > 0).sort((one, other) => other.score - one.score);
 
     /**
      * The sections whose quoted texts or keywords match, the best first.
@@ -89,14 +112,43 @@
      */
     const matches = (index, query) => {
         const stems = (/** @type {string} */ text) => new Set(index.pipeline.run(lowerWordsOf(text)));
-        const asked = stems(query);
-        const scored = Object.entries(index.documentStore.docs).map(([ref, doc]) => {
+        const [asked, fields] = [stems(query), fieldsOf(query)];
+        const itemScore = (/** @type {string} */ item) => {
+            const keywords = stems(item);
+            // "lagging replica" is the same query as "replica lag".
+            const hasSameWords = asked.size > 1 && asked.size === keywords.size && [...asked].every(word => keywords.has(word));
+            return keywordScore(asked, keywords) || Number(hasSameWords || isPhrase(query, item));
+        };
+        return bestFirst(Object.entries(index.documentStore.docs).map(([ref, doc]) => {
             const quotes = [...doc.body.matchAll(QUOTE)].map(([, quote]) => quoteScore(query, quote));
             const list = doc.body.match(KEYWORDS)?.[1] ?? "";
-            const byKeywords = list.includes(",") ? phraseScore(query, list) : keywordScore(asked, stems(list));
-            return { ref, doc, score: Math.max(0, ...quotes) + byKeywords };
+            const items = list ? list.replace(FIELD, "").split(",").map(itemScore) : [];
+            return { ref, doc, score: Math.max(0, ...quotes) + Math.max(0, ...items) + fieldScore(fields, fieldsOf(list)) };
+        }));
+    };
+
+    /**
+     * The sections that mention a field of the query, the best first. mdBook takes a name and its value for one
+     * word, so it finds neither the name with another value nor the name alone.
+     * @param {Index} index
+     * @param {string} query
+     */
+    const mentions = (index, query) => {
+        const fields = fieldsOf(query);
+        if (fields.length === 0) return [];
+        // Within a log line or a sentence, a name such as "id" is an ordinary word.
+        const hasOnlyFields = !/[a-z]/.test(query.toLowerCase().replace(FIELD, ""));
+        const wanted = fields.filter(({ name }) => hasOnlyFields || name.includes("_"));
+        const sections = Object.entries(index.documentStore.docs).map(([ref, doc]) => {
+            const words = new Set(lowerWordsOf(doc.body));
+            const named = wanted.filter(({ name }) => words.has(name));
+            const withValue = named.filter(({ value }) => words.has(value));
+            return { ref, doc, words, score: named.length + withValue.length + fieldScore(named, fieldsOf(doc.body)) };
         });
-        return scored.filter(({ score }) => score > 0).sort((one, other) => other.score - one.score);
+        const found = bestFirst(sections);
+        if (found.length > 0) return found;
+        // The book does not have every field, but it may have the words of the name.
+        return sections.filter(({ words }) => wanted.some(({ name }) => name.split("_").every(word => words.has(word))));
     };
 
     const byWords = elasticlunr.Index.prototype.search;
@@ -109,8 +161,8 @@
         /** @type {Result[]} */
         const results = byWords.call(this, query, options);
         const first = matches(this, query);
-        const others = results.filter(({ ref }) => !first.some(match => match.ref === ref));
-        const shown = [...first, ...others].map(({ ref, doc }) => ({ ref, doc: { ...doc, body: doc.body.replace(KEYWORDS, "") } }));
+        const unique = new Map([...first, ...results, ...mentions(this, query)].map(result => [result.ref, result]));
+        const shown = [...unique.values()].map(({ ref, doc }) => ({ ref, doc: { ...doc, body: doc.body.replace(KEYWORDS, "") } }));
         // The array is changed in place, because `translated/search.js` writes its teasers from it later.
         results.splice(0, results.length, ...shown);
         // The target page would highlight every "a" and "1" of a pasted line.

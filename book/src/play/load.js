@@ -6,5 +6,8 @@ if (!window.isPlayLoading) {
     const script = document.createElement("script");
     script.type = isOnDisk ? "text/javascript" : "module";
     script.src = new URL(isOnDisk ? "offline.js" : "start.js", document.currentScript.src);
+    // Without the elements, a scene shows its recorded run instead of its preview. An old browser fails with a syntax error.
+    script.onerror = () => document.documentElement.classList.add("no-player");
+    addEventListener("error", event => event.filename === script.src && script.onerror());
     document.head.append(script);
 }

@@ -63,6 +63,7 @@ export class Player {
         // Only until the moment that is shown: the reader's first action changes everything after it.
         await this.compute(this.at);
         this.view = new View(this);
+        this.element.querySelector(".scene-preview")?.remove();
         this.element.prepend(this.view.root);
         this.element.setAttribute("ready", "");
         this.view.watch();

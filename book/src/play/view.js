@@ -198,10 +198,10 @@ export class View {
         this.follow();
     }
 
-    /** Time has started: the picture, its words and the controls are to be seen together, and the keyboard's focus moves to "Pause". */
+    /** Time has started: the picture, its words and the controls are to be seen together, and the keyboard's focus moves to the next step, or to "Pause" until that is due. */
     follow() {
         bringIntoView(this.hands.root, this.log, this.picture.svg, this.steps);
-        this.toggle.focus({ preventScroll: true });
+        (this.step.hidden ? this.toggle : this.step).focus({ preventScroll: true });
     }
 
     /** Shows the button of the step that is due, or none. */
@@ -210,7 +210,11 @@ export class View {
         if (!step && document.activeElement === this.step) this.toggle.focus({ preventScroll: true });
         this.step.hidden = !step;
         if (step) put(this.step, step.label);
-        if (isNew && this.player.playing) reveal(this.step, this.root);
+        if (!isNew || !this.root.contains(document.activeElement)) return;
+        // The focus only waits on "Pause". On any other control, the reader's next key is meant for that control.
+        const isWaiting = document.activeElement === this.toggle;
+        if (isWaiting) this.step.focus({ preventScroll: true });
+        if (isWaiting || this.player.playing) reveal(this.step, this.root);
     }
 
     /** Shows the present moment. */

@@ -315,7 +315,7 @@ impl Page<'_> {
                 format!("<p>{}</p>", figure::escape(&self.language.text(text, "")))
             }
         };
-        Ok(scene.to_html(self.path(), &recorded))
+        Ok(scene.to_html(self.path(), &recorded, self.language))
     }
 
     /// The data that resolves the references in the syllabus and in the list of mistakes.

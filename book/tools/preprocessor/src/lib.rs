@@ -31,6 +31,7 @@ pub mod mistakes;
 mod playable;
 pub mod plot;
 mod preprocess;
+mod preview;
 pub mod problem;
 mod promises;
 mod quiz;

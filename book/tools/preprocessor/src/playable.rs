@@ -10,6 +10,9 @@ use crate::language::Language;
 use crate::markdown::Fenced;
 use crate::problem::LineError;
 
+/// Makes scenes show their recorded runs instead of their previews if `load.js` does not arrive.
+const ON_ERROR: &str = "document.documentElement.classList.add('no-player')";
+
 /// Parses the block as TOML. `what` names the kind of block in errors.
 pub(crate) fn read<T: DeserializeOwned>(what: &str, block: &Fenced<'_>) -> Result<T, LineError> {
     let text = block.text();
@@ -37,7 +40,7 @@ pub(crate) fn element(page: &Path, opening: &str, block: &impl Serialize, inside
     // A blank line would end the HTML block; JSON and figures have none.
     format!(
         "<div class=\"scene\">\n<{opening} data-block=\"{}\">\n{inside}</{name}>\n\
-         <script src=\"{up}play/load.js\"></script>\n</div>",
+         <script src=\"{up}play/load.js\" onerror=\"{ON_ERROR}\"></script>\n</div>",
         escape(&block)
     )
 }

@@ -2,7 +2,7 @@
 //!
 //! The block is TOML, see [`Scene`]. Names of scenes, hosts and acts are not checked here, but when
 //! `cargo book check` plays the block. The element contains a recorded figure as the fallback for print and
-//! for browsers without scripts.
+//! for browsers without scripts, and a preview for the time until the player has loaded.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,8 +14,8 @@ use serde_json::{Map, Value};
 use crate::figure::escape;
 use crate::language::Language;
 use crate::markdown::{self, Fenced};
-use crate::playable;
 use crate::problem::LineError;
+use crate::{playable, preview};
 
 /// The fields of a `play` block. The player reads them as JSON.
 #[derive(Debug, Deserialize, Serialize)]
@@ -206,11 +206,12 @@ impl Scene {
         self.scene.as_ref().map(|name| format!("scene-{name}"))
     }
 
-    /// Renders the element around its fallback figure. `page` is the chapter's path below `src`.
-    pub fn to_html(&self, page: &Path, recorded: &str) -> String {
+    /// Renders the element around its preview and fallback figure. `page` is the chapter's path below `src`.
+    pub fn to_html(&self, page: &Path, recorded: &str, language: &dyn Language) -> String {
         let name = escape(self.scene.as_deref().unwrap_or_default());
-        let recorded = format!("<div class=\"recorded\">\n{recorded}\n</div>\n");
-        playable::element(page, &format!("ha-play scene=\"{name}\""), self, &recorded)
+        let preview = preview::render(&self.for_engine(), &self.question, &self.guesses, language);
+        let inside = format!("{preview}\n<div class=\"recorded\">\n{recorded}\n</div>\n");
+        playable::element(page, &format!("ha-play scene=\"{name}\""), self, &inside)
     }
 }
 

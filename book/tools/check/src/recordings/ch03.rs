@@ -14,7 +14,6 @@ pub(super) fn all() -> Vec<(&'static str, Recording)> {
         ("ch03-spread", spread().into()),
         ("ch03-delay", delay().into()),
         ("ch03-small-buffer", small_buffer(&runs).into()),
-        ("ch03-small-buffer-sent", small_buffer_sent(&runs).into()),
     ]
 }
 
@@ -82,20 +81,6 @@ fn small_buffer(runs: &[(u64, SyncProgress)]) -> Plot {
         plot.series(&named(*limit, progress), points)
     });
     plot.mark(Which::Y, runs[0].0 as f64, "the small limit")
-}
-
-/// The bytes that the master has sent in the runs of [`small_buffer`].
-fn small_buffer_sent(runs: &[(u64, SyncProgress)]) -> Plot {
-    let plot = Plot::new(
-        "Bytes sent with a small and a sufficient limit",
-        Shape::Lines,
-        Axis::new("time since the replica was started", Unit::Millis),
-        Axis::new("bytes that the master has sent", Unit::Bytes),
-    );
-    runs.iter().fold(plot, |plot, (limit, progress)| {
-        let points = progress.samples.iter().map(|sample| (sample.at.0 as f64, sample.sent as f64));
-        plot.series(&named(*limit, progress), points)
-    })
 }
 
 fn named(limit: u64, progress: &SyncProgress) -> String {

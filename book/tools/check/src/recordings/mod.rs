@@ -33,7 +33,7 @@ type Recorded = Vec<(&'static str, Recording)>;
 type Record = fn(&Scripts) -> Result<Recorded>;
 
 /// Each chapter's function for unscripted recordings. Their names start with the chapter's prefix.
-const CHAPTERS: [(&str, Record); 11] = [
+const CHAPTERS: [(&str, Record); 12] = [
     ("ch00", |_| Ok(ch00::all().into_iter().map(|(name, trace)| (name, trace.into())).collect())),
     ("ch01", |_| Ok(vec![("ch01-full-sync", stories::full_synchronisation().into())])),
     ("ch02", |_| Ok(ch02::all())),
@@ -45,6 +45,7 @@ const CHAPTERS: [(&str, Record); 11] = [
     ("ch08", |_| Ok(ch08::all())),
     ("ch09", ch09::all),
     ("ch10", ch10::all),
+    ("application", |_| Ok(Vec::new())),
 ];
 
 /// Makes the selected recordings. Our extra safeguards are off, so that the nodes behave like Redis.

@@ -2,9 +2,9 @@
 //! unless `HA_REQUIRE_CHROMIUM` is set.
 //!
 //! - `check`, `sessions` and `look` test that a deliberate error in a `small_book` is found.
-//! - `scenes`, `answers`, `deployment`, `page`, `promises`, `quiz`, `recorded` and `translated` use the real
-//!   book in a browser (`reader`). Shared code is tested on a few sample pages, or on every page with
-//!   `HA_BOOK_ALL=1`.
+//! - `scenes`, `answers`, `deployment`, `page`, `preview`, `promises`, `quiz`, `recorded` and `translated`
+//!   use the real book in a browser (`reader`). Shared code is tested on a few sample pages, or on every
+//!   page with `HA_BOOK_ALL=1`.
 //! - `logs`: the log lines in pages and recordings are Redis's.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.
 
@@ -15,6 +15,7 @@ mod fixes;
 mod logs;
 mod look;
 mod page;
+mod preview;
 mod promises;
 mod quiz;
 mod reader;

@@ -63,6 +63,34 @@ fn by_keyboard_on_a_phone(reader: &mut Reader, scene: &Scene) {
 }
 
 #[test]
+fn the_focus_moves_to_the_next_step_unless_the_reader_has_moved_it() {
+    const OUTSIDE: &str = "document.querySelector('.scene ~ p a')";
+    let Some(mut reader) = Reader::new() else { return };
+    for moved_to in [None, Some("part('.play-time select')"), Some(OUTSIDE)] {
+        reader.visit(&("introduction.html".into(), 0), 360, "");
+        // Pause the simulation until the test has set the focus.
+        reader.value("hurry(), player().speed = 0, first().focus()");
+        reader.press(&["Enter"]);
+        reader.holds("document.activeElement === part('.play-toggle')");
+        if let Some(element) = moved_to {
+            reader.value(&format!("{element}.focus({{ preventScroll: true }})"));
+        }
+        // The button will appear just above the window.
+        reader.value("scrollBy(0, part('.play-steps').getBoundingClientRect().bottom + 10)");
+        let scrolled = reader.value("scrollY");
+        reader.value("player().speed = 10, until(() => !first().hidden)");
+        reader.shows("first().textContent", "Repair the cable");
+        reader.holds(&format!("document.activeElement === {}", moved_to.unwrap_or("first()")));
+        reader.holds(&format!("(scrollY === {scrolled}) === {}", moved_to == Some(OUTSIDE)));
+        if moved_to.is_none() {
+            reader.press(&["Enter"]);
+            reader.value("until(answer)");
+        }
+        reader.assert_no_errors();
+    }
+}
+
+#[test]
 fn every_experiment_responds_to_its_controls() {
     let Some(mut reader) = Reader::new() else { return };
     for (page, width) in elements("ha-experiment").iter().flat_map(|(page, _)| [(page, 1280), (page, 360)]) {

@@ -7,7 +7,21 @@
             "READONLY behind a managed DNS name",
             "read only replica after ElastiCache failover",
         ],
-        "misconf": ["(error) MISCONF Errors writing to the AOF file: No space left on device"],
+        "misconf": [
+            "(error) MISCONF Errors writing to the AOF file: No space left on device",
+            "rdb_last_bgsave_status:err",
+            "aof_last_write_status:err",
+        ],
+        "masterdown": [
+            "master_link_status:down",
+            "master_link_status: down",
+            "master_link_status=down",
+            "master_link_down_since_seconds:42",
+            "# Replication role:slave master_host:10.0.0.1 master_port:6379 master_link_status:down",
+        ],
+        "clusterdown": ["cluster_state:fail"],
+        "stale-reads": ["replica lag", "lagging replica", "replication lag", "stale data", "lag=12"],
+        "noreplicas": ["NOREPLICAS", "not enough good replicas", "min_slaves_good_slaves:0"],
         "output-buffer-limits": [
             "1:M 26 Dec 2026 03:12:45.120 # Client id=7 addr=10.0.0.2:51844 laddr=10.0.0.1:6379 fd=9 name= age=61 idle=61 flags=S db=0 omem=268455936 cmd=psync user=default closed for overcoming of output buffer limits.",
             "overcoming of output buffer limits",
@@ -62,6 +76,11 @@
             const hit = await firstHit(query);
             if (hit !== `${location.origin}${location.pathname}#${id}`) wrong.push(`${query}: ${hit} instead of #${id}`);
         }
+        // No entry lists these fields, so any section that mentions them will do.
+        for (const query of ["role:slave", "uptime_in_seconds:17", "cluster_slots_fail:5461", "state=wait_bgsave", "flags=S"]) {
+            if (await firstHit(query) === "nothing") wrong.push(`${query}: nothing`);
+        }
+        if ((await firstHit("master_link_status:up")).endsWith("#masterdown")) wrong.push("a link that is up: #masterdown");
         return wrong;
     };
 

@@ -18,7 +18,7 @@ use regex::Regex;
 /// The programs that get a stub. `mark` runs after each command, to separate the log.
 const PROGRAMS: &str = "mark cargo workbook mdbook ha-server ha-cli ha-proxy redis-server redis-cli valkey-server git sh bash \
                         valkey-cli chromium grep cut head xargs kill echo printf rustup apt brew python3 npx tclsh diff \
-                        cp mv mkdir tr redis-check-rdb old/redis-server";
+                        cp mv mkdir tr awk redis-check-rdb old/redis-server npm target/python/bin/pip";
 
 /// The programs that a shell has built in, or wraps in a function.
 const BUILT_IN: [&str; 4] = ["kill", "echo", "printf", "grep"];
@@ -71,9 +71,9 @@ impl Shell {
         // Some commands have a glob that must match a file.
         fs::create_dir_all(folder.path().join("target/cluster")).expect("a folder for logs");
         fs::write(folder.path().join("target/cluster/master.log"), "").expect("a log");
-        fs::create_dir_all(folder.path().join("old")).expect("a folder for an older server");
         for program in PROGRAMS.split_whitespace() {
             let stub = if program.contains('/') { folder.path() } else { &stubs }.join(program);
+            fs::create_dir_all(stub.parent().expect("a folder")).expect("a folder for the stub");
             fs::write(&stub, STUB).expect("a stub");
             fs::set_permissions(&stub, fs::Permissions::from_mode(0o755)).expect("a stub");
         }
@@ -141,7 +141,7 @@ fn commands() -> BTreeMap<String, PathBuf> {
     let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/PAGES.md"]
         .into_iter()
         .chain(["ARCHITECTURE.md", "labs/README.md", "solutions/README.md", "tests/README.md"])
-        .chain(["solutions/sim/README.md"])
+        .chain(["solutions/sim/README.md", "labs/clients/README.md"])
         .map(|page| root.join(page))
         .collect();
     let matching = |pattern: &str| {
