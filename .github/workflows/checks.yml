@@ -31,9 +31,6 @@ jobs:
       # Each night, tests/sandbox creates network namespaces. It mounts nothing, so Docker's AppArmor profile allows that.
       options: --init --shm-size=1g ${{ matrix.part == 'nightly-servers' && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
     timeout-minutes: ${{ startsWith(matrix.part, 'nightly') && 120 || 90 }}
-    permissions:
-      contents: read
-      pages: read
     steps:
       - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
@@ -46,19 +43,6 @@ jobs:
       # It installs actionlint, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/run ${{ matrix.part }}
-      # The 404 page is served at any address, so it must know the site's path: /REPOSITORY/, or / with a custom domain.
-      - if: matrix.part == 'book' && github.event_name == 'push' && github.ref_name == github.event.repository.default_branch
-        id: site
-        uses: actions/configure-pages@v6
-      # English at the top, Chinese below /zh-CN/.
-      - if: matrix.part == 'book'
-        run: cargo book build --output target/site
-        env:
-          MDBOOK_OUTPUT__HTML__SITE_URL: ${{ steps.site.outputs.base_path }}/
-      - if: matrix.part == 'book'
-        uses: actions/upload-pages-artifact@v5
-        with:
-          path: target/site
 
   # On the systems that most readers have.
   reader:
@@ -76,16 +60,30 @@ jobs:
       - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
       - run: bash .ci/reader
 
+  # The only job that needs GitHub Pages.
   publish:
     if: github.event_name == 'push' && github.ref_name == github.event.repository.default_branch
     needs: checks
     runs-on: ubuntu-latest
     permissions:
+      contents: read
       pages: write
       id-token: write
     environment:
       name: github-pages
       url: ${{ steps.pages.outputs.page_url }}
     steps:
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
+      # The 404 page is served at any address, so it must know the site's path: /REPOSITORY/, or / with a custom domain.
+      - id: site
+        uses: actions/configure-pages@v6
+      # English at the top, Chinese below /zh-CN/.
+      - run: cargo book build --output target/site
+        env:
+          MDBOOK_OUTPUT__HTML__SITE_URL: ${{ steps.site.outputs.base_path }}/
+      - uses: actions/upload-pages-artifact@v5
+        with:
+          path: target/site
       - id: pages
         uses: actions/deploy-pages@v5
