@@ -8,6 +8,7 @@
 #![expect(clippy::disallowed_methods, reason = "real processes need a real clock")]
 
 pub mod client;
+mod clock;
 mod net;
 mod ports;
 mod process;
@@ -43,7 +44,7 @@ pub struct Program {
     pub command: Vec<String>,
     /// The working directory.
     pub directory: PathBuf,
-    /// How long a stage waits for one thing to happen.
+    /// How long a stage waits for one thing to happen, not counting stalls of the machine.
     pub timeout: Duration,
     /// The same, until the program has first connected, accepted a connection or answered. It allows for a
     /// command that builds the program.

@@ -5,10 +5,11 @@ use std::net::UdpSocket;
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tempfile::TempDir;
 
+use crate::clock::running_time;
 use crate::{Failure, Program, Result, ports};
 
 /// How many messages and how many lines of output are kept, and how many characters of each. The messages
@@ -135,13 +136,13 @@ impl Run {
     /// Calls `probe` until it finds something. After the timeout, the run fails with the detail `otherwise`.
     pub fn wait_for<T>(&self, otherwise: &str, mut probe: impl FnMut() -> Result<Option<T>>) -> Result<T> {
         let Program { timeout, start_timeout, .. } = *self.program();
-        let (mut began, mut has_started) = (Instant::now(), self.state().has_started);
+        let (mut began, mut has_started) = (running_time(), self.state().has_started);
         loop {
             self.check()?;
             if !has_started && self.state().has_started {
-                (began, has_started) = (Instant::now(), true);
+                (began, has_started) = (running_time(), true);
             }
-            let is_last = began.elapsed() >= if has_started { timeout } else { start_timeout };
+            let is_last = running_time() - began >= if has_started { timeout } else { start_timeout };
             match probe()? {
                 Some(found) => return Ok(found),
                 None if is_last && has_started => return Err(self.fail(otherwise)),

@@ -43,6 +43,15 @@ fn a_first_build_may_take_longer_than_the_timeout() {
 }
 
 #[test]
+fn the_timeout_does_not_include_a_stall_of_the_test() {
+    // The program suspends this process for longer than the timeout, and answers soon afterwards.
+    let script = "sleep 0.1; kill -STOP $PPID; sleep 1.1; kill -CONT $PPID; sleep 0.1; echo answer; cat";
+    let play = |run: &Run| run.start(&[])?.read_line("no answer").map(drop);
+    let failure = judge(&["sh", "-c", script], Duration::from_secs(1), play);
+    assert!(failure.is_none(), "{failure:?}");
+}
+
+#[test]
 fn a_taken_port_is_explained() {
     let failure = judge(&["sh", "-c", "echo 'OSError: Address already in use' >&2"], LONG, connect).unwrap();
     assert!(failure.detail.contains("SO_REUSEADDR"), "{failure:?}");
