@@ -57,7 +57,8 @@ fn majority(scene: &Scene) -> Result {
 }
 
 fn quorum_above_majority(scene: &Scene) -> Result {
-    let options = Options { quorum: 3, failover_timeout: ONE_ATTEMPT, ..ELECTION };
+    let down_after = ELECTION.down_after * scene.stretch;
+    let options = Options { quorum: 3, down_after, failover_timeout: ONE_ATTEMPT, ..ELECTION };
     let mut group = Group::start(scene, &["r1", "s1", "s2"], options)?;
     group.world()["s2"].voting = Voting::Withholds;
     group.world().audit.early_promotion =

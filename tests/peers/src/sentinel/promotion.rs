@@ -42,7 +42,8 @@ pub(super) fn play(run: &Run) -> Result {
 }
 
 fn choice(scene: &Scene) -> Result {
-    let mut group = Group::start(scene, &["r1", "r2", "r3", "r4", "r5", "r6", "r7", "r8", "s1"], UNHURRIED)?;
+    let options = Options { down_after: SLOW * scene.stretch, ..UNHURRIED };
+    let mut group = Group::start(scene, &["r1", "r2", "r3", "r4", "r5", "r6", "r7", "r8", "s1"], options)?;
     for (name, priority) in [("r6", 3), ("r7", 2), ("r8", 1)] {
         group.world()[name].priority = priority;
     }
@@ -131,7 +132,8 @@ pub(super) fn leader<'a>(
 }
 
 fn lost_commands(scene: &Scene) -> Result {
-    let mut group = leader(scene, &["r1", "r2"], &[Fate::Lost, Fate::Refused], UNHURRIED)?;
+    let options = Options { down_after: SLOW * scene.stretch, ..UNHURRIED };
+    let mut group = leader(scene, &["r1", "r2"], &[Fate::Lost, Fate::Refused], options)?;
     group.watch(&["r1"]);
     for (count, otherwise) in [
         (2, "Your program does not repeat a REPLICAOF NO ONE that was lost."),

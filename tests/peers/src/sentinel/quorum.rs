@@ -118,8 +118,8 @@ fn stale_opinion(scene: &Scene) -> Result {
 }
 
 fn recovered_master(scene: &Scene) -> Result {
-    let mut group =
-        Group::start(scene, &["r1", "s1", "s2"], Options { quorum: 2, down_after: SLOW, ..THREE })?;
+    let options = Options { quorum: 2, down_after: SLOW * scene.stretch, ..THREE };
+    let mut group = Group::start(scene, &["r1", "s1", "s2"], options)?;
     group.forbid_candidacy(
         "Your program asks for votes although it does not consider the master down itself.",
     );
