@@ -55,8 +55,12 @@ impl Run {
         let thread = thread::spawn(move || {
             let mut conns: Vec<Weak<Socket>> = Vec::new();
             for stream in listener.incoming().take_while(|_| !stop.load(Ordering::SeqCst)).flatten() {
-                conns.retain(|conn| conn.upgrade().is_some_and(|socket| !Conn(socket).is_closed()));
-                if conns.len() == MAX_CONNECTIONS {
+                let has_room = || {
+                    conns.retain(|conn| conn.upgrade().is_some_and(|socket| !Conn(socket).is_closed()));
+                    Ok(conns.len() < MAX_CONNECTIONS)
+                };
+                // After a stall, many connections are accepted at once that the program has closed long ago.
+                if run.happens_within(100, has_room) == Ok(false) {
                     let receiver = receiver(&peer);
                     run.fail(format!(
                         "Your program keeps more than {MAX_CONNECTIONS} connections to {receiver} open."

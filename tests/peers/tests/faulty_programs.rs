@@ -2,6 +2,8 @@
 #![cfg(unix)]
 
 use std::process::Command;
+use std::sync::RwLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use peers::{Failure, Program, Result, Run, Stage};
@@ -49,6 +51,37 @@ fn the_timeout_does_not_include_a_stall_of_the_test() {
     let play = |run: &Run| run.start(&[])?.read_line("no answer").map(drop);
     let failure = judge(&["sh", "-c", script], Duration::from_secs(1), play);
     assert!(failure.is_none(), "{failure:?}");
+}
+
+#[test]
+fn connections_that_the_program_has_closed_are_not_counted() {
+    static ACCEPTED: AtomicUsize = AtomicUsize::new(0);
+    static STALL: RwLock<()> = RwLock::new(());
+    let failure = judge(&["cat"], LONG, |run| {
+        let (port, stall) = (run.free_port()?, STALL.write());
+        let _listener = run.listen("peer", port, |conn| {
+            ACCEPTED.fetch_add(1, Ordering::SeqCst);
+            drop(STALL.read());
+            while conn.read_command().is_some() {}
+        })?;
+        (0..70).try_for_each(|_| run.connect("test", port).map(|conn| conn.close()))?;
+        run.wait_until("too few are accepted", || ACCEPTED.load(Ordering::SeqCst) == 64)?;
+        run.idle(3)?;
+        drop(stall);
+        run.wait_until("the rest are not accepted", || ACCEPTED.load(Ordering::SeqCst) == 70)
+    });
+    assert!(failure.is_none(), "{failure:?}");
+}
+
+#[test]
+fn too_many_open_connections_are_named() {
+    let failure = judge(&["cat"], LONG, |run| {
+        let port = run.free_port()?;
+        let _listener = run.listen("peer", port, |conn| while conn.read_command().is_some() {})?;
+        let _open = (0..65).map(|_| run.connect("test", port)).collect::<Result<Vec<_>>>()?;
+        run.wait_until("no verdict", || false)
+    });
+    assert!(failure.unwrap().detail.contains("more than 64 connections"));
 }
 
 #[test]
