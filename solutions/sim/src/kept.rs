@@ -48,6 +48,9 @@ pub(crate) const KEPT: &[(&str, u64, &str)] = &[
         2617,
         "an_empty_replica_is_promoted_if_the_master_was_flushed_since_its_last_info",
     ),
+    // The best replica's last valid reply was too old, after a jump of the leader's clock or a pause.
+    ("sentinel operations", 2_026_123_104_166, "a_replica_without_a_recent_pong_is_passed_over"),
+    ("sentinels", 2_026_123_107_474, "a_replica_without_a_recent_pong_is_passed_over"),
 ];
 
 #[cfg(test)]

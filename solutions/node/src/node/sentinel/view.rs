@@ -171,6 +171,12 @@ impl Watched<'_> {
         })
     }
 
+    /// When this replica's last valid reply to `PING` arrived, by the sentinel's clock.
+    pub fn alive_at(&self, replica: &Endpoint) -> Option<Millis> {
+        let mut replicas = self.master.replicas.iter().map(|key| self.sentinel.instance(*key));
+        replicas.find(|known| known.at == *replica).map(|known| known.contact.alive_at)
+    }
+
     /// Have the master, all replicas and all other sentinels replied on their current links?
     pub fn hears_all(&self) -> bool {
         self.unheard().next().is_none()

@@ -29,7 +29,7 @@ impl Audit {
             return Err(Broken::new(LEGAL, format!("{chosen} is no replica")));
         };
         let now = world.clock(sentinel);
-        let objection = self.objection(now, outage.earliest(), replica);
+        let objection = self.objection(now, outage.earliest(), watched, replica);
         if let Some(why) = objection.or_else(|| self.truth_against(world, sentinel, outage, replica)) {
             return Err(Broken::new(LEGAL, format!("{chosen} was chosen: {why}")));
         }
@@ -40,7 +40,7 @@ impl Audit {
         // A coordinated failover uses Redis's `FAILOVER TO`, which needs a replica that is attached to the
         // master, and lets that replica catch up. So the ranks do not apply, and `CAUGHT_UP` does.
         let is_able = |other: &&WatchedReplica| {
-            self.objection(now, outage.flagged, other).is_none() && !watched.is_coordinated()
+            self.objection(now, outage.flagged, watched, other).is_none() && !watched.is_coordinated()
         };
         let able: Vec<&WatchedReplica> = replicas.iter().filter(is_able).collect();
         self.data.check_choice(world, watched, replica, &able)?;
@@ -62,7 +62,13 @@ impl Audit {
     }
 
     /// Why a replica is ineligible in the sentinel's view, if it is. The master has been down since `outage`.
-    fn objection(&self, now: Millis, outage: Option<Millis>, replica: &WatchedReplica) -> Option<String> {
+    fn objection(
+        &self,
+        now: Millis,
+        outage: Option<Millis>,
+        watched: &Watched<'_>,
+        replica: &WatchedReplica,
+    ) -> Option<String> {
         let periods = &self.roster.periods;
         let fresh = match outage {
             Some(_) => Millis(periods.ping.0 * 5),
@@ -71,6 +77,7 @@ impl Audit {
         let apart =
             Millis(self.roster.down_after.0 * 10) + outage.map_or(Millis::ZERO, |since| now.since(since));
         let age = replica.info_at.map(|at| now.since(at));
+        let silence = watched.alive_at(&replica.at).map_or(Millis::ZERO, |at| now.since(at));
         if replica.down || !replica.connected {
             Some("it is down or cannot be reached".into())
         } else if replica.priority == 0 {
@@ -79,6 +86,8 @@ impl Audit {
             Some(format!("what is known of it is {age:?} old"))
         } else if replica.without_master > apart {
             Some(format!("it was without its master for {}, the limit is {apart}", replica.without_master))
+        } else if silence > periods.ping * 5 {
+            Some(format!("its last valid reply to PING is {silence} old"))
         } else {
             None
         }

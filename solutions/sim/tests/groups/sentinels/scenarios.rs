@@ -1,6 +1,6 @@
 //! Scripted reproductions of situations that random seeds have found.
 
-use core_types::{Broken, Millis, Rng, Role};
+use core_types::{Broken, Endpoint, Millis, Rng, Role};
 use sim::nodes::sentinels::{self, NAME};
 use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
@@ -95,4 +95,28 @@ fn an_emptied_master_is_up_again_soon_after_the_last_copy_is_gone() -> Result<()
     world.run_for(Millis(1500))?;
     assert!(!is_flagged(&world));
     Ok(())
+}
+
+/// The sentinel's clock jumps back between a `PING` and its reply, which delays the next `PING`.
+/// The replica is not down and its `INFO` is fresh, but its last valid reply is too old for a promotion.
+#[test]
+fn a_replica_without_a_recent_pong_is_passed_over() -> Result<(), Broken> {
+    let mut rng = Rng::new(1);
+    let setting = Setting::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let (sentinel, best, other) = (run.roster.sentinels[0], run.roster.nodes[1], run.roster.nodes[2]);
+    world.order(best, "CONFIG SET replica-priority 10")?;
+    world.set_latency(sentinel, best, (Millis(300), Millis(300)));
+    world.run_for(Millis::from_secs(11))?;
+    let at = Endpoint::new(best.ip(), PORT);
+    let is_waiting_for_pong = |world: &World<'_>| {
+        let alive_at = rules::node(world, sentinel).and_then(|node| node.watched(NAME)?.alive_at(&at));
+        alive_at.is_some_and(|at| world.clock(sentinel).since(at) > Millis(1300))
+    };
+    world.run_to(Millis::from_secs(2), "a PING is on its way", is_waiting_for_pong)?;
+    world.inflict(Fault::Jump(sentinel, -10_000))?;
+    world.run_for(Millis::from_secs(6))?;
+    world.order(sentinel, &format!("SENTINEL FAILOVER {NAME}"))?;
+    let is_promoted = |world: &World<'_>| rules::node(world, other).unwrap().role() == &Role::Master;
+    world.run_to(Millis::from_secs(3), "the other replica is promoted", is_promoted).map(drop)
 }
