@@ -105,12 +105,7 @@ fn pause_after_voting(scene: &Scene) -> Result {
     group.meet(0)?;
     group.kill("s2");
     group.grants(RIVAL, 1)?;
-    group.kill("master");
-    group.wait_for_opinion(
-        "master",
-        true,
-        "The master is dead, but your program does not report it as down.",
-    )?;
+    group.kill_master_until_sdown()?;
     group.watch(&["r1"]);
     // The pause counts from the later of the two votes.
     let end = Instant::now() + 2 * group.options.failover_timeout;

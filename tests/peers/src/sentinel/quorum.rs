@@ -86,12 +86,7 @@ fn silent_sentinels(scene: &Scene) -> Result {
     group.set_health("s1", Health::Silent);
     group.set_health("s4", Health::Silent);
     group.set_opinion("s2", true);
-    group.kill("master");
-    group.wait_for_opinion(
-        "master",
-        true,
-        "The master is dead, but your program does not report it as down.",
-    )?;
+    group.kill_master_until_sdown()?;
     group.keeps_pace("s2", "SENTINEL", "A silent sentinel delays your questions to the others.")?;
     group.world().audit.early_candidacy = None;
     group.set_opinion("s3", true);

@@ -133,6 +133,13 @@ impl Group<'_> {
         })
     }
 
+    /// Kills the master, and waits until the program reports it as down.
+    pub(super) fn kill_master_until_sdown(&mut self) -> Result {
+        self.kill("master");
+        let otherwise = "The master is dead, but your program does not report it as down.";
+        self.wait_for_opinion("master", true, otherwise)
+    }
+
     /// Lets all other sentinels agree that the master is down.
     pub(super) fn agree(&self) {
         self.run.note("the other sentinels consider the master down");
