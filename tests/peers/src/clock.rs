@@ -1,4 +1,4 @@
-//! The clock for timeouts. It stands still while the machine does not run the test.
+//! The clock for timeouts. It excludes the time during which the test process is stalled.
 //!
 //! A machine that is overloaded or suspended does not run the program either. By the wall clock, a timeout
 //! could expire during such a stall, and a correct program would be blamed for it.
