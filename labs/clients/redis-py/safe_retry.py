@@ -1,5 +1,6 @@
 """An increment that is safe to retry. Run this file in the drill, like `fixed.py`."""
 
+from time import monotonic
 from uuid import uuid4
 
 from redis.backoff import ExponentialWithJitterBackoff
@@ -7,24 +8,34 @@ from redis.exceptions import (
     AskError,
     ClusterDownError,
     ConnectionError,
+    RedisClusterUnreachableError,
     TimeoutError,
     TryAgainError,
     WatchError,
 )
 from redis.retry import Retry
 
-from fixed import connect_cluster, connect_sentinel
+from fixed import connect_cluster, connect_endpoint, connect_sentinel
 from wrapper import Client, connect, serve
+
+# READONLY needs no entry: the clients of `fixed.py` close that connection, and raise a WatchError.
+TRANSIENT_ERRORS = (
+    ConnectionError,
+    TimeoutError,
+    WatchError,
+    AskError,
+    TryAgainError,
+    ClusterDownError,
+    RedisClusterUnreachableError,
+)
 
 # ANCHOR: pattern
 # In seconds. A retry that comes later than this is applied again.
 RETRY_WINDOW = 3600
+# It must outlast a failover.
+RETRY_TIMEOUT = 120
 
-RETRY = Retry(
-    ExponentialWithJitterBackoff(base=0.1, cap=1),
-    retries=15,
-    supported_errors=(ConnectionError, TimeoutError, WatchError, AskError, TryAgainError, ClusterDownError),
-)
+RETRY = Retry(ExponentialWithJitterBackoff(base=0.1, cap=1), retries=-1, supported_errors=TRANSIENT_ERRORS)
 
 
 def increment_once(client: Client, key: str, request_id: str) -> int:
@@ -42,10 +53,11 @@ def increment_once(client: Client, key: str, request_id: str) -> int:
             transaction.set(idempotency_key, 1, ex=RETRY_WINDOW)
             return int(transaction.execute()[0])
 
-    return RETRY.call_with_retry(attempt, fail=lambda error: None)
+    deadline = monotonic() + RETRY_TIMEOUT
+    return RETRY.call_with_retry(attempt, fail=lambda _: None, is_retryable=lambda _: monotonic() < deadline)
     # ANCHOR_END: pattern
 
 
 if __name__ == "__main__":
-    client = connect(connect_sentinel, connect_cluster)
+    client = connect(connect_sentinel, connect_cluster, connect_endpoint)
     serve(client.get, lambda key: increment_once(client, key, uuid4().hex))
