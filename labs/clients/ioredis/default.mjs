@@ -6,4 +6,5 @@ import { serve } from "./wrapper.mjs";
 await serve(
   (sentinels) => new Redis({ sentinels, name: "mymaster" }),
   (seeds) => new Cluster(seeds),
+  ([endpoint]) => new Redis(endpoint),
 );

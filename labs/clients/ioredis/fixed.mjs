@@ -1,4 +1,5 @@
 // ioredis with timeouts, and without resending that could apply a write twice.
+// These settings belong to the version in `package.json`. With another, or with iovalkey, run the drill first.
 
 import { Cluster, Redis } from "ioredis";
 import { serve } from "./wrapper.mjs";
@@ -16,26 +17,45 @@ const connection = {
   autoResendUnfulfilledCommands: false,
 };
 
+/** For a client that talks to one master. */
+const standalone = {
+  ...connection,
+  // A command that has timed out stays in the offline queue, and is sent after the failover.
+  enableOfflineQueue: false,
+  // A master that has become a replica may keep its connections open.
+  reconnectOnError: (/** @type {Error} */ error) => error.message.startsWith("READONLY"),
+};
+
+/**
+ * Waits for the first connection, because without the offline queue, an earlier command would fail.
+ * @param {Redis} client
+ * @returns {Promise<Redis>}
+ */
+function ready(client) {
+  return new Promise((resolve) => client.once("ready", () => resolve(client)));
+}
+
 /** @param {import("./wrapper.mjs").Addresses} sentinels */
 function connectSentinel(sentinels) {
-  return new Redis({
-    ...connection,
-    sentinels,
-    name: "mymaster",
-    sentinelCommandTimeout: TIMEOUT,
-    // A master that has become a replica may keep its connections open.
-    reconnectOnError: (error) => error.message.startsWith("READONLY"),
-  });
+  return ready(new Redis({ ...standalone, sentinels, name: "mymaster", sentinelCommandTimeout: TIMEOUT }));
 }
 
 /** @param {import("./wrapper.mjs").Addresses} seeds */
 function connectCluster(seeds) {
   return new Cluster(seeds, {
     redisOptions: connection,
+    // This drops a command that times out in the cluster client's offline queue, so that queue can stay on.
     commandTimeoutIncludesOfflineQueue: true,
     // The cluster client also resends a command whose connection has closed, unless this is 0.
     retryDelayOnFailover: 0,
+    // It would keep resending a command after CLUSTERDOWN, even once that command has timed out.
+    retryDelayOnClusterDown: 0,
   });
 }
 
-await serve(connectSentinel, connectCluster);
+/** @param {import("./wrapper.mjs").Addresses} addresses */
+function connectEndpoint([endpoint]) {
+  return ready(new Redis({ ...standalone, ...endpoint }));
+}
+
+await serve(connectSentinel, connectCluster, connectEndpoint);

@@ -6,14 +6,21 @@ import { createInterface } from "node:readline";
 /** @typedef {{ host: string, port: number }[]} Addresses */
 
 /**
- * @param {(sentinels: Addresses) => import("ioredis").Redis} connectSentinel
- * @param {(seeds: Addresses) => import("ioredis").Cluster} connectCluster
+ * @template Client
+ * @typedef {Client | Promise<Client>} Connected
  */
-export async function serve(connectSentinel, connectCluster) {
+
+/**
+ * @param {(sentinels: Addresses) => Connected<import("ioredis").Redis>} connectSentinel
+ * @param {(seeds: Addresses) => Connected<import("ioredis").Cluster>} connectCluster
+ * @param {(addresses: Addresses) => Connected<import("ioredis").Redis>} [connectEndpoint]
+ */
+export async function serve(connectSentinel, connectCluster, connectEndpoint) {
   const [option, text] = process.argv.slice(2);
   const pairs = text.split(",").map((address) => address.split(":"));
-  const connect = option === "--sentinel" ? connectSentinel : connectCluster;
-  const client = connect(pairs.map(([host, port]) => ({ host, port: Number(port) })));
+  const connect = { "--sentinel": connectSentinel, "--node": connectCluster, "--endpoint": connectEndpoint }[option];
+  if (!connect) throw new Error(`${option} is not supported`);
+  const client = await connect(pairs.map(([host, port]) => ({ host, port: Number(port) })));
   client.on("error", (error) => console.error(String(error)));
 
   for await (const line of createInterface({ input: process.stdin })) {

@@ -16,7 +16,11 @@ def connect_cluster(seeds: Addresses) -> RedisCluster:
     return RedisCluster(startup_nodes=nodes, decode_responses=True)
 
 
+def connect_endpoint(addresses: Addresses) -> Redis:
+    return Redis(*addresses[0], decode_responses=True)
+
+
 if __name__ == "__main__":
-    client = connect(connect_sentinel, connect_cluster)
+    client = connect(connect_sentinel, connect_cluster, connect_endpoint)
     serve(client.get, client.incr)
     # ANCHOR_END: default

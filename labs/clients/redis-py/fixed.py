@@ -1,6 +1,11 @@
-"""redis-py with short timeouts, and without retries that could apply a write twice."""
+"""redis-py with short timeouts, and without retries that could apply a write twice.
 
-from redis import Redis, RedisCluster, Sentinel
+These settings belong to the version in `requirements.txt`. With another, run the drill first.
+"""
+
+from typing import Any
+
+from redis import ReadOnlyError, Redis, RedisCluster, Sentinel
 from redis.backoff import NoBackoff
 from redis.cluster import ClusterNode
 from redis.retry import Retry
@@ -15,24 +20,30 @@ TIMEOUT = 2
 # The cluster client still follows MOVED and ASK, which mean that the command was not executed.
 NO_RETRY = Retry(NoBackoff(), retries=0)
 
+SETTINGS: dict[str, Any] = {
+    "socket_connect_timeout": TIMEOUT,
+    "socket_timeout": TIMEOUT,
+    "retry": NO_RETRY,
+    "decode_responses": True,
+}
+
 
 def connect_sentinel(sentinels: Addresses) -> Redis:
-    # These timeouts apply to the sentinels too.
-    group = Sentinel(sentinels, socket_connect_timeout=TIMEOUT, socket_timeout=TIMEOUT)
-    return group.master_for("mymaster", retry=NO_RETRY, decode_responses=True)
+    # Add the sentinels' password here, but keep the timeouts.
+    group = Sentinel(sentinels, sentinel_kwargs={**SETTINGS})
+    return group.master_for("mymaster", **SETTINGS)
 
 
 def connect_cluster(seeds: Addresses) -> RedisCluster:
-    return RedisCluster(
-        startup_nodes=[ClusterNode(host, port) for host, port in seeds],
-        socket_connect_timeout=TIMEOUT,
-        socket_timeout=TIMEOUT,
-        retry=NO_RETRY,
-        decode_responses=True,
-    )
+    return RedisCluster(startup_nodes=[ClusterNode(host, port) for host, port in seeds], **SETTINGS)
+
+
+def connect_endpoint(addresses: Addresses) -> Redis:
+    # With no retries, `retry_on_error` only closes the connection.
+    return Redis(*addresses[0], retry_on_error=[ReadOnlyError], **SETTINGS)
     # ANCHOR_END: fixed
 
 
 if __name__ == "__main__":
-    client = connect(connect_sentinel, connect_cluster)
+    client = connect(connect_sentinel, connect_cluster, connect_endpoint)
     serve(client.get, client.incr)

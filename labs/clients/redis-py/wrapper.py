@@ -8,14 +8,17 @@ from redis.exceptions import RedisClusterException, RedisError
 
 Addresses = list[tuple[str, int]]
 Client = Redis | RedisCluster
+Connector = Callable[[Addresses], Client]
 
 
 # ANCHOR: wrapper
-def connect(sentinel: Callable[[Addresses], Client], cluster: Callable[[Addresses], Client]) -> Client:
+def connect(sentinel: Connector, cluster: Connector, endpoint: Connector | None = None) -> Client:
     option, text = sys.argv[1:]
     pairs = [address.split(":") for address in text.split(",")]
-    addresses = [(host, int(port)) for host, port in pairs]
-    return sentinel(addresses) if option == "--sentinel" else cluster(addresses)
+    connector = {"--sentinel": sentinel, "--node": cluster, "--endpoint": endpoint}[option]
+    if connector is None:
+        sys.exit(f"{option} is not supported")
+    return connector([(host, int(port)) for host, port in pairs])
 
 
 def serve(get: Callable[[str], object], incr: Callable[[str], object]) -> None:

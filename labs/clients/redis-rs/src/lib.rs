@@ -13,13 +13,22 @@ pub enum Deployment {
 }
 
 impl Deployment {
-    /// Reads the two arguments that the drill passes.
+    /// Reads the two arguments that the drill passes. For `--shape endpoint`, see [`endpoint_from_args`].
     pub fn from_args() -> Deployment {
-        let args: Vec<String> = env::args().skip(1).collect();
-        let [option, text] = &args[..] else { panic!("expected --sentinel or --node, and the addresses") };
-        let urls = text.split(',').map(|address| format!("redis://{address}")).collect();
-        if option == "--sentinel" { Deployment::Sentinel(urls) } else { Deployment::Cluster(urls) }
+        let sentinels = urls_after("--sentinel").map(Deployment::Sentinel);
+        let seeds = urls_after("--node").map(Deployment::Cluster);
+        sentinels.or(seeds).expect("expected --sentinel or --node, and the addresses")
     }
+}
+
+/// The URL of a managed service's endpoint, if the drill passes one.
+pub fn endpoint_from_args() -> Option<String> {
+    urls_after("--endpoint")?.pop()
+}
+
+fn urls_after(option: &str) -> Option<Vec<String>> {
+    let text = env::args().skip_while(|arg| arg != option).nth(1)?;
+    Some(text.split(',').map(|address| format!("redis://{address}")).collect())
 }
 
 /// Executes each line of standard input, and prints its reply.

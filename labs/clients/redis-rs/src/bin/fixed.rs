@@ -1,9 +1,10 @@
 //! redis-rs that finds the new master, and never resends a write that may have been executed.
 //!
-//! Settings are not enough for that. A connection from `SentinelClient` never reconnects, and a cluster
+//! Settings are not enough for that. A `MultiplexedConnection` never reconnects, and a cluster
 //! connection has one limit for all retries, so turning them off also stops it from following redirections.
 //!
-//! `execute` takes `&mut self`, so give each task its own `SentinelGroup` or `Cluster`, or keep a pool.
+//! `execute` takes `&mut self`, so give each task its own `Standalone` or `Cluster`, or keep a pool.
+//! This code belongs to the version in `Cargo.toml`. With another, run the drill first.
 
 use std::time::Duration;
 
@@ -12,19 +13,24 @@ use redis::cluster::ClusterClient;
 use redis::cluster_async::ClusterConnection;
 use redis::cluster_routing::SingleNodeRoutingInfo;
 use redis::sentinel::{SentinelClient, SentinelServerType::Master};
-use redis::{AsyncConnectionConfig, Cmd, FromRedisValue, RedisError, RedisResult, Value};
-use redis_rs_wrapper::{Deployment, serve};
+use redis::{AsyncConnectionConfig, Client, Cmd, FromRedisValue, RedisError, RedisResult, Value};
+use redis_rs_wrapper::{Deployment, endpoint_from_args, serve};
 
 /// It must be longer than your slowest command, including a blocking one.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 #[tokio::main]
 async fn main() -> RedisResult<()> {
+    if let Some(url) = endpoint_from_args() {
+        let mut master = Standalone { lookup: Lookup::Endpoint(Client::open(url)?), connection: None };
+        serve(async |command| master.execute(command).await).await;
+        return Ok(());
+    }
     match Deployment::from_args() {
         Deployment::Sentinel(urls) => {
             let client = SentinelClient::build(urls, "mymaster".into(), None, Master)?;
-            let mut group = SentinelGroup { client, connection: None };
-            serve(async |command| group.execute(command).await).await;
+            let mut master = Standalone { lookup: Lookup::Sentinel(client), connection: None };
+            serve(async |command| master.execute(command).await).await;
         }
         Deployment::Cluster(urls) => {
             let client = ClusterClient::builder(urls).retries(0).response_timeout(TIMEOUT).build()?;
@@ -40,18 +46,28 @@ fn is_stale(error: &RedisError) -> bool {
     error.is_io_error() || error.is_unrecoverable_error() || error.code() == Some("READONLY")
 }
 
-struct SentinelGroup {
-    client: SentinelClient,
+/// How a new connection finds the master.
+enum Lookup {
+    Sentinel(SentinelClient),
+    Endpoint(Client),
+}
+
+/// A client of one master.
+struct Standalone {
+    lookup: Lookup,
     connection: Option<MultiplexedConnection>,
 }
 
-impl SentinelGroup {
-    /// Sends a command at most once. After a stale connection, the next call asks the sentinels again.
+impl Standalone {
+    /// Sends a command at most once. After a stale connection, the next call looks the master up again.
     async fn execute<T: FromRedisValue>(&mut self, command: &Cmd) -> RedisResult<T> {
         let config = AsyncConnectionConfig::new().set_response_timeout(Some(TIMEOUT));
-        let mut connection = match self.connection.take() {
-            Some(connection) => connection,
-            None => self.client.get_async_connection_with_config(&config).await?,
+        let mut connection = match (self.connection.take(), &mut self.lookup) {
+            (Some(connection), _) => connection,
+            (None, Lookup::Sentinel(client)) => client.get_async_connection_with_config(&config).await?,
+            (None, Lookup::Endpoint(client)) => {
+                client.get_multiplexed_async_connection_with_config(&config).await?
+            }
         };
         let reply = command.query_async(&mut connection).await;
         self.connection = (!reply.as_ref().is_err_and(is_stale)).then_some(connection);
