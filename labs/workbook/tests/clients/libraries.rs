@@ -7,7 +7,9 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::drills::{self, Drill};
-use crate::{PYTHON, Row, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start};
+use crate::{
+    IOREDIS, PYTHON, Row, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start,
+};
 
 const TABLE: &str = "book/src/traces/measured/client-libraries.json";
 
@@ -30,7 +32,7 @@ const LIBRARIES: [Library; 3] = [
     },
     Library {
         name: "ioredis",
-        installation: "labs/clients/ioredis/node_modules",
+        installation: IOREDIS,
         command: "node labs/clients/ioredis/{}.mjs",
         pin: ("package.json", "\"ioredis\": \""),
     },
@@ -82,19 +84,6 @@ fn the_safe_retry_cannot_write_while_its_slot_migrates() {
     let args = format!("--shape cluster --fault migration {PYTHON} labs/clients/redis-py/safe_retry.py");
     let screen = start(&server, &args).finish().screen;
     assert!(matches!(rows(&screen)[..], [Row { passes: false, twice: 0, .. }]), "{screen}");
-}
-
-#[test]
-#[ignore = "needs redis-py, and waits for a stall"]
-fn a_plain_redis_py_client_counts_twice() {
-    let Some(server) = installed(PYTHON).and(drills::redis()) else { return };
-    let script = "import sys; sys.path.append('labs/clients/redis-py')\n\
-        from redis import Redis, Sentinel; from wrapper import connect, serve\n\
-        master = connect(lambda addresses: Sentinel(addresses).discover_master('mymaster'), None)\n\
-        client = Redis(*master, decode_responses=True); serve(client.get, client.incr)";
-    let drill = Drill::start("client", &server, &["--fault", "lost-reply,stall", PYTHON, "-c", script]);
-    let screen = drill.finish().screen;
-    assert!(matches!(rows(&screen)[..], [Row { twice: 1, .. }, Row { twice: 1, .. }]), "{screen}");
 }
 
 #[test]

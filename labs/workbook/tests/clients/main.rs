@@ -11,10 +11,13 @@ use std::path::{Path, PathBuf};
 
 use drills::{Drill, Outcome};
 
-const SHAPES: [&str; 2] = ["sentinel", "cluster"];
+const SHAPES: [&str; 3] = ["sentinel", "cluster", "endpoint"];
 
 /// Where `labs/clients/README.md` installs redis-py.
 const PYTHON: &str = "target/python/bin/python";
+
+/// Where it installs ioredis.
+const IOREDIS: &str = "labs/clients/ioredis/node_modules";
 
 /// A program that `.ci/clients` installs or builds.
 fn installed(path: &str) -> Option<PathBuf> {
@@ -63,10 +66,12 @@ fn rows(screen: &str) -> Vec<Row> {
     screen.lines().filter_map(row).collect()
 }
 
-/// Checks that a drill has played every fault of its shape, and that all have passed.
+/// Checks that a drill has played every fault of its shape, that all have passed, and that the program
+/// has reported no error while the nodes were healthy.
 fn assert_passes_all(shape: &str, Outcome { passes, screen }: &Outcome) {
     assert!(*passes, "{screen}");
-    assert_eq!(rows(screen).len(), if shape == "cluster" { 7 } else { 6 }, "{screen}");
+    assert_eq!(rows(screen).len(), if shape == "endpoint" { 5 } else { 7 }, "{screen}");
+    assert!(!screen.contains("Errors before the fault"), "{screen}");
 }
 
 fn run_pattern_tests(server: &Path) {
@@ -76,5 +81,5 @@ fn run_pattern_tests(server: &Path) {
         python
     })
     .finish();
-    assert!(passes && screen.contains("Ran 8 tests"), "{}:\n{screen}", server.display());
+    assert!(passes && screen.contains("Ran 16 tests"), "{}:\n{screen}", server.display());
 }

@@ -7,23 +7,37 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::drills::{self, Drill, Outcome};
-use crate::{PYTHON, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start};
+use crate::{IOREDIS, PYTHON, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start};
 
 /// Redis, if redis-py is installed too.
 fn server() -> Option<PathBuf> {
     installed(PYTHON).and(drills::redis())
 }
 
+/// Drills a Python script that has imported `fixed.py`.
+fn start_script(server: &Path, shape: &str, faults: &str, script: &str) -> Drill {
+    let script =
+        format!("import sys; sys.path.append('labs/clients/redis-py')\nfrom fixed import *\n{script}");
+    Drill::start("client", server, &["--shape", shape, "--fault", faults, PYTHON, "-c", &script])
+}
+
 /// Drills `fixed.py` with another `increment(key)`, whose body is `lines`.
 fn start_with_increment(server: &Path, faults: &str, lines: &[&str]) -> Drill {
     let script = format!(
-        "import sys; sys.path.append('labs/clients/redis-py')\nimport fixed, socket\n\
-         client = fixed.connect(fixed.connect_sentinel, fixed.connect_cluster)\n\
+        "import socket\nclient = connect(connect_sentinel, connect_cluster)\n\
          def increment(key):\n {}\n\
-         fixed.serve(client.get, increment)",
+         serve(client.get, increment)",
         lines.join("\n ")
     );
-    Drill::start("client", server, &["--fault", faults, PYTHON, "-c", &script])
+    start_script(server, "sentinel", faults, &script)
+}
+
+/// Drills `fixed.mjs` with `old` replaced by `new`.
+fn start_changed_ioredis(server: &Path, faults: &str, old: &str, new: &str) -> Drill {
+    let source = fs::read_to_string(drills::root().join("labs/clients/ioredis/fixed.mjs")).unwrap();
+    assert!(source.contains(old), "{old}");
+    let shell = r#"cd labs/clients/ioredis && exec node --input-type=module --eval "$0" fixed.mjs "$@""#;
+    Drill::start("client", server, &["--fault", faults, "sh", "-c", shell, &source.replace(old, new)])
 }
 
 fn assert_fails_with(Outcome { passes, screen }: Outcome, texts: &[&str]) {
@@ -76,6 +90,12 @@ fn a_safe_retry_hides_a_lost_reply_and_a_stall() {
         assert!(passes, "{screen}");
         assert_eq!(Vec::from_iter(rows(&screen).iter().map(|row| row.errors)), [0, 0], "{screen}");
     }
+}
+
+#[test]
+#[ignore = "needs redis-py and ioredis, and waits for real failovers"]
+fn the_patterns_work_on_real_servers() {
+    let Some(server) = installed(IOREDIS).and(server()) else { return };
     run_pattern_tests(&server);
 }
 
@@ -98,10 +118,67 @@ fn false_replies_do_not_pass() {
 }
 
 #[test]
+#[ignore = "needs redis-py, and waits for a stall"]
+fn retries_that_would_give_up_during_a_long_stall_count_twice() {
+    let Some(server) = server() else { return };
+    let script = "import redis; SETTINGS['retry'] = Retry(NoBackoff(), 3, (redis.TimeoutError,))\n\
+        client = connect(connect_sentinel, connect_cluster, connect_endpoint); serve(client.get, client.incr)";
+    for drill in SHAPES.map(|shape| start_script(&server, shape, "stall", script)) {
+        assert_fails_with(drill.finish(), &["✗ stall", "applied more than once"]);
+    }
+}
+
+#[test]
+#[ignore = "needs ioredis, and waits for real failovers"]
+fn ioredis_must_turn_off_its_offline_queue_and_wait_for_a_connection() {
+    let Some(server) = installed(IOREDIS).and(drills::redis()) else { return };
+    let queues = start_changed_ioredis(&server, "stall,crash", "enableOfflineQueue: false,", "");
+    let does_not_wait = start_changed_ioredis(&server, "crash", "return ready(", "return (");
+    // The stalled master also applies a write that has failed, but it had received that before the error.
+    assert_fails_with(queues.finish(), &["✓ stall", "✗ crash", "but was applied later"]);
+    let Outcome { passes, screen } = does_not_wait.finish();
+    assert!(passes && screen.contains("Errors before the fault"), "{screen}");
+}
+
+#[test]
+#[ignore = "needs redis-py, and waits for real failovers"]
+fn a_client_without_a_timeout_for_the_sentinels_hangs_when_a_machine_dies() {
+    let Some(server) = server() else { return };
+    let script = "group = connect(lambda addresses: Sentinel(addresses, 0, {'socket_timeout': None}), None)\n\
+        client = group.master_for('mymaster', **SETTINGS); serve(client.get, client.incr)";
+    let outcome = start_script(&server, "sentinel", "freeze,machine", script).finish();
+    assert_fails_with(outcome, &["✓ freeze", "✗ machine", "printed no reply", "on each sentinel"]);
+}
+
+#[test]
+#[ignore = "needs redis-py, and waits for real failovers"]
+fn an_open_connection_to_an_endpoint_stays_with_the_old_master() {
+    let Some(server) = server() else { return };
+    let args = format!("--shape endpoint --fault planned {PYTHON} labs/clients/redis-py/default.py");
+    assert_fails_with(start(&server, &args).finish(), &["✗ planned", "ReadOnlyError", "not within 20 s"]);
+}
+
+#[test]
+#[ignore = "needs redis-py, and waits for real failovers"]
+fn a_frozen_master_that_is_resumed_gives_no_verdict() {
+    let Some(server) = server() else { return };
+    let script = "import os, signal\n\
+        client = connect(None, None, connect_endpoint); pid = client.info()['process_id']\n\
+        def increment(key):\n try: return client.incr(key)\n except Exception: os.kill(pid, signal.SIGCONT); raise\n\
+        serve(client.get, increment)";
+    assert_fails_with(
+        start_script(&server, "endpoint", "freeze", script).finish(),
+        &["Run this fault again"],
+    );
+}
+
+#[test]
 fn a_wrong_command_line_is_refused_before_any_node_starts() {
     for (args, message) in [
         ("--shape cluster", "name your program"),
         ("--fault migration app", "it needs --shape cluster"),
+        ("--shape cluster --fault machine app", "it needs --shape sentinel"),
+        ("--shape endpoint --fault dead-seed app", "an endpoint has only one address"),
         ("app --fault=crash", "--fault=crash comes after your command"),
     ] {
         assert_fails_with(start(Path::new("no-such-server"), args).finish(), &[message]);
@@ -135,8 +212,10 @@ fn a_program_that_exits_or_hangs_is_a_result_and_is_started_again() {
     let (exits, hangs) = (on_error("sys.exit('I give up')"), on_error("sys.stdin.read()"));
     let missing_library = Drill::start("client", &server, &[PYTHON, "-c", "import no_such_library"]);
     assert_fails_with(missing_library.finish(), &["before the fault", "No module named 'no_such_library'"]);
-    for (drill, symptom, text) in [(exits, Symptom::Exits, "I give up"), (hangs, Symptom::Hangs, "no reply")]
-    {
+    for (drill, symptom, text) in [
+        (exits, Symptom::Exits, "I give up"),
+        (hangs, Symptom::Hangs, "no reply for 20 s.\n    It may recover later, but not within 20 s"),
+    ] {
         let outcome = drill.finish();
         let rows = rows(&outcome.screen);
         assert!(rows.len() == 2 && rows[0].recovery == Err(symptom) && rows[1].passes, "{}", outcome.screen);
@@ -153,7 +232,7 @@ fn neither_a_frozen_master_nor_the_program_outlives_the_drill() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
         let hang = format!("except Exception: socket.create_connection(('127.0.0.1', {port})).recv(1)");
-        let mut drill = start_with_increment(&server, "stall", &["try: return client.incr(key)", &hang]);
+        let mut drill = start_with_increment(&server, "freeze", &["try: return client.incr(key)", &hang]);
         let mut connections = vec![listener.accept().unwrap().0];
         let nodes = drill.ports.clone().take(6);
         connections.extend(nodes.map(|port| TcpStream::connect(("127.0.0.1", port)).unwrap()));

@@ -39,10 +39,10 @@ pub(super) struct Options {
     faults: Vec<Fault>,
     /// Your program and its arguments, after all options of the drill
     ///
-    /// The drill appends `--sentinel A,B,C` or `--node A,B,C`, where A, B and C are addresses such as
-    /// 127.0.0.1:7003. The master's name is mymaster. The program reads lines such as `GET key` and
-    /// `INCR key`, and prints one line for each: the value, `(nil)`, or `(error)` and a reason. See
-    /// labs/clients for examples.
+    /// The drill appends `--sentinel A,B,C`, `--node A,B,C` or `--endpoint A`, where A, B and C are
+    /// addresses such as 127.0.0.1:7003. The master's name is mymaster. The program reads lines such as
+    /// `GET key` and `INCR key`, and prints one line for each: the value, `(nil)`, or `(error)` and a reason.
+    /// See labs/clients for examples.
     #[arg(trailing_var_arg = true)]
     command: Vec<String>,
 }

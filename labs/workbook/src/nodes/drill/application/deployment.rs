@@ -6,12 +6,12 @@
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
 
-use super::relay::Relay;
+use super::relay::{Action, Relay};
 use crate::nodes::drill::testbed::sharding::{create_cluster, set_node_timeout};
 use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};
-use crate::nodes::{cluster, ports, talk, wait_until};
+use crate::nodes::{cluster, ports, process, talk, wait_until};
 
 /// The beginning of every key. Its slot is 105.
 pub(super) const TAG: &str = "{orders}";
@@ -25,8 +25,12 @@ const HANDOVER_POLLS: u32 = 140;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Shape {
+    /// A master and its replicas, found through sentinels
     Sentinel,
+    /// Redis Cluster
     Cluster,
+    /// One address that follows the master, like the primary endpoint of a managed service
+    Endpoint,
 }
 
 impl Shape {
@@ -34,6 +38,7 @@ impl Shape {
         match self {
             Shape::Sentinel => "a master, two replicas and three sentinels",
             Shape::Cluster => "a cluster of three masters with a replica each",
+            Shape::Endpoint => "a master and a replica behind one address",
         }
     }
 
@@ -41,6 +46,7 @@ impl Shape {
         match self {
             Shape::Sentinel => shape::Shape::Sentinel,
             Shape::Cluster => shape::Shape::Cluster,
+            Shape::Endpoint => shape::Shape::Pair,
         }
     }
 }
@@ -56,24 +62,33 @@ fn behind_relay(nodes: &[Node]) -> Node {
     Node { port: nodes[nodes.len() - 1].port + 1, ..nodes[0].clone() }
 }
 
+fn has_role(node: &Node, expected: &str) -> bool {
+    info(node, "replication", "role").is_ok_and(|role| role == expected)
+}
+
 pub(super) struct Deployment {
     shape: Shape,
     /// The first one begins as the master.
     pub(super) nodes: Vec<Node>,
-    pub(super) relay: Option<Relay>,
-    /// The port of the node that is dead or frozen.
-    down: Option<u16>,
+    relay: Option<Relay>,
+    /// The ports of the nodes that are dead or frozen.
+    down: Vec<u16>,
 }
 
 impl Deployment {
-    /// Starts the nodes, and waits until they are healthy.
-    pub(super) fn start(testbed: &mut Testbed<'_>, shape: Shape, has_relay: bool) -> Result<Deployment> {
+    /// Starts the nodes, and waits until they are healthy. An endpoint is always a relay.
+    pub(super) fn start(testbed: &mut Testbed<'_>, shape: Shape, needs_relay: bool) -> Result<Deployment> {
         let nodes = testbed.plan(shape.of_plan())?;
-        let master = &if has_relay { behind_relay(&nodes) } else { nodes[0].clone() };
-        testbed.start_nodes(std::slice::from_ref(master))?;
-        let relay = has_relay.then(|| Relay::start(nodes[0].port, master.port)).transpose();
-        let relay = relay.with_context(|| format!("cannot listen on port {}", nodes[0].port))?;
-        let deployment = Deployment { shape, nodes, relay, down: None };
+        let spare = behind_relay(&nodes);
+        let (master, relay_port) = match shape {
+            Shape::Endpoint => (nodes[0].clone(), Some(spare.port)),
+            _ if needs_relay => (spare, Some(nodes[0].port)),
+            _ => (nodes[0].clone(), None),
+        };
+        testbed.start_nodes(std::slice::from_ref(&master))?;
+        let listen = |port| Relay::start(port, master.port).context(format!("cannot listen on port {port}"));
+        let relay = relay_port.map(listen).transpose()?;
+        let deployment = Deployment { shape, nodes, relay, down: Vec::new() };
         let nodes = &deployment.nodes;
         match shape {
             Shape::Sentinel => {
@@ -81,15 +96,34 @@ impl Deployment {
                 // The sentinels must choose the same successor as a planned failover does.
                 execute(&nodes[2], "CONFIG SET replica-priority 0")?;
                 testbed.start_nodes(deployment.seeds())?;
-                deployment.set_timeout(testbed, LONG_TIMEOUT)?;
+                deployment.set_down_after(LONG_TIMEOUT)?;
+                testbed.wait_until_healthy(nodes)?;
             }
             Shape::Cluster => {
-                execute(master, &format!("CONFIG SET cluster-announce-port {}", nodes[0].port))?;
+                execute(&master, &format!("CONFIG SET cluster-announce-port {}", nodes[0].port))?;
                 testbed.start_nodes(&nodes[1..])?;
                 create_cluster(testbed, nodes)?;
             }
+            Shape::Endpoint => {
+                testbed.start_nodes(&nodes[1..])?;
+                testbed.wait_until_healthy(nodes)?;
+            }
         }
         Ok(deployment)
+    }
+
+    pub(super) fn relay(&self) -> &Relay {
+        self.relay.as_ref().expect("the shape or the fault needs a relay")
+    }
+
+    /// The only replica that can replace the master.
+    fn successor(&self) -> &Node {
+        &self.nodes[if self.shape == Shape::Cluster { 3 } else { 1 }]
+    }
+
+    /// Whether it is certain that no replica has been promoted yet.
+    pub(super) fn is_before_promotion(&self) -> bool {
+        has_role(self.successor(), "slave")
     }
 
     /// The nodes whose addresses the program gets.
@@ -97,13 +131,18 @@ impl Deployment {
         match self.shape {
             Shape::Sentinel => &self.nodes[3..],
             Shape::Cluster => &self.nodes[..3],
+            Shape::Endpoint => &[],
         }
     }
 
     pub(super) fn start_program(&self, testbed: &mut Testbed<'_>) -> Result<()> {
-        let option = if self.shape == Shape::Sentinel { "--sentinel" } else { "--node" };
-        let addresses: Vec<String> = self.seeds().iter().map(address).collect();
-        testbed.start_program(&[[option, &addresses.join(",")]])
+        let seeds = Vec::from_iter(self.seeds().iter().map(address)).join(",");
+        let (option, addresses) = match self.shape {
+            Shape::Sentinel => ("--sentinel", seeds),
+            Shape::Cluster => ("--node", seeds),
+            Shape::Endpoint => ("--endpoint", format!("127.0.0.1:{}", self.relay().port)),
+        };
+        testbed.start_program(&[[option, &addresses]])
     }
 
     /// Sets a key, and waits until the master's replicas have it, because the program may read from them.
@@ -117,50 +156,63 @@ impl Deployment {
         })
     }
 
-    /// Lets the nodes replace a master that stops answering.
-    pub(super) fn allow_failover(&self, testbed: &mut Testbed<'_>) -> Result<()> {
-        self.set_timeout(testbed, SHORT_TIMEOUT)
+    /// Lets the nodes replace a master that does not answer. Behind an endpoint, the drill does that itself.
+    pub(super) fn allow_failover(&self) -> Result<()> {
+        match self.shape {
+            Shape::Sentinel => self.set_down_after(SHORT_TIMEOUT),
+            Shape::Cluster => {
+                set_node_timeout(&Vec::from_iter(self.running(&self.nodes).cloned()), SHORT_TIMEOUT)
+            }
+            Shape::Endpoint => {
+                execute(self.successor(), "REPLICAOF NO ONE")?;
+                self.relay().switch_to(self.successor().port);
+                Ok(())
+            }
+        }
     }
 
-    fn set_timeout(&self, testbed: &mut Testbed<'_>, milliseconds: u32) -> Result<()> {
-        match self.shape {
-            Shape::Sentinel => {
-                // After a split vote, the sentinels wait for twice the failover timeout.
-                let timers = format!("down-after-milliseconds {milliseconds} failover-timeout 5000");
-                for sentinel in self.seeds() {
-                    execute(sentinel, &format!("SENTINEL SET {WATCHED} {timers}"))?;
-                }
-            }
-            Shape::Cluster => set_node_timeout(&self.nodes, milliseconds)?,
-        }
-        testbed.wait_until_healthy(&self.nodes)
+    fn set_down_after(&self, milliseconds: u32) -> Result<()> {
+        // After a split vote, the sentinels wait for twice the failover timeout.
+        let command =
+            format!("SENTINEL SET {WATCHED} down-after-milliseconds {milliseconds} failover-timeout 5000");
+        self.running(self.seeds()).try_for_each(|sentinel| execute(sentinel, &command).map(drop))
     }
 
     pub(super) fn crash(&mut self, testbed: &Testbed<'_>, node: &Node) -> Result<()> {
-        self.down = Some(node.port);
+        self.down.push(node.port);
         cluster::crash(testbed.repo, node).map(drop)
     }
 
-    /// Stops the master's process. Its kernel still accepts connections and receives commands.
-    pub(super) fn freeze_master(&mut self, testbed: &Testbed<'_>) -> Result<()> {
-        self.down = Some(self.nodes[0].port);
-        cluster::signal(testbed.repo, &self.nodes[0], "STOP")
+    /// Stops a node's process. Its kernel still accepts connections and receives commands.
+    pub(super) fn freeze(&mut self, testbed: &Testbed<'_>, node: &Node) -> Result<()> {
+        self.down.push(node.port);
+        cluster::signal(testbed.repo, node, "STOP")
     }
 
-    /// Does nothing if the master is running already.
+    /// Freezes the master until the write of `key` times out. A longer stall would hide a retry, because the
+    /// retry's new connection would time out in its handshake.
+    pub(super) fn stall_master(&mut self, testbed: &Testbed<'_>, key: String) -> Result<()> {
+        let master = self.nodes[0].clone();
+        let pid = cluster::running(testbed.repo, &master).context("the master has exited")?;
+        // A short timeout cannot wait for the drill's next poll. If this fails, so does `resume_master`.
+        self.relay().watch(key, Action::OnTimeout(Box::new(move || drop(process::signal(pid, "CONT")))));
+        self.freeze(testbed, &master)
+    }
+
+    /// Ends a stall, whether or not the relay has resumed the process already.
     pub(super) fn resume_master(&mut self, testbed: &Testbed<'_>) -> Result<()> {
-        self.down.take().map_or(Ok(()), |_| cluster::signal(testbed.repo, &self.nodes[0], "CONT"))
+        self.down.clear();
+        cluster::signal(testbed.repo, &self.nodes[0], "CONT")
     }
 
     /// Swaps the roles of the master and its replica, without closing the clients' connections.
     pub(super) fn hand_over(&self, testbed: &mut Testbed<'_>) -> Result<()> {
-        let master = &self.nodes[0];
-        let has_role = |node, expected| info(node, "replication", "role").is_ok_and(|role| role == expected);
-        let (receiver, command, successor) = match self.shape {
-            Shape::Sentinel => {
-                (master, format!("FAILOVER TO 127.0.0.1 {}", self.nodes[1].port), &self.nodes[1])
+        let (master, successor) = (&self.nodes[0], self.successor());
+        let (receiver, command) = match self.shape {
+            Shape::Sentinel | Shape::Endpoint => {
+                (master, format!("FAILOVER TO 127.0.0.1 {}", successor.port))
             }
-            Shape::Cluster => (&self.nodes[3], "CLUSTER FAILOVER".into(), &self.nodes[3]),
+            Shape::Cluster => (successor, "CLUSTER FAILOVER".into()),
         };
         testbed.wait(|_| {
             let reply = ask(receiver, &command)?;
@@ -168,19 +220,23 @@ impl Deployment {
             ensure!(wait_until(HANDOVER_POLLS, is_done), "`{command}` has no effect. Its reply is `{reply}`");
             Ok(())
         })?;
-        if self.shape == Shape::Sentinel {
+        match self.shape {
             // A sentinel disconnects the clients of a node that it reconfigures. The old master already
             // follows the new one, so this only makes the sentinels announce the change.
-            testbed.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?;
+            Shape::Sentinel => {
+                testbed.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?
+            }
+            Shape::Cluster => {}
+            Shape::Endpoint => self.relay().switch_to(successor.port),
         }
         Ok(())
     }
 
-    fn is_up(&self, node: &Node) -> bool {
-        self.down != Some(node.port)
+    fn running<'a>(&self, nodes: &'a [Node]) -> impl Iterator<Item = &'a Node> {
+        nodes.iter().filter(|node| !self.down.contains(&node.port))
     }
 
-    /// The running master to which all sentinels, or all nodes of the cluster, send a client for `key`.
+    /// The running master to which all sentinels, all cluster nodes, or the endpoint send a client for `key`.
     pub(super) fn master(&self, key: &str) -> Result<&Node> {
         let named_by = |node: &Node| -> Result<String> {
             let reply = match self.shape {
@@ -189,15 +245,15 @@ impl Deployment {
                     error if error.starts_with("(error)") => error,
                     _ => address(node),
                 },
+                Shape::Endpoint => self.relay().master_port().to_string(),
             };
             // An address and a `MOVED` error both end in the port.
             Ok(reply.rsplit([' ', ':']).next().unwrap_or_default().to_owned())
         };
         let informants = if self.shape == Shape::Sentinel { self.seeds() } else { &self.nodes };
-        let ports = informants.iter().filter(|node| self.is_up(node)).map(named_by);
-        let ports = ports.collect::<Result<Vec<_>>>()?;
+        let ports = self.running(informants).map(named_by).collect::<Result<Vec<_>>>()?;
         let is_named = |node: &&Node| ports.iter().all(|port| *port == node.port.to_string());
-        let master = self.nodes.iter().filter(|node| self.is_up(node)).find(is_named);
+        let master = self.running(&self.nodes).find(is_named);
         let master = master.context("the nodes do not agree on a running master")?;
         ensure!(info(master, "replication", "role")? == "master", "{} is not a master", master.name);
         Ok(master)
@@ -207,6 +263,6 @@ impl Deployment {
     pub(super) fn has_key(&self, key: &str) -> bool {
         // Unlike `EXISTS`, `KEYS` is never redirected.
         let has_key = |node| ask(node, &format!("KEYS {key}")).is_ok_and(|reply| reply == key);
-        self.nodes.iter().filter(|node| node.watches.is_none() && self.is_up(node)).any(has_key)
+        self.running(&self.nodes).filter(|node| node.watches.is_none()).any(has_key)
     }
 }

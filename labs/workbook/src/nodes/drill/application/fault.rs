@@ -12,6 +12,7 @@ pub(super) enum Fault {
     Stall,
     Crash,
     Freeze,
+    Machine,
     Planned,
     Migration,
     DeadSeed,
@@ -32,6 +33,7 @@ impl Fault {
             Fault::Stall => "stall",
             Fault::Crash => "crash",
             Fault::Freeze => "freeze",
+            Fault::Machine => "machine",
             Fault::Planned => "planned",
             Fault::Migration => "migration",
             Fault::DeadSeed => "dead-seed",
@@ -41,9 +43,12 @@ impl Fault {
     pub(super) fn describe(self) -> &'static str {
         match self {
             Fault::LostReply => "The master executes a write, but the connection closes before the reply.",
-            Fault::Stall => "The master stalls for 12 seconds, and then continues.",
+            Fault::Stall => "The master stalls until a write times out, but for at most 12 seconds.",
             Fault::Crash => "The master crashes, and is replaced.",
             Fault::Freeze => "The master freezes with its connections open, and is replaced.",
+            Fault::Machine => {
+                "The master and the first sentinel freeze together, as if their machine had died."
+            }
             Fault::Planned => "The master becomes a replica, and its connections stay open.",
             Fault::Migration => "The slot that your program writes to moves to another master.",
             Fault::DeadSeed => "Your program starts while the first of its three addresses is down.",
@@ -57,6 +62,9 @@ impl Fault {
             Fault::Stall => ("Close a connection that has timed out, and open a new one.", "timeouts"),
             Fault::Crash => ("Look the master up again when a connection fails.", "finding-the-master"),
             Fault::Freeze => ("Time out, close the connection, and connect to the new master.", "timeouts"),
+            Fault::Machine => {
+                ("Time out on the master and on each sentinel, and try the next sentinel.", "timeouts")
+            }
             Fault::Planned => ("Look the master up again after READONLY or MOVED.", "dns"),
             Fault::Migration => ("Follow ASK and MOVED redirections.", "stale-slot-tables"),
             Fault::DeadSeed => ("Try the next address when one is down.", "finding-the-master"),
@@ -64,13 +72,26 @@ impl Fault {
         Behaviour { text, anchor }
     }
 
-    /// Why this fault cannot be played, if it cannot.
-    fn obstacle(self, shape: Shape) -> Option<&'static str> {
+    /// Whether the master dies while the program writes, and never executes another command.
+    pub(super) fn kills_master(self) -> bool {
+        matches!(self, Fault::Crash | Fault::Freeze | Fault::Machine)
+    }
+
+    /// Why this fault does not apply to `shape`, if it does not.
+    fn shape_obstacle(self, shape: Shape) -> Option<&'static str> {
         match self {
+            Fault::Machine if shape != Shape::Sentinel => Some("it needs --shape sentinel"),
             Fault::Migration if shape != Shape::Cluster => Some("it needs --shape cluster"),
-            Fault::Stall | Fault::Freeze if cfg!(windows) => Some("Windows cannot freeze a process; use WSL"),
+            Fault::DeadSeed if shape == Shape::Endpoint => Some("an endpoint has only one address"),
             _ => None,
         }
+    }
+
+    /// Why this fault cannot be played, if it cannot.
+    fn obstacle(self, shape: Shape) -> Option<&'static str> {
+        let freezes = matches!(self, Fault::Stall | Fault::Freeze | Fault::Machine);
+        self.shape_obstacle(shape)
+            .or((cfg!(windows) && freezes).then_some("Windows cannot freeze a process; use WSL"))
     }
 }
 
@@ -81,8 +102,8 @@ pub(super) fn select(requested: &[Fault], shape: Shape) -> Result<Vec<Fault>> {
         match fault.obstacle(shape) {
             None => selected.push(*fault),
             Some(reason) if !requested.is_empty() => bail!("cannot run the fault {}: {reason}", fault.name()),
-            // A Sentinel group has no slots, so nobody misses this fault.
-            Some(_) if *fault == Fault::Migration => {}
+            // Nobody misses a fault that their deployment cannot have.
+            Some(_) if fault.shape_obstacle(shape).is_some() => {}
             Some(reason) => say!("  Skipping the fault {}: {reason}.", fault.name()),
         }
     }

@@ -13,6 +13,9 @@ pub(super) enum Outcome {
     Pending,
     /// The program reported an error, which leaves open whether the write was applied.
     Error,
+    /// The write began after the master had died, and got its error before a promotion. No master can have
+    /// executed it by then, so it is applied only if the library sends it after the error.
+    ErrorWithoutMaster,
     /// The program reported success, and a node had the key right afterwards.
     Stored,
     /// The program reported success, but no node had the key.
@@ -33,6 +36,8 @@ pub(super) struct Tally {
     /// Acknowledged, but never stored.
     pub(super) never_written: Vec<String>,
     pub(super) repeated: Vec<String>,
+    /// Reported as failed while there was no master, but applied later.
+    pub(super) late: Vec<String>,
 }
 
 fn key(index: usize) -> String {
@@ -56,14 +61,19 @@ impl Ledger {
         *self.outcomes.last_mut().expect("a write has begun") = outcome;
     }
 
+    pub(super) fn count(&self, outcome: Outcome) -> usize {
+        self.outcomes.iter().filter(|other| **other == outcome).count()
+    }
+
     /// `read` returns a key's final value, or 0 if the key is missing.
     pub(super) fn tally(&self, mut read: impl FnMut(&str) -> Result<i64>) -> Result<Tally> {
         let mut tally = Tally::default();
         for (index, outcome) in self.outcomes.iter().enumerate() {
             let key = key(index);
-            tally.errors += usize::from(*outcome == Outcome::Error);
+            tally.errors += usize::from(matches!(outcome, Outcome::Error | Outcome::ErrorWithoutMaster));
             match (read(&key)?, outcome) {
                 (2.., _) => tally.repeated.push(key),
+                (1, Outcome::ErrorWithoutMaster) => tally.late.push(key),
                 (..=0, Outcome::Stored) => tally.lost_by_servers.push(key),
                 (..=0, Outcome::Claimed) => tally.never_written.push(key),
                 _ => {}
@@ -91,6 +101,12 @@ mod tests {
             assert_eq!(tally(outcome, 1), Tally { errors, ..Tally::default() });
             assert_eq!(tally(outcome, 2), Tally { errors, repeated: vec![key(0)], ..Tally::default() });
         }
+    }
+
+    #[test]
+    fn a_write_that_failed_without_a_master_must_not_be_applied() {
+        assert_eq!(tally(Outcome::ErrorWithoutMaster, 0), Tally { errors: 1, ..Tally::default() });
+        assert_eq!(tally(Outcome::ErrorWithoutMaster, 1).late, [key(0)]);
     }
 
     #[test]

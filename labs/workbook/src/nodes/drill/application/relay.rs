@@ -1,11 +1,11 @@
-//! A TCP proxy in front of a master, which can lose the reply to one write.
+//! A TCP proxy in front of a master. It watches one write, and it serves as a managed service's endpoint.
 //!
-//! It does not parse commands. It asks the master whether the key exists yet, so it loses the right reply
-//! however the library writes: with `INCR`, `INCRBY`, a transaction or a script.
+//! It does not parse commands. It looks for the key in the requests, and asks the master whether the key
+//! exists yet, so it works however the library writes: with `INCR`, `INCRBY`, a transaction or a script.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU16, Ordering::SeqCst};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
 
@@ -13,41 +13,61 @@ use crate::nodes::talk;
 
 /// Forwards connections until it is dropped.
 pub(super) struct Relay {
-    port: u16,
+    pub(super) port: u16,
     state: Arc<State>,
     acceptor: Option<JoinHandle<()>>,
 }
 
+/// What the relay does about the watched write. It acts only once.
+pub(super) enum Action {
+    /// Closes the connection that creates the key, instead of forwarding the reply.
+    LoseReply,
+    /// Calls this when the client stops waiting: it closes the connection, or resends the write.
+    OnTimeout(Box<dyn Fn() + Send + Sync>),
+}
+
 #[derive(Default)]
 struct State {
-    master_port: u16,
-    /// The key whose write gets no reply.
-    key: OnceLock<String>,
-    has_lost_reply: AtomicBool,
+    /// Where new connections go.
+    master_port: AtomicU16,
+    /// The key of the watched write.
+    watched: OnceLock<(String, Action)>,
+    /// The first request with that key. A different one, such as the rest of a transaction, is not a retry.
+    request: OnceLock<Vec<u8>>,
+    has_acted: AtomicBool,
     is_closed: AtomicBool,
 }
 
 impl Relay {
     pub(super) fn start(port: u16, master_port: u16) -> io::Result<Relay> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
-        let state = Arc::new(State { master_port, ..State::default() });
+        let port = listener.local_addr()?.port();
+        let state = Arc::new(State { master_port: master_port.into(), ..State::default() });
         let shared = Arc::clone(&state);
         let acceptor = thread::spawn(move || {
             for client in listener.incoming().take_while(|_| !shared.is_closed.load(SeqCst)).flatten() {
-                let state = Arc::clone(&shared);
-                thread::spawn(move || state.forward(&client));
+                let (state, master_port) = (Arc::clone(&shared), shared.master_port.load(SeqCst));
+                thread::spawn(move || state.forward(&client, master_port));
             }
         });
         Ok(Relay { port, state, acceptor: Some(acceptor) })
     }
 
-    /// Closes the connection that creates `key`, instead of forwarding the reply. This happens only once.
-    pub(super) fn lose_reply_to(&self, key: String) {
-        self.state.key.get_or_init(|| key);
+    pub(super) fn master_port(&self) -> u16 {
+        self.state.master_port.load(SeqCst)
     }
 
-    pub(super) fn has_lost_reply(&self) -> bool {
-        self.state.has_lost_reply.load(SeqCst)
+    /// Sends new connections to another master. Open ones stay with the old, as after a change in DNS.
+    pub(super) fn switch_to(&self, master_port: u16) {
+        self.state.master_port.store(master_port, SeqCst);
+    }
+
+    pub(super) fn watch(&self, key: String, action: Action) {
+        self.state.watched.get_or_init(|| (key, action));
+    }
+
+    pub(super) fn has_acted(&self) -> bool {
+        self.state.has_acted.load(SeqCst)
     }
 }
 
@@ -62,27 +82,43 @@ impl Drop for Relay {
 }
 
 impl State {
-    fn forward(&self, client: &TcpStream) -> io::Result<()> {
-        let master = &TcpStream::connect((Ipv4Addr::LOCALHOST, self.master_port))?;
+    fn forward(&self, client: &TcpStream, master_port: u16) -> io::Result<()> {
+        let master = &TcpStream::connect((Ipv4Addr::LOCALHOST, master_port))?;
         // Replicas and sentinels connect through the relay too, but never send the key.
         let has_sent_key = AtomicBool::new(false);
         let inspect_request = |bytes: &[u8]| {
-            let is_in_request = |key: &String| bytes.windows(key.len()).any(|part| part == key.as_bytes());
-            has_sent_key.fetch_or(self.key.get().is_some_and(is_in_request), SeqCst);
+            let contains = |text: &[u8]| bytes.windows(text.len()).any(|part| part == text);
+            if self.request.get().is_some_and(|request| contains(request)) {
+                self.report_timeout();
+            }
+            if self.watched.get().is_some_and(|(key, _)| contains(key.as_bytes())) {
+                has_sent_key.store(true, SeqCst);
+                self.request.get_or_init(|| bytes.to_vec());
+            }
             true
         };
         thread::scope(|scope| {
             scope.spawn(|| copy_while(client, master, inspect_request));
-            copy_while(master, client, |_| !(has_sent_key.load(SeqCst) && self.takes_reply()));
+            copy_while(master, client, |_| !(has_sent_key.load(SeqCst) && self.takes_reply(master_port)));
         });
+        if has_sent_key.load(SeqCst) {
+            self.report_timeout();
+        }
         Ok(())
     }
 
+    fn report_timeout(&self) {
+        let Some((_, Action::OnTimeout(callback))) = self.watched.get() else { return };
+        if !self.is_closed.load(SeqCst) && !self.has_acted.swap(true, SeqCst) {
+            callback();
+        }
+    }
+
     /// True once: at the first call after the key has been written.
-    fn takes_reply(&self) -> bool {
-        let exists = |key| talk::request(self.master_port, &[&format!("EXISTS {key}")]);
-        let is_written = self.key.get().is_some_and(|key| exists(key).is_ok_and(|count| count == "1"));
-        is_written && !self.has_lost_reply.swap(true, SeqCst)
+    fn takes_reply(&self, master_port: u16) -> bool {
+        let Some((key, Action::LoseReply)) = self.watched.get() else { return false };
+        let count = talk::request(master_port, &[&format!("EXISTS {key}")]);
+        count.is_ok_and(|count| count == "1") && !self.has_acted.swap(true, SeqCst)
     }
 }
 
@@ -97,5 +133,50 @@ fn copy_while(mut from: &TcpStream, mut to: &TcpStream, accepts: impl Fn(&[u8]) 
     }
     for stream in [from, to] {
         let _ = stream.shutdown(Shutdown::Both);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    use super::*;
+
+    fn listen() -> (TcpListener, u16) {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let port = listener.local_addr().unwrap().port();
+        (listener, port)
+    }
+
+    /// Both ends of a connection through the relay.
+    fn connect(relay: &Relay, master: &TcpListener) -> [TcpStream; 2] {
+        [TcpStream::connect((Ipv4Addr::LOCALHOST, relay.port)).unwrap(), master.accept().unwrap().0]
+    }
+
+    fn deliver([client, master]: &mut [TcpStream; 2], request: &str) {
+        client.write_all(request.as_bytes()).unwrap();
+        master.read_exact(&mut vec![0; request.len()]).unwrap();
+    }
+
+    #[test]
+    fn only_a_resent_write_or_its_closed_connection_counts_as_a_timeout() {
+        for resends in [true, false] {
+            let ((master, port), (sender, timeouts)) = (listen(), mpsc::channel());
+            let relay = Relay::start(0, port).unwrap();
+            relay.watch("k6".into(), Action::OnTimeout(Box::new(move || sender.send(()).unwrap())));
+            deliver(&mut connect(&relay, &master), "PING\r\n");
+            let mut connection = connect(&relay, &master);
+            for request in ["INCR k6\r\n", "EXPIRE k6 9\r\n", "INCR k60\r\n"] {
+                deliver(&mut connection, request);
+            }
+            assert!(!relay.has_acted());
+            if resends {
+                deliver(&mut connection, "INCR k6\r\n");
+            } else {
+                connection[0].shutdown(Shutdown::Both).unwrap();
+            }
+            timeouts.recv_timeout(Duration::from_secs(60)).unwrap();
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Judges the faults of `drill client`, and prints a table with one row for each.
 //!
-//! An error is never a reason to fail, because it is the only true answer while no master is reachable.
+//! An error alone is no reason to fail, because it is the only true answer while no master is reachable.
 
 use std::fmt::{self, Write};
 use std::path::PathBuf;
@@ -22,6 +22,10 @@ const PAGE: &str = "application.html";
 
 const NO_RETRY: Behaviour =
     Behaviour { text: "Do not resend a write that may have been executed.", anchor: "retries" };
+const NO_LATE_WRITE: Behaviour = Behaviour {
+    text: "Never send a command that has failed. Turn off the offline queue.",
+    anchor: "retries",
+};
 const NO_FALSE_SUCCESS: Behaviour =
     Behaviour { text: "Report success only after the server has replied.", anchor: "retries" };
 const NO_EXIT: Behaviour =
@@ -81,6 +85,10 @@ impl Row {
         if let Some(key) = self.tally.repeated.first() {
             problems.push((format!("`INCR {key}` was applied more than once"), NO_RETRY));
         }
+        if let Some(key) = self.tally.late.first() {
+            let problem = format!("`INCR {key}` failed while there was no master, but was applied later");
+            problems.push((problem, NO_LATE_WRITE));
+        }
         if let Some(key) = self.tally.never_written.first() {
             problems.push((format!("`INCR {key}` was acknowledged, but never applied"), NO_FALSE_SUCCESS));
         }
@@ -90,7 +98,15 @@ impl Row {
                 problems.push((exit.to_string(), NO_EXIT));
             }
             Err(failure) => {
-                problems.push((format!("the servers are ready, but {failure}"), self.fault.remedy()));
+                let mut problem = format!("the servers are ready, but {failure}");
+                if !matches!(failure, Failure::Exited(_)) {
+                    let _ = write!(
+                        problem,
+                        ".\n    It may recover later, but not within {} s",
+                        RECOVERY_LIMIT.as_secs()
+                    );
+                }
+                problems.push((problem, self.fault.remedy()));
             }
         }
         problems
@@ -104,7 +120,7 @@ impl Row {
             Err(Failure::Errors(_)) => "fails".into(),
             Err(Failure::Exited(_)) => "exits".into(),
         };
-        let Tally { errors, lost_by_servers, never_written, repeated } = &self.tally;
+        let Tally { errors, lost_by_servers, never_written, repeated, late: _ } = &self.tally;
         let lost = lost_by_servers.len() + never_written.len();
         let [errors, lost, twice] = [*errors, lost, repeated.len()].map(|count| count.to_string());
         [self.fault.name().into(), seconds(&self.servers), application, errors, lost, twice]
@@ -166,17 +182,20 @@ mod tests {
     #[test]
     fn each_problem_names_its_own_missing_behaviour() {
         let keys = || vec!["k".to_owned()];
-        let mut row = row(Tally { repeated: keys(), never_written: keys(), ..Tally::default() });
+        let mut row =
+            row(Tally { repeated: keys(), late: keys(), never_written: keys(), ..Tally::default() });
         row.recovery = Err(Failure::Hung(RECOVERY_LIMIT));
         let missing: Vec<Behaviour> = row.problems().into_iter().map(|(_, missing)| missing).collect();
-        assert_eq!(missing, [NO_RETRY, NO_FALSE_SUCCESS, Fault::Crash.remedy()]);
+        assert_eq!(missing, [NO_RETRY, NO_LATE_WRITE, NO_FALSE_SUCCESS, Fault::Crash.remedy()]);
     }
 
     #[test]
     fn every_link_leads_to_a_section_of_the_page() {
         let page = include_str!("../../../../../../book/src/application.md");
         let remedies = Fault::value_variants().iter().map(|fault| fault.remedy());
-        let anchors = remedies.chain([NO_RETRY, NO_FALSE_SUCCESS, NO_EXIT]).map(|missing| missing.anchor);
+        let anchors = remedies
+            .chain([NO_RETRY, NO_LATE_WRITE, NO_FALSE_SUCCESS, NO_EXIT])
+            .map(|missing| missing.anchor);
         for anchor in anchors.chain(["limits"]) {
             assert!(page.contains(&format!("{{#{anchor}}}")), "{anchor}");
         }

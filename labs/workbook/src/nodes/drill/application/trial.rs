@@ -4,19 +4,31 @@ use std::hash::{BuildHasher, RandomState};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use terminal::say;
 
 use super::deployment::{Deployment, Shape, TAG};
 use super::fault::Fault;
 use super::ledger::{Ledger, Outcome};
+use super::relay::Action;
 use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
 use crate::nodes::drill::driver::SENTINEL_LIMIT;
 use crate::nodes::drill::is_interrupted;
 use crate::nodes::drill::testbed::sharding::Migration;
 use crate::nodes::drill::testbed::{Testbed, execute};
-use crate::nodes::{now, pause};
+use crate::nodes::{now, pause, talk};
 
 /// Longer than the 5 s and 10 s that many libraries use as their timeout.
-const STALL: Duration = Duration::from_secs(12);
+const MAX_STALL: Duration = Duration::from_secs(12);
+
+/// When the failover of a dead master begins. The minimum lets the program's first reconnects fail. A higher
+/// maximum would let the exponential backoff of a correct client grow beyond [`RECOVERY_LIMIT`].
+const MIN_OUTAGE: Duration = Duration::from_secs(2);
+const MAX_OUTAGE: Duration = Duration::from_secs(6);
+
+/// A dead master is replaced after this many errors: the first write finds the connection broken, and the
+/// second shows what the library does without one. With a fixed delay, a race between the program's timeout
+/// and the election would decide whether the drill sees a failed write being applied later.
+const ERRORS_BEFORE_FAILOVER: usize = 2;
 
 /// How long the program may need to start. `cargo run` or `go run` may have to compile it first.
 const START_LIMIT: Duration = Duration::from_secs(180);
@@ -30,7 +42,7 @@ const STREAK: usize = 5;
 /// Returns an error if the fault says nothing about the program, for example because that does not start.
 pub(super) fn play(testbed: &mut Testbed<'_>, shape: Shape, fault: Fault) -> Result<Row> {
     let mut trial = Trial {
-        deployment: Deployment::start(testbed, shape, fault == Fault::LostReply)?,
+        deployment: Deployment::start(testbed, shape, matches!(fault, Fault::LostReply | Fault::Stall))?,
         testbed,
         fault,
         probe_key: format!("{TAG}:drill"),
@@ -39,6 +51,8 @@ pub(super) fn play(testbed: &mut Testbed<'_>, shape: Shape, fault: Fault) -> Res
         ledger: Ledger::default(),
         start_needed: Duration::ZERO,
         fault_began: None,
+        is_outage_held: false,
+        errors: 0,
         servers_needed: None,
     };
     trial.warm_up()?;
@@ -60,6 +74,10 @@ struct Trial<'a, 'b> {
     /// How long the program took to start and connect while all nodes were up.
     start_needed: Duration,
     fault_began: Option<Instant>,
+    /// Whether the drill still keeps the master from being resumed or replaced.
+    is_outage_held: bool,
+    /// How many errors the program has printed, for reads too.
+    errors: usize,
     /// The time from the fault until a master could take writes. `None` until then.
     servers_needed: Option<Duration>,
 }
@@ -108,6 +126,9 @@ impl Trial<'_, '_> {
                 Reply::Error(_) => {}
             }
         }
+        if self.errors > 0 {
+            say!("{:15}Errors before the fault: {}. Wait until the client is connected.", "", self.errors);
+        }
         Ok(())
     }
 
@@ -138,15 +159,16 @@ impl Trial<'_, '_> {
     /// Causes the fault, and returns how long the program needed to write again.
     fn inject(&mut self) -> Result<Duration> {
         let nodes = self.deployment.nodes.clone();
-        if matches!(self.fault, Fault::Crash | Fault::Freeze | Fault::DeadSeed) {
-            self.deployment.allow_failover(self.testbed)?;
-        }
+        self.is_outage_held = self.fault == Fault::Stall || self.fault.kills_master();
         self.start_clock();
         match self.fault {
-            Fault::LostReply => {
-                self.deployment.relay.iter().for_each(|relay| relay.lose_reply_to(self.ledger.next_key()));
+            Fault::LostReply => self.deployment.relay().watch(self.ledger.next_key(), Action::LoseReply),
+            Fault::Stall => self.deployment.stall_master(self.testbed, self.ledger.next_key())?,
+            Fault::Freeze => self.deployment.freeze(self.testbed, &nodes[0])?,
+            Fault::Machine => {
+                self.deployment.freeze(self.testbed, &nodes[0])?;
+                self.deployment.freeze(self.testbed, &self.deployment.seeds()[0].clone())?;
             }
-            Fault::Stall | Fault::Freeze => self.deployment.freeze_master(self.testbed)?,
             Fault::Crash => self.deployment.crash(self.testbed, &nodes[0])?,
             Fault::Planned => self.deployment.hand_over(self.testbed)?,
             Fault::Migration => {
@@ -161,6 +183,9 @@ impl Trial<'_, '_> {
                 self.testbed.stop_program();
                 self.deployment.crash(self.testbed, &self.deployment.seeds()[0].clone())?;
                 // In a cluster that node was a master, and its failover is not the subject here.
+                if self.deployment.master(&self.probe_key).is_err() {
+                    self.deployment.allow_failover()?;
+                }
                 self.wait_for_servers()?;
                 self.start_clock();
                 // A slow start, of a large runtime or on a busy machine, is no failure to connect.
@@ -198,7 +223,11 @@ impl Trial<'_, '_> {
     fn write(&mut self) -> Result<Reply> {
         let key = self.ledger.begin();
         let reply = self.request(&format!("INCR {key}"), RECOVERY_LIMIT)?;
+        let is_master_dead = self.fault_began.is_some() && self.fault.kills_master();
         self.ledger.end(match &reply {
+            Reply::Error(_) if is_master_dead && self.deployment.is_before_promotion() => {
+                Outcome::ErrorWithoutMaster
+            }
             Reply::Error(_) => Outcome::Error,
             Reply::Value(_) if self.deployment.has_key(&key) => Outcome::Stored,
             Reply::Value(_) => Outcome::Claimed,
@@ -217,7 +246,9 @@ impl Trial<'_, '_> {
                 since = now();
             }
             if let Some(line) = line {
-                return Reply::parse(line, command);
+                let reply = Reply::parse(line, command)?;
+                self.errors += usize::from(matches!(reply, Reply::Error(_)));
+                return Ok(reply);
             }
             if let Some(status) = self.testbed.exit_status() {
                 bail!(Failure::Exited(status));
@@ -226,14 +257,18 @@ impl Trial<'_, '_> {
         }
     }
 
-    /// Whether the servers can take writes. Also ends a stall when its time is up.
+    /// Whether the servers can take writes. Also ends an outage when that is due.
     fn poll_servers(&mut self) -> Result<bool> {
         ensure!(!is_interrupted(), "interrupted");
         if self.fault_began.is_none() || self.servers_needed.is_some() {
             return Ok(true);
         }
-        if self.fault == Fault::Stall && self.elapsed() >= STALL {
-            self.deployment.resume_master(self.testbed)?;
+        if self.is_outage_held && self.has_outage_lasted_enough() {
+            self.is_outage_held = false;
+            match self.fault {
+                Fault::Stall => self.deployment.resume_master(self.testbed)?,
+                _ => self.deployment.allow_failover()?,
+            }
         }
         match self.deployment.master(&self.probe_key) {
             Ok(_) => self.servers_needed = Some(self.elapsed()),
@@ -243,6 +278,14 @@ impl Trial<'_, '_> {
             Err(_) => {}
         }
         Ok(self.servers_needed.is_some())
+    }
+
+    fn has_outage_lasted_enough(&self) -> bool {
+        if self.fault == Fault::Stall {
+            return self.deployment.relay().has_acted() || self.elapsed() >= MAX_STALL;
+        }
+        let has_failed = self.ledger.count(Outcome::ErrorWithoutMaster) >= ERRORS_BEFORE_FAILOVER;
+        self.elapsed() >= if has_failed { MIN_OUTAGE } else { MAX_OUTAGE }
     }
 
     fn wait_for_servers(&mut self) -> Result<()> {
@@ -255,6 +298,11 @@ impl Trial<'_, '_> {
     /// Stops the program, and reads from the master what has become of each write.
     fn finish(mut self, recovery: Result<Duration, Failure>) -> Result<Row> {
         self.testbed.stop_program();
+        // A master that runs again executes the writes that had failed, and the program would be blamed.
+        ensure!(
+            !self.fault.kills_master() || talk::ask(self.deployment.nodes[0].port, "PING").is_err(),
+            "something has resumed the frozen master, as `fg` does after Ctrl-Z. Run this fault again"
+        );
         self.wait_for_servers()?;
         let tally = self.testbed.wait(|_| {
             let master = self.deployment.master(&self.probe_key)?;
@@ -271,7 +319,7 @@ impl Trial<'_, '_> {
             log: self.testbed.file("log"),
         };
         ensure!(
-            !row.passes() || self.deployment.relay.as_ref().is_none_or(|relay| relay.has_lost_reply()),
+            !row.passes() || self.fault != Fault::LostReply || self.deployment.relay().has_acted(),
             "the write whose reply was to be lost never reached the master. Run this fault again"
         );
         Ok(row)
