@@ -26,6 +26,7 @@ pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: 
         divergence: divergence.map(|divergence| divergence.index),
         trace: recorded(yours),
         whole: yours.whole.as_deref().map(recorded),
+        violation: Vec::new(),
     };
     // Ignore errors: `cargo workbook show` handles a missing file.
     let _ = fs::write(path, run.to_json());

@@ -37,6 +37,9 @@ pub struct FailedRun {
     pub trace: Value,
     /// The whole run, if `trace` is shortened.
     pub whole: Option<Value>,
+    /// For a design: the events of `trace` that together break the promise, as indexes.
+    #[serde(default)]
+    pub violation: Vec<usize>,
 }
 
 impl FailedRun {
