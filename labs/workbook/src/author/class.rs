@@ -1,5 +1,7 @@
 //! `cargo workbook author class FILE…`: the scores of a class in one table.
 
+mod names;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -20,6 +22,9 @@ enum File {
     One(Report),
 }
 
+/// The IDs of each lab's core exercises.
+type Core = BTreeMap<u32, Vec<String>>;
+
 struct Learner {
     name: String,
     labs: BTreeMap<u32, Report>,
@@ -35,15 +40,17 @@ pub(crate) fn class(repo: &Repo, named: &[PathBuf], csv: bool) -> Result<()> {
         }
     }
     let (mut learners, mut left_out) = (Vec::new(), Vec::new());
-    for file in &files {
-        match Learner::read(file) {
+    for (file, name) in files.iter().zip(names::of_learners(&files)) {
+        match Learner::read(&name, file) {
             Ok(learner) => learners.push(learner),
             Err(why) => left_out.push(why),
         }
     }
     learners.sort_by(|a, b| a.name.cmp(&b.name));
+    let mut core = Core::new();
     for lab in &repo.labs {
         let exercises = exercises::load_all(repo, lab)?;
+        core.insert(lab.id, exercises.iter().filter(|one| one.core).map(|one| one.id.clone()).collect());
         for report in learners.iter_mut().filter_map(|learner| learner.labs.get_mut(&lab.id)) {
             let titles = report.exercises.iter_mut().map(|score| (&score.id, &mut score.title));
             for (id, title) in titles.chain(report.task.iter_mut().map(|task| (&task.id, &mut task.title))) {
@@ -54,7 +61,7 @@ pub(crate) fn class(repo: &Repo, named: &[PathBuf], csv: bool) -> Result<()> {
         }
     }
     if !learners.is_empty() {
-        println!("{}", if csv { rows(&learners) } else { tables(&learners) }.join("\n"));
+        println!("{}", if csv { rows(&learners) } else { tables(&learners, &core) }.join("\n"));
     }
     for why in &left_out {
         eprintln!("skipped {why:#}");
@@ -68,9 +75,8 @@ fn is_json(path: &Path) -> bool {
 }
 
 impl Learner {
-    fn read(path: &Path) -> Result<Learner> {
-        let name = path.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-        Learner::parse(&name, &source::read(path)?).with_context(|| path.display().to_string())
+    fn read(name: &str, path: &Path) -> Result<Learner> {
+        Learner::parse(name, &source::read(path)?).with_context(|| path.display().to_string())
     }
 
     fn parse(name: &str, text: &str) -> Result<Learner> {
@@ -106,7 +112,7 @@ fn is_understood(score: &Score) -> Option<bool> {
 }
 
 /// The points of each learner in each lab, followed by the other tables.
-fn tables(learners: &[Learner]) -> Vec<String> {
+fn tables(learners: &[Learner], core: &Core) -> Vec<String> {
     let mut labs: BTreeMap<u32, u64> = BTreeMap::new();
     for report in learners.iter().flat_map(|learner| learner.labs.values()) {
         let of = labs.entry(report.lab).or_default();
@@ -128,11 +134,31 @@ fn tables(learners: &[Learner]) -> Vec<String> {
     let of: String = labs.values().map(|of| format!("{of:>6}")).collect();
     lines.push(format!("  {:<width$}{of}{:>9}", "of", labs.values().sum::<u64>()));
     lines.push(format!("  {:<width$}  · not started   ✗ does not compile", ""));
-    lines.extend(right_answers(learners, &labs.into_keys().collect::<Vec<_>>(), width));
+    let labs: Vec<u32> = labs.into_keys().collect();
+    lines.extend(passed_cores(learners, &labs, core, width));
+    lines.extend(right_answers(learners, &labs, width));
     lines.extend(only_written(learners));
     lines.extend(designs(learners));
     lines.extend(stuck(learners));
     lines.push(String::new());
+    lines
+}
+
+/// How many core exercises each learner passes. The points cannot show that, because extras earn points too.
+fn passed_cores(learners: &[Learner], labs: &[u32], core: &Core, width: usize) -> Vec<String> {
+    let head: String = labs.iter().map(|lab| format!("{lab:>6}")).collect();
+    let mut lines = vec![format!("\n  {:<width$}{head}", "core")];
+    for learner in learners {
+        let passes =
+            |id: &&String| learner.exercises().any(|one| one.id == **id && one.state == State::Passed);
+        let cell = |lab| match core.get(lab).filter(|ids| !ids.is_empty() && learner.labs.contains_key(lab)) {
+            None => String::new(),
+            Some(ids) if ids.iter().all(|id| passes(&id)) => "✓".into(),
+            Some(ids) => format!("{}/{}", ids.iter().filter(passes).count(), ids.len()),
+        };
+        let cells: String = labs.iter().map(|lab| format!("{:>6}", cell(lab))).collect();
+        lines.push(format!("  {:<width$}{cells}", learner.name));
+    }
     lines
 }
 
@@ -286,7 +312,8 @@ mod tests {
 
     #[test]
     fn the_class_report_has_all_tables() {
-        assert_eq!(tables(&three()).join("\n"), include_str!("expected/class.txt"));
+        let core = Core::from([(0, vec!["0.1".into()]), (1, vec!["1.1".into(), "1.2".into()])]);
+        assert_eq!(tables(&three(), &core).join("\n"), include_str!("expected/class.txt"));
     }
 
     #[test]

@@ -79,7 +79,8 @@ pub(crate) enum Task {
     /// Show the scores of a class in one table
     ///
     /// Each file has one learner's output of `cargo workbook score --all --json`, and is named after that
-    /// learner. A folder selects all `.json` files in it.
+    /// learner. Files with the same name, as in `repos/*/score.json`, are told apart by their folders.
+    /// A folder selects all `.json` files in it.
     Class {
         /// anna.json, ben.json, … or their folder
         #[arg(required = true)]
