@@ -64,14 +64,14 @@ enum Task {
         /// The lab or the exercise (default: your current lab)
         lab: Option<Name>,
     },
-    /// Show a failing run and where it diverges from the reference (lab 10: play it in the book)
+    /// Show a failing run beside the reference's (a design task or lab 10: draw and play it with --open)
     Show {
         /// An exercise, or a lab to select its first failing exercise
         exercise: Option<Name>,
-        /// Show the complete runs
+        /// Show the complete runs, with no event omitted
         #[arg(long)]
         all: bool,
-        /// Open a run of lab 10 in the browser
+        /// Open the run of a design task or of lab 10 in the browser, as a sequence diagram and an animation
         #[arg(long, short)]
         open: bool,
     },

@@ -1,7 +1,7 @@
 //! `cargo workbook show`: the learner's run of a failing exercise, next to the reference's run.
 //!
-//! Lab 10 has no reference to compare with, because any answer with the right outcome passes. It simulates
-//! whole nodes, so its runs are shown in the book's player.
+//! Design tasks and lab 10 have no reference to compare with, because any answer with the right outcome
+//! passes. Their runs are drawn and played in a page of the book.
 
 use std::env;
 use std::io::{self, IsTerminal};
@@ -11,7 +11,9 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result};
 use colored::Colorize;
 use formats::run::{FailedRun, OVER_BUDGET};
+use serde::Deserialize;
 use terminal::say;
+use trace::Trace;
 
 use crate::exercises;
 use crate::name::Name;
@@ -37,12 +39,15 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     let mut suite = scoring::suite(repo, &lab.package());
     suite.env("SCORE_RUNS", &file).args(["--", &exercise.id]);
     let output = suite.output().context("cannot run cargo")?;
-    let Some(run) = FailedRun::read(&file) else {
+    let Some(mut run) = FailedRun::read(&file) else {
         // The exercise passes, is unwritten, crashed or does not compile. The output says which.
         eprint!("{}", String::from_utf8_lossy(&output.stderr));
         print!("{}", String::from_utf8_lossy(&output.stdout));
         return Ok(());
     };
+    if all && run.reference.is_none() {
+        restore_omitted(&mut run)?;
+    }
     let seed = run.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
     say!("\n  {} {}{seed}", exercise.id.bold(), exercise.display_title);
     let is_cost = run.happened == OVER_BUDGET;
@@ -87,6 +92,15 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         return Ok(());
     }
     watch(repo, &file, open)
+}
+
+/// Replaces a summary, or a stretch of a run, with the whole run.
+fn restore_omitted(run: &mut FailedRun) -> Result<()> {
+    if let Some(whole) = &run.whole {
+        run.yours = Trace::deserialize(whole).context("cannot read the whole run")?.text_lines();
+        run.title = "The whole run".into();
+    }
+    Ok(())
 }
 
 /// Lays out where a design's cost goes, and then the stretch of its most expensive run.
@@ -198,6 +212,16 @@ mod tests {
             cost(&run, 80).join("\n"),
             "  Rule: Be lean.\n\n  Where the cost goes:\n    Ping 9\n\n  The peak:\n    1ms Ping"
         );
+    }
+
+    #[test]
+    fn all_shows_the_events_that_a_summary_omits() {
+        let mut whole = Trace::default();
+        whole.message(core_types::Millis(1), "a", "b", "Ping");
+        let mut run =
+            FailedRun { whole: serde_json::from_str(&whole.to_json()).ok(), ..FailedRun::default() };
+        restore_omitted(&mut run).unwrap();
+        assert_eq!(run.yours, ["   1ms  a → b   Ping"]);
     }
 
     #[test]

@@ -23,6 +23,7 @@ pub mod defaults;
 pub mod differences;
 pub mod expand;
 pub mod experiment;
+pub mod failed_run;
 pub mod figure;
 mod include;
 pub mod language;

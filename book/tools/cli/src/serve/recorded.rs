@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use chapters::failed_run::diagram;
 use chapters::figure::{escape, with_code};
 use serde_json::Value;
 
@@ -31,7 +32,11 @@ impl Recorded {
         let wrong = || format!("{} holds no recorded run", path.display());
         let text = std::fs::read_to_string(path).with_context(wrong)?;
         let run: Value = serde_json::from_str(&text).with_context(wrong)?;
-        run["trace"]["events"].as_array().with_context(wrong)?;
+        let verdict = serde_json::from_value(run["trace"].clone()).with_context(wrong)?;
+        let violation: Vec<usize> = serde_json::from_value(run["violation"].clone()).unwrap_or_default();
+        // A violation is the point of the page. Without one, the player comes first.
+        let diagram = diagram(&verdict, &violation);
+        let (above, below) = if violation.is_empty() { ("", &*diagram) } else { (&*diagram, "") };
         let field = |name: &str| run[name].as_str().unwrap_or_default();
         let lines = |name: &str, between: &str| {
             let lines = run[name].as_array().into_iter().flatten().filter_map(Value::as_str);
@@ -39,13 +44,13 @@ impl Recorded {
         };
         let title = escape(&format!("{} {}", field("exercise"), field("title")));
         let main = format!(
-            "<h1>{title}</h1>\n<p><strong>Rule:</strong> {}</p>\n<p><strong>{}</strong> {}</p>\n\
+            "<h1>{title}</h1>\n<p><strong>Rule:</strong> {}</p>\n<p><strong>{}</strong> {}</p>\n{above}\n\
              <ha-play scene=\"{}\">\n<div class=\"recorded\"><pre class=\"transcript\">{}</pre></div>\n</ha-play>\n\
-             <script>document.documentElement.dataset.playRun = \"{}\";</script>\n\
+             {below}\n<script>document.documentElement.dataset.playRun = \"{}\";</script>\n\
              <script src=\"play/load.js\"></script>",
             with_code(field("rule")),
             escape(field("happened")),
-            with_code(&lines("details", " ")),
+            with_code(&lines("details", "\n")).replace('\n', "<br>\n"),
             escape(field("exercise")),
             escape(&lines("yours", "\n")),
             &FILE[1..],
@@ -86,12 +91,16 @@ mod tests {
     fn a_recorded_run_is_html_escaped_in_its_page() {
         let run = read(
             r#"{"exercise": "10.1", "title": "<A day>", "rule": "`OK` & gone", "happened": "What was seen:",
-                "details": ["</main>"], "yours": ["1ms  <b>"], "trace": {"events": []}}"#,
+                "details": ["</main>"], "yours": ["1ms  <b>"], "violation": [0],
+                "trace": {"title": "<b>", "hosts": ["a"], "timeless": false,
+                    "events": [{"at": 1, "kind": "state", "host": "a", "label": "</svg><b>"}]}}"#,
         );
         let frame = "<title>No</title><base href=\"/\"><nav></nav><main>nothing</main><p></p>";
         let page = run.unwrap().page(frame);
         assert!(page.starts_with("<title>10.1 &lt;A day&gt;</title><nav></nav><main><h1>10.1 "), "{page}");
         assert!(page.contains("<code>OK</code> &amp; gone") && page.contains("1ms  &lt;b&gt;"), "{page}");
+        assert!(page.contains("&lt;/svg&gt;&lt;b&gt;") && !page.contains("<b>"), "{page}");
+        assert!(page.contains("▲ The rule is broken here"), "{page}");
         assert!(page.contains("&lt;/main&gt;") && page.ends_with("</main><p></p>"), "{page}");
     }
 
