@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use lessons::programs::{self, Program};
-use score::{Check, Failure, Stage};
+use score::{Check, EdgeCase, Failure, Stage};
 
 #[expect(unused_imports, reason = "the programs are run, so nothing in their library is called")]
 use self::lab as _;
@@ -36,8 +36,7 @@ fn check(program: Program, binary: Option<&str>, stages: &'static [peers::Stage]
     let stages = setting.map(|command| {
         let mut may_build = command.is_some();
         let command = command.unwrap_or_else(|| vec![binary.map_or_else(|| program.binary(), String::from)]);
-        let adapt =
-            |stage| adapted(program, stage, command.clone(), &directory, std::mem::take(&mut may_build));
+        let adapt = |stage| adapted(program, stage, &command, &directory, std::mem::take(&mut may_build));
         stages.iter().map(adapt).collect()
     });
     Check::program(program.id, score::Program { starter, stages })
@@ -46,20 +45,28 @@ fn check(program: Program, binary: Option<&str>, stages: &'static [peers::Stage]
 fn adapted(
     exercise: Program,
     stage: &'static peers::Stage,
-    command: Vec<String>,
+    command: &[String],
     directory: &Path,
     may_build: bool,
 ) -> Stage {
-    let directory = directory.to_path_buf();
-    let play = move |timeout| {
-        let start_timeout = if may_build { BUILD_TIMEOUTS * timeout } else { timeout };
-        let program =
-            peers::Program { command: command.clone(), directory: directory.clone(), timeout, start_timeout };
-        let peers::Failure { detail, messages, output } = stage.judge(&program)?;
-        let routine = routine(exercise, &format!("{} {detail}", stage.rule));
-        Some(Failure { detail, messages, routine, output })
+    let adapt = |play: fn(&peers::Run) -> peers::Result, start_timeouts: u32| {
+        let (command, directory) = (command.to_vec(), directory.to_path_buf());
+        Box::new(move |timeout| {
+            let (command, directory) = (command.clone(), directory.clone());
+            let program =
+                peers::Program { command, directory, timeout, start_timeout: start_timeouts * timeout };
+            let peers::Failure { detail, messages, output } = program.judge(play)?;
+            let routine = routine(exercise, &format!("{} {detail}", stage.rule));
+            Some(Failure { detail, messages, routine, output })
+        })
     };
-    Stage { name: stage.name, rule: stage.rule, play: Box::new(play) }
+    let edge_case = |&peers::EdgeCase { rule, play }| EdgeCase { rule, play: adapt(play, 1) };
+    Stage {
+        name: stage.name,
+        rule: stage.rule,
+        play: adapt(stage.play, if may_build { BUILD_TIMEOUTS } else { 1 }),
+        edge_cases: stage.edge_cases.iter().map(edge_case).collect(),
+    }
 }
 
 /// One round of a sentinel fills the screen, and would hide the votes. So a verdict shows pings and hellos

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use kit::Frame;
-use peers::{Program, Result, Run, Stage};
+use peers::{Program, Result, Run};
 
 /// The limit of open files, and more clients than it allows.
 const MAX_FILES: usize = 32;
@@ -13,7 +13,7 @@ const MAX_FILES: usize = 32;
 fn judge(command: &[&str], play: fn(&Run) -> Result) {
     let (command, timeout) = (command.iter().map(ToString::to_string).collect(), Duration::from_secs(60));
     let program = Program { command, directory: ".".into(), timeout, start_timeout: timeout };
-    let failure = Stage { name: "test", rule: "", play }.judge(&program);
+    let failure = program.judge(play);
     assert!(failure.is_none(), "{failure:#?}");
 }
 

@@ -4,6 +4,9 @@
 //! models of Redis rather than scripts: they answer any valid request, in any order and on any connection. A
 //! stage waits for what must happen, and a peer reports what must not. So the program's design, language and
 //! speed do not matter.
+//!
+//! A stage tests its idea, including the faults that it is about, with ordinary input. Invalid commands,
+//! unusual bytes, letter case, framing and limits are [`EdgeCase`]s, which a learner meets afterwards.
 
 #![expect(clippy::disallowed_methods, reason = "real processes need a real clock")]
 
@@ -35,6 +38,16 @@ pub struct Stage {
     pub rule: &'static str,
     /// Starts the program and its peers, and checks the rule.
     pub play: fn(&Run) -> Result,
+    /// What the stage also requires, in the order in which verdicts show it.
+    pub edge_cases: &'static [EdgeCase],
+}
+
+/// One kind of unusual input. It is played only if all stages work, so it may rely on any of them.
+pub struct EdgeCase {
+    /// What the program must do with this input, as one sentence.
+    pub rule: &'static str,
+    /// Starts the program and its peers, and checks the rule.
+    pub play: fn(&Run) -> Result,
 }
 
 /// How to run the program under test.
@@ -62,11 +75,11 @@ pub struct Failure {
     pub output: Vec<String>,
 }
 
-impl Stage {
-    /// Plays this stage. No process or socket of it is left afterwards.
-    pub fn judge(&self, program: &Program) -> Option<Failure> {
-        match Run::new(program) {
-            Ok(run) => run.finish((self.play)(&run)),
+impl Program {
+    /// Plays a stage or an edge case. No process or socket of it is left afterwards.
+    pub fn judge(&self, play: impl FnOnce(&Run) -> Result) -> Option<Failure> {
+        match Run::new(self) {
+            Ok(run) => run.finish(play(&run)),
             Err(detail) => Some(Failure { detail, messages: Vec::new(), output: Vec::new() }),
         }
     }

@@ -32,6 +32,8 @@ pub struct Run(Arc<Shared>);
 
 struct Shared {
     program: Program,
+    /// The run of which this one is an [attempt](Run::attempt).
+    parent: Option<Run>,
     directory: TempDir,
     state: Mutex<State>,
     failed: Condvar,
@@ -54,10 +56,15 @@ type MessageFilter = Box<dyn FnMut(&str) -> bool + Send>;
 
 impl Run {
     pub(crate) fn new(program: &Program) -> Result<Run> {
+        Run::with_parent(program, None)
+    }
+
+    fn with_parent(program: &Program, parent: Option<Run>) -> Result<Run> {
         let directory =
             TempDir::new().map_err(|error| format!("The test cannot create a folder: {error}."))?;
         Ok(Run(Arc::new(Shared {
             program: program.clone(),
+            parent,
             directory,
             state: Mutex::default(),
             failed: Condvar::new(),
@@ -113,6 +120,9 @@ impl Run {
     /// Ends the time that the program has for starting.
     pub(crate) fn record_start(&self) {
         self.state().has_started = true;
+        if let Some(parent) = &self.0.parent {
+            parent.record_start();
+        }
     }
 
     /// Whether the program's last lines on standard error contain `word`, in any letter case.
@@ -129,6 +139,7 @@ impl Run {
 
     /// Returns an error if the run has failed or ended.
     pub fn check(&self) -> Result {
+        self.0.parent.as_ref().map_or(Ok(()), Run::check)?;
         let state = self.state();
         state.error.clone().or_else(|| state.is_over.then(String::new)).map_or(Ok(()), Err)
     }
@@ -221,6 +232,18 @@ impl Run {
             }
             failure
         });
+        self.adopt(failure)
+    }
+
+    /// Plays a part in a new folder and with a new record. Its failure does not end this run, so the caller
+    /// may try again.
+    pub(crate) fn attempt(&self, part: Part<'_>) -> Result {
+        let run = Run::with_parent(self.program(), Some(self.clone()))?;
+        self.adopt(run.finish(part(&run)))
+    }
+
+    /// Takes over the record of a part, if it has failed.
+    fn adopt(&self, failure: Option<Failure>) -> Result {
         let Some(Failure { detail, messages, output }) = failure else { return Ok(()) };
         let mut state = self.state();
         (state.messages, state.output) = (messages.into(), output.into());

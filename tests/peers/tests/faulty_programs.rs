@@ -6,13 +6,13 @@ use std::sync::RwLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use peers::{Failure, Program, Result, Run, Stage};
+use peers::{Failure, Program, Result, Run};
 
 const SHORT: Duration = Duration::from_millis(100);
 const LONG: Duration = Duration::from_secs(60);
 
 fn judge(command: &[&str], timeout: Duration, play: fn(&Run) -> Result) -> Option<Failure> {
-    Stage { name: "test", rule: "", play }.judge(&program(command, timeout))
+    program(command, timeout).judge(play)
 }
 
 fn program(command: &[&str], timeout: Duration) -> Program {
@@ -41,7 +41,7 @@ fn a_first_build_may_take_longer_than_the_timeout() {
         process.read_line("no first line")?;
         process.read_line("no second line").map(drop)
     };
-    assert_eq!(Stage { name: "test", rule: "", play }.judge(&program).unwrap().detail, "no second line");
+    assert_eq!(program.judge(play).unwrap().detail, "no second line");
 }
 
 #[test]

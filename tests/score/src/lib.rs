@@ -58,7 +58,7 @@ use formats::catalog::Exercise;
 pub use allocator::peak_bytes;
 pub use lab::{Check, Family, Lab};
 pub use panic::with_input;
-pub use program::{Failure, Program, Stage};
+pub use program::{EdgeCase, Failure, Program, Stage};
 pub use storm;
 pub use task::Task;
 use verdict::Outcome;

@@ -1,4 +1,4 @@
-//! Exercises that are whole programs, and are judged stage by stage.
+//! Exercises that are whole programs, and are judged stage by stage, and then by their edge cases.
 //!
 //! Such an answer is a process of its own already, so it needs no child of the harness. The suite starts it
 //! and plays its peers, which keeps sockets and their dependencies out of the other labs' builds.
@@ -6,6 +6,9 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
 use std::time::Duration;
 
 use crate::compare::{Gutter, Timeline};
@@ -18,6 +21,10 @@ use crate::{Lab, fingerprint, panic, runs, settings, source};
 const PERIODIC: usize = 5;
 /// How many lines of the program's output a verdict shows.
 const OUTPUT_LINES: usize = 4;
+/// How many edge cases are played at once. They mostly wait, but a program may need much CPU time to start.
+const EDGE_CASE_THREADS: usize = 4;
+
+type Play = Box<dyn Fn(Duration) -> Option<Failure> + Send + Sync>;
 
 /// A program to judge.
 pub struct Program {
@@ -34,7 +41,17 @@ pub struct Stage {
     /// What the program must do, as one sentence.
     pub rule: &'static str,
     /// Runs the program, and waits at most this long for each thing that must happen.
-    pub play: Box<dyn Fn(Duration) -> Option<Failure> + Send + Sync>,
+    pub play: Play,
+    /// These are played once all stages work, so that a learner meets the ideas before unusual input.
+    pub edge_cases: Vec<EdgeCase>,
+}
+
+/// One kind of unusual input that a stage must also handle.
+pub struct EdgeCase {
+    /// What the program must do with it, as one sentence.
+    pub rule: &'static str,
+    /// Runs the program, as [`Stage::play`] does.
+    pub play: Play,
 }
 
 /// Why a stage has failed.
@@ -49,7 +66,7 @@ pub struct Failure {
     pub output: Vec<String>,
 }
 
-/// Plays the stages up to the first that fails.
+/// Plays the stages up to the first that fails, and if none does, all edge cases.
 pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -> Outcome {
     let failed = |verdict| Outcome::Failed(Box::new(verdict));
     let refuse = |rule: &str, happened: &str| {
@@ -70,19 +87,24 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
         return Outcome::NotStarted { reached: id.into(), missing: None };
     }
     let file = catalog.exercise(id).map_or("", |exercise| &exercise.file);
-    for (index, stage) in stages.iter().enumerate() {
-        let Ok(failure) = catch_unwind(AssertUnwindSafe(|| (stage.play)(settings::timeout()))) else {
+    let report = |index: usize, rule: &str, fault: Fault, edge_cases_left| {
+        let stage = &stages[index];
+        let Fault::Program(failure) = fault else {
             return failed(Verdict::workbook(format!("The stage \"{}\" panicked.", stage.name), Vec::new()));
         };
-        let Some(failure) = failure else { continue };
         if options.echo {
             let _ = writeln!(io::stdout(), "---- {id}, {} ----\n{}", stage.name, failure.output.join("\n"));
         }
         let messages = folded(&failure.messages);
         let passed = stages[..index].iter().map(|stage| stage.name.into()).collect();
         let verdict = Verdict {
-            stage: Some(FailedStage { name: stage.name.into(), passed, total: stages.len() }),
-            rule: stage.rule.into(),
+            stage: Some(FailedStage {
+                name: stage.name.into(),
+                passed,
+                total: stages.len(),
+                edge_cases_left,
+            }),
+            rule: rule.into(),
             fingerprint: fingerprint::of_stage(stage.name, &failure.detail),
             happened: failure.detail,
             timeline: timeline(&messages, &failure.routine),
@@ -91,9 +113,52 @@ pub(crate) fn judge(lab: &Lab, id: &str, program: &Program, options: &Options) -
             ..Verdict::default()
         };
         runs::keep_stage(id, &verdict, messages, folded(&failure.output));
-        return failed(verdict);
+        failed(verdict)
+    };
+    for (index, stage) in stages.iter().enumerate() {
+        if let Some(fault) = find_fault(&stage.play) {
+            return report(index, stage.rule, fault, 0);
+        }
     }
-    Outcome::Passed { timeline: Timeline::new() }
+    let left = failing_edge_cases(stages);
+    let count = left.len();
+    match left.into_iter().next() {
+        Some((index, case, fault)) => report(index, case.rule, fault, count),
+        None => Outcome::Passed { timeline: Timeline::new() },
+    }
+}
+
+/// What has kept a stage or an edge case from passing.
+enum Fault {
+    Program(Failure),
+    /// The test itself has panicked.
+    Workbook,
+}
+
+fn find_fault(play: &Play) -> Option<Fault> {
+    match catch_unwind(AssertUnwindSafe(|| play(settings::timeout()))) {
+        Ok(failure) => failure.map(Fault::Program),
+        Err(_) => Some(Fault::Workbook),
+    }
+}
+
+/// The edge cases that fail, in order, each with the index of its stage.
+fn failing_edge_cases(stages: &[Stage]) -> Vec<(usize, &EdgeCase, Fault)> {
+    let mut cases = Vec::new();
+    for (index, stage) in stages.iter().enumerate() {
+        cases.extend(stage.edge_cases.iter().map(|case| (index, case, OnceLock::new())));
+    }
+    let next = AtomicUsize::new(0);
+    thread::scope(|scope| {
+        for _ in 0..EDGE_CASE_THREADS {
+            scope.spawn(|| {
+                while let Some((_, case, fault)) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    fault.get_or_init(|| find_fault(&case.play));
+                }
+            });
+        }
+    });
+    cases.into_iter().filter_map(|(index, case, fault)| Some((index, case, fault.into_inner()??))).collect()
 }
 
 fn is_note(line: &str) -> bool {

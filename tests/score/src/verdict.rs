@@ -61,7 +61,7 @@ pub(crate) struct Verdict {
     pub(crate) stage: Option<FailedStage>,
 }
 
-/// The first stage that a program fails.
+/// The first stage that a program fails, or else the stage of its first failing edge case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FailedStage {
     pub(crate) name: String,
@@ -69,11 +69,25 @@ pub(crate) struct FailedStage {
     pub(crate) passed: Vec<String>,
     /// How many stages the program has.
     pub(crate) total: usize,
+    /// How many edge cases of all stages fail. It is 0 until all stages work, because none is played before.
+    pub(crate) edge_cases_left: usize,
+}
+
+impl FailedStage {
+    /// Says how many edge cases fail, if all stages work.
+    pub(crate) fn remainder(&self) -> Option<String> {
+        match self.edge_cases_left {
+            0 => None,
+            1 => Some("1 edge case is left".into()),
+            count => Some(format!("{count} edge cases are left")),
+        }
+    }
 }
 
 impl fmt::Display for FailedStage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "stage {} of {}: {}", self.passed.len() + 1, self.total, self.name)
+        let prefix = if self.edge_cases_left > 0 { "an edge case in " } else { "" };
+        write!(f, "{prefix}stage {} of {}: {}", self.passed.len() + 1, self.total, self.name)
     }
 }
 

@@ -4,7 +4,7 @@ use std::process::{Command, ExitCode};
 use std::{env, fs};
 
 use libtest_mimic::{Arguments, Trial};
-use score::{Check, Failure, Lab, Program, Stage};
+use score::{Check, EdgeCase, Failure, Lab, Program, Stage};
 
 const CATALOG: &str = r#"{"exercises": [
     {"id": "9.1", "title": "A", "core": true, "file": "a.rs", "chapter": "ch.html#a",
@@ -12,7 +12,7 @@ const CATALOG: &str = r#"{"exercises": [
     {"id": "9.2", "title": "A", "core": true, "file": "b.rs"}]}"#;
 
 /// What the two programs do, the arguments, whether the lab passes, and texts on the screen.
-const CASES: [(&str, &[&str], bool, &[&str]); 7] = [
+const CASES: [(&str, &[&str], bool, &[&str]); 10] = [
     ("untouched untouched", &[], false, &["every lab starts red"]),
     ("passes untouched", &[], true, &["1 passed; 0 failed; 1 ignored", "drill 9"]),
     ("untouched passes", &["9.1"], false, &["Start     9.1"]),
@@ -23,6 +23,19 @@ const CASES: [(&str, &[&str], bool, &[&str]); 7] = [
         false,
         &["stage 2 of 2: the vote", "Passed    ping", "# down", "(99 times)", "it is silent", "#a-the-vote"],
     ),
+    (
+        "fragile passes",
+        &["9.1"],
+        false,
+        &[
+            "all 2 stages work; 2 edge cases are left",
+            "an edge case in stage 1 of 2: ping",
+            "Any bytes.",
+            "#a-ping",
+        ],
+    ),
+    ("passes fragile", &[], false, &["2 edge cases are left", "1 passed; 1 failed"]),
+    ("panics-late passes", &["9.1"], false, &["a fault of the workbook"]),
     ("misconfigured passes", &[], false, &["a typo"]),
     ("panics passes", &["9.1"], false, &["a fault of the workbook"]),
 ];
@@ -40,9 +53,27 @@ fn program(behaviour: &'static str) -> Program {
             output: Vec::new(),
         })
     };
+    let edge_case = |rule, is_hard: bool| {
+        let play = move |_| {
+            assert_ne!(behaviour, "panics-late");
+            let (detail, messages, routine, output) = Default::default();
+            (is_hard && behaviour != "passes").then_some(Failure { detail, messages, routine, output })
+        };
+        EdgeCase { rule, play: Box::new(play) }
+    };
     let stages = vec![
-        Stage { name: "ping", rule: "It pings.", play: Box::new(|_| None) },
-        Stage { name: "the vote", rule: "It votes.", play: Box::new(play) },
+        Stage {
+            name: "ping",
+            rule: "It pings.",
+            play: Box::new(|_| None),
+            edge_cases: vec![edge_case("Any case.", false), edge_case("Any bytes.", true)],
+        },
+        Stage {
+            name: "the vote",
+            rule: "It votes.",
+            play: Box::new(play),
+            edge_cases: vec![edge_case("Any epoch.", true)],
+        },
     ];
     Program {
         starter: (behaviour == "untouched").then(|| "fn main() {}".into()),

@@ -20,6 +20,8 @@ pub struct Patch {
     pub name: String,
     /// The first stage that the patched program fails.
     pub stage: String,
+    /// How many edge cases fail, if all stages work. The first of them belongs to `stage`.
+    pub edge_cases: Option<usize>,
     /// The misconception and its consequence.
     pub why: String,
     /// Whether a program that lacks the stage fails in the same way, so that no verdict may name this cause.

@@ -146,12 +146,22 @@ impl Build {
 
     /// Scores a patched program, and leaves the screen in its folder for the author to read.
     fn score(&self, program: Program, patch: &Patch, folder: &Path) -> Result<String> {
-        let report = self.report(program, folder, &folder.join("screen.txt"), &[])?;
+        let screen = folder.join("screen.txt");
+        let report = self.report(program, folder, &screen, &[])?;
         let fingerprint = mistakes::caught(&report, program.id)?;
         let stage = &patch.stage;
         ensure!(
             fingerprint.starts_with(&format!("stage {stage} |")),
             "should fail at \"{stage}\", but fails at {fingerprint}"
+        );
+        let expected = match patch.edge_cases {
+            Some(count) => format!("stages work; {count} edge case"),
+            None => ", stage ".into(),
+        };
+        ensure!(
+            source::read(&screen)?.contains(&expected),
+            "`edge_cases` does not match the verdict in {}",
+            screen.display()
         );
         Ok(if patch.ambiguous { String::new() } else { fingerprint })
     }

@@ -54,10 +54,6 @@ fn retries(run: &Run) -> Result {
     session.model().faults.refusals = (CLUSTERDOWN, 11);
     session.expect("When the cluster is down for eleven periods", "GET bar", "102")?;
 
-    let error = "NOPERM No permissions to access the 'TASK:LOADING' key";
-    session.model().faults.refusals = (error, 1);
-    session.expect("After another error", "GET TASK:LOADING", &format!("(error) {error}"))?;
-
     run.note("the slot is migrating");
     session.model().topology.migration = Some((key_slot("bar"), EMPTY));
     session.model().faults.loss = Some(Loss::Reply);
@@ -72,6 +68,13 @@ fn retries(run: &Run) -> Result {
         "When more lines arrive while a command is retried",
         &[("SET bar tea", "OK"), ("GET bar", "tea"), ("KEYSLOT foo", "12182")],
     )
+}
+
+pub(super) fn misleading_error(run: &Run) -> Result {
+    let mut session = Session::start(run, TIMERS)?;
+    let error = "NOPERM No permissions to access the 'TASK:LOADING' key";
+    session.model().faults.refusals = (error, 1);
+    session.expect("After another error", "GET TASK:LOADING", &format!("(error) {error}"))
 }
 
 /// The node that fails never redirects, so only a new table leads to the slot's next owner.

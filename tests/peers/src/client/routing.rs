@@ -18,15 +18,34 @@ pub(super) fn slots(run: &Run) -> Result {
     let session = Session::join(run, Cluster::start(run)?, SEED, None)?;
     session.pipe("With --node as the only argument", &[("KEYSLOT foo", "12182")])?;
 
+    key_slots(
+        run,
+        &[
+            ("While its input stays open", &["foo"]),
+            ("For a key without braces", &["123456789", "Price:42"]),
+            ("For a key with a hash tag", &["cart:{foo}", "{42}:name", "{a}"]),
+        ],
+    )
+}
+
+pub(super) fn unusual_keys(run: &Run) -> Result {
+    key_slots(
+        run,
+        &[
+            ("For a key without an opening brace", &["a}b"]),
+            ("For a key with several braces", &["{foo}{bar}", "a{{b}}", "a}b{c}"]),
+            (
+                "For a key with an empty or unclosed tag",
+                &["cart:{}", "{}{foo}", "cart:{foo", "cart:{", "{}}"],
+            ),
+            ("For a key with characters of several bytes", &["café", "日本:{茶}:1", "é{a}"]),
+        ],
+    )
+}
+
+fn key_slots(run: &Run, cases: &[(&str, &[&str])]) -> Result {
     let mut session = Session::start(run, TIMERS)?;
-    for (situation, keys) in [
-        ("While its input stays open", &["foo"][..]),
-        ("For a key without braces", &["123456789", "Price:42", "a}b"]),
-        ("For a key with a hash tag", &["cart:{foo}", "{42}:name", "{a}"]),
-        ("For a key with several braces", &["{foo}{bar}", "a{{b}}", "a}b{c}"]),
-        ("For a key with an empty or unclosed tag", &["cart:{}", "{}{foo}", "cart:{foo", "cart:{", "{}}"]),
-        ("For a key with characters of several bytes", &["café", "日本:{茶}:1", "é{a}"]),
-    ] {
+    for &(situation, keys) in cases {
         for key in keys {
             session.expect(situation, &format!("KEYSLOT {key}"), &key_slot(key).to_string())?;
             let has_asked = session.model().seen.keyslot_request;
@@ -39,13 +58,11 @@ pub(super) fn slots(run: &Run) -> Result {
 pub(super) fn routing(run: &Run) -> Result {
     let cluster = Cluster::start(run)?;
     cluster.model().move_slot(key_slot("price"), EMPTY);
-    cluster.model().faults.sends_slowly = true;
     let mut session = Session::join(run, cluster, SEED, Some(LONG_PERIOD))?;
     session.store("price", "12 euros");
-    session.expect_routed("When replies arrive in pieces", "SET foo Tea", "OK")?;
-    session.expect_routed("When replies arrive in pieces", "GET foo", "Tea")?;
-    session.model().faults.sends_slowly = false;
     for (situation, command, expected) in [
+        (HEALTHY, "SET foo Tea", "OK"),
+        (HEALTHY, "GET foo", "Tea"),
         (HEALTHY, "INCR c", "1"),
         ("For a master with a replica", "INCR bar", "1"),
         ("For a key with a hash tag", "INCR visits:{c}", "1"),
@@ -61,16 +78,22 @@ pub(super) fn routing(run: &Run) -> Result {
         session.expect_routed("At the end of a range", &format!("GET {key}"), "(nil)")?;
     }
     session.expect_cached("bar", "Your client reloads the slot table for every command.")?;
-    typed_values(run, &mut session)?;
-    stored_values(run, &mut session)?;
-    typing_errors(&mut session)?;
     session.pipe(
         "When several lines arrive at once and the input ends",
         &[("SET foo 1", "OK"), ("INCR c", "2"), ("INCR foo", "2"), ("GET bar", "1"), ("GET foo", "2")],
     )
 }
 
-fn typed_values(run: &Run, session: &mut Session) -> Result {
+pub(super) fn replies_in_pieces(run: &Run) -> Result {
+    let cluster = Cluster::start(run)?;
+    cluster.model().faults.sends_slowly = true;
+    let mut session = Session::join(run, cluster, SEED, Some(LONG_PERIOD))?;
+    session.expect_routed("When replies arrive in pieces", "SET foo Tea", "OK")?;
+    session.expect_routed("When replies arrive in pieces", "GET foo", "Tea")
+}
+
+pub(super) fn typed_values(run: &Run) -> Result {
+    let mut session = Session::start(run, LONG_PERIOD)?;
     let long = "0123456789".repeat(1000);
     for (situation, key, value) in [
         ("For characters of several bytes", "drink", "café"),
@@ -90,7 +113,8 @@ fn typed_values(run: &Run, session: &mut Session) -> Result {
     Ok(())
 }
 
-fn stored_values(run: &Run, session: &mut Session) -> Result {
+pub(super) fn stored_values(run: &Run) -> Result {
+    let mut session = Session::start(run, LONG_PERIOD)?;
     let long = "é0123456".repeat(25_000);
     for (situation, values) in [
         ("For an empty value", &[""][..]),
@@ -107,11 +131,21 @@ fn stored_values(run: &Run, session: &mut Session) -> Result {
             session.expect(situation, "GET foo", value)?;
         }
     }
+    Ok(())
+}
+
+pub(super) fn large_numbers(run: &Run) -> Result {
+    let mut session = Session::start(run, LONG_PERIOD)?;
     for number in [-2, -5_000_000_000, (1 << 53) + 2, i64::MAX - 1] {
         session.store("foo", number.to_string());
         session.expect("For a signed 64-bit number", "INCR foo", &(number + 1).to_string())?;
     }
-    // The chapter leaves open how these are shown. But the client must read all of them, and go on.
+    Ok(())
+}
+
+/// The chapter leaves open how these are shown. But the client must read all of them, and go on.
+pub(super) fn binary_values(run: &Run) -> Result {
+    let mut session = Session::start(run, LONG_PERIOD)?;
     for (situation, value) in [
         ("For a value that is not UTF-8", &b"first \xFF last"[..]),
         ("For a value with a line break", b"first\r\nlast"),
@@ -133,7 +167,8 @@ fn stored_values(run: &Run, session: &mut Session) -> Result {
 }
 
 /// The chapter leaves open what the client prints for these lines, but it may exit only when its input ends.
-fn typing_errors(session: &mut Session) -> Result {
+pub(super) fn typing_errors(run: &Run) -> Result {
+    let mut session = Session::start(run, LONG_PERIOD)?;
     let situation = "After an empty line and an unknown command";
     session.process.type_line("\nFLY away\nKEYSLOT foo");
     for _ in 0..3 {

@@ -39,7 +39,6 @@ fn closed_connections(run: &Run) -> Result {
     }
     session.model().faults.loss = Some(Loss::SlowReply);
     session.expect("When the reply takes longer than --period, but less than --timeout", "INCR foo", "3")?;
-    lower_case(&mut session)?;
 
     session.cluster.kill(THIRD);
     session.cluster.restart(THIRD)?;
@@ -63,7 +62,9 @@ fn closed_connections(run: &Run) -> Result {
 }
 
 /// A client need not understand commands in lower case. If it sends them, the same rules apply.
-fn lower_case(session: &mut Session) -> Result {
+pub(super) fn lower_case(run: &Run) -> Result {
+    let mut session = Session::start(run, TIMERS)?;
+    session.expect(HEALTHY, "SET foo 3", "OK")?;
     let situation = "When the connection closes before the reply";
     for (command, expected) in [("get foo", "3"), ("incr foo", "(unknown)")] {
         session.model().faults.loss = Some(Loss::Reply);

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::history::History;
 use super::plan::{Fault, Plan};
 use super::rdb::Format;
 use super::scene::Scene;
@@ -13,19 +14,34 @@ const BUSY_PERIOD: Duration = Duration::from_millis(200);
 
 pub(super) fn acknowledge(run: &Run) -> Result {
     run.play_parts(&[
-        &offsets,
-        &getack,
-        &idle_master,
+        &|run| offsets(run, "tea", b"a lamp on a desk"),
+        &|run| getack(run, "REPLCONF GETACK *"),
+        &|run| idle_master(run, shop()),
         &busy_master,
-        &|run| unsupported_snapshot(run, Format::WithExpiry, "an expiry time"),
-        &|run| unsupported_snapshot(run, Format::WithSecondDatabase, "a key in database 1"),
     ])
 }
 
-fn offsets(run: &Run) -> Result {
+pub(super) fn any_bytes(run: &Run) -> Result {
+    offsets(run, "café", &BINARY.repeat(1000))
+}
+
+pub(super) fn large_offset(run: &Run) -> Result {
+    idle_master(run, shop_at(usize::try_from(5_000_000_000_u64).unwrap_or(5000)))
+}
+
+pub(super) fn unsupported_snapshots(run: &Run) -> Result {
+    run.play_parts(&[&|run| unsupported_snapshot(run, Format::WithExpiry, "an expiry time"), &|run| {
+        unsupported_snapshot(run, Format::WithSecondDatabase, "a key in database 1")
+    }])
+}
+
+fn offsets(run: &Run, drink: &str, photo: &[u8]) -> Result {
     let mut scene = following(run, PERIOD)?;
     scene.await_ack()?;
-    scene.replicate(&["PING", "PUBLISH news hello", "SET drink café", "DEL missing"], "PING and PUBLISH")?;
+    scene.replicate(
+        &["PING", "PUBLISH news hello", &format!("SET drink {drink}"), "DEL missing"],
+        "PING and PUBLISH",
+    )?;
     scene.await_ack()?;
     scene.write(&["MULTI", "INCR visits"]);
     scene.await_heartbeats(3)?;
@@ -33,7 +49,7 @@ fn offsets(run: &Run) -> Result {
     scene.await_ack()?;
 
     scene.master().plan.withheld = 7;
-    scene.master().history.execute(&[b"SET", b"photo", &BINARY.repeat(1000)]);
+    scene.master().history.execute(&[b"SET", b"photo", photo]);
     scene.write(&[]);
     scene.await_heartbeats(3)?;
     scene.master().plan.withheld = 0;
@@ -43,12 +59,12 @@ fn offsets(run: &Run) -> Result {
     scene.await_ack()
 }
 
-fn getack(run: &Run) -> Result {
+pub(super) fn getack(run: &Run, request: &str) -> Result {
     let plan =
         Plan { checks_acks: true, writes_during_sync: &["SELECT 0", "INCR visits"], ..Plan::default() };
     let mut scene = Scene::start(run, LONG_PERIOD, shop(), plan)?;
     scene.replicate(&[], "the snapshot")?;
-    for request in ["REPLCONF GETACK *", "REPLCONF GETACK *", "replconf GETACK *"] {
+    for _ in 0..3 {
         scene.master().history.write(&["INCR visits"]);
         let offset = scene.master().history.offset();
         run.note("a client of the master sends WAIT 1 0");
@@ -62,10 +78,8 @@ fn getack(run: &Run) -> Result {
     Ok(())
 }
 
-/// No command follows the snapshot, whose offset needs more than 32 bits. A timer of one second, instead of
-/// `--period`, runs out of time.
-fn idle_master(run: &Run) -> Result {
-    let history = shop_at(usize::try_from(5_000_000_000_u64).unwrap_or(5000));
+/// No command follows the snapshot. A timer of one second, instead of `--period`, runs out of time.
+fn idle_master(run: &Run, history: History) -> Result {
     let scene = Scene::start(run, SHORT_PERIOD, history, Plan { checks_acks: true, ..Plan::default() })?;
     run.wait_until(
         "Your replica does not acknowledge the offset of a snapshot that no command follows.",

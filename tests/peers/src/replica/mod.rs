@@ -11,7 +11,7 @@ mod scene;
 mod snapshot;
 mod stream;
 
-use crate::{Result, Run, Stage};
+use crate::{EdgeCase, Result, Run, Stage};
 use history::History;
 use plan::Plan;
 use scene::Scene;
@@ -22,36 +22,96 @@ pub const STAGES: &[Stage] = &[
         name: "handshake",
         rule: "A new replica announces its port and the capability psync2, and then sends PSYNC ? -1.",
         play: snapshot::handshake,
+        edge_cases: &[],
     },
     Stage {
         name: "snapshot",
         rule: "The replica loads the master's snapshot, and answers its clients' PING and GET.",
         play: snapshot::snapshot,
+        edge_cases: &[
+            EdgeCase { rule: "A command's name may come in any letter case.", play: snapshot::letter_case },
+            EdgeCase {
+                rule: "Many clients may send commands together or in pieces, and leave at any time.",
+                play: snapshot::framing,
+            },
+            EdgeCase {
+                rule: "A snapshot may use every encoding, and its strings may contain any bytes.",
+                play: snapshot::encodings,
+            },
+            EdgeCase {
+                rule: "A snapshot's strings may be compressed with LZF.",
+                play: snapshot::compression,
+            },
+        ],
     },
     Stage {
         name: "stream",
         rule: "The replica applies the stream in order and without replies, and never skips a write.",
         play: stream::stream,
+        edge_cases: &[
+            EdgeCase { rule: "INCR is exact for every signed 64-bit number.", play: stream::large_numbers },
+            EdgeCase { rule: "A command's name may come in any letter case.", play: stream::letter_case },
+            EdgeCase {
+                rule: "Keys and values may contain any bytes, and may arrive in pieces.",
+                play: stream::any_bytes,
+            },
+            EdgeCase {
+                rule: "The stream may follow an empty snapshot at offset 0.",
+                play: stream::empty_master,
+            },
+            EdgeCase {
+                rule: "The replica refuses a stream that selects another database.",
+                play: stream::other_database,
+            },
+            EdgeCase { rule: "The replica refuses a SET with an expiry time.", play: stream::expiry },
+        ],
     },
     Stage {
         name: "read-only",
-        rule: "The replica refuses a client's writes with READONLY, and unknown commands by name.",
+        rule: "The replica refuses a client's writes with READONLY.",
         play: stream::read_only,
+        edge_cases: &[
+            EdgeCase {
+                rule: "A client's write gets READONLY, whatever its letter case and its arguments.",
+                play: stream::unusual_writes,
+            },
+            EdgeCase {
+                rule: "An unknown command gets an error that names it.",
+                play: stream::unknown_commands,
+            },
+        ],
     },
     Stage {
         name: "acknowledge",
         rule: "The replica reports the offset that it has applied, in every period and after each GETACK.",
         play: acknowledge::acknowledge,
+        edge_cases: &[
+            EdgeCase { rule: "The offset counts bytes, not characters.", play: acknowledge::any_bytes },
+            EdgeCase {
+                rule: "A command's name may come in any letter case.",
+                play: |run| acknowledge::getack(run, "replconf GETACK *"),
+            },
+            EdgeCase { rule: "An offset may need more than 32 bits.", play: acknowledge::large_offset },
+            EdgeCase {
+                rule: "A snapshot with an expiry time or another database is an error.",
+                play: acknowledge::unsupported_snapshots,
+            },
+        ],
     },
     Stage {
         name: "resume",
         rule: "After a failure, the replica waits one period, and asks for the first byte that it has not applied.",
         play: resume::resume,
+        edge_cases: &[EdgeCase {
+            rule: "The replica also resumes at offset 0, and an empty snapshot replaces its keys.",
+            play: resume::new_master,
+        }],
     },
     Stage {
         name: "promotion",
         rule: "The replica adopts the replication ID of a promoted master, and follows its history.",
         play: resume::promotion,
+        edge_cases: &[],
     },
 ];
 

@@ -16,7 +16,7 @@ pub(super) fn resume(run: &Run) -> Result {
         &broken_links,
         &new_snapshots,
         &failed_attempts,
-        &late_master,
+        &|run| late_master(run, shop()).map(drop),
         &refused_command,
         &|run| pauses(run, Fault::CloseAfterSync, "the link breaks"),
         &|run| pauses(run, LOADING, "the master answers PING with an error"),
@@ -104,17 +104,21 @@ fn failed_attempts(run: &Run) -> Result {
     scene.check_recovery("the master's restart")
 }
 
-/// The master is also new, so its offset is 0.
-fn late_master(run: &Run) -> Result {
+fn late_master(run: &Run, history: History) -> Result<Scene> {
     run.note("the master is down");
     let plan = Plan { checks_acks: true, faults: [Fault::CloseBeforeSnapshot].into(), ..Plan::default() };
-    let mut scene = Scene::launch(run, PERIOD, shop_at(0), plan, false)?;
+    let mut scene = Scene::launch(run, PERIOD, history, plan, false)?;
     scene.starts_listening()?;
     run.idle(10)?;
     scene.start_master()?;
     scene.await_link("a start without a master")?;
     scene.await_snapshot("greeting", "its first snapshot")?;
     scene.await_heartbeats(2)?;
+    Ok(scene)
+}
+
+pub(super) fn new_master(run: &Run) -> Result {
+    let mut scene = late_master(run, shop_at(0))?;
     scene.reconnect("the link breaks, and the offset is still 0", |_| {})?;
     scene.replicate(&["SELECT 0"], "+CONTINUE at offset 0")?;
     scene.reconnect("the master restarts empty", |master| master.history = History::new(SECOND_ID, 9000))?;

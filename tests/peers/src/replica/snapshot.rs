@@ -17,7 +17,7 @@ pub(super) fn handshake(run: &Run) -> Result {
 
 /// Each part adds one difficulty, because a program that cannot load a snapshot does not show why.
 pub(super) fn snapshot(run: &Run) -> Result {
-    run.play_parts(&[&clients, &encodings, &compression, &keepalives])
+    run.play_parts(&[&clients, &keepalives])
 }
 
 /// Sends a snapshot with these further keys, and compares their values.
@@ -25,11 +25,11 @@ fn load(run: &Run, period: &str, keys: &[(&[u8], &[u8])], plan: Plan, what: &str
     let mut history = shop();
     history.keys.extend(keys.iter().map(|(key, value)| (key.to_vec(), value.to_vec())));
     // A program may serve each key as soon as it has read it, so the wait is for the last one.
-    history.keys.append(&mut Keys::from([("😀".into(), "last".into())]));
+    history.keys.append(&mut Keys::from([("zone".into(), "last".into())]));
     let mut scene = Scene::start(run, period, history, plan)?;
     scene.await_snapshot("greeting", what)?;
     run.wait_for(&format!("GET does not find the last key of {what}."), || {
-        Ok(scene.agrees_on("😀")?.then_some(()))
+        Ok(scene.agrees_on("zone")?.then_some(()))
     })?;
     for (key, _) in keys {
         let name = format!("{:.20}", key.escape_ascii().to_string());
@@ -45,10 +45,10 @@ fn plain() -> Plan {
     Plan { omits_keepalives: true, ..Plan::default() }
 }
 
-fn encodings(run: &Run) -> Result {
+pub(super) fn encodings(run: &Run) -> Result {
     let (long, huge) = (Vec::from_iter(0..=255), BINARY.repeat(8000));
     let longer = [&long[..], &Vec::from_iter((0..=255).rev())].concat();
-    let keys: [(&[u8], &[u8]); 18] = [
+    let keys: [(&[u8], &[u8]); 19] = [
         (b"empty", b""),
         (b"", b"an empty key"),
         (b"Greeting", b" Hi \r\n"),
@@ -60,6 +60,7 @@ fn encodings(run: &Run) -> Result {
         (b"int64", b"9007199254740993"),
         (b"zeros", b"007"),
         (b"1234", b"a numeric key"),
+        ("mood:😀".as_bytes(), b"a key in UTF-8"),
         (b"binary", BINARY),
         (BINARY, b"a binary key"),
         (b"63 bytes", &long[..63]),
@@ -79,7 +80,7 @@ fn encodings(run: &Run) -> Result {
     )
 }
 
-fn compression(run: &Run) -> Result {
+pub(super) fn compression(run: &Run) -> Result {
     let catalogue = Vec::from_iter((0..2000).map(|item| format!("item {} ----", item % 300))).concat();
     let keys: [(&[u8], &[u8]); 3] = [
         (b"compressed", catalogue.as_bytes()),
@@ -93,24 +94,45 @@ fn keepalives(run: &Run) -> Result {
     load(run, PERIOD, &[], Plan::default(), "a snapshot that follows keepalive newlines").map(drop)
 }
 
-fn clients(run: &Run) -> Result {
-    let keys: [(&[u8], &[u8]); 1] = [(b"price", b"12 euros")];
-    let mut scene = load(run, PERIOD, &keys, plain(), "a short snapshot")?;
-    scene.compare("missing", "GET of a missing key does not return $-1.")?;
+fn short_snapshot(run: &Run) -> Result<Scene> {
+    load(run, PERIOD, &[(b"price", b"12 euros")], plain(), "a short snapshot")
+}
 
-    let (ping, get) = (Frame::strings(&["PING"]).encode(), Frame::strings(&["get", "greeting"]).encode());
-    let (pong, hello) = (Frame::Simple("PONG".into()), Frame::bulk("hello"));
+fn pong() -> Frame {
+    Frame::Simple("PONG".into())
+}
+
+fn clients(run: &Run) -> Result {
+    let mut scene = short_snapshot(run)?;
+    scene.compare("missing", "GET of a missing key does not return $-1.")?;
     let second = scene.connect("second client")?;
-    second.send_bytes(&[&ping[..], &get].concat(), "PING, and directly after it: get greeting");
+    second.send(&Frame::strings(&["PING"]));
     let reply =
         second.read_frame("Your replica does not serve a second client while the first is connected.")?;
-    run.require(reply == pong, "Your replica does not answer PING with +PONG.")?;
-    let reply = second.read_frame("Your replica answers only the first of two pipelined commands.")?;
-    run.require(reply == hello, "Your replica does not understand `get` in lower case.")?;
-    run.require(second.call(&["Ping"])? == pong, "Your replica does not understand `Ping` in mixed case.")?;
+    run.require(reply == pong(), "Your replica does not answer PING with +PONG.")
+}
+
+pub(super) fn letter_case(run: &Run) -> Result {
+    let mut scene = short_snapshot(run)?;
+    let reply = scene.call(&["get", "greeting"])?;
+    run.require(reply == Frame::bulk("hello"), "Your replica does not understand `get` in lower case.")?;
+    run.require(scene.call(&["Ping"])? == pong(), "Your replica does not understand `Ping` in mixed case.")
+}
+
+pub(super) fn framing(run: &Run) -> Result {
+    let mut scene = short_snapshot(run)?;
+    let (ping, get) = (Frame::strings(&["PING"]).encode(), Frame::strings(&["GET", "greeting"]).encode());
+    let hello = Frame::bulk("hello");
+    let second = scene.connect("second client")?;
+    second.send_bytes(&[&ping[..], &get].concat(), "PING, and directly after it: GET greeting");
+    let otherwise = "Your replica does not answer both of two pipelined commands.";
+    run.require(
+        second.read_frame(otherwise)? == pong() && second.read_frame(otherwise)? == hello,
+        otherwise,
+    )?;
 
     let (head, tail) = get.split_at(get.len() - 6);
-    second.send_slowly(head, "(the first bytes of: get greeting)");
+    second.send_slowly(head, "(the first bytes of: GET greeting)");
     scene.compare("price", "Your replica mixes up the input of two clients.")?;
     second.send_slowly(tail, "(the rest)");
     let otherwise = "Your replica does not answer a command that arrives in pieces.";

@@ -16,8 +16,6 @@ pub(super) fn stream(run: &Run) -> Result {
         &writes,
         &idle_link,
         &|run| refuses(run, &["XADD events 1-0 kind sale"], "XADD", "XADD"),
-        &|run| refuses(run, &["SELECT 1"], "SELECT", "SELECT 1"),
-        &|run| refuses(run, &["SET visits 0 PXAT 4102444800000"], "SET", "SET with an expiry time"),
         &|run| {
             let commands = ["MULTI", "INCR visits", "PFADD visitors ada", "INCR visits", "EXEC"];
             refuses(run, &commands, "PFADD", "PFADD inside a transaction")
@@ -31,30 +29,36 @@ fn writes(run: &Run) -> Result {
     scene.replicate(&[], "SELECT 0 and SET")?;
     scene.compare("price", "Your replica loses the write that directly follows the snapshot.")?;
     scene.replicate(&["PING", "PUBLISH news hello"], "PING and PUBLISH")?;
-    scene.replicate(&["DEL price missing greeting price"], "DEL")?;
+    scene.replicate(&["DEL price missing greeting"], "DEL")?;
     for key in ["price", "greeting"] {
         scene.compare(key, "DEL does not remove all the keys that it names.")?;
     }
-    increments(&mut scene)?;
-    any_bytes(&mut scene)?;
+    let cases = [
+        ("visits", None, "INCR does not add 1 to a value from the snapshot."),
+        ("orders", None, "INCR of a missing key does not result in 1."),
+        ("price", None, "INCR of a deleted key does not result in 1."),
+    ];
+    increments(&mut scene, &cases)?;
     transactions(run, &mut scene)?;
     scene.replicate(&["SET visits 10"], "SET")?;
     long_transaction(run, &mut scene)
 }
 
 fn idle_link(run: &Run) -> Result {
-    let mut scene = Scene::start(run, PERIOD, shop(), Plan::default())?;
-    scene.replicate(&["SELECT 0"], "the snapshot")?;
+    let mut scene = streaming(run)?;
     run.note("the stream is idle");
     run.idle(102)?;
     scene.replicate(&[], "a second without commands")
 }
 
-fn increments(scene: &mut Scene) -> Result {
+fn streaming(run: &Run) -> Result<Scene> {
+    let mut scene = Scene::start(run, PERIOD, shop(), Plan::default())?;
+    scene.replicate(&["SELECT 0"], "the snapshot")?;
+    Ok(scene)
+}
+
+pub(super) fn large_numbers(run: &Run) -> Result {
     let cases = [
-        ("visits", None, "INCR does not add 1 to a value from the snapshot."),
-        ("orders", None, "INCR of a missing key does not result in 1."),
-        ("price", None, "INCR of a deleted key does not result in 1."),
         ("debt", Some(-5_000_000_000), "INCR does not add 1 to a negative 64-bit number."),
         ("balance", Some(-1), "INCR of -1 does not result in 0."),
         (
@@ -65,21 +69,35 @@ fn increments(scene: &mut Scene) -> Result {
         ("max", Some(i64::MAX - 1), "INCR does not reach the greatest 64-bit number."),
         ("min", Some(i64::MIN), "INCR does not add 1 to the least 64-bit number."),
     ];
+    increments(&mut streaming(run)?, &cases)
+}
+
+/// Each case has a key, the value that it is set to first, if any, and the verdict.
+fn increments(scene: &mut Scene, cases: &[(&str, Option<i64>, &str)]) -> Result {
     for (key, value, _) in cases {
         value.inspect(|value| scene.write(&[&format!("SET {key} {value}")]));
         scene.write(&[&format!("INCR {key}")]);
     }
     scene.replicate(&[], "INCR")?;
-    cases.into_iter().try_for_each(|(key, _, otherwise)| scene.compare(key, otherwise))
+    cases.iter().try_for_each(|(key, _, otherwise)| scene.compare(key, otherwise))
 }
 
-fn any_bytes(scene: &mut Scene) -> Result {
+pub(super) fn letter_case(run: &Run) -> Result {
+    let mut scene = streaming(run)?;
+    scene.write(&["SET orders 1"]);
     let commands =
         ["select 0", "ping", "publish news hi", "set Name Ada", "set name Bob", "Incr visits", "del orders"];
     scene.replicate(&commands, "commands in lower case")?;
+    scene.replicate(&["multi", "INCR visits", "exec"], "a transaction in lower case")?;
     for key in ["Name", "name", "visits", "orders"] {
         scene.compare(key, "Your replica does not apply commands in lower case as the master does.")?;
     }
+    Ok(())
+}
+
+pub(super) fn any_bytes(run: &Run) -> Result {
+    let mut scene = streaming(run)?;
+    scene.write(&["SET Name Ada", "SET name Bob"]);
     let (photo, command) = (BINARY.repeat(20_000), Frame::strings(&["DEL", "visits"]).encode());
     let cases: [(&[u8], &[u8], &str); 7] = [
         (b"photo", &photo, "a long binary value"),
@@ -97,7 +115,7 @@ fn any_bytes(scene: &mut Scene) -> Result {
     for (key, _, what) in cases {
         scene.compare(key, &format!("Your replica does not store {what} as the master does."))?;
     }
-    scene.master().history.execute(&[b"DEL", b"id:\xFF", b"empty", b"Name"]);
+    scene.master().history.execute(&[b"DEL", b"id:\xFF", b"empty", b"Name", b"empty"]);
     scene.replicate(&[], "DEL")?;
     for key in [&b"id:\xFE"[..], b"id:\xFF", b"empty", b"Name", b"name"] {
         scene.compare(
@@ -123,8 +141,8 @@ fn transactions(run: &Run, scene: &mut Scene) -> Result {
         scene.compare(key, "Your replica does not apply each command of a transaction once, in order.")?;
     }
     let commands =
-        ["multi", "SELECT 0", "INCR visits", "PUBLISH news sale", "INCR price", "exec", "INCR stock"];
-    scene.replicate(&commands, "a transaction in lower case, with SELECT 0 and PUBLISH")?;
+        ["MULTI", "SELECT 0", "INCR visits", "PUBLISH news sale", "INCR price", "EXEC", "INCR stock"];
+    scene.replicate(&commands, "a transaction with SELECT 0 and PUBLISH")?;
     scene.replicate(&["MULTI", "INCR visits", "EXEC", "REPLCONF GETACK *"], "REPLCONF")?;
     for key in ["stock", "visits", "price"] {
         scene.compare(
@@ -146,10 +164,17 @@ fn long_transaction(run: &Run, scene: &mut Scene) -> Result {
     run.require(is_whole, "A client sees a part of a transaction while your replica applies it.")
 }
 
+pub(super) fn other_database(run: &Run) -> Result {
+    refuses(run, &["SELECT 1"], "SELECT", "SELECT 1")
+}
+
+pub(super) fn expiry(run: &Run) -> Result {
+    refuses(run, &["SET visits 0 PXAT 4102444800000"], "SET", "SET with an expiry time")
+}
+
 /// `name` is the command that the program must refuse. None of `commands` may take effect.
 fn refuses(run: &Run, commands: &[&str], name: &str, what: &str) -> Result {
-    let mut scene = Scene::start(run, PERIOD, shop(), Plan::default())?;
-    scene.replicate(&["SELECT 0"], "the snapshot")?;
+    let mut scene = streaming(run)?;
     // A new snapshot would have to contain what the model cannot write.
     scene.master().plan.lasting_fault = Some(Fault::Silence("PING"));
     scene.write(&[commands, &["SET greeting goodbye"]].concat());
@@ -170,18 +195,22 @@ fn refuses(run: &Run, commands: &[&str], name: &str, what: &str) -> Result {
 }
 
 pub(super) fn read_only(run: &Run) -> Result {
+    client_writes(run, streaming(run)?, &["SET visits 0", "DEL visits", "INCR visits"])
+}
+
+pub(super) fn unusual_writes(run: &Run) -> Result {
+    let lines = ["set visits 0", "del missing", "incr missing", "DEL missing visits", "SET visits 0 EX 10"];
+    client_writes(run, streaming(run)?, &lines)
+}
+
+pub(super) fn empty_master(run: &Run) -> Result {
     let mut scene = Scene::start(run, PERIOD, History::new(FIRST_ID, 0), Plan::default())?;
     scene.replicate(&["SELECT 0", "SET visits 10"], "an empty snapshot")?;
-    for line in [
-        "SET visits 0",
-        "DEL visits",
-        "INCR visits",
-        "set visits 0",
-        "del missing",
-        "incr missing",
-        "DEL missing visits",
-        "SET visits 0 EX 10",
-    ] {
+    scene.compare("visits", "Your replica loses a write that follows an empty snapshot.")
+}
+
+fn client_writes(run: &Run, mut scene: Scene, lines: &[&str]) -> Result {
+    for line in lines {
         let reply = scene.call(&Vec::from_iter(line.split(' ')))?;
         let is_refused = matches!(reply, Frame::Error(text) if text.starts_with("READONLY"));
         run.require(
@@ -192,6 +221,11 @@ pub(super) fn read_only(run: &Run) -> Result {
             scene.compare(key, &format!("Your replica refuses a client's `{line}`, but applies it."))?;
         }
     }
+    scene.replicate(&[], "a client's write")
+}
+
+pub(super) fn unknown_commands(run: &Run) -> Result {
+    let mut scene = streaming(run)?;
     for command in [&["FLY"][..], &["SWIM", "visits"]] {
         let is_named =
             matches!(scene.call(command)?, Frame::Error(text) if text.to_uppercase().contains(command[0]));
@@ -200,5 +234,5 @@ pub(super) fn read_only(run: &Run) -> Result {
             "Your replica does not answer an unknown command with an error that names it.",
         )?;
     }
-    scene.replicate(&[], "a client's write")
+    scene.replicate(&[], "a client's unknown command")
 }

@@ -10,7 +10,7 @@ use super::steps::NO_INFO;
 use crate::{Conn, Result, Run};
 
 pub(super) fn replicas(run: &Run) -> Result {
-    play_all(run, &[changing_list, long_list, silent_nodes, returning_replica])
+    play_all(run, &[changing_list, silent_nodes, returning_replica])
 }
 
 impl Group<'_> {
@@ -50,7 +50,7 @@ fn changing_list(scene: &Scene) -> Result {
     group.monitors(&["r2"], "Your program stops monitoring the replicas when the master is dead.")
 }
 
-fn long_list(scene: &Scene) -> Result {
+pub(super) fn long_list(scene: &Scene) -> Result {
     let names = ["r00", "r01", "r02", "r03", "r04", "r05", "r06", "r07", "r08", "r09", "r10"];
     let group = Group::start(scene, &names, UNCHECKED)?;
     group.rounds(&["r10"], "INFO", 1, "Your program does not monitor the replica in the line slave10.")
@@ -121,10 +121,6 @@ fn introductions(scene: &Scene) -> Result {
 
     group.run.note("the hello of s4 arrives at your port");
     group.send_hello(&group.hello("s4", 0, "master", 0))?;
-    require(
-        group.call(&["publish", CHANNEL, &group.hello("s4", 0, "master", 0)])? == Frame::Integer(1),
-        "Your program does not accept a hello whose PUBLISH is in lower case.",
-    )?;
     let otherwise = "Your program does not keep sending hellos to a sentinel whose hello came to its port.";
     group.rounds(&["s4"], "PUBLISH", 3, otherwise)?;
 
@@ -142,6 +138,14 @@ fn introductions(scene: &Scene) -> Result {
     require(
         audit.announced == audit.given,
         "There has been no failover, but your hello does not end with the master's port and the epoch 0.",
+    )
+}
+
+pub(super) fn lower_case_hello(scene: &Scene) -> Result {
+    let group = Group::start(scene, &["s1"], NO_QUORUM)?;
+    require(
+        group.call(&["publish", CHANNEL, &group.hello("s1", 0, "master", 0)])? == Frame::Integer(1),
+        "Your program does not accept a hello whose PUBLISH is in lower case.",
     )
 }
 

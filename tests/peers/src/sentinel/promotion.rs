@@ -18,19 +18,14 @@ const NOT_RECONFIGURED: &str = "Your program does not point every other replica 
 
 /// The healthy replicas: name, priority and offset. The best is r4, which is neither the first nor the last
 /// of its priority. As text, the priority 100 would be the lowest and the offset of r3 the greatest.
-const REPLICAS: [(Name, u32, u64); 5] = [
-    ("r1", 0, 50_000_000_000),
-    ("r2", 100, 40_000_000_000),
-    ("r3", 20, 9_999_999_999),
-    ("r4", 20, 10_000_000_000),
-    ("r5", 20, 4_000_000_000),
-];
+const REPLICAS: [(Name, u32, u64); 5] =
+    [("r1", 0, 50_000), ("r2", 100, 40_000), ("r3", 20, 9_999), ("r4", 20, 10_000), ("r5", 20, 4_000)];
 
 pub(super) fn play(run: &Run) -> Result {
     play_all(
         run,
         &[
-            choice,
+            |scene| choice(scene, REPLICAS),
             no_eligible_replica,
             lost_commands,
             later_epoch,
@@ -41,7 +36,15 @@ pub(super) fn play(run: &Run) -> Result {
     )
 }
 
-fn choice(scene: &Scene) -> Result {
+/// The offsets need more than 32 bits, and those of r3 and r4 differ by only 1.
+pub(super) fn large_offsets(scene: &Scene) -> Result {
+    let mut replicas = REPLICAS.map(|(name, priority, offset)| (name, priority, offset * 1_000_000));
+    let [_, _, (.., second_best), (.., best), _] = &mut replicas;
+    *second_best = *best - 1;
+    choice(scene, replicas)
+}
+
+fn choice(scene: &Scene, replicas: [(Name, u32, u64); 5]) -> Result {
     let options = Options { down_after: SLOW * scene.stretch, ..UNHURRIED };
     let mut group = Group::start(scene, &["r1", "r2", "r3", "r4", "r5", "r6", "r7", "r8", "s1"], options)?;
     for (name, priority) in [("r6", 3), ("r7", 2), ("r8", 1)] {
@@ -57,16 +60,16 @@ fn choice(scene: &Scene) -> Result {
     group.run.note("r8 becomes a master, and the master no longer lists r4");
     group.world()["r8"].master_port = None;
     group.world()["r4"].is_unlisted = true;
-    for (name, priority, offset) in REPLICAS {
+    for (name, priority, offset) in replicas {
         let replica = &mut group.world()[name];
         (replica.priority, replica.offset) = (priority, offset);
     }
-    let healthy = REPLICAS.map(|(name, ..)| name);
+    let healthy = replicas.map(|(name, ..)| name);
     group.linger(4)?;
     group.fail_master()?;
     group.watch(&healthy);
     let chosen = group.wait_for_choice(NO_PROMOTION)?;
-    let ranks = REPLICAS.map(|(name, priority, offset)| format!("{name} {priority}/{offset}"));
+    let ranks = replicas.map(|(name, priority, offset)| format!("{name} {priority}/{offset}"));
     group.run.note(&format!("priority/offset: {}", ranks.join(", ")));
     let mistake = match chosen {
         "r1" => "Your program promotes a replica with priority 0.",

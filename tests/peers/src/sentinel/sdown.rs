@@ -7,7 +7,7 @@ use kit::Frame;
 use super::audit::{CLOCK_ERROR, require};
 use super::group::{DEFAULTS, Group, NEVER, Options, UNCHECKED};
 use super::model::{BUSY, Health, IP, LOADING, answer};
-use super::scene::{Scene, play_all};
+use super::scene::{self, Scene, play_all};
 use crate::{Result, Run};
 
 const TIMED: Options = Options { down_after: DEFAULTS.down_after, failover_timeout: NEVER, ..UNCHECKED };
@@ -21,7 +21,7 @@ const TOO_EARLY: &str = "Your program reports the master as down before --down-a
 
 pub(super) fn play(run: &Run) -> Result {
     // The first start may build the program, so it runs alone.
-    play_all(run, &[commands])?;
+    scene::play(run, commands)?;
     play_all(
         run,
         &[
@@ -62,8 +62,11 @@ fn commands(scene: &Scene) -> Result {
         "Your reply to get-master-addr-by-name is not null for a name other than your --name.",
     )?;
     group.rounds(&["master"], "PING", 2, NO_PING)?;
-    require(!group.is_down("master")?, "Your program reports a healthy master as down.")?;
+    require(!group.is_down("master")?, "Your program reports a healthy master as down.")
+}
 
+pub(super) fn letter_case(scene: &Scene) -> Result {
+    let group = Group::start(scene, &[], Options { name: "cart", ..UNCHECKED })?;
     let port = group.port("master").to_string();
     for (command, reply) in [
         (&["ping"][..], pong()),
@@ -73,6 +76,11 @@ fn commands(scene: &Scene) -> Result {
         let otherwise = "Your program does not accept commands and subcommands in either letter case.";
         require(group.call(command)? == reply, otherwise)?;
     }
+    Ok(())
+}
+
+pub(super) fn invalid_commands(scene: &Scene) -> Result {
+    let group = Group::start(scene, &[], Options { name: "cart", ..UNCHECKED })?;
     for command in
         [&["FLY"][..], &["SENTINEL", "fly", "cart"], &["SENTINEL"], &["SENTINEL", "is-master-down-by-addr"]]
     {
@@ -89,10 +97,15 @@ fn commands(scene: &Scene) -> Result {
 
 fn several_clients(scene: &Scene) -> Result {
     let group = Group::start(scene, &[], UNCHECKED)?;
+    let conn = group.connect("s1")?;
+    conn.send(&Frame::strings(&["PING"]));
+    conn.read_frame("Your program does not answer a second connection while the first is open.").map(drop)
+}
+
+pub(super) fn framing(scene: &Scene) -> Result {
+    let group = Group::start(scene, &[], UNCHECKED)?;
     let ping = Frame::strings(&["PING"]).encode();
     let conn = group.connect("s1")?;
-    conn.send_bytes(&ping, "PING");
-    conn.read_frame("Your program does not answer a second connection while the first is open.")?;
     // A real sentinel begins with CLIENT SETNAME and PING, and does not wait between them.
     let greeting = [Frame::strings(&["CLIENT", "SETNAME", "sentinel-cmd"]).encode(), ping.repeat(2)].concat();
     conn.send_bytes(&greeting, "CLIENT SETNAME sentinel-cmd, PING, PING  (without waiting)");

@@ -212,10 +212,11 @@ impl Screen<'_> {
         let exercise = &row.exercise;
         let is_narrow = self.columns < NARROW;
         let note = match &row.outcome {
-            Outcome::Failed(verdict) => verdict
-                .stage
-                .as_ref()
-                .map_or(String::new(), |stage| format!("{} of {} stages", stage.passed.len(), stage.total)),
+            Outcome::Failed(verdict) => verdict.stage.as_ref().map_or(String::new(), |stage| {
+                stage
+                    .remainder()
+                    .unwrap_or_else(|| format!("{} of {} stages", stage.passed.len(), stage.total))
+            }),
             _ if row.is_ignored && self.has_programs => "optional".to_string(),
             _ if row.is_ignored => "extra, optional".to_string(),
             Outcome::NotStarted { missing: Some(function), .. } => {

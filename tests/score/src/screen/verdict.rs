@@ -61,7 +61,12 @@ impl Screen<'_> {
             section = stage_section(&section, &stage.name);
         }
         let _ = writeln!(out, "  {} {}", "✗".red().bold(), heading.bold());
-        if let Some(stage) = verdict.stage.as_ref().filter(|stage| !stage.passed.is_empty()) {
+        if let Some(stage) = &verdict.stage
+            && let Some(remainder) = stage.remainder()
+        {
+            let progress = format!("all {} stages work; {remainder}", stage.total);
+            self.paragraph(out, "So far", &progress, &progress);
+        } else if let Some(stage) = verdict.stage.as_ref().filter(|stage| !stage.passed.is_empty()) {
             let names = stage.passed.join(", ");
             self.paragraph(out, "Passed", &names.green().to_string(), &names);
         }

@@ -37,7 +37,7 @@ pub(super) fn run(repo: &Repo, selected: &[Program], port: u16, options: &Option
 
     let finished = if options.reference { selected.to_vec() } else { finished(repo, selected)? };
     if finished.is_empty() {
-        say!("\n  The drill needs a program that passes all its stages. To see what to write next:\n");
+        say!("\n  The drill needs a program that passes its exercise. To see what to write next:\n");
         say!("      cargo test -p lab-{LAB}\n");
         return Ok(false);
     }
