@@ -185,7 +185,7 @@ pub(crate) fn sort_by_time<R>(schedule: &mut Vec<Timed<R>>) {
     }
 }
 
-/// Formats a fault with the names of the members.
+/// Formats a fault with the names of the members. Several members on one side of a link are put in braces.
 pub(crate) struct Described<'a>(pub(crate) &'a Disruption, pub(crate) &'a [String]);
 
 impl fmt::Display for Described<'_> {
@@ -197,8 +197,9 @@ impl fmt::Display for Described<'_> {
                 .collect();
             match among.len() {
                 count if count == self.1.len() => "everybody".to_owned(),
-                count if count > 6 => format!("{} and {} more", among[..4].join(", "), count - 4),
-                _ => among.join(", "),
+                1 => among[0].to_owned(),
+                count if count > 6 => format!("{{{} and {} more}}", among[..4].join(", "), count - 4),
+                _ => format!("{{{}}}", among.join(", ")),
             }
         };
         match self.0 {
@@ -221,17 +222,23 @@ impl fmt::Display for Described<'_> {
                 write!(f, "for {lasts}, all messages are lost between {} and {}", names(from), names(to))
             }
             Disruption::Cut { from, to, lasts, .. } => {
-                write!(f, "for {lasts}, what {} sends to {} is lost", names(from), names(to))
+                write!(f, "for {lasts}, messages from {} to {} are lost", names(from), names(to))
             }
             Disruption::Slow { from, to, by, lasts } => {
-                write!(f, "for {lasts}, what {} sends to {} takes up to {by} longer", names(from), names(to))
+                write!(
+                    f,
+                    "for {lasts}, messages from {} to {} take up to {by} longer",
+                    names(from),
+                    names(to)
+                )
             }
             Disruption::Double { from, to, lasts } => {
-                write!(f, "for {lasts}, what {} sends to {} arrives twice", names(from), names(to))
+                write!(f, "for {lasts}, messages from {} to {} arrive twice", names(from), names(to))
             }
             Disruption::Hold { from, to, lasts, until } => {
                 let (from, to) = (names(from), names(to));
-                write!(f, "for {lasts}, a copy of what {from} sends to {to} is held back until {until}")
+                let when = if lasts.0 > 1 { format!("in the next {lasts}") } else { "now".into() };
+                write!(f, "a copy of each message sent {when} from {from} to {to} is held back until {until}")
             }
         }
     }
