@@ -17,7 +17,6 @@ use std::{env, thread};
 
 use serde::{Deserialize, Serialize};
 
-use crate::compare::Window;
 use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
@@ -40,8 +39,6 @@ pub(crate) struct Job {
     pub(crate) report: PathBuf,
     /// Run only the scenario with this seed.
     pub(crate) seed: Option<u64>,
-    /// Show whole timelines.
-    pub(crate) full: bool,
     /// Capture the stack frames of a panic.
     pub(crate) backtrace: bool,
     /// Write a line for each event, to find out where the process dies.
@@ -162,8 +159,7 @@ fn score(lab: &Lab, id: &str, job: &Job, begin: impl Fn(Option<u64>)) -> Result<
     allocator::cap_memory(settings::memory());
     if let Some(task) = lab.task.as_ref().filter(|_| catalog.task.as_ref().is_some_and(|task| task.id == id))
     {
-        let window = if job.full { Window::FULL } else { Window::SHORT };
-        let (stars, verdict) = task::judge(id, task, job, window, &mut |seed| begin(Some(seed)));
+        let (stars, verdict) = task::judge(id, task, job, &mut |seed| begin(Some(seed)));
         return Ok(Outcome::Judged(stars, verdict.map(Box::new)));
     }
     let subject = lab.subject.iter().find(|check| check.id == id);

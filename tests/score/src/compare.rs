@@ -23,7 +23,7 @@ pub(crate) enum Gutter {
     Yours,
     /// The reference's run, where it diverges.
     Reference,
-    /// The last line of a run that is shown without the reference.
+    /// The last line of a run that is shown without the reference, or an event of a design's violation.
     Here,
     /// An earlier line that the failure depends on: the scenario's heading, or the last change of state.
     Situation,
@@ -44,7 +44,7 @@ pub(crate) struct Window {
 impl Window {
     /// Fits one screen together with the list of exercises.
     pub(crate) const SHORT: Window = Window { before: 6, after: 0 };
-    /// For a replay that passes, and for a design task that is scored alone.
+    /// For a replay that passes, and for the stretch of a run that explains a cost.
     pub(crate) const FULL: Window = Window { before: 400, after: 100 };
 
     /// A larger window, for a run that is not compared with the reference.
@@ -79,16 +79,7 @@ pub(crate) fn diverged_timeline(
 }
 
 /// The end of a run, with the arrow at the last event before a rule was broken.
-pub(crate) fn last_timeline(yours: &Trace, window: Window) -> Timeline {
-    let lines = yours.text_lines();
-    let Some(last) = lines.len().checked_sub(1) else { return Timeline::new() };
-    let mut timeline = before(&lines, last, window);
-    timeline.push((Gutter::Here, lines[last].clone()));
-    timeline
-}
-
-/// Like [`last_timeline`], for an exercise. Its scenario begins by describing the hosts, so the first lines
-/// after the heading count as the situation.
+/// A scenario begins by describing the hosts, so the first lines after the heading count as the situation.
 pub(crate) fn broken_timeline(yours: &Trace, window: Window) -> Timeline {
     const SETUP_LINES: usize = 2;
     let lines = yours.text_lines();
@@ -170,17 +161,6 @@ pub(crate) fn split_time(line: &str) -> (&str, &str) {
     let is_time = |word: &str| word.strip_suffix("ms").is_some_and(|number| number.parse::<u64>().is_ok());
     let parts = line.split_once(' ').filter(|(time, _)| is_time(time));
     parts.map_or(("", line), |(time, rest)| (time, rest.trim_start()))
-}
-
-fn before(lines: &[String], index: usize, window: Window) -> Timeline {
-    let index = index.min(lines.len());
-    let from = index.saturating_sub(window.before);
-    let mut timeline = Timeline::new();
-    if from > 0 {
-        timeline.push((Gutter::Remark, format!("… {}", count(from, "line", "before"))));
-    }
-    timeline.extend(lines[from..index].iter().map(|line| (Gutter::Plain, line.clone())));
-    timeline
 }
 
 fn count(number: usize, what: &str, side: &str) -> String {

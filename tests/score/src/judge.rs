@@ -183,7 +183,7 @@ fn compare_runs(
     if !yours.title.is_empty() && !verdict.timeline.is_empty() {
         verdict.timeline.insert(0, (Gutter::Situation, format!("# {}", yours.title)));
     }
-    runs::keep(plan.subject.id, &verdict, yours, expected.filter(|_| agree));
+    runs::keep(plan.subject.id, &verdict, yours, expected.filter(|_| agree), &[]);
     Some(Outcome::Failed(Box::new(verdict)))
 }
 

@@ -149,9 +149,8 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     let cores = thread::available_parallelism().ok().map(usize::from);
     // Programs mostly wait for their timers, so they need no core each.
     let threads = arguments.test_threads.or(if lab.has_programs() { Some(chosen.len()) } else { cores });
-    let full = arguments.seed.is_some() || chosen.len() == 1;
     let options = parent::Options {
-        job: child::Job { seed: arguments.seed, full, ..child::Job::default() },
+        job: child::Job { seed: arguments.seed, ..child::Job::default() },
         // Run one exercise at a time when echoing, so that their output is not interleaved.
         threads: threads.filter(|_| !echo).unwrap_or(1),
         echo,

@@ -10,7 +10,13 @@ use crate::verdict::Verdict;
 use crate::{compare, settings};
 
 /// Writes the learner's run to `SCORE_RUNS`, with the reference's run if the two are compared.
-pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: Option<&Trace>) {
+pub(crate) fn keep(
+    exercise: &str,
+    verdict: &Verdict,
+    yours: &Trace,
+    reference: Option<&Trace>,
+    violation: &[usize],
+) {
     let Some(path) = env::var_os(settings::RUNS) else { return };
     let divergence =
         reference.and_then(|reference| compare::first_divergence(&yours.lines(), &reference.lines()));
@@ -26,7 +32,7 @@ pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: 
         divergence: divergence.map(|divergence| divergence.index),
         trace: recorded(yours),
         whole: yours.whole.as_deref().map(recorded),
-        violation: Vec::new(),
+        violation: violation.to_vec(),
     };
     // Ignore errors: `cargo workbook show` handles a missing file.
     let _ = fs::write(path, run.to_json());

@@ -4,6 +4,7 @@ use core_types::Broken;
 use formats::report::{Cost, Stars};
 use formats::run::OVER_BUDGET;
 use storm::{Figure, Judgement, Request, Shown};
+use trace::Kind;
 
 use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
@@ -34,7 +35,6 @@ pub(crate) fn judge(
     id: &str,
     task: &Task,
     job: &Job,
-    window: Window,
     begin: &mut dyn FnMut(u64),
 ) -> (Stars, Option<Verdict>) {
     let request =
@@ -51,9 +51,9 @@ pub(crate) fn judge(
     let verdict = shown.map(|shown| {
         let verdict = match &shown.broken {
             Some(broken) if safe && live => cost_verdict(&shown, broken),
-            _ => verdict(&shown, window),
+            _ => verdict(&shown),
         };
-        runs::keep(id, &verdict, &shown.story, None);
+        runs::keep(id, &verdict, &shown.story, None, &shown.violation);
         verdict
     });
     (stars, verdict)
@@ -73,17 +73,21 @@ fn cost_verdict(shown: &Shown, broken: &Broken) -> Verdict {
     }
 }
 
-fn verdict(shown: &Shown, window: Window) -> Verdict {
-    let mut timeline = match shown.story.events.is_empty() {
-        true => Timeline::new(),
-        false => compare::last_timeline(&shown.story, window.without_reference()),
-    };
-    let is_shorter =
-        shown.story.whole.as_ref().is_some_and(|whole| whole.events.len() > shown.story.events.len());
-    if is_shorter {
-        timeline.insert(0, (Gutter::Remark, "Repeated messages are omitted.".into()));
-    }
-    let mut verdict = Verdict { seed: Some(shown.seed), timeline, ..Verdict::default() };
+/// Every row of the summary, with an arrow at each event of the violation.
+fn timeline(shown: &Shown) -> Timeline {
+    // A message has its row where it arrives or is lost.
+    let rows =
+        shown.story.events.iter().enumerate().filter(|(_, event)| !matches!(event.kind, Kind::Send { .. }));
+    let gutters = rows.map(|(index, event)| match &event.kind {
+        _ if shown.violation.contains(&index) => Gutter::Here,
+        Kind::Note { host: None, label } if label.starts_with('…') => Gutter::Remark,
+        _ => Gutter::Plain,
+    });
+    gutters.zip(shown.story.text_lines()).collect()
+}
+
+fn verdict(shown: &Shown) -> Verdict {
+    let mut verdict = Verdict { seed: Some(shown.seed), timeline: timeline(shown), ..Verdict::default() };
     match (&shown.broken, Panic::take()) {
         (Some(Broken { rule, detail }), _) => {
             verdict.rule.clone_from(rule);

@@ -1,5 +1,7 @@
 //! Assertions for testing a design task with known answers.
 
+mod complete;
+
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
@@ -36,6 +38,7 @@ pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
 }
 
 /// Asserts that `star` is the first star that the answer loses, and that the verdict contains `text`.
+/// The timeline must show every distinct step or, if `text` has a second line, that faulty step.
 /// For *lean*, the verdict must show a short stretch of a run, and its replay the same one.
 ///
 /// # Panics
@@ -84,6 +87,7 @@ fn loses_only_in(seeds: Range<u64>, name: &str, judgement: &Judgement) {
 
 fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) -> Judgement {
     let judgement = judged::<W>(launch);
+    let (text, faulty_step) = text.split_once('\n').map_or((text, None), |(text, step)| (text, Some(step)));
     let first = match judgement {
         Judgement { safe: false, .. } => Some(Star::Safe),
         Judgement { live: false, .. } => Some(Star::Live),
@@ -93,6 +97,9 @@ fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, tex
     let verdict = verdict(&judgement);
     assert_eq!(first, Some(star), "the first star that {name} loses\n{verdict}");
     assert!(verdict.contains(text), "the verdict on {name} does not say \"{text}\"\n{verdict}");
+    if let Some(shown) = judgement.shown.as_ref().filter(|_| star != Star::Lean) {
+        complete::assert_complete(name, shown, faulty_step);
+    }
     judgement
 }
 

@@ -13,7 +13,7 @@ use crate::disruption::Described;
 use crate::run::{End, Run};
 use crate::search::{Search, Space};
 use crate::shrink::shrink;
-use crate::summary::summary;
+use crate::summary::{Facts, summary};
 use crate::{AIMED, Act, Figure, Lost, Shown, Star, Timed};
 
 /// Unless a storm fails, at least this many are run, however many calls they take.
@@ -50,8 +50,6 @@ pub(crate) struct Storm {
 pub(crate) struct Bench<'a> {
     pub(crate) figures: &'static [Figure],
     pub(crate) names: Vec<String>,
-    /// The percentage of messages that are lost at random, for a seed.
-    pub(crate) loss: fn(u64) -> u64,
     /// Generates the schedule of a random or targeted storm.
     pub(crate) draw: fn(u64) -> Vec<Timed<AnyRequest>>,
     pub(crate) space: Space,
@@ -164,11 +162,19 @@ impl Bench<'_> {
     pub(crate) fn show(&self, Storm { seed, run_seed, schedule }: &Storm, until: Option<u64>) -> Shown {
         let mut trace = Trace::default();
         let run = (self.play)(*run_seed, schedule, until, Some(&mut trace));
-        let (broken, about) = match run.end {
-            End::Lost(Lost { broken, about, .. }) => (Some(broken), about),
-            _ => (None, Vec::new()),
+        let has_failed = until.is_some() || !matches!(run.end, End::Kept | End::Stopped);
+        let last = trace.events.len().checked_sub(1).filter(|_| has_failed);
+        let (broken, about, reports) = match run.end {
+            End::Lost(Lost { broken, about, reports, .. }) => (Some(broken), about, reports),
+            _ => (None, Vec::new(), Vec::new()),
         };
-        let about: Vec<String> = about.into_iter().map(|member| self.names[member].clone()).collect();
+        let earlier = reports.into_iter().filter_map(|report| run.ledger.report_event(report));
+        let facts = Facts {
+            about: about.into_iter().map(|member| self.names[member].clone()).collect(),
+            violation: earlier.chain(last).collect(),
+            delays: run.delays,
+            alarms: run.ledger.alarms().collect(),
+        };
         // A schedule that was not shrunk contains irrelevant faults, so list no faults for it.
         let needed = if until.is_some() { &[][..] } else { schedule };
         let faults = needed.iter().filter_map(|timed| match &timed.act {
@@ -177,8 +183,8 @@ impl Bench<'_> {
             }
             Act::Request(..) | Act::Stop => None,
         });
-        let story = summary(trace, &about, (self.loss)(*seed) > 0);
-        Shown { seed: *seed, broken, faults: faults.collect(), story }
+        let (story, violation) = summary(trace, &facts);
+        Shown { seed: *seed, broken, faults: faults.collect(), story, violation, about: facts.about }
     }
 
     /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.
@@ -236,6 +242,6 @@ impl Bench<'_> {
         {
             seen += &format!("\nAlso over budget: {}", line(other));
         }
-        Shown { seed, broken: Some(Broken::new(cost::RULE, seen)), faults: Vec::new(), story }
+        Shown { seed, broken: Some(Broken::new(cost::RULE, seen)), story, ..Shown::empty(seed) }
     }
 }

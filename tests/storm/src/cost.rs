@@ -15,7 +15,7 @@ use design::Id;
 use trace::Trace;
 
 use crate::Figure;
-pub(crate) use ledger::{Ledger, Message, Trigger};
+pub(crate) use ledger::{Ledger, Message, Trigger, kind};
 
 /// The rule of the *lean* star.
 pub(crate) const RULE: &str = "A lean design stays within its budget.";

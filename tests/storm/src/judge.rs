@@ -7,7 +7,7 @@ use design::Launch;
 use trace::Trace;
 
 use crate::bench::{AnyRequest, Bench, Played, Storm, fails, is_unsafe};
-use crate::run::{End, Run, loss, run};
+use crate::run::{End, Run, run};
 use crate::search::Space;
 use crate::{AIMED, FIRST_TARGETED, Small, Star, Timed, World};
 
@@ -61,6 +61,10 @@ pub struct Shown {
     pub faults: Vec<String>,
     /// A summary of the run's trace or, for a cost, a stretch of it with a title.
     pub story: Trace,
+    /// The indexes of the events of `story` that together break the promise, or at which the code failed.
+    pub violation: Vec<usize>,
+    /// The members to which a long run is reduced. Empty for all.
+    pub(crate) about: Vec<String>,
 }
 
 /// After this many member calls, no more random storms are run. This bounds the time taken by a design that
@@ -84,7 +88,6 @@ pub(crate) fn play<W: World>(
     let bench = Bench {
         figures: W::FIGURES,
         names: (0..W::MEMBERS).map(W::name).collect(),
-        loss: loss::<W>,
         draw: |seed| {
             let mut rng = Rng::new(seed);
             untyped(&if seed < FIRST_TARGETED { W::schedule(&mut rng) } else { W::targeted(&mut rng) })
@@ -165,7 +168,14 @@ impl Judgement {
 
 impl Shown {
     pub(crate) fn empty(seed: u64) -> Shown {
-        Shown { seed, broken: None, faults: Vec::new(), story: Trace::default() }
+        Shown {
+            seed,
+            broken: None,
+            faults: Vec::new(),
+            story: Trace::default(),
+            violation: Vec::new(),
+            about: Vec::new(),
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Simulates one design in one storm.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use core_types::{Millis, Rng};
@@ -11,6 +12,7 @@ use crate::disruption::Described;
 use crate::host::Host;
 use crate::queue::Queue;
 use crate::search::History;
+use crate::summary::{AGAIN, Delay};
 use crate::world::Intent;
 use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, Line, Lost, Timed, World};
 
@@ -68,6 +70,8 @@ pub struct Run {
     pub calls: u64,
     /// Empty unless the run is traced.
     pub(crate) ledger: Ledger,
+    /// The messages that a fault delayed or copied, by their IDs in the trace.
+    pub(crate) delays: BTreeMap<u64, Delay>,
     /// Empty unless the storm is aimed.
     pub(crate) history: History,
 }
@@ -107,6 +111,7 @@ pub fn run<W: World>(
         sum: 0,
         calls: 0,
         ledger: Ledger::default(),
+        delays: BTreeMap::new(),
         history: History::default(),
         step: 0,
         trace,
@@ -123,8 +128,8 @@ pub fn run<W: World>(
             evidence.push(play.world.evidence(figure));
         }
     }
-    let Play { sum, calls, ledger, history, .. } = play;
-    Run { end, figures, evidence, sum, calls, ledger, history }
+    let Play { sum, calls, ledger, delays, history, .. } = play;
+    Run { end, figures, evidence, sum, calls, ledger, delays, history }
 }
 
 /// A message in transit.
@@ -164,6 +169,7 @@ struct Play<'t, W: World> {
     sum: u64,
     calls: u64,
     ledger: Ledger,
+    delays: BTreeMap<u64, Delay>,
     history: History,
     /// The current call's step in the history.
     step: usize,
@@ -196,7 +202,7 @@ impl<W: World> Play<'_, W> {
                 Event::Deliver(packet) => self.deliver(packet)?,
                 Event::Alarm(member, number) => self.fire_alarm(member, number)?,
                 Event::Wake(token) => {
-                    self.world.woken(token, &mut self.context).map_err(End::Lost)?;
+                    self.world.woken(token, &mut self.context).map_err(|lost| self.failed_check(lost))?;
                     self.perform()?;
                 }
                 Event::Calm => {
@@ -207,11 +213,15 @@ impl<W: World> Play<'_, W> {
                 Event::End => break,
             }
         }
-        let result = self.world.end(&self.context);
-        if let (Err(_), Some(trace)) = (&result, &mut self.trace) {
+        self.world.end(&self.context).map_err(|lost| self.failed_check(lost))
+    }
+
+    /// Records a violation that the world found at a deadline, so that no unrelated event gets the blame.
+    fn failed_check(&mut self, lost: Lost) -> End {
+        if let Some(trace) = &mut self.trace {
             trace.note(self.context.now, None, "the time is up");
         }
-        result.map_err(End::Lost)
+        End::Lost(lost)
     }
 
     fn plan(&mut self, at: Millis, event: Event<RequestOf<W>>) {
@@ -306,6 +316,7 @@ impl<W: World> Play<'_, W> {
         let Packet { from, to, trace_id, step, .. } = packet;
         let paused = self.hosts[to].paused;
         if paused > self.context.now {
+            self.delayed(trace_id, Delay::Late);
             self.plan(paused, Event::Deliver(packet));
             return Ok(());
         }
@@ -317,6 +328,12 @@ impl<W: World> Play<'_, W> {
             }
         }
         if is_up { self.call(to, Call::Message(from, &packet.bytes), Some(step)) } else { Ok(()) }
+    }
+
+    fn delayed(&mut self, trace_id: Option<u64>, delay: Delay) {
+        if let Some(id) = trace_id {
+            self.delays.entry(id).or_insert(delay);
+        }
     }
 
     fn fire_alarm(&mut self, member: Id, number: u64) -> Result<(), End> {
@@ -478,6 +495,7 @@ impl<W: World> Play<'_, W> {
         self.context.meter.messages += 1;
         self.context.meter.bytes += size;
         if self.context.meter.messages > MAX_MESSAGES {
+            self.remark(from, "exceeds the limit on messages");
             let seen = format!("{MAX_MESSAGES} messages after {}", self.context.now);
             return Err(End::Lost(Lost::live("The number of messages stays bounded.", seen)));
         }
@@ -496,7 +514,8 @@ impl<W: World> Play<'_, W> {
         line.bytes += size;
         line.busy = line.busy.max(now) + Millis(W::LINE.map_or(0, |speed| size.div_ceil(speed)));
         let leaves = line.busy;
-        let mut arrives = leaves + Millis(rng.between(1, 5));
+        let on_time = leaves + Millis(rng.between(1, 5));
+        let mut arrives = on_time;
         let mut is_lost = rng.chance(loss::<W>(self.seed));
         let (mut again, mut held) = (None, None);
         for (until, disruption) in &self.broken {
@@ -533,9 +552,13 @@ impl<W: World> Play<'_, W> {
             }
             return Ok(());
         }
+        if arrives > on_time {
+            self.delayed(id, Delay::Late);
+        }
         let packet = Packet { from, to, bytes, trace_id: id, step: self.step };
         if let Some(again) = again {
-            let trace_id = record(&mut self.trace, &self.names, &format!("{text} (again)"));
+            let trace_id = record(&mut self.trace, &self.names, &format!("{text}{AGAIN}"));
+            self.delayed(trace_id, Delay::Copy);
             self.plan(again, Event::Deliver(Packet { trace_id, ..packet.clone() }));
         }
         self.plan(arrives, Event::Deliver(packet));
@@ -550,7 +573,7 @@ impl<W: World> Play<'_, W> {
 
 /// The percentage of messages that are lost at random. An aimed storm loses none, so that its thousands of
 /// runs cannot fail a design by bad luck alone.
-pub(crate) fn loss<W: World>(seed: u64) -> u64 {
+fn loss<W: World>(seed: u64) -> u64 {
     if AIMED.contains(&seed) { 0 } else { W::LOSS }
 }
 

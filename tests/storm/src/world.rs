@@ -29,23 +29,33 @@ pub struct Lost {
     pub broken: Broken,
     /// The affected members. Empty if all are affected.
     pub about: Vec<Id>,
+    /// The earlier reports that are part of the violation, numbered as by [`Context::reports`].
+    pub reports: Vec<usize>,
 }
 
 impl Lost {
     /// A safety violation: the promise was broken.
     pub fn safe(promise: impl Into<String>, seen: impl Display) -> Lost {
-        Lost { star: Star::Safe, broken: Broken::new(promise.into(), seen.to_string()), about: Vec::new() }
+        let broken = Broken::new(promise.into(), seen.to_string());
+        Lost { star: Star::Safe, broken, about: Vec::new(), reports: Vec::new() }
     }
 
     /// A liveness violation: something that should have happened did not happen in time.
     pub fn live(promise: impl Into<String>, seen: impl Display) -> Lost {
-        Lost { star: Star::Live, broken: Broken::new(promise.into(), seen.to_string()), about: Vec::new() }
+        Lost { star: Star::Live, ..Lost::safe(promise, seen) }
     }
 
     /// Sets the affected members. A long trace is reduced to their events.
     #[must_use]
     pub fn about(self, members: impl Into<Vec<Id>>) -> Lost {
         Lost { about: members.into(), ..self }
+    }
+
+    /// Adds an earlier report to the violation. The verdict marks it, as well as the run's last event.
+    #[must_use]
+    pub fn with_report(mut self, report: usize) -> Lost {
+        self.reports.push(report);
+        self
     }
 }
 

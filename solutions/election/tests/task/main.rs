@@ -14,7 +14,8 @@ use solution_9::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, loses, loses_when_aimed, loses_when_targeted};
 use storm::tasks::Copies;
-use storm::{End, Lost, World, run};
+use storm::{End, Lost, Request, World, judge, run};
+use trace::Kind;
 use votes::{Process as Votes, *};
 
 #[test]
@@ -25,9 +26,19 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<Copies>("written in memory alone", launch::<Votes<NOT_SAVED>>, Safe, twice);
     loses::<Copies>("any copy may win", launch::<Votes<ANY_COPY>>, Safe, twice);
     loses::<Copies>("a former owner is served", launch::<Votes<ANY_EPOCH>>, Safe, twice);
-    loses::<Copies>("a late message counts", launch::<Votes<LAST_COUNTS>>, Safe, twice);
+    loses::<Copies>(
+        "a late message counts",
+        launch::<Votes<LAST_COUNTS>>,
+        Safe,
+        "No ticket is sold twice.\n(delayed, sent at 4955ms) Own { epoch: 3, tickets: 5 }",
+    );
     loses::<Copies>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
-    loses::<Copies>("all must have written", launch::<Votes<ALL_MUST_WRITE>>, Live, "has died");
+    loses::<Copies>(
+        "all must have written",
+        launch::<Votes<ALL_MUST_WRITE>>,
+        Live,
+        "has died\nWritten { epoch: 2, tickets: 49 }",
+    );
     loses::<Copies>(
         "sold with the next beat",
         launch::<Votes<ON_THE_BEAT>>,
@@ -49,6 +60,18 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         Safe,
         "sold twice",
     );
+}
+
+#[test]
+fn saves_on_every_heartbeat_do_not_hide_an_old_vote() {
+    let request = Request { seeds: 200, only: None, until: None };
+    let judgement = judge::<Copies>(launch::<Votes<OLD_VOTE_COUNTS>>, request, &mut |_| ());
+    let shown = judgement.shown.expect("a ticket is sold twice");
+    let timeline = shown.story.to_text();
+    assert!(timeline.lines().any(|line| line.contains("sent at") && line.contains("Vote {")), "{timeline}");
+    assert!(timeline.lines().count() <= 80, "{timeline}");
+    let is_sale = |index: &&usize| matches!(&shown.story.events[**index].kind, Kind::State { label, .. } if label.contains("has ticket"));
+    assert_eq!(shown.violation.iter().filter(is_sale).count(), 2, "both sales are marked");
 }
 
 #[test]

@@ -16,6 +16,8 @@ pub const ALL_MUST_WRITE: u8 = 7;
 pub const ON_THE_BEAT: u8 = 8;
 pub const VOTE_NOT_SAVED: u8 = 9;
 pub const CONFIRMED_FIRST: u8 = 10;
+/// This answer also saves on every heartbeat, which is allowed but fills its trace.
+pub const OLD_VOTE_COUNTS: u8 = 11;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -86,7 +88,11 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if epoch > self.disk.epoch {
             self.enter(epoch, None);
         }
-        if epoch < self.disk.epoch && (MISTAKE != ANY_EPOCH || !matches!(message, Message::Own { .. })) {
+        let ignores_epoch = matches!(
+            (MISTAKE, &message),
+            (ANY_EPOCH, Message::Own { .. }) | (OLD_VOTE_COUNTS, Message::Vote { .. })
+        );
+        if epoch < self.disk.epoch && !ignores_epoch {
             return;
         }
         match message {
@@ -123,6 +129,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                     if MISTAKE != NOT_SAVED {
                         io.save(&self.disk);
                     }
+                } else if MISTAKE == OLD_VOTE_COUNTS {
+                    io.save(&self.disk);
                 }
                 if MISTAKE != CONFIRMED_FIRST {
                     io.send(from, Message::Written { epoch, tickets });

@@ -24,7 +24,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<Sentinels>("votes leave before they are saved", launch::<Wrong<SAVED_LATE>>, Safe, two);
     loses::<Sentinels>("a vote that comes twice counts twice", launch::<Wrong<COUNTED_TWICE>>, Safe, two);
     loses::<Sentinels>("two votes are enough", launch::<Wrong<TWO_VOTES>>, Safe, two);
-    loses::<Sentinels>("all wait equally long", launch::<Wrong<IN_STEP>>, Live, "a new one");
+    loses::<Sentinels>(
+        "all wait equally long",
+        launch::<Wrong<IN_STEP>>,
+        Live,
+        "a new one\nnode 3 → node 0   Ask(9)",
+    );
     loses::<Sentinels>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
     loses::<Sentinels>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead` messages");
 }
@@ -41,7 +46,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         "a leader needs four votes",
         launch::<Wrong<FOUR_VOTES>>,
         Live,
-        "a new one",
+        "a new one\nnode 0 → node 2   Vote(21)",
     );
 }
 

@@ -20,7 +20,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
     let once = "No key is lost or duplicated.";
     let at_last = "Soon after the faults have stopped, all keys are on node 1.";
     loses::<Houses>("the starter", launch::<starter::Process>, Safe, once);
-    loses::<Houses>("counted until it has gone", launch::<Wrong<STILL_COUNTED>>, Safe, once);
+    loses::<Houses>(
+        "counted until it has gone",
+        launch::<Wrong<STILL_COUNTED>>,
+        Safe,
+        "No key is lost or duplicated.\nGone, Leaving(2)]",
+    );
     loses::<Houses>("a late copy replaces the key", launch::<Wrong<COPIED_AGAIN>>, Safe, once);
     loses::<Houses>("left in memory alone", launch::<Wrong<FORGETS_THAT_IT_LEFT>>, Safe, once);
     loses::<Houses>("taken back after a while", launch::<Wrong<TAKEN_BACK>>, Safe, once);
@@ -35,7 +40,7 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
         "recovery needs the former node",
         launch::<Wrong<NEEDS_FORMER_NODE>>,
         Live,
-        "are on node 2",
+        "are on node 2\n~~Restarted~~",
     );
 }
 
@@ -45,7 +50,7 @@ fn aimed_faults_find_bugs_that_the_other_storms_miss() {
         "a late copy brings back a key that has moved on",
         launch::<Wrong<COMES_BACK>>,
         Safe,
-        "is held back",
+        "is held back\nms) Take(",
     );
 }
 

@@ -4,7 +4,6 @@ use std::fmt::Write;
 
 use colored::Colorize;
 use formats::catalog::{Exercise, Promise, stage_section};
-use formats::run::OVER_BUDGET;
 
 use super::{Layout, Screen, field, indented};
 use crate::compare::{Gutter, Timeline};
@@ -77,7 +76,7 @@ impl Screen<'_> {
         out.push('\n');
         indented(out, "  ", &verdict.happened);
         let limit = match layout {
-            Layout::Full if verdict.happened == OVER_BUDGET => usize::MAX,
+            Layout::Full if self.is_task(exercise) => usize::MAX,
             Layout::Full => 12,
             Layout::Compact(_) => context.clamp(3, 12),
         };
@@ -92,7 +91,13 @@ impl Screen<'_> {
         if self.is_task(exercise) && !verdict.timeline.is_empty() {
             out.push('\n');
         }
-        self.timeline(out, &shortened(&verdict.timeline, context));
+        let is_summary =
+            self.is_task(exercise) && verdict.timeline.iter().any(|(gutter, _)| *gutter == Gutter::Here);
+        if is_summary && verdict.timeline.len() > context {
+            self.timeline(out, &violation_only(&verdict.timeline, &exercise.id));
+        } else {
+            self.timeline(out, &shortened(&verdict.timeline, context));
+        }
         printed(out, verdict, if layout == Layout::Full { usize::MAX } else { context.max(3) });
         out.push('\n');
         // Other mistakes can fail in the same way, so the cause is only a suggestion.
@@ -118,7 +123,14 @@ impl Screen<'_> {
             field(out, "Replay", &self.replay(&exercise.id, verdict.seed));
         }
         if helps && self.package.starts_with("lab-") {
-            if layout == Layout::Full && self.is_alone() {
+            if layout == Layout::Full && self.is_task(exercise) {
+                field(
+                    out,
+                    "Show",
+                    &format!("cargo workbook show {} --open  (a diagram of the run)", exercise.id),
+                );
+                field(out, "", &format!("cargo workbook show {} --all  (the whole run)", exercise.id));
+            } else if layout == Layout::Full && self.is_alone() {
                 field(out, "Show", &format!("cargo workbook show {}  (the whole run)", exercise.id));
             }
             field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
@@ -153,6 +165,16 @@ impl Screen<'_> {
             }
         }
     }
+}
+
+/// A design's timeline for a screen that is too short for it. The cause may be in any line, so showing only
+/// the last ones would mislead.
+fn violation_only(timeline: &Timeline, id: &str) -> Timeline {
+    let mut lines: Timeline =
+        timeline.iter().filter(|(gutter, _)| *gutter == Gutter::Here).cloned().collect();
+    let remark = format!("… all {} lines: cargo workbook show {id} --open", timeline.len());
+    lines.insert(0, (Gutter::Remark, remark));
+    lines
 }
 
 /// The lines with an arrow, and at most `context` lines before them. Those that describe the situation are

@@ -60,6 +60,16 @@ impl Ledger {
         self.messages.push(message);
     }
 
+    /// The index in the trace of the report with this number.
+    pub(crate) fn report_event(&self, report: usize) -> Option<usize> {
+        self.reports.get(report).map(|(_, event)| *event)
+    }
+
+    /// For each alarm, the index in the trace of the first event after it.
+    pub(crate) fn alarms(&self) -> impl Iterator<Item = usize> {
+        self.steps.iter().filter(|step| step.trigger == Trigger::Alarm).map(|step| step.events)
+    }
+
     pub(crate) fn alarm_set(&mut self) {
         if let Some(step) = self.steps.last_mut() {
             step.sets_alarm = true;
@@ -109,7 +119,7 @@ impl Traced {
 }
 
 /// Names a kind of message after the first name in its `Debug` text or, with `is_wrapped`, the first two.
-pub(super) fn kind(text: &str, is_wrapped: bool) -> String {
+pub(crate) fn kind(text: &str, is_wrapped: bool) -> String {
     let words = text.trim_start_matches('"').split(|ch: char| !ch.is_alphanumeric() && ch != '_');
     let mut names = words.enumerate().filter(|(index, word)| {
         let is_name = word.starts_with(|ch: char| ch.is_uppercase() || *index == 0 && ch.is_alphabetic());

@@ -103,7 +103,8 @@ impl Copies {
             return Err(Lost::safe(
                 "No ticket is sold twice.",
                 format!("{}\n{}", describe(first), describe(sale)),
-            ));
+            )
+            .with_report(first.report));
         }
         if let Some(purchase) = self.clients.get_mut(&to) {
             purchase.sale = Some(sale);

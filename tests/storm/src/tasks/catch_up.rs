@@ -28,8 +28,10 @@ pub struct Promotions {
     shown: [Vec<Write>; Promotions::MEMBERS],
     /// The master that the operator has configured for each member.
     ordered: [Option<Id>; Promotions::MEMBERS],
-    /// For each write, the writes before it and the first member that reported it.
-    before: BTreeMap<u32, (Vec<Write>, Id)>,
+    /// For each write, the writes before it, the first member that reported it, and the report's number.
+    before: BTreeMap<u32, (Vec<Write>, Id, usize)>,
+    /// The number of each member's last report.
+    last_report: [usize; Promotions::MEMBERS],
     /// All (write, member) pairs that were ever reported.
     had: BTreeSet<(u32, Id)>,
     quiet: Quiet,
@@ -171,12 +173,13 @@ impl World for Promotions {
     fn reported(&mut self, by: Id, data: Vec<Write>, context: &mut Context<Request>) -> Result<(), Lost> {
         let known = self.shown[by].iter().zip(&data).take_while(|(before, now)| before == now).count();
         for index in known..data.len() {
-            self.check_history(by, data[index], &data[..index])?;
+            self.check_history(by, data[index], &data[..index], context.reports)?;
         }
         self.shown[by] = data;
         if by == self.master {
             self.check_master()?;
         }
+        self.last_report[by] = context.reports;
         self.measure(context.reports, context.now);
         Ok(())
     }
@@ -270,9 +273,10 @@ impl Promotions {
     }
 
     /// Checks that a write has the same preceding writes on every member.
-    fn check_history(&mut self, by: Id, write: Write, before: &[Write]) -> Result<(), Lost> {
+    fn check_history(&mut self, by: Id, write: Write, before: &[Write], report: usize) -> Result<(), Lost> {
         self.had.insert((write.number(), by));
-        let (known, first) = self.before.entry(write.number()).or_insert_with(|| (before.to_vec(), by));
+        let (known, first, earlier) =
+            self.before.entry(write.number()).or_insert_with(|| (before.to_vec(), by, report));
         if known == before {
             return Ok(());
         }
@@ -281,7 +285,7 @@ impl Promotions {
             show_writes(known),
             show_writes(before)
         );
-        Err(Lost::safe("No member ever mixes two histories.", seen))
+        Err(Lost::safe("No member ever mixes two histories.", seen).with_report(*earlier))
     }
 
     /// Checks that the master has lost nothing that it has reported.
@@ -294,7 +298,8 @@ impl Promotions {
                 show_writes(&self.committed),
                 show_writes(now)
             );
-            return Err(Lost::safe("A master never loses what it has reported.", seen));
+            return Err(Lost::safe("A master never loses what it has reported.", seen)
+                .with_report(self.last_report[self.master]));
         }
         self.committed.clone_from(now);
         Ok(())

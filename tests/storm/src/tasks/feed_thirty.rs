@@ -19,6 +19,8 @@ pub struct Replicas {
     history: Vec<Written>,
     /// How many of those writes each member has.
     copies: [usize; Replicas::MEMBERS],
+    /// For each member, the numbers of the reports with which it added them.
+    added: [Vec<usize>; Replicas::MEMBERS],
     /// Writes since the storm.
     calm_writes: u32,
     /// The time of the last write after the storm, or else the end of the storm.
@@ -114,9 +116,10 @@ impl World for Replicas {
         let now = context.now;
         let index = self.copies[by];
         let known = self.history.iter().position(|written| written.write == write);
-        if known.is_some_and(|known| known < index) {
+        if let Some(earlier) = known.and_then(|known| self.added[by].get(known)) {
             return Err(Lost::safe(COPY, format!("{} adds {write:?} for the second time", Self::name(by)))
-                .about([by]));
+                .about([by])
+                .with_report(*earlier));
         }
         if by == MASTER {
             self.history.push(Written { write, at: now, last: now, by, report: 0, calm: self.calm_writes });
@@ -126,11 +129,13 @@ impl World for Replicas {
         (self.history[index].last, self.history[index].by) = (now, by);
         self.history[index].report = context.reports;
         self.copies[by] += 1;
+        self.added[by].push(context.reports);
         Ok(())
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Write>) {
         self.copies[member] = 0;
+        self.added[member].clear();
     }
 
     fn calm(&mut self, context: &mut Context<Write>) {

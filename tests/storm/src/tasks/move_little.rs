@@ -16,6 +16,8 @@ use crate::{
 pub struct Clients {
     /// Each client's mapping of keys to servers.
     places: [Option<Places>; Clients::MEMBERS],
+    /// The number of each client's last report.
+    last_report: [usize; Clients::MEMBERS],
     pool: Pool,
     /// The settled state after each change.
     quiet: Vec<Quiet>,
@@ -96,8 +98,9 @@ impl World for Clients {
         Small { schedule, faulty: Members::ALL }
     }
 
-    fn reported(&mut self, by: Id, places: Places, _: &mut Context<Vec<Server>>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, places: Places, context: &mut Context<Vec<Server>>) -> Result<(), Lost> {
         self.places[by] = Some(places);
+        self.last_report[by] = context.reports;
         Ok(())
     }
 
@@ -180,6 +183,7 @@ impl Clients {
             let Some(Places(places)) = places else {
                 return Err(lost(format!("{name} has not said where it sends the keys")));
             };
+            let lost = |seen| lost(seen).with_report(self.last_report[client]);
             if places.len() as u64 != KEYS {
                 return Err(lost(format!(
                     "{name} has reported servers for {} keys, but there are {KEYS}",
@@ -205,7 +209,8 @@ impl Clients {
                     places[key],
                     differ.count()
                 );
-                return Err(Lost::safe(SAME, seen).about([0, client]));
+                let lost = Lost::safe(SAME, seen).about([0, client]);
+                return Err(lost.with_report(self.last_report[0]).with_report(self.last_report[client]));
             }
         }
         Ok(Places(all[0].clone()))

@@ -39,6 +39,8 @@ struct Reply {
     by: Id,
     to: Client,
     at: Millis,
+    /// The number of its report.
+    report: usize,
 }
 
 /// The progress of one client's request.
@@ -92,8 +94,8 @@ impl Houses {
         context.ask(self.addresses().0, Request::Incr(client, key));
     }
 
-    fn value(&mut self, value: u64, reply: Reply, report: usize) -> Result<(), Lost> {
-        let Reply { by, to, at } = reply;
+    fn value(&mut self, value: u64, reply: Reply) -> Result<(), Lost> {
+        let Reply { by, to, at, report } = reply;
         let Some(visit) = self.clients.get_mut(&to) else { return Ok(()) };
         let (key, requests) = (visit.key, self.requests[&visit.key]);
         if value > requests {
@@ -104,10 +106,11 @@ impl Houses {
         }
         let first = *self.first_replies.entry((key, value)).or_insert(reply);
         if (first.by, first.to) != (by, to) {
-            let line =
-                |Reply { by, to, at }| format!("{at}: node {by} raised key {key} to {value} for client {to}");
+            let line = |Reply { by, to, at, .. }| {
+                format!("{at}: node {by} raised key {key} to {value} for client {to}")
+            };
             let seen = format!("{}\n{}", line(first), line(reply));
-            return Err(Lost::safe("No key is lost or duplicated.", seen));
+            return Err(Lost::safe("No key is lost or duplicated.", seen).with_report(first.report));
         }
         if self.left_at.is_some() && visit.reply.is_none() {
             let span = Span::new(visit.since, at).ended_by(report);
@@ -213,7 +216,7 @@ impl World for Houses {
     fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Request>) -> Result<(), Lost> {
         match answer {
             Answer::Value(to, value) => {
-                self.value(value.number(), Reply { by, to, at: context.now }, context.reports)?;
+                self.value(value.number(), Reply { by, to, at: context.now, report: context.reports })?;
             }
             Answer::Ask(client, to) => {
                 let visit = self.clients.get_mut(&client).filter(|visit| visit.sent_to.len() < MAX_HOPS);

@@ -21,8 +21,8 @@ type Nothing = <OneLeader as Task>::Request;
 /// too.
 #[derive(Default)]
 pub struct Sentinels {
-    /// For each epoch, the first reported leader and the member that reported it.
-    leaders: BTreeMap<u64, (Id, Id)>,
+    /// For each epoch, the first reported leader, the member that reported it, and the report's number.
+    leaders: BTreeMap<u64, (Id, Id, usize)>,
     /// The last report of each running member.
     views: [Option<Leader>; Sentinels::MEMBERS],
     killed_at: Option<Millis>,
@@ -120,12 +120,12 @@ impl World for Sentinels {
 
     fn reported(&mut self, by: Id, leader: Leader, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let Leader { epoch, id } = leader;
-        let (first, witness) = *self.leaders.entry(epoch).or_insert((id, by));
+        let (first, witness, report) = *self.leaders.entry(epoch).or_insert((id, by, context.reports));
         if first != id {
             let seen = format!(
                 "epoch {epoch}: node {witness} said that node {first} leads, node {by} says node {id}"
             );
-            return Err(Lost::safe("Never two leaders in one epoch.", seen));
+            return Err(Lost::safe("Never two leaders in one epoch.", seen).with_report(report));
         }
         self.views[by] = Some(leader);
         self.update_agreement(context);
