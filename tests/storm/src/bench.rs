@@ -179,7 +179,8 @@ impl Bench<'_> {
         let needed = if until.is_some() { &[][..] } else { schedule };
         let faults = needed.iter().filter_map(|timed| match &timed.act {
             Act::Disruption(disruption) => {
-                Some(format!("{}: {}", timed.at, Described(disruption, &self.names)))
+                let disruption = disruption.within(self.space.end.since(timed.at));
+                Some(format!("{}: {}", timed.at, Described(&disruption, &self.names)))
             }
             Act::Request(..) | Act::Stop => None,
         });

@@ -114,6 +114,12 @@ impl Disruption {
         self
     }
 
+    /// This fault as it happens if the storm ends after `left`, because no fault outlasts the storm.
+    pub(crate) fn within(mut self, left: Millis) -> Disruption {
+        let time = left.min(*self.duration());
+        self.lasting(time)
+    }
+
     /// Returns this fault with half its duration, unless that would be under 20 ms.
     pub(crate) fn shorter(mut self) -> Vec<Disruption> {
         let half = Millis(self.duration().0 / 2);

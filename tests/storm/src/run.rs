@@ -239,7 +239,7 @@ impl<W: World> Play<'_, W> {
         // A crash is recorded when it happens.
         let is_crash = matches!(disruption, Disruption::Crash { .. });
         if let Some(trace) = self.trace.as_deref_mut().filter(|_| !is_crash) {
-            trace.fault(now, Described(&disruption, &self.names).to_string());
+            trace.fault(now, Described(&disruption.within(W::STORM.since(now)), &self.names).to_string());
         }
         match disruption {
             Disruption::Crash { member, steps: 0, after } => self.crash(member, after)?,
