@@ -57,7 +57,7 @@ fn annotate(verdict: &Trace, violation: &[usize]) -> Trace {
         }
         if is_marked {
             let is_last = violation.iter().all(|other| *other <= index);
-            let text = if is_last { "The rule is broken here" } else { "The violation begins here" };
+            let text = if is_last { "The rule is broken here" } else { "Part of the violation" };
             drawn.note(event.at, None, format!("{MARK}{text}"));
         }
     }
@@ -110,7 +110,7 @@ mod tests {
             drawn.lines(),
             [
                 "5ms  a   reports Leader",
-                "5ms  # ▲ The violation begins here",
+                "5ms  # ▲ Part of the violation",
                 "900ms  a → b   Vote",
                 "900ms  b   # receives from a: Vote",
                 "900ms  b   reports Leader",
