@@ -1,8 +1,8 @@
 // 4.7 and 4.8: objectively down, and asking other sentinels.
 
-fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, quorum: usize, periods: &Periods) {
+fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, periods: &Periods) {
     let others = score::with_input(format_args!("`down` at {now}ms"), || opinions.down(Millis(now), periods));
-    trace.note(Millis(now), None, format!("others that say down: {others} (quorum {quorum})"));
+    trace.note(Millis(now), None, format!("others that say down: {others} (ask period {})", periods.ask));
 }
 
 fn hear(trace: &mut Trace, now: u64, opinions: &mut Opinions, who: char, down: bool) {
@@ -17,7 +17,7 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "how many others say down?".into();
     let periods = Periods::default();
     let mut opinions = Opinions::new();
-    agree(trace, 0, &opinions, 2, &periods);
+    agree(trace, 0, &opinions, &periods);
     let steps = [
         (0, 'a', true),
         (200, 'b', false),
@@ -38,10 +38,10 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
                 detail,
             ));
         }
-        agree(trace, at, &opinions, 2, &periods);
+        agree(trace, at, &opinions, &periods);
     }
     for at in [6000, 6001, 7400, 7401] {
-        agree(trace, at, &opinions, 2, &periods);
+        agree(trace, at, &opinions, &periods);
     }
     trace.note(Millis(8000), None, "objectively down?");
     for (kind, own, others, quorum) in [
@@ -85,7 +85,7 @@ fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         if rng.chance(70) {
             hear(trace, now, &mut opinions, who, rng.chance(70));
         }
-        agree(trace, now, &opinions, quorum, &periods);
+        agree(trace, now, &opinions, &periods);
     }
     let kind = [Kind::Master, Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(4) as usize];
     check_odown(trace, kind, rng.chance(70), rng.below(5) as usize, quorum);

@@ -21,7 +21,8 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
         alive_at: ago(alive),
         ..good()
     };
-    let cut_off = |alive: u64| Contact { connected_at: None, alive_at: ago(alive), ..good() };
+    let cut_off =
+        |alive: u64| Contact { connected_at: None, heard_at: ago(alive), alive_at: ago(alive), ..good() };
     for (text, kind, contact, claims) in [
         ("a master that has answered everything", Kind::Master, good(), None),
         (
@@ -68,6 +69,12 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
             Some(100),
         ),
         ("a master that has reported the role of a replica for 24999 ms", Kind::Master, good(), Some(24_999)),
+        (
+            "not connected, nothing unanswered, last valid reply 9000 ms ago, an invalid one 100 ms ago",
+            Kind::Master,
+            Contact { heard_at: ago(100), ..cut_off(9000) },
+            None,
+        ),
     ] {
         judge(trace, text.into(), kind, &contact, claims, 5000, &periods);
     }
