@@ -5,7 +5,8 @@
 //! `io.report(Master::Up)`. Master and sentinels run the same code: test for `io.me() == MASTER`.
 //!
 //! **The promise.** When the master dies, all sentinels report it within five seconds. A slow master is not
-//! reported.
+//! reported. Reporting a paused master, up to three seconds after it resumes, is a false alarm and counts as
+//! a cost. Any other report of a running master as dead breaks the promise.
 //!
 //! One message in ten is always lost. The master can be slow, or pause for seconds. At most two of the five
 //! sentinels have faults: their links are cut, they pause, or they crash.

@@ -5,7 +5,8 @@
 //! `io.report(Master::Up)`. Master and sentinels run the same code: test for `io.me() == MASTER`.
 //!
 //! **The promise.** When the master dies, all sentinels report it within five seconds. A slow master is not
-//! reported.
+//! reported. Reporting a paused master, up to three seconds after it resumes, is a false alarm and counts as
+//! a cost. Any other report of a running master as dead breaks the promise.
 //!
 //! One message in ten is always lost. The master can be slow, or pause for seconds. At most two of the five
 //! sentinels have faults: their links are cut, they pause, or they crash.
@@ -30,6 +31,8 @@ pub struct Process {
     /// While this sentinel suspects the master: the others that have agreed in the current round.
     agree: Option<BTreeSet<Id>>,
     reported: Master,
+    /// When this sentinel's alarm should fire.
+    due: Millis,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -45,6 +48,8 @@ const BEAT: Millis = Millis(1000);
 const SILENCE: Millis = Millis(4300);
 /// Messages can be lost, so a sentinel repeats `Missed` at this interval.
 const RESEND: Millis = Millis(100);
+/// If an alarm is later than this, the sentinel itself has been paused.
+const MAX_LATENESS: Millis = Millis(500);
 
 impl Member for Process {
     type Task = DeadOrSlow;
@@ -53,7 +58,7 @@ impl Member for Process {
 
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(if io.me() == MASTER { BEAT } else { SILENCE });
-        Process { agree: None, reported: Master::Up }
+        Process { agree: None, reported: Master::Up, due: io.now() + SILENCE }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -61,10 +66,9 @@ impl Member for Process {
             Message::Beat => {
                 self.agree = None;
                 self.report(Master::Up, io);
-                io.alarm(SILENCE);
+                self.set_alarm(SILENCE, io);
             }
-            // `Missed` counts for one round only. An older one may be about an earlier outage, or may have
-            // been queued while this sentinel was paused.
+            // `Missed` counts for one round only, because an older one may be about an earlier outage.
             Message::Missed => {
                 if let Some(agree) = &mut self.agree {
                     agree.insert(from);
@@ -80,15 +84,24 @@ impl Member for Process {
             return io.alarm(BEAT);
         }
         let majority = (io.members() - 1) / 2 + 1;
-        if self.agree.replace(BTreeSet::new()).is_some_and(|others| others.len() + 1 >= majority) {
+        if io.now().since(self.due) > MAX_LATENESS {
+            // Messages that were queued during the pause look new. As in TILT, wait until they are gone:
+            // count neither this round nor the next.
+            self.agree = None;
+        } else if self.agree.replace(BTreeSet::new()).is_some_and(|others| others.len() + 1 >= majority) {
             self.report(Master::Down, io);
         }
         io.others().filter(|other| *other != MASTER).for_each(|other| io.send(other, Message::Missed));
-        io.alarm(RESEND);
+        self.set_alarm(RESEND, io);
     }
 }
 
 impl Process {
+    fn set_alarm(&mut self, after: Millis, io: &mut Io<Self>) {
+        self.due = io.now() + after;
+        io.alarm(after);
+    }
+
     fn report(&mut self, master: Master, io: &mut Io<Self>) {
         if self.reported != master {
             self.reported = master;

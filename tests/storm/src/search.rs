@@ -9,6 +9,9 @@
 //! The search always takes the pair of site and fault that it has tried least. So a site that occurs once in
 //! a run gets as many faults as a heartbeat does. It never reads a message or a disk, and therefore works for
 //! any design.
+//!
+//! Some storms are also repeated [with a pause](Plan::with_pause) between a member's request and the replies.
+//! The search does not go on from those.
 
 mod aim;
 mod history;
@@ -34,6 +37,8 @@ pub const AIMED: Range<u64> = 2_000_000..2_100_000;
 const DEPTH: usize = 4;
 /// The number of storms that are derived from one small storm.
 const STORMS_PER_ROOT: u64 = 24;
+/// The percentage of derived storms that are repeated with a pause. A small storm always is.
+const PAUSED: u64 = 12;
 /// The size of the hash table that counts tries. A collision only makes two faults share their tries.
 const COUNTERS: usize = 1 << 16;
 
@@ -85,6 +90,10 @@ pub(crate) struct Search {
     rng: Rng,
     /// The seed of the next storm.
     seed: u64,
+    /// The number of storms so far, without the repetitions with a pause.
+    searched: u64,
+    /// The repetition of the last storm with a pause, if one is due.
+    paused: Option<Storm>,
     /// The current small storm, and the last storm that was derived from it.
     root: Option<Rc<Node>>,
     last: Option<Rc<Node>>,
@@ -97,12 +106,29 @@ pub(crate) struct Search {
 impl Search {
     pub(crate) fn new(space: Space) -> Search {
         let (seed, tried) = (AIMED.start, vec![0; COUNTERS]);
-        Search { space, rng: Rng::new(seed), seed, root: None, last: None, pending: None, tried }
+        Search {
+            space,
+            rng: Rng::new(seed),
+            seed,
+            searched: 0,
+            paused: None,
+            root: None,
+            last: None,
+            pending: None,
+            tried,
+        }
     }
 
     /// The next storm to run.
     pub(crate) fn next(&mut self) -> Storm {
-        if (self.seed - AIMED.start).is_multiple_of(STORMS_PER_ROOT) {
+        let storm = self.paused.take().unwrap_or_else(|| self.advance());
+        self.seed += 1;
+        storm
+    }
+
+    /// A new small storm, or an earlier storm with one more fault.
+    fn advance(&mut self) -> Storm {
+        if self.searched.is_multiple_of(STORMS_PER_ROOT) {
             (self.root, self.last) = (None, None);
         }
         let parent = self.last.take().or_else(|| self.root.clone());
@@ -111,7 +137,7 @@ impl Search {
         let is_complete = self.rng.chance(self.space.limits.complete);
         let storm = plan.storm(self.seed, is_complete);
         self.pending = Some(plan);
-        self.seed += 1;
+        self.searched += 1;
         storm
     }
 
@@ -119,6 +145,12 @@ impl Search {
     pub(crate) fn observe(&mut self, history: History) {
         let Some(plan) = self.pending.take() else { return };
         let (depth, sites) = (plan.depth, history.sites(plan.window()));
+        // Pauses have their own random numbers, so that they do not change which other faults are tried.
+        let mut rng = Rng::new(self.seed);
+        if depth == 0 || depth < DEPTH && rng.chance(PAUSED) {
+            let is_complete = rng.chance(self.space.limits.complete);
+            self.paused = plan.with_pause(&history, &mut rng).map(|plan| plan.storm(self.seed, is_complete));
+        }
         let node = (depth < DEPTH && !sites.is_empty()).then(|| Rc::new(Node { plan, history, sites }));
         if depth == 0 { self.root = node } else { self.last = node }
     }

@@ -5,11 +5,13 @@
 mod starter;
 
 mod mistakes;
+mod polls;
 mod redis;
 mod witness;
 
 use design::launch;
 use mistakes::{Process as Wrong, *};
+use polls::{COUNTS_QUEUED_VOTES, DOWN_AT_START, KEEPS_VOTES, KEEPS_VOTES_WHILE_SILENT, Process as Polls};
 use solution_4::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, earns, loses, loses_when_aimed, loses_when_targeted};
@@ -18,6 +20,7 @@ use storm::tasks::Watchers;
 #[test]
 fn the_correct_base_design_meets_all_criteria() {
     earns::<Watchers>("no mistake", launch::<Wrong<0>>);
+    earns::<Watchers>("polls without a mistake", launch::<Polls<0>>);
 }
 
 #[test]
@@ -29,6 +32,8 @@ fn each_faulty_design_fails_the_expected_criterion() {
     loses::<Watchers>("reports never expire", launch::<Wrong<NEVER_FORGETS>>, Safe, running);
     loses::<Watchers>("a second of silence is death", launch::<Wrong<HASTY>>, Safe, running);
     loses::<Watchers>("once dead, always dead", launch::<Wrong<NO_WAY_BACK>>, Safe, "still says");
+    loses::<Watchers>("dead until the first heartbeat", launch::<Polls<DOWN_AT_START>>, Safe, "never paused");
+    loses::<Watchers>("votes are never cleared", launch::<Polls<KEEPS_VOTES>>, Safe, running);
     let unnoticed = "no sentinel has noticed";
     loses::<Watchers>("all five must agree", launch::<Wrong<ALL_MUST_AGREE>>, Safe, unnoticed);
     loses::<Watchers>("six seconds of patience", launch::<Wrong<LAZY>>, Live, "are allowed");
@@ -40,6 +45,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
     loses_when_targeted::<Watchers>(
+        "only a heartbeat clears the votes",
+        launch::<Polls<KEEPS_VOTES_WHILE_SILENT>>,
+        Safe,
+        "its pause ended",
+    );
+    loses_when_targeted::<Watchers>(
         "the timeout grows with each false alarm",
         launch::<Wrong<TIMEOUT_GROWS>>,
         Live,
@@ -49,6 +60,9 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 
 #[test]
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
+    let stale = "its pause ended";
+    loses_when_aimed::<Watchers>("queued votes count", launch::<Polls<COUNTS_QUEUED_VOTES>>, Safe, stale);
+    loses_when_aimed::<Watchers>("queued reports count", launch::<Wrong<IGNORES_OWN_PAUSE>>, Safe, stale);
     loses_when_aimed::<Watchers>(
         "a sentinel counts itself twice",
         launch::<witness::Process<true>>,

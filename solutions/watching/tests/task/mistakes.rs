@@ -16,9 +16,13 @@ pub const NO_WAY_BACK: u8 = 8;
 pub const JUMPY: u8 = 9;
 pub const RESTLESS: u8 = 10;
 pub const TIMEOUT_GROWS: u8 = 11;
+pub const IGNORES_OWN_PAUSE: u8 = 12;
 
 pub struct Process<const MISTAKE: u8> {
     heard: Millis,
+    last_alarm: Millis,
+    /// Until this time, failure reports may have been queued during a pause of this sentinel.
+    tilt_until: Millis,
     /// When each sentinel's failure report expires.
     reports: Vec<Millis>,
     view: Master,
@@ -41,7 +45,15 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(Millis(100));
         let reports = vec![Millis::ZERO; io.members()];
-        Process { heard: io.now(), reports, view: Master::Up, has_sent_report: false, false_alarms: 0 }
+        Process {
+            heard: io.now(),
+            last_alarm: io.now(),
+            tilt_until: Millis::ZERO,
+            reports,
+            view: Master::Up,
+            has_sent_report: false,
+            false_alarms: 0,
+        }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -64,6 +76,10 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if io.me() == MASTER {
             return;
         }
+        if io.now().since(self.last_alarm) > Millis(1200) && MISTAKE != IGNORES_OWN_PAUSE {
+            self.tilt_until = io.now() + Millis(1100);
+        }
+        self.last_alarm = io.now();
         io.send(MASTER, Message::Ping);
         let period = match MISTAKE {
             RESTLESS => 100,
@@ -94,7 +110,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             _ => 3,
         };
         let now = io.now();
-        if self.view == Master::Up && self.reports.iter().filter(|until| **until > now).count() >= needed {
+        let agreeing = self.reports.iter().filter(|until| **until > now).count();
+        if self.view == Master::Up && agreeing >= needed && now >= self.tilt_until {
             self.view = Master::Down;
             io.report(Master::Down);
         }

@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 pub struct Process<const COUNTS_ITSELF: bool> {
     /// The latest heartbeat that any sentinel has received, as far as this member knows.
     heard: Millis,
-    /// When each sentinel answered last.
+    /// For each sentinel, when the question that it answered last was asked. The time of arrival would make
+    /// an answer look fresh that was queued while this sentinel was paused.
     answered: Vec<Option<Millis>>,
     view: Master,
     /// Master only: the sentinel that gets the next heartbeat.
@@ -20,9 +21,10 @@ pub struct Process<const COUNTS_ITSELF: bool> {
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Hello,
-    WhenDidYouHearIt,
-    /// The age of the latest heartbeat, in milliseconds.
-    Ago(u64),
+    /// Carries the sender's time.
+    WhenDidYouHearIt(u64),
+    /// The age of the latest heartbeat, in milliseconds, and the time in the question.
+    Ago(u64, u64),
 }
 
 const ASK_ONE: Millis = Millis(2800);
@@ -42,11 +44,13 @@ impl<const COUNTS_ITSELF: bool> Member for Process<COUNTS_ITSELF> {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Hello => self.was_heard(Millis::ZERO, io),
-            Message::WhenDidYouHearIt if io.me() == MASTER => io.send(from, Message::Hello),
-            Message::WhenDidYouHearIt => io.send(from, Message::Ago(io.now().since(self.heard).0)),
-            Message::Ago(_) if from == io.me() && !COUNTS_ITSELF => {}
-            Message::Ago(ago) => {
-                self.answered[from] = Some(io.now());
+            Message::WhenDidYouHearIt(_) if io.me() == MASTER => io.send(from, Message::Hello),
+            Message::WhenDidYouHearIt(asked) => {
+                io.send(from, Message::Ago(io.now().since(self.heard).0, asked))
+            }
+            Message::Ago(..) if from == io.me() && !COUNTS_ITSELF => {}
+            Message::Ago(ago, asked) => {
+                self.answered[from] = Some(Millis(asked));
                 self.was_heard(Millis(ago), io);
             }
         }
@@ -72,9 +76,9 @@ impl<const COUNTS_ITSELF: bool> Member for Process<COUNTS_ITSELF> {
         if silence < ASK_ALL {
             // Usually just one heartbeat was lost, so asking one sentinel is enough.
             let other = io.random(1..io.members() as u64) as Id;
-            io.send(other, Message::WhenDidYouHearIt);
+            io.send(other, Message::WhenDidYouHearIt(io.now().0));
         } else {
-            io.others().for_each(|other| io.send(other, Message::WhenDidYouHearIt));
+            io.others().for_each(|other| io.send(other, Message::WhenDidYouHearIt(io.now().0)));
         }
     }
 }

@@ -1,5 +1,6 @@
 //! What the search sees of a run: who was called when and why, and the kinds of the effects.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use core_types::{Millis, Rng};
@@ -136,6 +137,23 @@ impl History {
     pub(super) fn begins_round(&self, step: usize) -> bool {
         let sender = self.calls[step].cause.map(|cause| self.member(cause));
         self.actions(step).iter().any(|action| matches!(action, Action::Send(to) if Some(*to) != sender))
+    }
+
+    /// The steps in this period that begin a member's last round before it reports or saves something. The
+    /// decision probably rests on the replies. Sites cannot single these out, because a poll that reaches
+    /// its quorum has the same shape as one that does not.
+    pub(super) fn decisive_rounds(&self, period: Range<Millis>, members: Members) -> Vec<usize> {
+        let (mut latest, mut decisive) = (BTreeMap::new(), Vec::new());
+        let calls = self.calls.iter().enumerate().take_while(|(_, call)| call.at < period.end);
+        for (step, call) in calls.filter(|(_, call)| call.at >= period.start && members.has(call.member)) {
+            if self.actions(step).iter().any(|action| matches!(action, Action::Report | Action::Save)) {
+                decisive.extend(latest.remove(&call.member));
+            }
+            if self.begins_round(step) {
+                latest.insert(call.member, step);
+            }
+        }
+        decisive
     }
 
     fn site(&self, step: usize) -> u64 {

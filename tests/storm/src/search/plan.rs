@@ -152,6 +152,16 @@ impl Plan {
         plan
     }
 
+    /// This plan with a member paused for a phase, right after it has begun a decisive round. The replies are
+    /// stale when it reads them. Returns `None` if the run has no such round.
+    pub(super) fn with_pause(&self, history: &History, rng: &mut Rng) -> Option<Plan> {
+        let step = *rng.pick(&history.decisive_rounds(self.window(), self.faulty))?;
+        let mut plan = Plan { depth: self.depth + 1, since: history.time(step), ..self.clone() };
+        let pause = Disruption::Pause { member: history.member(step), lasts: self.space.limits.phase };
+        plan.schedule.push(fault(plan.since + TICK, pause));
+        Some(plan)
+    }
+
     /// Changes the links of a member that is being called, and that deals with `peers` in this call.
     fn relink(&mut self, links: Links, member: Id, peers: &[Id], rng: &mut Rng) {
         let (members, one) = (self.space.members, Members::one(member));

@@ -153,7 +153,7 @@ impl World for Copies {
         Figure { name: "time without an owner, after one has died", unit: "ms", most: 1500, reference: 767 },
     ];
     const SEARCH: Limits =
-        Limits { phase: Millis(1800), max_delay: Self::STORM, has_majorities: true, complete: 3, effort: 65 };
+        Limits { phase: Millis(1800), max_delay: Self::STORM, has_majorities: true, complete: 3, effort: 72 };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Incr>> {
         let mix = DisruptionMix { crashes: 6, pauses: 2, cuts: 4, slow: 5, doubles: 4 };

@@ -80,7 +80,7 @@ impl World for Promotions {
         max_delay: Self::STORM,
         has_majorities: true,
         complete: 50,
-        effort: 100,
+        effort: 110,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {

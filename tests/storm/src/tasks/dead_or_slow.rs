@@ -37,7 +37,7 @@ const QUIET: Millis = Millis(4000);
 const IN_TIME: Millis = Millis(5000);
 /// How long the world waits for the detection before it gives up.
 const DEADLINE: Millis = Millis(10_000);
-/// A master that has been running for this long must no longer be reported as dead.
+/// For this long after a pause, a report of the master's death is only a false alarm, and not unsafe.
 const GRACE: Millis = Millis(3000);
 /// The longest delay of a message to a faulty sentinel.
 const MAX_DELAY: Millis = Millis(900);
@@ -50,7 +50,7 @@ impl World for Watchers {
     const CALM: Millis = Millis(SETTLES.0 + QUIET.0 + DEADLINE.0);
     const LOSS: u64 = 10;
     const FIGURES: &'static [Figure] = &[
-        Figure { name: "false alarms in 100 storms", unit: "", most: 30, reference: 14 },
+        Figure { name: "false alarms in 100 storms", unit: "", most: 30, reference: 13 },
         Figure { name: "messages per second, without faults", unit: "", most: 12, reference: 6 },
     ];
     // If messages could be held back for longer, no design could tell an old outage from a current one.
@@ -59,7 +59,7 @@ impl World for Watchers {
         max_delay: MAX_DELAY,
         has_majorities: false,
         complete: 100,
-        effort: 80,
+        effort: 88,
     };
 
     fn name(member: Id) -> String {
@@ -87,6 +87,7 @@ impl World for Watchers {
     }
 
     /// The master is paused repeatedly, while two sentinels are partitioned off together or keep crashing.
+    /// Some storms have [`votes_far_apart`] instead.
     fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mut storm = Vec::new();
         let mut at = Millis(rng.below(2000));
@@ -103,13 +104,16 @@ impl World for Watchers {
         } else {
             storm.extend(pair.map(|member| fault(at, Disruption::CrashLoop { member, lasts })));
         }
+        if rng.chance(20) {
+            storm = votes_far_apart(pair, rng);
+        }
         sort_by_time(&mut storm);
         storm
     }
 
-    /// The master is paused once, or not at all.
+    /// The master is paused once, usually for long enough to be reported, or not at all.
     fn small(rng: &mut Rng) -> Small<Nothing> {
-        let pause = Disruption::Pause { member: MASTER, lasts: Millis(rng.between(1500, 6000)) };
+        let pause = Disruption::Pause { member: MASTER, lasts: Millis(rng.between(4000, 7000)) };
         let schedule = if rng.chance(70) { vec![fault(Millis(rng.below(2000)), pause)] } else { Vec::new() };
         Small { schedule, faulty: pick_two(rng).into_iter().collect() }
     }
@@ -127,15 +131,14 @@ impl World for Watchers {
         if master == Master::Up {
             return Ok(());
         }
-        if context.now.since(context.still[MASTER]) > GRACE {
-            return Err(false_report(by, "says"));
+        let back = context.still[MASTER];
+        if back == Millis::ZERO || context.now.since(back) > GRACE {
+            return Err(false_report(by, "says", context));
         }
         if was_quiet {
             self.false_alarms += 1;
-            self.false_alarm = (
-                Span::new(context.paused_at[MASTER], context.now).of(by).ended_by(context.reports),
-                context.still[MASTER],
-            );
+            self.false_alarm =
+                (Span::new(context.paused_at[MASTER], context.now).of(by).ended_by(context.reports), back);
         }
         Ok(())
     }
@@ -156,7 +159,7 @@ impl World for Watchers {
         }
         self.messages = context.meter.messages - self.messages;
         if let Some(sentinel) = self.down.iter().position(|down| *down) {
-            return Err(false_report(sentinel, "still says"));
+            return Err(false_report(sentinel, "still says", context));
         }
         self.killed_at = Some(context.now);
         let others = pick_two(&mut context.rng);
@@ -208,14 +211,9 @@ impl World for Watchers {
         }
         let (span, back) = self.false_alarm;
         let (name, after) = (Self::name(span.member.unwrap_or_default()), span.length());
-        let mut finding = format!("{name} reported the master dead at {}, {after} ", span.end);
-        finding += &match back {
-            Millis::ZERO => "after the start".into(),
-            _ => format!(
-                "after the pause began\nthe master was paused until {back}, for {} in all",
-                back.since(span.start)
-            ),
-        };
+        let mut finding =
+            format!("{name} reported the master dead at {}, {after} after the pause began", span.end);
+        finding += &format!("\nthe master was paused until {back}, for {} in all", back.since(span.start));
         if let (Some(killed), Some((noticed, _))) = (self.killed_at, self.noticed) {
             let took = noticed.since(killed);
             finding += &format!("\nits real death was noticed after {took}; up to {IN_TIME} are allowed");
@@ -235,9 +233,32 @@ impl Watchers {
     }
 }
 
-fn false_report(by: Id, verb: &str) -> Lost {
-    let seen = format!("{} {verb} that the master is dead, but it is running", Watchers::name(by));
+fn false_report(by: Id, verb: &str, context: &Context<Nothing>) -> Lost {
+    let pause = match context.still[MASTER] {
+        Millis::ZERO => " and has never paused".into(),
+        back => format!(
+            ": its pause ended {} ago, and a report may be at most {GRACE} late",
+            context.now.since(back)
+        ),
+    };
+    let seen = format!("{} {verb} that the master is dead, but it is running{pause}", Watchers::name(by));
     Lost::safe("No sentinel reports a running master as dead.", seen).about([by])
+}
+
+/// While the master is paused, each sentinel of the pair reaches only a third one. Well after the pause, they
+/// reach only each other. So each hears two others agree, but never at the same time.
+fn votes_far_apart(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
+    let (at, lasts) = (Millis(rng.below(3000)), Millis(rng.between(5500, 7000)));
+    let cut = |at, from, to, lasts| fault(at, Disruption::Cut { from, to, both: true, lasts });
+    let [first, second] = pair.map(Members::one);
+    let pair = Members::from_iter(pair);
+    let trio = pair.grown(3, Members::one(MASTER).others(), Watchers::MEMBERS, rng);
+    vec![
+        fault(at, Disruption::Pause { member: MASTER, lasts }),
+        cut(at, pair, trio.others(), lasts),
+        cut(at, first, second, lasts + GRACE + Millis(rng.below(2000))),
+        cut(at + lasts, pair, pair.others(), Watchers::STORM),
+    ]
 }
 
 /// Picks two different sentinels at random.

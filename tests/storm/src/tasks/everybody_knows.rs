@@ -55,7 +55,7 @@ impl World for Hundred {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
-        effort: 50,
+        effort: 55,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Dead>> {

@@ -72,7 +72,7 @@ impl World for Replicas {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
-        effort: 60,
+        effort: 66,
     };
 
     fn name(member: Id) -> String {

@@ -68,7 +68,7 @@ impl World for Clients {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
-        effort: 25,
+        effort: 28,
     };
 
     fn name(member: Id) -> String {

@@ -165,7 +165,7 @@ impl World for Houses {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 50,
-        effort: 80,
+        effort: 88,
     };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {

@@ -58,7 +58,7 @@ impl World for Pair {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
-        effort: 100,
+        effort: 110,
     };
 
     fn name(member: Id) -> String {
