@@ -37,8 +37,6 @@ pub const AIMED: Range<u64> = 2_000_000..2_100_000;
 const DEPTH: usize = 4;
 /// The number of storms that are derived from one small storm.
 const STORMS_PER_ROOT: u64 = 24;
-/// The percentage of derived storms that are repeated with a pause. A small storm always is.
-const PAUSED: u64 = 12;
 /// The size of the hash table that counts tries. A collision only makes two faults share their tries.
 const COUNTERS: usize = 1 << 16;
 
@@ -54,6 +52,8 @@ pub struct Limits {
     /// The percentage of storms that run to their end. The others stop after the last fault's phase, if the
     /// group has [settled](crate::World::is_settled), because that is enough to check *safe*.
     pub complete: u64,
+    /// The percentage of derived storms that are repeated with a pause. A small storm always is.
+    pub paused: u64,
     /// The budget of member calls, as a percentage of those in the random and targeted storms.
     pub effort: u64,
 }
@@ -147,7 +147,7 @@ impl Search {
         let (depth, sites) = (plan.depth, history.sites(plan.window()));
         // Pauses have their own random numbers, so that they do not change which other faults are tried.
         let mut rng = Rng::new(self.seed);
-        if depth == 0 || depth < DEPTH && rng.chance(PAUSED) {
+        if depth == 0 || depth < DEPTH && rng.chance(self.space.limits.paused) {
             let is_complete = rng.chance(self.space.limits.complete);
             self.paused = plan.with_pause(&history, &mut rng).map(|plan| plan.storm(self.seed, is_complete));
         }

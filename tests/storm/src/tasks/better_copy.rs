@@ -152,8 +152,14 @@ impl World for Copies {
         Figure { name: "time until a client has its ticket", unit: "ms", most: 10, reference: 5 },
         Figure { name: "time without an owner, after one has died", unit: "ms", most: 1500, reference: 767 },
     ];
-    const SEARCH: Limits =
-        Limits { phase: Millis(1800), max_delay: Self::STORM, has_majorities: true, complete: 3, effort: 72 };
+    const SEARCH: Limits = Limits {
+        phase: Millis(1800),
+        max_delay: Self::STORM,
+        has_majorities: true,
+        complete: 3,
+        paused: 12,
+        effort: 72,
+    };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Incr>> {
         let mix = DisruptionMix { crashes: 6, pauses: 2, cuts: 4, slow: 5, doubles: 4 };

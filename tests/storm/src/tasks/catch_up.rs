@@ -80,6 +80,7 @@ impl World for Promotions {
         max_delay: Self::STORM,
         has_majorities: true,
         complete: 50,
+        paused: 12,
         effort: 110,
     };
 

@@ -59,7 +59,8 @@ impl World for Watchers {
         max_delay: MAX_DELAY,
         has_majorities: false,
         complete: 100,
-        effort: 88,
+        paused: 100,
+        effort: 100,
     };
 
     fn name(member: Id) -> String {

@@ -55,6 +55,7 @@ impl World for Hundred {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
+        paused: 12,
         effort: 55,
     };
 

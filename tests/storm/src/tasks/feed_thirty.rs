@@ -72,6 +72,7 @@ impl World for Replicas {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
+        paused: 12,
         effort: 66,
     };
 

@@ -68,6 +68,7 @@ impl World for Clients {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
+        paused: 12,
         effort: 28,
     };
 

@@ -165,6 +165,7 @@ impl World for Houses {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 50,
+        paused: 12,
         effort: 88,
     };
 

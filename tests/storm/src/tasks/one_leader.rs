@@ -72,8 +72,14 @@ impl World for Sentinels {
         Figure { name: "time to a new leader", unit: "ms", most: 1500, reference: 619 },
         Figure { name: "messages per second, without faults", unit: "", most: 60, reference: 21 },
     ];
-    const SEARCH: Limits =
-        Limits { phase: Millis(2000), max_delay: Self::STORM, has_majorities: true, complete: 2, effort: 77 };
+    const SEARCH: Limits = Limits {
+        phase: Millis(2000),
+        max_delay: Self::STORM,
+        has_majorities: true,
+        complete: 2,
+        paused: 12,
+        effort: 77,
+    };
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mix = DisruptionMix { crashes: 12, pauses: 2, cuts: 4, slow: 5, doubles: 4 };

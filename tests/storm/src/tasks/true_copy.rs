@@ -58,6 +58,7 @@ impl World for Pair {
         max_delay: Self::STORM,
         has_majorities: false,
         complete: 100,
+        paused: 12,
         effort: 110,
     };
 
