@@ -112,11 +112,16 @@ impl World for Watchers {
         storm
     }
 
-    /// The master is paused once, usually for long enough to be reported, or not at all.
+    /// The master is paused once, usually for long enough to be reported, or not at all. At the end, when it
+    /// has long been running, the two faulty sentinels are partitioned off together.
     fn small(rng: &mut Rng) -> Small<Nothing> {
         let pause = Disruption::Pause { member: MASTER, lasts: Millis(rng.between(4000, 7000)) };
-        let schedule = if rng.chance(70) { vec![fault(Millis(rng.below(2000)), pause)] } else { Vec::new() };
-        Small { schedule, faulty: pick_two(rng).into_iter().collect() }
+        let mut schedule =
+            if rng.chance(70) { vec![fault(Millis(rng.below(2000)), pause)] } else { Vec::new() };
+        let faulty = Members::from_iter(pick_two(rng));
+        let cut = Disruption::Cut { from: faulty, to: faulty.others(), both: true, lasts: IN_TIME };
+        schedule.push(fault(Self::STORM.since(IN_TIME), cut));
+        Small { schedule, faulty }
     }
 
     fn reported(&mut self, by: Id, master: Master, context: &mut Context<Nothing>) -> Result<(), Lost> {
