@@ -60,6 +60,7 @@ enum Due {
     AskArrives(u64),
     AddressArrives(&'static str, u64),
     CallArrives(&'static str, u64),
+    Pay(&'static str, u32),
     Answered(u64),
     TimedOut(&'static str),
     Pause,
@@ -80,6 +81,9 @@ pub(super) fn registry() -> Trace {
     due.extend([1500, 2500, 5500, 7500].map(|at| (at, Due::Ask)));
     due.extend([(2300, Due::Pause), (6600, Due::Resume)]);
     let mut paused = false;
+    // The caller's current bill, and the bills that wait in the paused instance's socket.
+    let mut bill = 15;
+    let mut unread = Vec::new();
     while let Some((at, event)) = due.pop_first() {
         let now = Millis(at);
         let mut then = |delay: u64, event| due.insert((at + delay, event));
@@ -101,6 +105,7 @@ pub(super) fn registry() -> Trace {
                 }
             }
             Due::Ask => {
+                bill += 1;
                 let id = trace.send(now, "caller", "registry", "who does billing?");
                 then(LATENCY, Due::AskArrives(id));
             }
@@ -112,22 +117,27 @@ pub(super) fn registry() -> Trace {
             }
             Due::AddressArrives(name, id) => {
                 trace.receive(now, id);
-                let id = trace.send(now, "caller", name, "bill 17");
+                let id = trace.send(now, "caller", name, format!("bill {bill}"));
                 then(LATENCY, Due::CallArrives(name, id));
             }
             Due::CallArrives(name, id) if paused && name == "billing-2" => {
-                trace.lose(now, id, "nobody reads it");
+                trace.receive(now, id);
+                unread.push(bill);
                 then(CALL_TIMEOUT, Due::TimedOut("billing-1"));
             }
             Due::CallArrives(name, id) => {
                 trace.receive(now, id);
+                then(0, Due::Pay(name, bill));
+            }
+            Due::Pay(name, bill) => {
+                trace.state(now, name, format!("pays bill {bill}"));
                 let id = trace.send(now, name, "caller", "done");
                 then(LATENCY, Due::Answered(id));
             }
             Due::Answered(id) => trace.receive(now, id),
             Due::TimedOut(other) => {
                 trace.note(now, Some("caller"), "no answer: tries another one");
-                let id = trace.send(now, "caller", other, "bill 17");
+                let id = trace.send(now, "caller", other, format!("bill {bill}"));
                 then(LATENCY, Due::CallArrives(other, id));
             }
             Due::Pause => {
@@ -137,6 +147,7 @@ pub(super) fn registry() -> Trace {
             Due::Resume => {
                 paused = false;
                 trace.note(now, Some("billing-2"), "resumes");
+                due.extend(unread.drain(..).map(|bill| (at, Due::Pay("billing-2", bill))));
             }
         }
     }
