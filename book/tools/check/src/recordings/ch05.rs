@@ -73,13 +73,13 @@ fn losses() -> Table {
 /// How many sentinel failures a group of one to seven tolerates, computed by the lab's own functions.
 fn quorums() -> Table {
     let mut table = Table::new(
-        "Votes needed, and losses survived",
+        "Votes needed, and failures tolerated",
         &[
             ("sentinels", Unit::Number),
             ("votes needed", Unit::Number),
-            ("losses survived", Unit::Number),
+            ("failures tolerated", Unit::Number),
             ("votes, quorum n − 1", Unit::Number),
-            ("losses survived", Unit::Number),
+            ("failures tolerated", Unit::Number),
         ],
     );
     for known in 1..=7_usize {

@@ -55,12 +55,12 @@ fn comparison(keys: &Keys) -> Table {
     let mut table = Table::new(
         "The same 100,000 keys on five servers",
         &[
-            ("placed by", Unit::Number),
-            ("one joins", Unit::Percent),
-            ("for nothing", Unit::Percent),
-            ("one leaves", Unit::Percent),
-            ("fullest", Unit::Percent),
-            ("emptiest", Unit::Percent),
+            ("scheme", Unit::Number),
+            ("moved on join", Unit::Percent),
+            ("moved needlessly", Unit::Percent),
+            ("moved on leave", Unit::Percent),
+            ("fullest server", Unit::Percent),
+            ("emptiest server", Unit::Percent),
         ],
     );
     for scheme in Scheme::ALL {
@@ -119,7 +119,7 @@ fn pipeline() -> Table {
         "A hundred commands for nodes of a cluster",
         &[
             ("nodes", Unit::Number),
-            ("trips, one by one", Unit::Number),
+            ("no batching", Unit::Number),
             ("a batch per node change", Unit::Number),
             ("a batch per node", Unit::Number),
             ("socket writes", Unit::Number),
@@ -143,10 +143,10 @@ fn heartbeat() -> Table {
         "A heartbeat in bytes",
         &[
             ("nodes", Unit::Number),
-            ("told of", Unit::Number),
+            ("nodes described", Unit::Number),
             ("bytes", Unit::Number),
             ("slot bitmap", Unit::Percent),
-            ("with 65,536", Unit::Number),
+            ("bytes with 65,536 slots", Unit::Number),
             ("slot bitmap", Unit::Percent),
         ],
     );

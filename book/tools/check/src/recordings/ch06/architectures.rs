@@ -65,11 +65,11 @@ pub(super) fn table() -> Table {
         ("connections at each server", |costs| costs.connections),
         ("requests for 1,000 `MGET` of ten keys", |costs| costs.mgets),
         ("… that the client must split", |costs| costs.refused),
-        ("one joins: keys that move", |costs| costs.moved),
+        ("a server joins: keys that move", |costs| costs.moved),
         ("… and are not found there", |costs| costs.lost),
-        ("… who needs a new configuration", |costs| costs.reconfigured),
+        ("… processes to reconfigure", |costs| costs.reconfigured),
         ("… requests for 10,000 `GET` after that", |costs| costs.after_join),
-        ("one dies: `GET` that fail", |costs| costs.failed),
+        ("a server dies: `GET` that fail", |costs| costs.failed),
         ("… `GET` that miss their key", |costs| costs.not_found),
     ];
     for (name, cost) in rows {

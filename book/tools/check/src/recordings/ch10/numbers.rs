@@ -14,7 +14,7 @@ pub(super) fn bandwidth() -> Table {
         "Peak gossip traffic from one machine",
         &[
             ("nodes", Unit::Number),
-            ("on a machine", Unit::Number),
+            ("nodes per machine", Unit::Number),
             ("timeout 5 s", Unit::BitsPerSecond),
             ("15 s", Unit::BitsPerSecond),
             ("30 s", Unit::BitsPerSecond),
@@ -42,10 +42,10 @@ pub(super) fn maintenance(scripts: &Scripts) -> Result<Table> {
     let mut table = Table::new(
         "Ways to take a master out of service",
         &[
-            ("how", Unit::Number),
+            ("method", Unit::Number),
             ("longest time without an `OK`", Unit::Millis),
             ("writes acknowledged", Unit::Number),
-            ("of those lost", Unit::Number),
+            ("acknowledged but lost", Unit::Number),
         ],
     );
     let methods = [

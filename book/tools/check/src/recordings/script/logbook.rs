@@ -102,7 +102,7 @@ impl Logbook {
         // Within one millisecond, actions come before observations.
         self.rows.sort_by_key(|(at, who, _)| (*at, who != "you"));
         self.rows.dedup();
-        let columns = [("after", Unit::Millis), ("who", Unit::Number), ("what one sees", Unit::Number)];
+        let columns = [("after", Unit::Millis), ("who", Unit::Number), ("observation", Unit::Number)];
         let rows = self.rows.into_iter().map(|(at, who, seen)| [at.0.into(), who.into(), seen.into()]);
         Ok(rows.fold(Table::new(&trace.title, &columns), Table::row))
     }
