@@ -59,8 +59,8 @@ fn comparison(keys: &Keys) -> Table {
             ("moved on join", Unit::Percent),
             ("moved needlessly", Unit::Percent),
             ("moved on leave", Unit::Percent),
-            ("fullest server", Unit::Percent),
-            ("emptiest server", Unit::Percent),
+            ("fullest", Unit::Percent),
+            ("emptiest", Unit::Percent),
         ],
     );
     for scheme in Scheme::ALL {
