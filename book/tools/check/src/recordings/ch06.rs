@@ -57,7 +57,7 @@ fn comparison(keys: &Keys) -> Table {
         &[
             ("scheme", Unit::Number),
             ("moved on join", Unit::Percent),
-            ("moved needlessly", Unit::Percent),
+            ("needlessly", Unit::Percent),
             ("moved on leave", Unit::Percent),
             ("fullest", Unit::Percent),
             ("emptiest", Unit::Percent),
