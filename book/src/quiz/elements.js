@@ -75,6 +75,7 @@ if (!customElements.get("ha-quiz")) {
         }
 
         tally() {
+            if (!storage.isAttempted(this.own)) return "";
             const [done, all, missing] = [this.own.filter(storage.isRight).length, this.own.length, storage.missingAnswers(this.own)];
             if (missing === 0) return `✓ ${t("{done} of {all} understood", { done, all })}`;
             if (done === all) return t("{done} of {all} right. Repeat {missing} on a later day.", { done, all, missing });
@@ -87,11 +88,12 @@ if (!customElements.get("ha-quiz")) {
             if (this.earlier.length === 0) return [start];
             const boxes = this.earlier.map(chapter => {
                 const onchange = event => storage.setRead(chapter, event.target.checked);
-                const box = element("input", { type: "checkbox", checked: storage.isRead(chapter), ariaLabel: chapter.name, onchange });
-                return element("label", { title: chapter.name }, box, String(chapter.number));
+                const box = element("input", { type: "checkbox", checked: storage.isRead(chapter), onchange });
+                return element("label", {}, box, chapter.name);
             });
             const legend = element("legend", {}, t("From this chapter, and from the earlier ones that you have read:"));
-            return [element("fieldset", { className: "quiz-chapters" }, legend, boxes), start];
+            const summary = element("summary", {}, t("Choose which earlier chapters are included"));
+            return [element("details", { className: "quiz-chapters" }, summary, element("fieldset", {}, legend, boxes)), start];
         }
 
         start() {
@@ -166,7 +168,8 @@ if (!customElements.get("ha-quiz")) {
             const groups = [...new Set(questions.flatMap(subjects))].map(id => questions.filter(question => subjects(question).includes(id)));
             storage.watch(() => {
                 const value = groups.filter(group => storage.missingAnswers(group) === 0).length;
-                this.replaceChildren(t("{done} of {all}", { done: value, all: groups.length }), element("progress", { max: groups.length, value, ariaHidden: "true" }));
+                const count = storage.isAttempted(questions) ? t("{done} of {all}", { done: value, all: groups.length }) : t("Not started");
+                this.replaceChildren(count, element("progress", { max: groups.length, value, ariaHidden: "true" }));
             });
         }
     }

@@ -37,13 +37,17 @@ haQuiz.storage ??= (() => {
         return isValid ? { streak, misses, at } : { streak: 0, misses: 0, at: 0 };
     }
 
+    /** @type {(questions: { id: string }[]) => boolean} Whether the reader has answered any of these questions. */
+    const isAttempted = questions => questions.some(question => record(question).at > 0);
+
     return {
         record,
         setRecord: (question, value) => write(`question/${question.id}`, value),
+        isAttempted,
         isRight: question => record(question).streak > 0,
         missingAnswers: questions => haQuiz.missingAnswers(questions.map(record)),
         /** Unless the reader says otherwise, an earlier chapter counts as read. A detour counts after its first answer. */
-        isRead: chapter => read(`read/${chapter.number}`) ?? (!chapter.detour || chapter.questions.some(one => record(one).at > 0)),
+        isRead: chapter => read(`read/${chapter.number}`) ?? (!chapter.detour || isAttempted(chapter.questions)),
         setRead: (chapter, isRead) => write(`read/${chapter.number}`, isRead),
         isRefused: () => unsaved.size > 0,
         /** Calls `listener` now, and after each change in any tab. */

@@ -42,6 +42,7 @@ fn the_quiz_works_in_a_browser() {
     reader.call("Page.addScriptToEvaluateOnNewDocument", json!({"source": "window.isPlayLoading = true"}));
     by_keyboard_with_a_screen_reader(reader);
     the_review_rules_match_the_terminal_quiz(reader);
+    a_score_appears_only_after_an_attempt(reader);
     trying_every_choice_earns_nothing(reader);
     a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader);
     the_overview_counts_promises(reader);
@@ -128,6 +129,16 @@ fn the_review_rules_match_the_terminal_quiz(reader: &mut Reader) {
     assert_eq!(reader.value(&format!("{}.map(haQuiz.parseNumber)", json!(typed))), numbers);
 }
 
+fn a_score_appears_only_after_an_attempt(reader: &mut Reader) {
+    reader.value("localStorage.clear()");
+    open(reader, "understood.html", 800);
+    assert_eq!(reader.value("document.querySelector('ha-understood').textContent"), "Not started");
+    open(reader, CHAPTER, 800);
+    reader.holds("[...document.querySelectorAll('.quiz-count')].every(count => count.textContent === '')");
+    reader.value("select('[data-exercise=\"5.4\"]'); unfold()");
+    reader.holds("answer(false).exercise === '5.4' && part('.quiz-count').textContent.startsWith('0 of ')");
+}
+
 fn trying_every_choice_earns_nothing(reader: &mut Reader) {
     begin(reader, 800);
     reader.value("unfold()");
@@ -146,6 +157,8 @@ fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) 
     );
     reader.holds("play(true).every(question => !missed.includes(question))");
     reader.holds("anHourPasses(); play(true).every(question => missed.includes(question))");
+    reader.value("part('.quiz-chapters summary').click()");
+    assert_eq!(reader.value("part('label').innerText"), "0. The wire");
     reader.value("[1, 2, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
     assert_eq!(reader.value("chaptersOf(play(true))"), "3333355555");
 }
