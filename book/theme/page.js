@@ -1,4 +1,4 @@
-// What mdBook's page lacks for keyboards and screen readers, the size of listings, and a note for Firefox.
+// What mdBook's page lacks for keyboards and screen readers, links into folds, the size of listings, and a note for Firefox.
 
 {
     /** @type {Record<string, string>} */
@@ -28,6 +28,17 @@
         event.preventDefault();
         toggle.click();
     });
+
+    // Not every browser opens the folds around the target of a link.
+    const revealTarget = () => {
+        const target = document.getElementById(location.hash.slice(1));
+        const closedFold = () => target?.closest("details:not([open])");
+        if (!closedFold()) return;
+        for (let fold = closedFold(); fold; fold = closedFold()) fold.setAttribute("open", "");
+        target?.scrollIntoView();
+    };
+    revealTarget();
+    addEventListener("hashchange", revealTarget);
 
     // Firefox gives each file its own `localStorage`. A page cannot detect that, so the browser's name decides.
     if (location.protocol === "file:" && navigator.userAgent.includes("Firefox/")) {
