@@ -42,8 +42,7 @@ pub struct Page {
 }
 
 /// The sections that a reader may skip.
-const EXTRAS: [&str; 4] =
-    ["Extras", "Which promise is missing?", "Check your understanding", "Further reading"];
+const EXTRAS: [&str; 3] = ["Extras", "Check your understanding", "Further reading"];
 
 /// A figure, session or common mistake on a page.
 #[derive(Debug, PartialEq, Eq)]

@@ -64,7 +64,9 @@ impl<'a> Promises<'a> {
     pub(crate) fn riddle(&self, page: &Path) -> String {
         let text = self.language.text("This riddle is interactive. It needs a browser with scripts.", "");
         let fallback = format!("<p class=\"recorded\">{}</p>\n", escape(&text));
-        playable::element(page, "ha-riddle", &self.entries(), &fallback)
+        let title = escape(&self.language.text("Which promise is missing?", "The title of a riddle."));
+        let riddle = playable::element(page, "ha-riddle", &self.entries(), &fallback);
+        format!("<p id=\"which-promise-is-missing\"><strong>{title}</strong></p>\n\n{riddle}")
     }
 
     fn entries(&self) -> Vec<Entry<'_>> {

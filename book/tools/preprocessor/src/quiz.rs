@@ -1,5 +1,5 @@
-//! Puts the questions into the pages: below each exercise's box, at the end of each chapter, and on the
-//! overview (`{{#understood}}`). The scripts in `book/src/quiz` ask them.
+//! Puts the questions into the pages: in each exercise's box, below a table of extras, at the end of each
+//! chapter, and on the overview (`{{#understood}}`). The scripts in `book/src/quiz` ask them.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -23,10 +23,17 @@ use crate::syllabus;
 /// The heading below which a chapter has its mixed questions.
 const HEADING: &str = "## Check your understanding";
 
+/// The translator's note for the label of a quiz.
+const TITLE: &str = "The title of a quiz.";
+
 /// Matches the first line of an exercise's box in any language: `> **Exercise 5.2 · …`. A translation has
 /// HTML tags instead of asterisks.
 static EXERCISE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^> (?:\*\*|<)[^·]*?(\d+\.\d+) ?·").expect("a fixed pattern"));
+
+/// Matches a row of a table of extras in any language: `| **5.3 · …`.
+static EXTRA: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^\| (?:\*\*|<)[^·|]*?(\d+\.\d+) ?·").expect("a fixed pattern"));
 
 /// The questions of all chapters, in the order of the book.
 #[derive(Debug, Default)]
@@ -127,12 +134,14 @@ impl Quiz {
         let chapter = &self.chapters[index];
         let mut out = String::new();
         let mut open_box = None;
+        let mut extras = Vec::new();
         for line in text.lines().chain([""]) {
-            if let Some(found) = EXERCISE.captures(line) {
-                open_box = found
-                    .get(1)
-                    .map(|id| id.as_str())
-                    .filter(|id| chapter.has(|question| question.exercise == *id));
+            if let Some(id) = chapter.exercise_with_questions(&EXERCISE, line) {
+                open_box = Some(id);
+            } else if let Some(id) = chapter.exercise_with_questions(&EXTRA, line) {
+                extras.push(id);
+            } else if line.is_empty() && !extras.is_empty() {
+                out += &chapter.extras(&std::mem::take(&mut extras), language);
             } else if let Some(id) = open_box.take_if(|_| line.is_empty()) {
                 // The quiz ends the exercise's box, so that the two interrupt the text only once.
                 let quiz = chapter.element("Check yourself", &format!("data-exercise=\"{id}\""), language);
@@ -178,12 +187,29 @@ impl Chapter {
         self.questions.iter().any(|entry| is_wanted(&entry.question))
     }
 
-    /// Renders a quiz element. The attribute `filter` selects its questions.
+    /// The ID of the exercise that `pattern` finds in `line`, if that exercise has questions.
+    fn exercise_with_questions<'a>(&self, pattern: &Regex, line: &'a str) -> Option<&'a str> {
+        let id = pattern.captures(line)?.get(1)?.as_str();
+        self.has(|question| question.exercise == id).then_some(id)
+    }
+
+    /// Renders the quizzes below a table of extras, one for each of these exercises.
+    fn extras(&self, ids: &[&str], language: &dyn Language) -> String {
+        let label = language.text("Check yourself: {exercise}", TITLE);
+        let quiz =
+            |id: &&str| self.tag(&fill(&label, &[("exercise", id)]), &format!("data-exercise=\"{id}\""));
+        format!("\n<div class=\"quiz-row\">{}</div>\n", ids.iter().map(quiz).collect::<String>())
+    }
+
+    /// Renders a quiz as a block of its own, and translates its label.
     fn element(&self, label: &str, filter: &str, language: &dyn Language) -> String {
-        let (number, label) = (self.number, escape(&language.text(label, "The title of a quiz.")));
-        format!(
-            "\n<div><ha-quiz data-label=\"{label}\" data-chapter=\"{number}\" {filter}></ha-quiz></div>\n\n"
-        )
+        format!("\n<div>{}</div>\n\n", self.tag(&language.text(label, TITLE), filter))
+    }
+
+    /// Renders `<ha-quiz>`. The attribute `filter` selects its questions.
+    fn tag(&self, label: &str, filter: &str) -> String {
+        let (number, label) = (self.number, escape(label));
+        format!("<ha-quiz data-label=\"{label}\" data-chapter=\"{number}\" {filter}></ha-quiz>")
     }
 }
 

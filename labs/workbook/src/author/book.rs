@@ -1,4 +1,4 @@
-//! Checks that the book agrees with each exercise: its box in the chapter, and its time estimate.
+//! Checks that the book agrees with each exercise: its box or table row, and its time estimate.
 
 use anyhow::Result;
 
@@ -25,17 +25,24 @@ pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, pro
     }
     let page = exercise.chapter.split('#').next().unwrap_or_default().replace(".html", ".md");
     let text = repo::read(&repo.path("book/src").join(&page)).unwrap_or_default();
-    if let Some(problem) = wrong_box(&text, exercise) {
+    if let Some(problem) = mismatch(&text, exercise) {
         problems.push(format!("book/src/{page}: {problem}"));
     }
 }
 
-fn wrong_box(text: &str, exercise: &Exercise) -> Option<String> {
+/// Checks the exercise's box. An extra may have a row in the table of extras instead.
+fn mismatch(text: &str, exercise: &Exercise) -> Option<String> {
     let Exercise { id, display_title: title, points, core, .. } = exercise;
     let kind = if *core { "core" } else { "extra" };
-    let expected = format!("> **Exercise {id} · {title}** ({kind}, {points} points)");
-    let begins = format!("> **Exercise {id} ");
-    match text.lines().zip(1..).find(|(line, _)| line.starts_with(&begins)) {
+    let find = |start: String| text.lines().zip(1..).find(|(line, _)| line.starts_with(&start));
+    let (found, expected) = match find(format!("| **{id} ")) {
+        Some(row) if !core => (Some(row), format!("| **{id} · {title}** ({points} points)")),
+        _ => (
+            find(format!("> **Exercise {id} ")),
+            format!("> **Exercise {id} · {title}** ({kind}, {points} points)"),
+        ),
+    };
+    match found {
         Some((line, _)) if line.starts_with(&expected) => None,
         Some((_, number)) => Some(format!("line {number} should begin with `{expected}`")),
         None => Some(format!("a line should begin with `{expected}`")),
@@ -51,13 +58,21 @@ mod tests {
         let (id, display_title) = ("2.1".into(), "What is kept".into());
         let exercise = Exercise { id, display_title, points: 14, core: true, ..Exercise::default() };
         let right = "\n> **Exercise 2.1 · What is kept** (core, 14 points) — `append`\n";
-        assert_eq!(wrong_box(right, &exercise), None);
+        assert_eq!(mismatch(right, &exercise), None);
         for (wrong, expected_text) in [("core, 12", "line 2 "), ("extra, 14", "line 2 ")] {
             let text = right.replace("core, 14", wrong);
-            assert!(wrong_box(&text, &exercise).is_some_and(|why| why.starts_with(expected_text)), "{wrong}");
+            assert!(mismatch(&text, &exercise).is_some_and(|why| why.starts_with(expected_text)), "{wrong}");
         }
-        assert!(
-            wrong_box("> **Exercise 2.10 · x**", &exercise).is_some_and(|why| why.starts_with("a line "))
-        );
+        assert!(mismatch("> **Exercise 2.10 · x**", &exercise).is_some_and(|why| why.starts_with("a line ")));
+    }
+
+    #[test]
+    fn only_an_extra_may_be_a_table_row() {
+        let (id, display_title) = ("2.2".into(), "Reading".into());
+        let extra = Exercise { id, display_title, points: 12, core: false, ..Exercise::default() };
+        let row = "| **2.2 · Reading** (12 points) | `read` | [Reading](#reading) |";
+        assert_eq!(mismatch(row, &extra), None);
+        assert!(mismatch(&row.replace("12", "14"), &extra).is_some_and(|why| why.starts_with("line 1 ")));
+        assert!(mismatch(row, &Exercise { core: true, ..extra }).is_some());
     }
 }
