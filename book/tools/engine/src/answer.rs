@@ -11,6 +11,7 @@ use sim::trace::{self, Kind as Happened};
 
 use crate::clients::ClientKind;
 use crate::hosts::{Kind, Role};
+use crate::keys::KeyChange;
 use crate::ledger;
 use crate::links::Link;
 use crate::messages::Show;
@@ -32,6 +33,8 @@ struct Run<'a> {
     states: &'a [State],
     links: &'a [Link],
     writes: Vec<Write<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keys: Option<&'a [KeyChange]>,
     answers: &'a [Answer],
     moments: &'a [Moment],
 }
@@ -82,6 +85,7 @@ struct Write<'a> {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Listed {
     name: &'static str,
     title: &'static str,
@@ -89,6 +93,7 @@ struct Listed {
     hosts: Vec<Host<'static>>,
     settings: Vec<Setting>,
     length: u64,
+    shows_writes: bool,
 }
 
 /// The answer to a request that cannot be played.
@@ -115,6 +120,7 @@ pub(crate) fn scenes() -> String {
         hosts: hosts(&scene.with(&[]).expect("a preset is valid")),
         settings: scene.settings,
         length: scene.length,
+        shows_writes: scene.shows_writes,
     });
     text(&scenes.collect::<Vec<_>>())
 }
@@ -144,6 +150,7 @@ pub(crate) fn run(simulation: &Simulation, play: &RunRequest) -> String {
         states: window.of(&seen.states, |state| state.at),
         links: window.of(&seen.links.changes, |link| link.at),
         writes: seen.ledger.writes.iter().filter_map(|write| window.write(write)).collect(),
+        keys: seen.keys.as_ref().map(|keys| window.of(&keys.changes, |change| change.at)),
         answers: window.of(&seen.answers, |answer| answer.at),
         moments: window.of(&seen.moments.all, |moment| moment.at),
     })

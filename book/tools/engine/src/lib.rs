@@ -58,6 +58,8 @@
 //! - `links`: changes to one direction of a link. `cut` is true or false, and `ms` is null when the delay is
 //!   removed.
 //! - `writes`: identified by `key`. A write is listed again if it is answered or lost later than `after`.
+//! - `keys`, only if the request has `"keys": true`: the keys that were `added` to the memory of a `host`, or
+//!   `removed` from it.
 //! - `answers`: terminal output, with the index of the act that caused it.
 //! - `moments`: notable events, each with one sentence for the reader.
 //!
@@ -104,8 +106,8 @@
 //! - `scenes` are data: the [`Hosts`], and the settings that the reader can choose. An [`Act`] is an action
 //!   on them.
 //! - `simulation` advances time and performs the acts.
-//! - `observer` records the `state` of each host, the `messages`, the writes (in the `ledger`) and the
-//!   `moments`.
+//! - `observer` records the `state` and the `keys` of each host, the `messages`, the writes (in the `ledger`)
+//!   and the `moments`.
 //! - `answer` serialises the requested part of the run, and `summary` only its outcome.
 //! - [`stepper`] plays a run event by event, for a caller that reacts to the events.
 
@@ -118,6 +120,7 @@ mod error;
 mod experiments;
 mod fields;
 mod hosts;
+mod keys;
 mod ledger;
 mod links;
 mod messages;

@@ -13,6 +13,7 @@ use sim::{HostId, World};
 use switch::wire::split_inline;
 
 use crate::clients::{ClientKind, ClusterClients};
+use crate::keys::Keys;
 use crate::ledger::{Ledger, OnDisk};
 use crate::links::Links;
 use crate::messages::Messages;
@@ -37,6 +38,8 @@ pub(crate) struct Observer {
     pub(crate) states: Vec<State>,
     pub(crate) links: Links,
     pub(crate) ledger: Ledger,
+    /// `None` unless the request asks for the keys.
+    pub(crate) keys: Option<Keys>,
     pub(crate) answers: Vec<Answer>,
     pub(crate) moments: Moments,
     /// The last state of each host, by its index in the roster.
@@ -60,7 +63,7 @@ enum Pending {
 
 impl Observer {
     /// Starts to observe a scene whose setup has ended at `begin`.
-    pub(crate) fn new(begin: Millis, roster: Roster, world: &World<'_>) -> Observer {
+    pub(crate) fn new(begin: Millis, roster: Roster, keys: Option<Keys>, world: &World<'_>) -> Observer {
         let mut observer = Observer {
             begin,
             last: roster.0.iter().map(|_| None).collect(),
@@ -69,6 +72,7 @@ impl Observer {
             states: Vec::new(),
             links: Links::default(),
             ledger: Ledger::default(),
+            keys,
             answers: Vec::new(),
             moments: Moments::default(),
             open: Vec::new(),
@@ -93,9 +97,17 @@ impl Observer {
         let Some(index) = self.roster.index_of(id) else { return };
         self.read_terminal(now, world, index);
         let last = self.last[index].as_ref();
-        let state = State::of(now, world, &self.roster, &self.roster.0[index], last);
+        let host = &self.roster.0[index];
+        let state = State::of(now, world, &self.roster, host, last);
+        let is_new = last.is_none_or(|last| !state.is_like(last));
+        // Most events are heartbeats, which change neither the offset nor the number of keys.
+        if let Some(keys) = &mut self.keys
+            && (is_new || host.data_set != Roster::data_set(world, id))
+        {
+            keys.look(now, host.name, rules::node(world, id));
+        }
         // Every new offset is recorded. Samples would differ in age, and show a replica ahead of its master.
-        if last.is_none_or(|last| !state.is_like(last)) {
+        if is_new {
             self.states.push(state.clone());
             if let Some(last) = self.last[index].replace(state.clone()) {
                 self.moments.changed(now, &last, &state, &self.last);

@@ -157,6 +157,7 @@ pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Error> {
         _ => find_scene(fields.text("scene")?)?.with(&settings)?,
     };
     setup.seed = fields.number_or("seed", 1)?;
+    setup.records_keys = fields.0.get("keys").and_then(Value::as_bool) == Some(true);
     if fields.0.contains_key("fixes") {
         setup.fixes = read_fixes(fields)?;
     }

@@ -51,6 +51,8 @@ pub(crate) struct Setup {
     rates: Vec<(&'static str, u64)>,
     /// The known wrong answers that are enabled, by host.
     pub(crate) mistakes: Vec<(&'static str, Mistakes)>,
+    /// The run records the keys of each node, which is slow if there are many.
+    pub(crate) records_keys: bool,
 }
 
 impl Setup {

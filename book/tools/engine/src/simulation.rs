@@ -12,6 +12,7 @@ use sim::{Fault, Trace, World};
 
 use crate::act::Act;
 use crate::clients::ClusterClients;
+use crate::keys::Keys;
 use crate::observer::{Client, Observer};
 use crate::request::{RunRequest, TimedAct, Unsynced};
 use crate::roster::Roster;
@@ -54,7 +55,8 @@ impl Simulation {
     /// is much faster, and the nodes' states are recorded only by [`Simulation::look`].
     pub(crate) fn start(setup: &Setup, trace: Option<&'static mut Trace>) -> Result<Simulation, Broken> {
         let mut drill = setup.start(trace)?;
-        let mut observer = Observer::new(drill.begin(), Roster::of(setup, &drill), &drill.world);
+        let keys = setup.records_keys.then(Keys::default);
+        let mut observer = Observer::new(drill.begin(), Roster::of(setup, &drill), keys, &drill.world);
         observer.moments.slots_move = setup.moves_slots();
         observer.clients = setup.clients;
         let observer = Rc::new(RefCell::new(observer));

@@ -18,6 +18,8 @@ pub(crate) struct Preset {
     pub(crate) about: &'static str,
     /// How many milliseconds the page plays the scene. An action near the end extends it.
     pub(crate) length: u64,
+    /// The page draws the writes inside the nodes.
+    pub(crate) shows_writes: bool,
     pub(crate) settings: Vec<Setting>,
     /// The hosts and their configuration, as a request would describe them.
     scene: &'static Value,
@@ -62,6 +64,7 @@ pub(crate) fn all() -> impl Iterator<Item = Preset> {
         title: text(&preset["title"]),
         about: text(&preset["about"]),
         length: preset["length"].as_u64().expect("a preset has a length"),
+        shows_writes: preset["shows-writes"] == true,
         settings: items(&preset["settings"]).map(|key| setting(&FILE["settings"][text(key)])).collect(),
         scene: &preset["scene"],
     })

@@ -14,7 +14,8 @@ pub(crate) fn act(at: u64, what: &str, more: Value) -> Value {
 
 /// A request for a run from its beginning.
 pub(crate) fn request(scene: &str, seed: u64, settings: Value, acts: &[Value], until: u64) -> Value {
-    json!({ "version": 1, "scene": scene, "seed": seed, "settings": settings, "acts": acts, "until": until })
+    json!({ "version": 1, "scene": scene, "seed": seed, "settings": settings, "acts": acts, "until": until,
+            "keys": true })
 }
 
 /// The answer of an engine with an empty cache.
