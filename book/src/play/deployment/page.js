@@ -47,7 +47,7 @@ function warmEngines() {
 }
 
 export async function open(/** @type {HTMLElement} */ element) {
-    await styles();
+    await styles("deployment/deployment.css");
     element.replaceChildren(...new Page().parts);
     element.setAttribute("ready", "");
     // mdBook turns the page with the arrow keys, which would discard the form.
