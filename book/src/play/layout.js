@@ -1,6 +1,8 @@
 // Where the hosts stand in the picture, and which way a line takes between two of them without passing behind a third.
 
-export const HIGH = 58;
+const HIGH = 58;
+/** A node that shows its writes extends into the gaps between the rows, so that the picture keeps its height. */
+const HIGH_WITH_WRITES = 82;
 const BETWEEN = 50;
 const NARROWEST = 82;
 const WIDEST = 170;
@@ -34,9 +36,10 @@ export class Layout {
             const wide = Math.min(WIDEST, width / names.length - GAP);
             const step = Math.min(width / names.length, wide + 70);
             const first = (width - step * (names.length - 1)) / 2;
-            return names.map((name, index) => ({ name, row, wide, x: first + index * step, y: 6 + HIGH / 2 + row * (HIGH + BETWEEN) }));
+            const high = run.keys && run.hosts.some(({ name, kind }) => name === names[0] && kind === "node") ? HIGH_WITH_WRITES : HIGH;
+            return names.map((name, index) => ({ name, row, wide, high, x: first + index * step, y: 6 + HIGH / 2 + row * (HIGH + BETWEEN) }));
         });
-        /** The box of each host: its centre and its width. */
+        /** The box of each host: its centre and its size. */
         this.places = new Map(this.rows.flat().map(place => [place.name, place]));
         this.high = this.rows.length * (HIGH + BETWEEN) - BETWEEN + 12 + (this.rows.at(-1).length > 1 ? SAG + 8 : 0);
     }
@@ -46,25 +49,25 @@ export class Layout {
         const [a, b] = [this.places.get(from), this.places.get(to)];
         if (!a || !b || a === b) return null;
         if (a.row > b.row) return this.route(to, from).reverse();
-        if (a.row === b.row) return arc(edge(a, b, 1), edge(b, a, 1));
+        if (a.row === b.row) return arc(edge(a, b, 1), edge(b, a, 1), SAG - (a.high - HIGH) / 2);
         const corners = this.rows.slice(a.row + 1, b.row).flatMap(row => {
-            const { y } = row[0];
+            const { y, high } = row[0];
             let x = a.x + (b.x - a.x) * (y - a.y) / (b.y - a.y);
             const box = row.find(box => Math.abs(box.x - x) < (box.wide + GAP) / 2);
             if (box) x = box.x + (Math.sign(x - box.x) || (box.x < this.width / 2 ? 1 : -1)) * (box.wide + GAP) / 2;
-            return [{ x, y: y - HIGH / 2 - 4 }, { x, y: y + HIGH / 2 + 4 }];
+            return [{ x, y: y - high / 2 - 4 }, { x, y: y + high / 2 + 4 }];
         });
         return [edge(a, corners[0] ?? b, 1), ...corners, edge(b, corners.at(-1) ?? a, -1)];
     }
 }
 
 /** Where a line leaves a box on its way to a point: at the bottom (`side` 1) or at the top (-1). */
-function edge({ x, y, wide }, towards, side) {
-    return { x: x + Math.max(-wide / 3, Math.min(wide / 3, (towards.x - x) / 6)), y: y + side * HIGH / 2 };
+function edge({ x, y, wide, high }, towards, side) {
+    return { x: x + Math.max(-wide / 3, Math.min(wide / 3, (towards.x - x) / 6)), y: y + side * high / 2 };
 }
 
-function arc(a, b) {
-    const deep = Math.min(SAG, 6 + Math.abs(b.x - a.x) / 8);
+function arc(a, b, sag) {
+    const deep = Math.min(sag, 6 + Math.abs(b.x - a.x) / 8);
     const parts = Array.from({ length: 13 }, (_, index) => index / 12);
     return parts.map(part => ({ x: a.x + (b.x - a.x) * part, y: a.y + 4 * deep * part * (1 - part) }));
 }

@@ -1,9 +1,10 @@
 // The picture of a run: the hosts with their roles and opinions, the links between them, and messages on their way.
 
-import { draw } from "./dom.js";
+import { draw, make } from "./dom.js";
 import { columns, t } from "./language.js";
-import { HIGH, Layout, along, path } from "./layout.js";
+import { Layout, along, path } from "./layout.js";
 import { Traffic } from "./traffic.js";
+import { Writes, label } from "./writes.js";
 
 /** Of the keys of a moving slot, at most so many are drawn. */
 const MOST_KEYS = 10;
@@ -30,6 +31,7 @@ export class Picture {
             if (box) choose(box.dataset.host);
         };
         this.svg = draw("svg", { class: "play-picture", role: "img", onpointerup });
+        this.legend = make("p", { class: "fork-legend", hidden: true });
     }
 
     /** Places the hosts of a run. */
@@ -37,6 +39,9 @@ export class Picture {
         this.layout = new Layout(run, width);
         this.svg.setAttribute("viewBox", `0 0 ${width} ${this.layout.high}`);
         this.svg.style.height = `${this.layout.high}px`;
+        this.svg.classList.toggle("with-writes", Boolean(run.keys));
+        this.legend.hidden = !run.keys;
+        this.narrowest = Math.min(...run.hosts.filter(({ kind }) => kind === "node").map(({ name }) => this.layout.places.get(name).wide));
         this.links = draw("g");
         this.boxes = draw("g");
         this.traffic = new Traffic(this.layout);
@@ -57,13 +62,23 @@ export class Picture {
         }
         this.traffic.highlight(run.highlight(at));
         const broken = run.broken(at);
-        const hosts = run.hosts.map(({ name, kind, client }) => ({ ...this.host(run, name, kind, at), note: CLIENTS[client] }));
+        const writes = run.keys && new Writes(run, at, this.narrowest - 12);
+        const hosts = run.hosts.map(({ name, kind, client }) => {
+            const host = { ...this.host(run, name, kind, at), note: CLIENTS[client] };
+            if (!writes || kind !== "node") return host;
+            const contents = writes.of(name);
+            // A killed node may have its writes on disk, so "0 writes" would mislead.
+            const hasLabel = run.host(name, at).up || contents.lost.length;
+            const [role, detail = ""] = host.lines;
+            return { ...host, contents, lines: hasLabel ? [role, detail, label(contents, this.layout.places.get(name).wide - 8)] : host.lines };
+        });
         const masters = run.names.map(name => run.host(name, at)?.of);
-        const key = JSON.stringify([hosts, masters, [...broken], chosen, this.pairs.size]);
+        const key = JSON.stringify([hosts, masters, [...broken], chosen, this.pairs.size, writes?.positions.size]);
         if (key === this.shown) return;
         this.shown = key;
         this.links.replaceChildren(...[...this.pairs].flatMap(pair => this.link(run, pair.split(" "), at, broken)));
-        this.boxes.replaceChildren(...hosts.map(host => this.box(host, host.name === chosen)));
+        this.boxes.replaceChildren(...hosts.map(host => this.box(host, host.name === chosen, writes)));
+        if (writes) this.legend.replaceChildren(...writes.legend());
         this.svg.setAttribute("aria-label", hosts.map(host => [host.name, ...host.lines, ...host.note ? [host.note] : []].join(", ")).join("; "));
     }
 
@@ -87,7 +102,7 @@ export class Picture {
         if (state.serves === false && state.slots) return { name, classes: `${classes} refusing`, lines: ["CLUSTERDOWN", opinion ?? ""] };
         if (state.moving) {
             const { slot, importing, keys } = state.moving;
-            const squares = "▪".repeat(Math.min(keys, MOST_KEYS));
+            const squares = run.keys ? "" : "▪".repeat(Math.min(keys, MOST_KEYS));
             const moves = importing ? t("slot {slot} arrives", { slot }) : t("slot {slot} leaves", { slot });
             return { name, classes, lines: [moves, `${keys === 1 ? t("1 key") : t("{keys} keys", { keys })} ${squares}`] };
         }
@@ -97,16 +112,18 @@ export class Picture {
         return { name, classes, lines: [role, opinion ?? link ?? has] };
     }
 
-    box({ name, classes, lines, note }, chosen) {
-        const { x, y, wide } = this.layout.places.get(name);
-        const line = (text, row, extra) => fitted(text, wide - 8, { x, y: y - 12 + row * 16, class: extra });
+    box({ name, classes, lines, note, contents }, chosen, writes) {
+        const { x, y, wide, high } = this.layout.places.get(name);
+        const top = y - high / 2;
+        const line = (text, row, extra) => fitted(text, wide - 8, { x, y: top + (contents ? 14 + row * 13 : 17 + row * 16), class: extra });
         return draw(
             "g",
             { class: `play-host ${classes}${chosen ? " chosen" : ""}`, "data-host": name },
-            chosen ? draw("rect", { x: x - wide / 2 - 5, y: y - HIGH / 2 - 5, width: wide + 10, height: HIGH + 10, rx: 12, class: "ring" }) : null,
-            draw("rect", { x: x - wide / 2, y: y - HIGH / 2, width: wide, height: HIGH, rx: 8 }),
+            chosen ? draw("rect", { x: x - wide / 2 - 5, y: top - 5, width: wide + 10, height: high + 10, rx: 12, class: "ring" }) : null,
+            draw("rect", { x: x - wide / 2, y: top, width: wide, height: high, rx: 8 }),
             line(note ? `${name} (${note})` : name, 0, "name"),
-            lines.map((text, row) => line(text, row + 1, row ? "detail" : "role")),
+            lines.map((text, row) => line(text, row + 1, ["role", "detail", "writes"][row])),
+            contents ? writes.squares(contents, x, top + 58) : null,
         );
     }
 

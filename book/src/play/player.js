@@ -39,7 +39,8 @@ const LEAD_IN = 500;
 function describedScene({ scene, setup, length, settings, again }) {
     const hosts = setup.hosts.map(host => ({ name: host.split(":")[0] }));
     const choice = ({ setting, value }) => ({ name: setting, label: "", value: settings[setting], values: [settings[setting], value] });
-    return { name: scene, title: t("Nodes to play with"), about: "", hosts, length, settings: again ? [choice(again)] : [] };
+    const showsWrites = setup.hosts.some(host => /: (cluster )?client/.test(host));
+    return { name: scene, title: t("Nodes to play with"), about: "", hosts, length, showsWrites, settings: again ? [choice(again)] : [] };
 }
 
 export class Player {
@@ -162,7 +163,7 @@ export class Player {
     /** The engine's answer for a plan: a run, or `{error}`. */
     request(plan, until) {
         const acts = plan.acts.map(act => complete(act, this.hosts));
-        return ask({ ...plan, scene: this.block.setup ?? plan.scene, acts, until }).catch(cause => ({ error: t("The engine has stopped: {message}", cause), cause }));
+        return ask({ ...plan, scene: this.block.setup ?? plan.scene, acts, until, keys: this.scene.showsWrites }).catch(cause => ({ error: t("The engine has stopped: {message}", cause), cause }));
     }
 
     /** Returns to the plan before, because the engine refuses this one. */

@@ -20,8 +20,8 @@ export class Run {
     /** `plan` is the plan that the engine was asked to play. */
     constructor(answer, plan) {
         this.plan = plan;
-        const { until: end, hosts, messages, states, links, writes, answers, moments } = answer;
-        Object.assign(this, { end, hosts, messages, links, writes, answers, moments });
+        const { until: end, hosts, messages, states, links, writes, keys, answers, moments } = answer;
+        Object.assign(this, { end, hosts, messages, links, writes, keys, answers, moments });
         this.highlights = highlights(answer);
         this.names = hosts.map(host => host.name);
         /** The states of each host, each with all its fields. */

@@ -2,7 +2,7 @@
 
 import { draw } from "./dom.js";
 import { columns, t } from "./language.js";
-import { HIGH, along, path } from "./layout.js";
+import { along, path } from "./layout.js";
 
 /** A real message takes a millisecond or two. The drawn one takes this long, at any speed, so that a reader sees it. */
 const FLIGHT = 500;
@@ -45,7 +45,7 @@ export class Traffic {
         this.shown = key;
         this.ways.replaceChildren();
         this.labels.replaceChildren();
-        const taken = [...this.layout.places.values()].map(place => ({ ...place, high: HIGH }));
+        const taken = [...this.layout.places.values()];
         for (const { from, to, lost } of messages) {
             const route = this.layout.route(from, to);
             if (!route) continue;

@@ -46,7 +46,7 @@ export class View {
         this.reply = block.question ? new Answer(player) : null;
         const head = this.reply?.root ?? (scene.isRecorded || block.scene ? make("p", { class: "play-question" }, withCode(scene.about)) : this.chooser());
         this.steps = make("div", { class: block.steps?.length > 1 ? "play-steps" : null }, this.step);
-        const stage = make("div", { class: this.reply ? "play-stage" : "play-stage free" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.tally, this.log));
+        const stage = make("div", { class: this.reply ? "play-stage" : "play-stage free" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.picture.legend, this.tally, this.log));
         this.root.replaceChildren(stage, this.status, this.later);
         this.width = 0;
         this.resize();

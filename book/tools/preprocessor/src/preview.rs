@@ -16,6 +16,8 @@ static PRESETS: LazyLock<Value> = LazyLock::new(|| {
 
 // These sizes are those of `book/src/play/layout.js`, in pixels.
 const BOX_HEIGHT: usize = 58;
+/// A node that shows its writes extends so far into the gaps above and below its row.
+const OVERHANG: usize = 12;
 const ROW_GAP: usize = 50;
 const MARGIN: usize = 6;
 /// The player keeps this space below the last row for the links between its hosts.
@@ -38,6 +40,7 @@ struct Host<'a> {
     tier: Tier,
     /// The node that a replica follows, or that a client writes to.
     target: Option<&'a str>,
+    shows_writes: bool,
 }
 
 /// A host's box. Horizontal sizes are percentages, so that text keeps its size at every width.
@@ -46,6 +49,7 @@ struct Placed<'a> {
     center: f64,
     width: f64,
     top: usize,
+    height: usize,
 }
 
 /// Renders the preview. `scene` is a preset's name or a `setup` table. The sandbox has neither, and begins
@@ -96,7 +100,13 @@ fn hosts(scene: &Value) -> Vec<Host<'_>> {
             "sentinel" => Tier::Sentinel,
             _ => Tier::Client,
         };
-        hosts.push(Host { name, tier, target });
+        hosts.push(Host { name, tier, target, shows_writes: false });
+    }
+    let has_client = hosts.iter().any(|host| host.tier == Tier::Client);
+    if preset.map_or(has_client, |preset| preset["shows-writes"] == true) {
+        hosts
+            .iter_mut()
+            .for_each(|host| host.shows_writes = !matches!(host.tier, Tier::Client | Tier::Sentinel));
     }
     hosts
 }
@@ -111,7 +121,9 @@ fn picture(hosts: &[Host<'_>], limit: usize, language: &dyn Language) -> String 
             let column = 100.0 / row.len() as f64;
             for (index, host) in row.iter().enumerate() {
                 let center = column * (index as f64 + 0.5);
-                boxes.push(Placed { host, center, width: (column - 3.0).min(42.0), top });
+                let overhang = if host.shows_writes { OVERHANG } else { 0 };
+                let (top, height) = (top.saturating_sub(overhang), BOX_HEIGHT + 2 * overhang);
+                boxes.push(Placed { host, center, width: (column - 3.0).min(42.0), top, height });
             }
             height = top + BOX_HEIGHT + MARGIN + if row.len() > 1 { ARC_HEIGHT } else { 0 };
             top += BOX_HEIGHT + ROW_GAP;
@@ -146,12 +158,13 @@ impl Placed<'_> {
     fn link(&self, boxes: &[Placed<'_>]) -> Option<String> {
         let target = boxes.iter().find(|other| Some(other.host.name) == self.host.target)?;
         let (upper, lower) = if self.top < target.top { (self, target) } else { (target, self) };
-        let (x1, y1, x2, y2) = (upper.center, upper.top + BOX_HEIGHT, lower.center, lower.top);
+        let (x1, y1, x2, y2) = (upper.center, upper.top + upper.height, lower.center, lower.top);
         Some(format!("<line x1=\"{x1:.1}%\" y1=\"{y1}\" x2=\"{x2:.1}%\" y2=\"{y2}\"></line>"))
     }
 
     fn draw(&self, language: &dyn Language) -> String {
-        let Placed { host, center, width, top } = self;
+        let Placed { host, center, width, top, height } = self;
+        let (name_y, role_y) = if host.shows_writes { (14, 27) } else { (17, 33) };
         let role = host.role(language);
         let class = match host.tier {
             Tier::Master => "master",
@@ -162,11 +175,11 @@ impl Placed<'_> {
         let text =
             |y: usize, text: &str| format!("<text x=\"{center:.1}%\" y=\"{y}\">{}</text>", escape(text));
         format!(
-            "<g class=\"{class}\"><rect x=\"{:.1}%\" y=\"{top}\" width=\"{width:.1}%\" height=\"{BOX_HEIGHT}\" \
+            "<g class=\"{class}\"><rect x=\"{:.1}%\" y=\"{top}\" width=\"{width:.1}%\" height=\"{height}\" \
              rx=\"8\"></rect>{}{}</g>",
             center - width / 2.0,
-            text(top + 17, host.name),
-            if host.name == role { String::new() } else { text(top + 33, &role) },
+            text(top + name_y, host.name),
+            if host.name == role { String::new() } else { text(top + role_y, &role) },
         )
     }
 }

@@ -5,6 +5,7 @@
 //! - `scenes`, `answers`, `deployment`, `page`, `preview`, `promises`, `quiz`, `recorded` and `translated`
 //!   use the real book in a browser (`reader`). Shared code is tested on a few sample pages, or on every
 //!   page with `HA_BOOK_ALL=1`.
+//! - `writes`: the squares in a scene's nodes are the keys that those nodes have.
 //! - `follow`: the Copy buttons give the text that `cargo book follow` pastes, and that check can fail.
 //! - `logs`: the log lines in pages and recordings are Redis's.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.
@@ -29,3 +30,4 @@ mod sessions;
 mod shells;
 mod small_book;
 mod translated;
+mod writes;
