@@ -54,7 +54,7 @@ fn steps(trace: &Trace) -> BTreeSet<(&String, &str)> {
             Kind::Send { id, to, label, .. } => _ = sent.insert(id, (to, label.trim_end_matches(AGAIN))),
             Kind::Receive { id } => steps.extend(sent.remove(id)),
             Kind::State { host, label } | Kind::Note { host: Some(host), label } => {
-                _ = steps.insert((host, label.as_str()))
+                _ = steps.insert((host, label.as_str()));
             }
             _ => {}
         }

@@ -224,7 +224,7 @@ impl Deployment {
             // A sentinel disconnects the clients of a node that it reconfigures. The old master already
             // follows the new one, so this only makes the sentinels announce the change.
             Shape::Sentinel => {
-                testbed.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?
+                testbed.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?;
             }
             Shape::Cluster => {}
             Shape::Endpoint => self.relay().switch_to(successor.port),
