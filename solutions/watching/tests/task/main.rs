@@ -47,6 +47,8 @@ fn each_faulty_design_fails_the_expected_criterion() {
 
 #[test]
 fn targeted_faults_find_bugs_that_random_faults_miss() {
+    let stale = "its pause ended";
+    loses_when_targeted::<Watchers>("queued reports count", launch::<Wrong<IGNORES_OWN_PAUSE>>, Safe, stale);
     loses_when_targeted::<Watchers>(
         "only a heartbeat clears the votes",
         launch::<Polls<KEEPS_VOTES_WHILE_SILENT>>,
@@ -65,7 +67,6 @@ fn targeted_faults_find_bugs_that_random_faults_miss() {
 fn aimed_faults_find_bugs_that_the_other_storms_miss() {
     let stale = "its pause ended";
     loses_when_aimed::<Watchers>("queued votes count", launch::<Polls<COUNTS_QUEUED_VOTES>>, Safe, stale);
-    loses_when_aimed::<Watchers>("queued reports count", launch::<Wrong<IGNORES_OWN_PAUSE>>, Safe, stale);
     loses_when_aimed::<Watchers>(
         "a sentinel counts itself twice",
         launch::<witness::Process<true>>,

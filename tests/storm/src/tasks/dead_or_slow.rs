@@ -88,7 +88,7 @@ impl World for Watchers {
     }
 
     /// The master is paused repeatedly, while two sentinels are partitioned off together or keep crashing.
-    /// Some storms have [`votes_far_apart`] instead.
+    /// Some storms have [`votes_far_apart`] or [`queued_opinions`] instead.
     fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mut storm = Vec::new();
         let mut at = Millis(rng.below(2000));
@@ -107,6 +107,8 @@ impl World for Watchers {
         }
         if rng.chance(20) {
             storm = votes_far_apart(pair, rng);
+        } else if rng.chance(25) {
+            storm = queued_opinions(pair, rng);
         }
         sort_by_time(&mut storm);
         storm
@@ -265,6 +267,22 @@ fn votes_far_apart(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
         cut(at, first, second, lasts + GRACE + Millis(rng.below(2000))),
         cut(at + lasts, pair, pair.others(), Watchers::STORM),
     ]
+}
+
+/// Each sentinel of the pair pauses while the master is paused, and resumes well after it. Their links from
+/// the master are cut, so they suspect it already, and no heartbeat contradicts the queued opinions.
+fn queued_opinions(pair: [Id; 2], rng: &mut Rng) -> Vec<Timed<Nothing>> {
+    let (at, lasts) = (Millis(rng.between(3000, 5000)), Millis(rng.between(5500, 7000)));
+    let (from, to) = (Members::one(MASTER), Members::from_iter(pair));
+    let mut storm = vec![
+        fault(Millis::ZERO, Disruption::Cut { from, to, both: false, lasts: Watchers::STORM }),
+        fault(at, Disruption::Pause { member: MASTER, lasts }),
+    ];
+    for member in pair {
+        let pause = Disruption::Pause { member, lasts: lasts + GRACE };
+        storm.push(fault(at + Millis(rng.between(1000, 5000)), pause));
+    }
+    storm
 }
 
 /// Picks two different sentinels at random.
