@@ -22,6 +22,8 @@ pub(crate) struct Transaction {
     all: Flags,
     /// A command was rejected while queueing, so `EXEC` will abort.
     refused: bool,
+    /// One of the commands is in [`CHANGE_ROLE`].
+    changes_role: bool,
 }
 
 impl Transaction {
@@ -57,6 +59,10 @@ const ARG_OVERHEAD: usize = 16;
 /// Commands that run immediately even inside a transaction.
 const NEVER_QUEUED: [&str; 6] = ["exec", "discard", "multi", "watch", "quit", "reset"];
 
+/// The commands that can change a replica's role or master in a transaction, as a sentinel's does.
+const CHANGE_ROLE: [&str; 5] =
+    ["replicaof", "slaveof", "cluster|failover", "cluster|replicate", "cluster|reset"];
+
 impl Node {
     /// Queues the command and replies, if a transaction is open. Returns false if the command must run now.
     pub(crate) fn queue(&mut self, conn: &mut Conn, call: Call, args: Args<'_>) -> bool {
@@ -74,6 +80,7 @@ impl Node {
         transaction.size += COMMAND_OVERHEAD + args.iter().map(|arg| arg.len() + ARG_OVERHEAD).sum::<usize>();
         transaction.any = transaction.any.with(spec.flags);
         transaction.all = Flags(transaction.all.0 & spec.flags.0);
+        transaction.changes_role |= spec.flags.contains(Flags::ADMIN) && CHANGE_ROLE.contains(&spec.name);
         conn.encoder().simple("QUEUED");
         true
     }
@@ -94,7 +101,8 @@ pub(crate) fn multi(conn: &mut Conn) {
         return conn.encoder().error("ERR MULTI calls can not be nested");
     }
     let (any, all) = (Flags::NONE, Flags(u32::MAX));
-    conn.transaction = Some(Transaction { commands: Vec::new(), size: 0, any, all, refused: false });
+    conn.transaction =
+        Some(Transaction { commands: Vec::new(), size: 0, any, all, refused: false, changes_role: false });
     conn.encoder().simple("OK");
 }
 
@@ -112,9 +120,10 @@ pub(crate) fn exec(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
     let Some(transaction) = conn.transaction.take() else {
         return conn.encoder().error("ERR EXEC without MULTI");
     };
-    // A sentinel promotes a replica in a transaction.
-    if transaction.any(Flags::ADMIN) {
+    if transaction.changes_role {
         node.apply_received_stream();
+        // These writes precede the transaction, so they abort it if it watches their keys.
+        node.watches.settle(conn);
     }
     let broken = super::watch::is_broken(conn, &node.keyspace, node.now);
     node.watches.unwatch_all(conn);

@@ -20,6 +20,10 @@ pub struct Saved {
 impl Context<'_> {
     /// Changes the role, for `REPLICAOF` or a failover, and returns the status reply. `who` is for the log.
     pub fn change_role(&mut self, request: &ReplicaOf, who: &str) -> &'static str {
+        debug_assert!(
+            !self.replication.holds_stream(),
+            "the host first applies the writes that it has received"
+        );
         let mut status = "OK";
         // A halted link counts as no link, so that `REPLICAOF` with the same master restarts it.
         let halted = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.halted);

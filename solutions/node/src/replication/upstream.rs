@@ -6,7 +6,7 @@ use super::Replication;
 use super::stream::Received;
 use crate::layers::election::age::MasterLink;
 use crate::layers::offsets::{Held, Keepalive};
-use crate::layers::one_replica::{Link, StreamReader};
+use crate::layers::one_replica::{Link, LinkState, StreamReader};
 use crate::layers::trees::{Past, offer};
 
 pub(super) struct Upstream {
@@ -184,6 +184,15 @@ impl Replication {
     /// The position of the incoming snapshot, once the master has started to send it.
     fn incoming(&self) -> Option<Position> {
         self.upstream.as_ref().filter(|upstream| upstream.link.snapshot_has_begun())?.incoming
+    }
+
+    /// Whether the master's snapshot has replaced our data, and its stream still waits for `start_stream`.
+    pub(super) fn holds_stream(&self) -> bool {
+        self.upstream.as_ref().is_some_and(|upstream| {
+            upstream.link.state() == LinkState::Loading
+                && upstream.incoming.is_none()
+                && upstream.keepalive.is_none()
+        })
     }
 
     /// Whether this replica lacks some of its master's data, and so must not be promoted.

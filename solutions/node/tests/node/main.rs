@@ -8,6 +8,7 @@ mod harness;
 mod persistence;
 mod replication;
 mod resync;
+mod role_changes;
 mod sentinel;
 mod sentinel_data;
 mod sessions;

@@ -133,31 +133,6 @@ fn sub_replicas_stay_connected_when_a_replica_switches_masters() {
     assert_eq!(net.call_on_new_conn(7002, "GET k"), "$1\r\nw\r\n");
 }
 
-/// A replica on 7001 that has received a snapshot and one more write, while its disk is stopped.
-fn with_unsynced_snapshot() -> Network {
-    let mut net = Network::default();
-    net.start(7000, "");
-    net.start(7001, "");
-    net.call_on_new_conn(7000, "SET early 1");
-    net.process(7001).stop_disk();
-    net.call_on_new_conn(7000, "CONFIG SET repl-diskless-sync no");
-    net.call_on_new_conn(7001, "REPLICAOF 127.0.0.1 7000");
-    net.pass(300);
-    net.call_on_new_conn(7000, "MULTI\r\nSET late 1\r\nSET later 1\r\nEXEC");
-    net.pass(100);
-    assert_eq!(net.call_on_new_conn(7001, "EXISTS early late"), ":1\r\n", "{:#?}", net.log);
-    net
-}
-
-#[test]
-fn a_role_change_keeps_the_writes_that_wait_for_the_snapshots_file() {
-    for commands in ["REPLICAOF NO ONE", "MULTI\r\nSLAVEOF NO ONE\r\nEXEC", "REPLICAOF 127.0.0.1 7002"] {
-        let mut net = with_unsynced_snapshot();
-        net.call_on_new_conn(7001, commands);
-        assert!(net.equal(7000, 7001), "{commands}: {:#?}", net.log);
-    }
-}
-
 #[test]
 fn no_write_is_acknowledged_during_the_final_save() {
     let mut net = two();

@@ -141,13 +141,10 @@ impl Node {
                 }
             }
             Output::Follow(master) => {
-                _ = self.in_replication(|context| context.change_role(&ReplicaOf::Of(master), "the cluster"));
+                _ = self.change_role(|context| context.change_role(&ReplicaOf::Of(master), "the cluster"));
             }
             Output::MasterVerified => self.master_verified(),
-            Output::Lead(why) => {
-                self.apply_received_stream();
-                _ = self.in_replication(|context| context.change_role(&ReplicaOf::NoOne, why));
-            }
+            Output::Lead(why) => _ = self.change_role(|context| context.change_role(&ReplicaOf::NoOne, why)),
             Output::DropChannels(slots) => self.drop_channels(|slot| slots.contains(slot)),
             Output::DeleteKeys(slots) => slots.iter().for_each(|slot| _ = self.delete_keys_in_slot(slot)),
             Output::DeleteAllKeys => {

@@ -7,7 +7,7 @@ use crate::layers::one_replica::ReplicaOf;
 use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
-use crate::replication::{Client, FailoverRequest, Replconf};
+use crate::replication::{Client, Context, FailoverRequest, Replconf};
 use crate::reply::ReplyExt;
 
 /// `REPLICAOF host port`, `REPLICAOF NO ONE`; `SLAVEOF` is its old name.
@@ -30,8 +30,7 @@ pub(crate) fn replicaof(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         ReplicaOf::Of(Endpoint::new(String::from_utf8_lossy(&args[1]), port))
     };
     let client = format!("user request from 'id={} addr={}'", conn.client_id, conn.addr);
-    node.apply_received_stream();
-    let status = node.in_replication(|context| context.change_role(&request, &client));
+    let status = node.change_role(|context| context.change_role(&request, &client));
     conn.encoder().simple(status);
 }
 
@@ -50,7 +49,8 @@ pub(crate) fn psync(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     let (addr, hello, has_output) = (conn.addr.clone(), conn.hello.clone(), !conn.out.is_empty());
     let client = Client { conn: conn.id, id: conn.client_id, addr, hello, has_output };
-    match node.in_replication(|context| context.attach_replica(client, args)) {
+    let attach = |context: &mut Context<'_>| context.attach_replica(client, args);
+    match if args.is(3, "FAILOVER") { node.change_role(attach) } else { node.in_replication(attach) } {
         Ok(()) => conn.kind = Kind::Replica,
         Err(text) => conn.encoder().error(&text),
     }
@@ -81,7 +81,7 @@ pub(crate) fn failover(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         FailoverRequest::parse(args)
             .and_then(|request| node.in_replication(|context| context.begin_failover(request)))
     } else if node.replication.is_failing_over() {
-        node.in_replication(|context| context.abort_failover("Failover manually aborted"));
+        node.change_role(|context| context.abort_failover("Failover manually aborted"));
         Ok(())
     } else {
         Err("ERR No failover in progress.".into())

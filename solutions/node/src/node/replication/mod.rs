@@ -161,8 +161,15 @@ impl Node {
         }
     }
 
-    /// Applies the stream that waits for the snapshot's file, before the link to our master ends. It must not
-    /// become part of a client's transaction, so `EXEC` calls this before it begins.
+    /// Runs an event that may change a replica's role or master. Every such event goes through here, because
+    /// the change ends the link, and the writes that it has delivered may exist nowhere else.
+    pub(super) fn change_role<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
+        self.apply_received_stream();
+        self.in_replication(event)
+    }
+
+    /// Applies the stream that waits for the snapshot's file. It must not become part of a client's
+    /// transaction, so `EXEC` calls this in advance if the transaction may change the role.
     pub(super) fn apply_received_stream(&mut self) {
         if !self.propagation.in_unit() {
             self.in_replication(|context| context.start_stream());
