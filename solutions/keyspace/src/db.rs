@@ -200,7 +200,7 @@ impl Db {
         let hash = self.entries.hash(key);
         match self.entries.find_hashed(key, hash) {
             Some(position) => {
-                self.before_deletion(position);
+                self.before_change(position);
                 let row = self.entries.at_mut(position);
                 let old = std::mem::replace(&mut row.entry, entry);
                 self.update_volatile(position, old.expire_at(), at);
@@ -286,7 +286,6 @@ impl Db {
     }
 
     pub(crate) fn delete_at(&mut self, position: usize) {
-        self.before_deletion(position);
         let entry = self.take(position);
         self.leftovers.add_value(entry.value);
     }

@@ -31,6 +31,7 @@
 //! The same walk writes either an RDB file or, for a readable append-only file, commands that rebuild the
 //! data set.
 
+mod ahead;
 mod large;
 mod queue;
 
@@ -40,6 +41,7 @@ use crate::db::KeyEntry;
 use crate::dense::{Chunks, Dense};
 use crate::rdb::{self, Aux, Crc64};
 use crate::{Db, Entry, Keyspace, Usage, aof};
+use ahead::Ahead;
 use large::is_large;
 use queue::Queue;
 
@@ -55,24 +57,19 @@ pub(crate) struct Capture {
     old_keys: u64,
     /// The entries of a table that was flushed meanwhile. The unsettled ones must still be written.
     flushed: Option<Chunks<KeyEntry>>,
-    /// The typical size of those entries, in bytes.
-    flushed_entry_size: usize,
     form: Form,
 }
 
 impl Capture {
-    fn memory(&self) -> usize {
-        self.old.memory() + self.flushed.as_ref().map_or(0, |rows| rows.len() * self.flushed_entry_size)
+    /// Queues an entry's value, unless the entry is settled.
+    #[cold]
+    fn save(&mut self, row: &mut KeyEntry, epoch: u16) {
+        if row.entry.epoch != epoch {
+            self.old.push(self.form, &row.key, &mut row.entry);
+            self.old_keys += 1;
+            row.entry.epoch = epoch;
+        }
     }
-}
-
-/// The median size of a few entries. Adding up all of them would make `FLUSHDB` wait.
-fn typical_size(rows: &Chunks<KeyEntry>) -> usize {
-    const SAMPLES: usize = 16;
-    let samples = (0..rows.len()).step_by(rows.len() / SAMPLES + 1).map(|position| &rows[position]);
-    let mut sizes = Vec::from_iter(samples.map(|row| row.key.len() + row.entry.value.memory()));
-    sizes.sort_unstable();
-    size_of::<KeyEntry>() + sizes.get(sizes.len() / 2).unwrap_or(&0)
 }
 
 /// The output format.
@@ -114,27 +111,8 @@ impl Db {
     /// Must be called before the entry at `position` is changed or removed.
     #[inline]
     pub(crate) fn before_change(&mut self, position: usize) {
-        if self.capture.is_some() {
-            self.save_old_value(position, false);
-        }
-    }
-
-    /// Like [`before_change`](Db::before_change), if the entry's value is about to be dropped.
-    #[inline]
-    pub(crate) fn before_deletion(&mut self, position: usize) {
-        if self.capture.is_some() {
-            self.save_old_value(position, true);
-        }
-    }
-
-    #[cold]
-    fn save_old_value(&mut self, position: usize, is_deleted: bool) {
-        let Some(capture) = &mut self.capture else { return };
-        let KeyEntry { key, entry, .. } = self.entries.at_mut(position);
-        if entry.epoch != self.epoch {
-            capture.old.push(capture.form, key, entry, is_deleted);
-            capture.old_keys += 1;
-            entry.epoch = self.epoch;
+        if let Some(capture) = &mut self.capture {
+            capture.save(self.entries.at_mut(position), self.epoch);
         }
     }
 
@@ -143,7 +121,6 @@ impl Db {
         let slots = entries.into_slots();
         match &mut self.capture {
             Some(capture) if capture.flushed.is_none() => {
-                capture.flushed_entry_size = typical_size(&slots);
                 capture.flushed = Some(slots);
                 capture.cursor = 0;
             }
@@ -166,7 +143,9 @@ pub struct Snapshot {
     header: Option<Vec<u8>>,
     sum: Crc64,
     form: Form,
-    /// The parts that must be written before the walk continues.
+    /// The next bytes of the file.
+    ahead: Ahead,
+    /// The parts that follow, and that must be written before the walk continues.
     queue: Queue,
     /// The database that is selected at the end of the queue.
     selected: Option<usize>,
@@ -220,15 +199,8 @@ impl Snapshot {
             keys += db.len() as u64;
             if !db.is_empty() {
                 let cursor = db.len();
-                let capture = Capture {
-                    number,
-                    cursor,
-                    old: Queue::default(),
-                    old_keys: 0,
-                    flushed: None,
-                    flushed_entry_size: 0,
-                    form,
-                };
+                let capture =
+                    Capture { number, cursor, old: Queue::default(), old_keys: 0, flushed: None, form };
                 db.capture = Some(Box::new(capture));
             }
         }
@@ -236,6 +208,7 @@ impl Snapshot {
             header: Some(header),
             sum: Crc64::default(),
             form,
+            ahead: Ahead::default(),
             queue: Queue::default(),
             selected: None,
             sizes,
@@ -262,11 +235,11 @@ impl Snapshot {
         let start = out.len();
         out.extend(self.header.take().into_iter().flatten());
         let header = out.len() - start;
-        let old = self.queue_old(keyspace).min(CATCH_UP);
+        let old = (self.queue_old(keyspace) + self.ahead.len()).min(CATCH_UP);
         // Reserve some budget for the walk, so that it advances even under many writes.
         let mut left = budget.saturating_sub(header).max(old + (budget / 4).max(1));
         let mut done = false;
-        while self.queue.write(keyspace, &mut left, out) {
+        while self.ahead.write(&mut left, out) && self.queue.write(keyspace, &mut left, out) {
             done = self.walk_all(keyspace, &mut left, out);
             if self.queue.is_empty() {
                 break;
@@ -303,11 +276,9 @@ impl Snapshot {
         self.queue.discard(&mut keyspace.db_mut(0).leftovers);
     }
 
-    /// The approximate bytes that only the snapshot needs: the old values that it has not written yet. In
-    /// Redis they belong to the forked child, so they must not count against `maxmemory`.
-    pub fn memory(&self, keyspace: &Keyspace) -> usize {
-        let captures = (0..keyspace.databases()).filter_map(|index| keyspace.db(index).capture.as_deref());
-        self.queue.memory() + captures.map(Capture::memory).sum::<usize>()
+    /// The bytes that have been [encoded ahead](Snapshot::encode_ahead), and not written yet.
+    pub fn memory(&self, _: &Keyspace) -> usize {
+        self.ahead.memory()
     }
 
     /// How many keys the file will hold.
@@ -384,7 +355,7 @@ impl Snapshot {
         let before = out.len();
         if entry.epoch != epoch {
             if is_large(&entry.value) {
-                self.queue.push(self.form, key, entry, false);
+                self.queue.push(self.form, key, entry);
             } else {
                 self.form.write_entry(key, entry, out);
             }

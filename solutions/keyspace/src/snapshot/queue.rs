@@ -17,37 +17,15 @@ const MIN_PIECE: usize = 4096;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
     parts: VecDeque<Part>,
-    /// The memory of all parts except the last, which may still grow.
-    sealed_memory: usize,
 }
 
 #[derive(Clone, Debug)]
 enum Part {
     Encoded(Vec<u8>),
-    /// A view, and the size of its value if only the view keeps that alive.
-    Large(Box<LargeValue>, usize),
-}
-
-impl Part {
-    fn memory(&self) -> usize {
-        match self {
-            Part::Encoded(bytes) => bytes.capacity(),
-            Part::Large(_, retained) => *retained,
-        }
-    }
+    Large(Box<LargeValue>),
 }
 
 impl Queue {
-    /// The bytes that would be freed without this queue.
-    pub(super) fn memory(&self) -> usize {
-        self.sealed_memory + self.parts.back().map_or(0, Part::memory)
-    }
-
-    fn push_part(&mut self, part: Part) {
-        self.sealed_memory = self.memory();
-        self.parts.push_back(part);
-    }
-
     pub(super) fn is_empty(&self) -> bool {
         self.parts.is_empty()
     }
@@ -55,21 +33,19 @@ impl Queue {
     /// The buffer at the end of the queue.
     pub(super) fn buffer(&mut self) -> &mut Vec<u8> {
         if !matches!(self.parts.back(), Some(Part::Encoded(bytes)) if bytes.len() < BUFFER) {
-            self.push_part(Part::Encoded(Vec::new()));
+            self.parts.push_back(Part::Encoded(Vec::new()));
         }
         let Some(Part::Encoded(bytes)) = self.parts.back_mut() else { unreachable!("it was just added") };
         bytes
     }
 
     /// Queues an entry's current state. A small value is encoded now, and a large one is queued as a view.
-    /// `is_deleted` says that the data set is about to drop the value.
-    pub(super) fn push(&mut self, form: Form, key: &[u8], entry: &mut Entry, is_deleted: bool) {
+    pub(super) fn push(&mut self, form: Form, key: &[u8], entry: &mut Entry) {
         if !is_large(&entry.value) {
             return form.write_entry(key, entry, self.buffer());
         }
         form.write_prefix(key, entry, self.buffer());
-        let retained = if is_deleted { entry.value.memory() } else { 0 };
-        self.push_part(Part::Large(Box::new(LargeValue::new(form, key, &mut entry.value)), retained));
+        self.parts.push_back(Part::Large(Box::new(LargeValue::new(form, key, &mut entry.value))));
         form.write_suffix(key, entry, self.buffer());
     }
 
@@ -77,7 +53,7 @@ impl Queue {
     pub(super) fn append(&mut self, other: &mut Queue) -> usize {
         let size = |part: &Part| if let Part::Encoded(bytes) = part { bytes.len() } else { 0 };
         let encoded = other.parts.iter().map(size).sum();
-        std::mem::take(other).parts.into_iter().for_each(|part| self.push_part(part));
+        self.parts.extend(std::mem::take(other).parts);
         encoded
     }
 
@@ -92,7 +68,7 @@ impl Queue {
                     out.extend_from_slice(bytes);
                     true
                 }
-                Part::Large(value, _) => {
+                Part::Large(value) => {
                     let is_complete = value.write((*left).max(MIN_PIECE), out);
                     value.return_chunks(keyspace);
                     is_complete
@@ -100,8 +76,6 @@ impl Queue {
             };
             *left = left.saturating_sub(out.len() - before);
             if is_complete {
-                // If it is the only part, nothing is sealed.
-                self.sealed_memory = self.sealed_memory.saturating_sub(part.memory());
                 self.parts.pop_front();
             }
         }
@@ -111,7 +85,7 @@ impl Queue {
     /// Drops the queue of a cancelled snapshot.
     pub(super) fn discard(self, leftovers: &mut Leftovers) {
         for part in self.parts {
-            if let Part::Large(value, _) = part {
+            if let Part::Large(value) = part {
                 value.discard(leftovers);
             }
         }

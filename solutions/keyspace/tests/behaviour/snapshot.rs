@@ -79,6 +79,9 @@ fn a_snapshot_ignores_writes_after_its_start() {
             loop {
                 for _ in 0..rng.below(12) {
                     random_work(&mut shell, &mut rng, keys);
+                    if seed % 2 == 1 && rng.chance(30) {
+                        snapshot.encode_ahead(&mut shell.keyspace);
+                    }
                 }
                 let budget = rng.between(1, 200) as usize;
                 if snapshot.step(&mut shell.keyspace, budget, &mut file) {
@@ -252,6 +255,29 @@ fn snapshot_steps_stay_bounded_while_large_values_change() {
                 snapshot.cancel(&mut shell.keyspace);
             }
         }
+    }
+}
+
+#[test]
+fn encoding_large_values_ahead_does_not_change_the_snapshot() {
+    let before = with_large_values().keyspace;
+    for seed in 0..20 {
+        let mut rng = Rng::new(seed);
+        let mut shell = Shell::new();
+        shell.keyspace = before.clone();
+        let mut snapshot = Snapshot::begin(&mut shell.keyspace, &Aux::default());
+        let (mut file, mut peak) = (Vec::new(), 0);
+        while !snapshot.step(&mut shell.keyspace, 8 * 1024, &mut file) {
+            for _ in 0..rng.below(200) {
+                write_to_large_value(&mut shell, &mut rng);
+                if rng.chance(3) {
+                    snapshot.encode_ahead(&mut shell.keyspace);
+                }
+            }
+            peak = peak.max(snapshot.memory(&shell.keyspace));
+        }
+        assert!(loaded(&file) == before, "seed {seed}");
+        assert!((1..file.len() + 70_000).contains(&peak), "seed {seed}: {peak} of {} bytes", file.len());
     }
 }
 

@@ -3,10 +3,12 @@
 //! # What counts
 //!
 //! `maxmemory` is compared with the allocator's total, from the driver's [`Meters`](crate::meters::Meters),
-//! minus the output pending for replicas and the memory of snapshots. A slow replica must not cause
-//! evictions, which would only make its stream longer. And evicting a key that a snapshot has not written yet
-//! frees nothing until it has, so one eviction would lead to the next. The snapshot keeps at most one old
-//! value of each key, and `client-output-buffer-limit` bounds the stream.
+//! minus the bytes that wait to be sent: the output for replicas, and the encoded part of a snapshot. A slow
+//! replica must not cause evictions, which would only make its stream longer.
+//!
+//! The total also includes deleted values that are not freed yet, and the old values that a snapshot keeps
+//! alive. Their size is unknown, so the node gets rid of them before it evicts a key or refuses a command: it
+//! frees the former, and has the snapshot encode the latter.
 //!
 //! Counting the data set's size ourselves would be deterministic, but the count would have to follow every
 //! change of every value, and would still miss the unused space in tables.
@@ -110,22 +112,31 @@ impl Node {
     }
 
     fn evict_one(&mut self) -> Eviction {
-        if !self.is_over_limit() {
-            return Eviction::Enough;
-        }
-        // Free deleted values first, which may make eviction unnecessary.
-        if self.keyspace.free_some(PARTS) > 0 {
-            return Eviction::Freed;
-        }
-        let Policy::Evict { by, volatile } = self.config.maxmemory_policy else { return Eviction::None };
-        let victim = self.keyspace.draw_victim(by, volatile, self.config.maxmemory_samples, self.now);
-        let Some((db, key)) = victim else { return Eviction::None };
+        let (db, key) = loop {
+            if !self.is_over_limit() {
+                return Eviction::Enough;
+            }
+            let has_released =
+                self.keyspace.free_some(PARTS) > 0 || self.persistence.encode_job_ahead(&mut self.keyspace);
+            match (has_released, self.draw_victim()) {
+                (false, Some(victim)) => break victim,
+                (false, None) => return Eviction::None,
+                (true, Some(_)) => return Eviction::Freed,
+                // No later eviction could make up for a write that is wrongly accepted, so keep going.
+                (true, None) => {}
+            }
+        };
         self.keyspace.db_mut(db).delete(&key);
         self.stats.evicted_keys += 1;
         let del = ArgsBuf::from_parts([b"DEL".as_slice(), &key]);
         self.on_key_event(Event { class: Classes::EVICTED, name: "evicted", db, key });
         self.propagate(db, del.as_args());
         Eviction::Freed
+    }
+
+    fn draw_victim(&mut self) -> Option<(usize, Box<[u8]>)> {
+        let Policy::Evict { by, volatile } = self.config.maxmemory_policy else { return None };
+        self.keyspace.draw_victim(by, volatile, self.config.maxmemory_samples, self.now)
     }
 
     /// Closes clients, largest first, until their total memory is within `maxmemory-clients`.

@@ -82,7 +82,12 @@ impl Job {
 }
 
 impl Persistence {
-    /// The memory of the snapshot in progress: old values, and pieces that wait for the disk.
+    /// See [`Snapshot::encode_ahead`].
+    pub(crate) fn encode_job_ahead(&mut self, keyspace: &mut Keyspace) -> bool {
+        self.job.as_mut().is_some_and(|job| job.snapshot.encode_ahead(keyspace))
+    }
+
+    /// The encoded bytes of the snapshot in progress, including the pieces that wait for the disk.
     pub(crate) fn job_memory(&self, keyspace: &Keyspace) -> usize {
         let Some(job) = &self.job else { return 0 };
         let unwritten = if let Target::File { unwritten, .. } = job.target { unwritten } else { 0 };

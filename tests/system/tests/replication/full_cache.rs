@@ -3,11 +3,15 @@
 use std::io::Write;
 use std::net::TcpStream;
 
+use core_types::Frame;
 use system::reply::ok;
 use system::{Client, Kind, Server, both, wait};
 
 /// The size of the cache. It is far more than the sockets can buffer.
 const DATA: usize = 32 << 20;
+
+/// Enough memory for the backlog and the clients' buffers.
+const SPARE: u64 = 4 << 20;
 
 /// Writes this many bytes, in values of `size` bytes. Every write must succeed.
 fn write(client: &mut Client, prefix: &str, bytes: usize, size: usize) {
@@ -19,12 +23,22 @@ fn write(client: &mut Client, prefix: &str, bytes: usize, size: usize) {
 
 /// A full cache, and a replica's connection that has asked for a snapshot and reads nothing.
 fn stalled(kind: Kind, diskless: &str, size: usize) -> (Server, TcpStream) {
-    let flags =
-        ["--maxmemory-policy", "allkeys-lru", "--rdbcompression", "no", "--repl-diskless-sync", diskless];
+    stalled_with(kind, "allkeys-lru", diskless, 0, |client| write(client, "old", DATA, size))
+}
+
+/// Like `stalled`, with the data that `fill` writes, and `spare` bytes below the limit.
+fn stalled_with(
+    kind: Kind,
+    policy: &str,
+    diskless: &str,
+    spare: u64,
+    fill: impl FnOnce(&mut Client),
+) -> (Server, TcpStream) {
+    let flags = ["--maxmemory-policy", policy, "--rdbcompression", "no", "--repl-diskless-sync", diskless];
     let master = Server::start(kind, &flags);
     let mut client = master.client();
-    write(&mut client, "old", DATA, size);
-    master.configure("maxmemory", &client.number("used_memory").to_string());
+    fill(&mut client);
+    master.configure("maxmemory", &(client.number("used_memory") + spare).to_string());
     let mut replica = TcpStream::connect(("127.0.0.1", master.port())).expect("the master listens");
     replica.write_all(b"REPLCONF capa eof\r\n").expect("the master reads");
     wait::until("the reply to REPLCONF", || master.text("CLIENT LIST").contains("cmd=replconf"));
@@ -58,6 +72,67 @@ fn a_flushed_cache_can_be_refilled_during_a_stalled_snapshot() {
         master.ok("FLUSHDB");
         write(&mut master.client(), "new", DATA / 2, 10_000);
         assert_eq!(master.size(), (DATA / 2 / 10_000) as i64, "{kind:?}");
+    }
+}
+
+/// Runs `command` for 1,000 bytes of [`DATA`] at a time. `#` is a counter, and `@` an offset.
+fn build(client: &mut Client, command: &str) {
+    let value = "x".repeat(1000);
+    let nth = |n: usize| {
+        format!("{} {value}", command.replace('#', &n.to_string()).replace('@', &format!("{n}000")))
+    };
+    let replies = client.run_all((1..DATA / 1000).map(nth));
+    assert_eq!(replies.iter().find(|reply| matches!(reply, Frame::Error(_))), None, "{command}");
+}
+
+/// The snapshot is in the middle of the value, and keeps the old one alive.
+#[test]
+fn rewriting_a_large_value_during_a_stalled_snapshot_evicts_and_refuses_nothing() {
+    for kind in both() {
+        for (policy, command, between) in [
+            ("allkeys-lru", "HSET large #", "DEL large"),
+            ("allkeys-lru", "HSET large #", "PING"),
+            ("allkeys-lru", "RPUSH large", "FLUSHALL"),
+            ("noeviction", "HSET large #", "PING"),
+            ("noeviction", "SETRANGE large @", "PING"),
+            ("noeviction", "RPUSH large", "LTRIM large 0 0"),
+        ] {
+            let (master, _replica) =
+                stalled_with(kind, policy, "yes", SPARE, |client| build(client, command));
+            master.run(between);
+            build(&mut master.client(), command);
+            let state = ["evicted_keys", "rdb_bgsave_in_progress"].map(|field| master.info(field));
+            assert_eq!(state, ["0", "1"], "{kind:?}, {policy}: {command}, {between}");
+        }
+    }
+}
+
+/// Nothing can be evicted afterwards, so a write that is wrongly accepted stays.
+#[test]
+fn writes_are_refused_at_maxmemory_whatever_a_stalled_snapshot_holds() {
+    const VALUE: usize = 1 << 20;
+    let mixed_keys: fn(&mut Client) = |client| {
+        write(client, "small", 800, 1);
+        write(client, "large", DATA, 30_000);
+    };
+    let one_hash: fn(&mut Client) = |client| build(client, "HSET large #");
+    for kind in both() {
+        for (fill, between) in [(mixed_keys, "FLUSHDB"), (one_hash, "DEL large"), (one_hash, "PING")] {
+            let (master, replica) = stalled_with(kind, "noeviction", "yes", SPARE, fill);
+            let (mut client, value) = (master.client(), vec![b'x'; VALUE]);
+            client.run(between);
+            let accepted = (0..200).take_while(|n| client.set(&format!("new:{n}"), &value) == ok()).count();
+            drop(replica);
+            let limit = client.number("maxmemory");
+            let around_limit = limit - 3 * VALUE as u64..limit + 3 * VALUE as u64;
+            wait::until(
+                &format!("{kind:?} to be at its limit, after {between} and {accepted} writes"),
+                || {
+                    client.info("rdb_bgsave_in_progress") == "0"
+                        && around_limit.contains(&client.number("used_memory"))
+                },
+            );
+        }
     }
 }
 
