@@ -1,7 +1,7 @@
 //! The program under test, as a process that cannot outlive its stage.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{ChildStdin, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
@@ -35,7 +35,7 @@ impl Run {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let spawned = {
             let _ports = ports::lock();
-            Group::spawn(command)
+            supervisor::Process::spawn(command)
         };
         let mut group =
             spawned.map_err(|error| format!("`{}` cannot be started: {error}.", program.command[0]))?;
@@ -50,7 +50,7 @@ impl Run {
         let supervisor = thread::spawn(move || {
             loop {
                 let is_stopped = stopped.recv_timeout(POLL) != Err(RecvTimeoutError::Timeout);
-                if let Ok(Some(status)) = group.child.try_wait() {
+                if let Some(status) = group.status() {
                     let how =
                         status.code().map_or("by a signal".into(), |code| format!("with exit code {code}"));
                     if !is_exit_allowed.load(Ordering::SeqCst) {
@@ -148,45 +148,5 @@ impl Drop for Process {
         self.supervisor.take().map(JoinHandle::join);
         // The last lines may be a panic's message. A daemon that has left the group could keep a pipe open.
         let _ = self.collected.recv_timeout(self.run.program().timeout);
-    }
-}
-
-/// A process and its descendants, which are all killed when this is dropped.
-struct Group {
-    child: Child,
-    /// Leads the process group, and kills it when its own input ends. So it works even if the test is killed.
-    #[cfg(unix)]
-    watchdog: Child,
-}
-
-impl Group {
-    #[cfg(unix)]
-    fn spawn(mut command: Command) -> io::Result<Group> {
-        use std::os::unix::process::CommandExt;
-        let mut shell = Command::new("sh");
-        shell
-            .args(["-c", "read -r line; kill -9 0"])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        let watchdog = shell.process_group(0).spawn()?;
-        Ok(Group { child: command.process_group(watchdog.id().cast_signed()).spawn()?, watchdog })
-    }
-
-    #[cfg(not(unix))]
-    fn spawn(mut command: Command) -> io::Result<Group> {
-        Ok(Group { child: command.spawn()? })
-    }
-}
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        // `wait` closes the watchdog's input first.
-        #[cfg(unix)]
-        let _ = self.watchdog.wait();
-        #[cfg(not(unix))]
-        let _ = Command::new("taskkill").args(["/F", "/T", "/PID", &self.child.id().to_string()]).output();
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

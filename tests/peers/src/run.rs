@@ -1,7 +1,6 @@
 //! One run of a stage: its record of messages, its first error, and waiting.
 
 use std::collections::VecDeque;
-use std::net::UdpSocket;
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -48,7 +47,7 @@ struct State {
     has_started: bool,
     error: Option<String>,
     is_over: bool,
-    reserved_ports: Vec<UdpSocket>,
+    ports: supervisor::Ports,
     filter: Option<MessageFilter>,
 }
 
@@ -86,9 +85,7 @@ impl Run {
 
     /// A port that no recent stage has used. Other runs avoid it until this one ends.
     pub fn free_port(&self) -> Result<u16> {
-        let (port, socket) = ports::reserve().ok_or("The test finds no free port.")?;
-        self.state().reserved_ports.push(socket);
-        Ok(port)
+        Ok(ports::take(&mut self.state().ports).ok_or("The test finds no free port.")?)
     }
 
     /// Tells the learner what the stage does next, such as "the master is killed".
@@ -258,7 +255,7 @@ impl Run {
     pub(crate) fn finish(&self, result: Result) -> Option<Failure> {
         let mut state = self.state();
         state.is_over = true;
-        state.reserved_ports.clear();
+        state.ports = supervisor::Ports::new();
         let mut detail = state.error.clone().or(result.err())?;
         let is_port_taken = |line: &String| line.to_lowercase().contains("already in use");
         if state.output.iter().any(is_port_taken) && !detail.contains("SO_REUSEADDR") {

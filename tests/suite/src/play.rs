@@ -1,30 +1,30 @@
 //! Runs one file of the suite in a copy of the tests, with our programs in place of Redis's.
 
 use std::fs::File;
+use std::ops::Range;
 use std::os::unix::fs::symlink;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::Context;
-use rustix::process::{Pid, Signal, kill_process_group};
+use anyhow::{Context, ensure};
+use supervisor::{Deadline, Ports, Process};
 use tempfile::TempDir;
 
 use crate::events::Results;
 use crate::source::Source;
 
-/// The number of ports for one file. Each has a cluster bus port 10,000 above it. Both ranges are below the
-/// ephemeral ports.
-const PORTS: usize = 600;
-const FIRST_PORT: usize = 12_000;
-/// The largest number of files that can run concurrently.
-pub(crate) const LANES: usize = 15;
+/// The number of ports for one file.
+const PORTS: u16 = 600;
+/// These ports and their cluster bus ports are below the ephemeral range, and do not overlap.
+const PORT_RANGE: Range<u16> = 12_000..22_000;
+/// The largest number of files that can run concurrently. More would not find their ports.
+pub(crate) const LANES: usize = 12;
 
-/// The process groups and folders of the running files.
-static GROUPS: Mutex<Vec<(Pid, PathBuf)>> = Mutex::new(Vec::new());
+/// Set by Ctrl-C. The running files then end with an error.
+pub(crate) static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 /// Settings for running files.
 #[derive(Debug)]
@@ -56,19 +56,16 @@ pub(crate) struct Outcome {
 
 impl Runner {
     /// Runs a file, skipping the cases in `left_out`. If `only` is not empty, runs only those cases.
-    pub(crate) fn run_file(
-        &self,
-        file: &str,
-        lane: usize,
-        left_out: &[&str],
-        only: &[String],
-    ) -> anyhow::Result<Outcome> {
+    pub(crate) fn run_file(&self, file: &str, left_out: &[&str], only: &[String]) -> anyhow::Result<Outcome> {
         let dir = self.copy().context("the tests cannot be copied")?;
         let events = dir.path().join("events");
         let log_path = self.logs.join(format!("{file}.log"));
         std::fs::create_dir_all(log_path.parent().unwrap_or(&self.logs))?;
         let log = File::create(&log_path)?;
-        let first_port = FIRST_PORT + lane * PORTS;
+        let mut ports = Ports::with_bus_ports(PORT_RANGE);
+        let first_port = ports
+            .take_range(PORTS)
+            .context("other tests hold the ports: wait for them, or lower `--jobs`")?;
 
         let mut command = Command::new("tclsh");
         match file.split_once('/') {
@@ -89,9 +86,9 @@ impl Runner {
         command.env("HA_SUITE_EVENTS", &events).env("HA_SUITE_LEFT_OUT", left_out.join("\n"));
         command.env("HA_SUITE_PORT", first_port.to_string()).env("HA_SUITE_PORTS", PORTS.to_string());
         // `TERM=dumb` disables colours.
-        command.env("TERM", "dumb").current_dir(dir.path()).process_group(0);
+        command.env("TERM", "dumb").current_dir(dir.path());
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        let ended = self.run(command, dir.path())?;
+        let ended = self.run(command)?;
 
         let output = String::from_utf8_lossy(&std::fs::read(&log_path)?).into_owned();
         let exception =
@@ -102,27 +99,20 @@ impl Runner {
     }
 
     /// Runs a command until it exits or times out. Returns the reason if it ended early.
-    fn run(&self, mut command: Command, dir: &Path) -> anyhow::Result<Option<String>> {
-        let mut child = command.spawn().context("`tclsh` does not start")?;
-        let group = Pid::from_child(&child);
-        GROUPS.lock().expect("nobody panics with it").push((group, dir.to_owned()));
-        let (done, is_done) = mpsc::channel();
-        let waiting = std::thread::spawn(move || {
-            let _ = done.send(child.wait());
-        });
-        let ended = match is_done.recv_timeout(self.timeout) {
-            Err(RecvTimeoutError::Timeout) => {
-                Some(format!("still running after {} s, and ended", self.timeout.as_secs()))
+    fn run(&self, command: Command) -> anyhow::Result<Option<String>> {
+        // Dropping it also kills the servers that a failed case has left behind.
+        let mut process = Process::spawn(command).context("`tclsh` does not start")?;
+        let deadline = Deadline::after(self.timeout);
+        loop {
+            ensure!(!INTERRUPTED.load(Ordering::Relaxed), "interrupted");
+            if let Some(status) = process.status() {
+                // If another process killed the command, the remaining cases have no result.
+                return Ok(status.signal().map(|signal| format!("ended by signal {signal}")));
             }
-            // Another process killed the command, so the remaining cases have no result.
-            Ok(Ok(status)) => status.signal().map(|signal| format!("ended by signal {signal}")),
-            Ok(Err(_)) | Err(RecvTimeoutError::Disconnected) => None,
-        };
-        // Also kill the servers that a failed case has left behind.
-        let _ = kill_process_group(group, Signal::KILL);
-        let _ = waiting.join();
-        GROUPS.lock().expect("nobody panics with it").retain(|(other, _)| *other != group);
-        Ok(ended)
+            if !deadline.pause() {
+                return Ok(Some(format!("still running after {} s, and ended", self.timeout.as_secs())));
+            }
+        }
     }
 
     /// Copies the tests, adds our event reporting, and links the programs where the tests expect them.
@@ -150,14 +140,6 @@ impl Runner {
             }
         }
         Ok(dir)
-    }
-}
-
-/// Kills all running files and deletes their folders.
-pub(crate) fn end_all() {
-    for (group, dir) in GROUPS.lock().expect("nobody panics with it").iter() {
-        let _ = kill_process_group(*group, Signal::KILL);
-        let _ = std::fs::remove_dir_all(dir);
     }
 }
 

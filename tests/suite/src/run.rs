@@ -10,7 +10,7 @@ use anyhow::{Context, bail};
 use clap::Parser;
 
 use crate::left_out::LeftOut;
-use crate::play::{self, LANES, Runner};
+use crate::play::{INTERRUPTED, LANES, Runner};
 use crate::report::{Expected, Totals};
 use crate::source::Source;
 
@@ -48,6 +48,7 @@ pub(crate) fn main() -> ExitCode {
     match run_all(&Args::parse()) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
+        Err(_) if INTERRUPTED.load(Ordering::Relaxed) => ExitCode::from(130),
         Err(error) => {
             eprintln!("{error:#}");
             ExitCode::FAILURE
@@ -91,20 +92,17 @@ fn run_all(args: &Args) -> anyhow::Result<bool> {
         timeout: Duration::from_secs(args.patience),
         keep: args.keep,
     };
-    ctrlc::set_handler(|| {
-        play::end_all();
-        std::process::exit(130);
-    })?;
+    ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::Relaxed))?;
 
     let jobs = args.jobs.or_else(|| Some(std::thread::available_parallelism().ok()?.get())).unwrap_or(1);
     let (next, totals) = (AtomicUsize::new(0), Mutex::new(Totals::default()));
     std::thread::scope(|scope| {
         let lanes: Vec<_> = (0..jobs.clamp(1, LANES.min(files.len().max(1))))
-            .map(|lane| {
+            .map(|_| {
                 let (next, totals, files, runner, list) = (&next, &totals, &files, &runner, &list);
                 scope.spawn(move || -> anyhow::Result<()> {
                     while let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
-                        run_one(file, lane, runner, list, &args.only, totals)?;
+                        run_one(file, runner, list, &args.only, totals)?;
                     }
                     Ok(())
                 })
@@ -119,7 +117,6 @@ fn run_all(args: &Args) -> anyhow::Result<bool> {
 
 fn run_one(
     file: &str,
-    lane: usize,
     runner: &Runner,
     list: &LeftOut,
     only: &[String],
@@ -136,7 +133,7 @@ fn run_one(
             Expected { known: runner.source.cases(file).unwrap_or_default(), left_out: list.cases(file) };
     }
     let began = std::time::Instant::now();
-    let outcome = runner.run_file(file, lane, &expected.left_out, only).with_context(|| file.to_owned())?;
+    let outcome = runner.run_file(file, &expected.left_out, only).with_context(|| file.to_owned())?;
     let mut totals = totals.lock().expect("a lane does not panic");
     println!("{}", totals.add(file, &outcome, &expected, began.elapsed()));
     Ok(())

@@ -39,7 +39,7 @@ pub fn spawn(command: &mut Command) -> Child {
 
 /// Sends a signal, as `kill` takes it, to a process that the test has started.
 pub fn signal(pid: u32, signal: &str) {
-    assert!(output(Command::new("kill").args([signal, &pid.to_string()])).status.success(), "kill {signal}");
+    assert!(supervisor::signal(pid, signal), "kill {signal}");
 }
 
 /// Closes a program's input, waits for it to exit, and captures its piped outputs.

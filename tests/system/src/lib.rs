@@ -33,7 +33,6 @@ pub mod grammar;
 pub mod load;
 mod member;
 pub mod peer;
-mod ports;
 mod process;
 mod programs;
 mod proxy;
@@ -50,13 +49,13 @@ pub use cable::Cable;
 pub use client::{Client, ask, words};
 pub use cluster::Cluster;
 pub use peer::FakePeer;
-pub use ports::{free_port, is_port_free};
-pub use process::allow_open_files;
+pub use process::{allow_open_files, free_port};
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};
 pub use raw_replica::{raw_replica, snapshot_of};
 pub use sentinel::{Refusal, Sentinel, WATCHED, watching};
 pub use server::{Kind, Server};
+pub use supervisor::is_free as is_port_free;
 
 /// True if `redis-server` is installed. Otherwise reports the running test as skipped.
 pub fn has_redis() -> bool {

@@ -64,7 +64,7 @@ impl Proxy {
 
     /// The proxy's process ID.
     pub fn pid(&self) -> u32 {
-        self.0.child.id()
+        self.0.program.child.id()
     }
 
     /// Opens a new connection to the proxy.

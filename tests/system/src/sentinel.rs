@@ -156,11 +156,11 @@ impl Sentinel {
     /// If it keeps running.
     pub fn end(&mut self, how: &str) -> Option<i32> {
         if how.starts_with('-') {
-            bounded::signal(self.process.child.id(), how);
+            assert!(self.process.program.signal(how), "kill {how}");
         } else {
             ask(self.port(), how);
         }
-        bounded::status_of(&mut self.process.child).code()
+        bounded::status_of(&mut self.process.program.child).code()
     }
 
     /// Kills the process.

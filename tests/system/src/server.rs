@@ -123,7 +123,7 @@ impl Server {
 
     /// The server's process ID.
     pub fn pid(&self) -> u32 {
-        self.process.child.id()
+        self.process.program.child.id()
     }
 
     /// The server's working directory.
@@ -179,8 +179,9 @@ impl Server {
     /// Waits until an `INFO` field has this value. Each poll uses a new connection and may fail, because a
     /// sentinel disconnects clients when it changes a server's role.
     pub fn wait_for_info(&self, field: &str, value: &str) {
-        wait::until(&format!("{field}:{value} at port {}", self.port()), || {
-            ask(self.port(), "INFO").is_some_and(|info| info_field(&info, field) == value)
+        wait::for_success(&format!("{field}:{value} at port {}", self.port()), || {
+            let info = ask(self.port(), "INFO").ok_or("the server does not reply")?;
+            if info_field(&info, field) == value { Ok(()) } else { Err(format!("{info:?}")) }
         });
     }
 
@@ -207,12 +208,12 @@ impl Server {
 
     /// True while the process lives.
     pub fn is_alive(&mut self) -> bool {
-        self.process.status().is_none()
+        self.process.program.status().is_none()
     }
 
     /// Waits until the process exits.
     pub fn wait_for_exit(&mut self) -> ExitStatus {
-        bounded::status_of(&mut self.process.child)
+        bounded::status_of(&mut self.process.program.child)
     }
 
     /// Stops the server with `SHUTDOWN` and this option.
@@ -237,7 +238,8 @@ impl Server {
     pub fn limit_files(&self, bytes: Option<u64>) {
         use rustix::process::{Pid, Resource, Rlimit, prlimit};
 
-        let (pid, limit) = (Pid::from_child(&self.process.child), Rlimit { current: bytes, maximum: None });
+        let (pid, limit) =
+            (Pid::from_child(&self.process.program.child), Rlimit { current: bytes, maximum: None });
         prlimit(Some(pid), Resource::Fsize, limit).expect("limits of a child can be set");
     }
 

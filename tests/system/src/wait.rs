@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 /// How long to wait for a condition. The timeout can be generous, since only a failing test reaches it.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The initial pause between two polls.
+/// The pause between two polls of a measurement.
 const PAUSE: Duration = Duration::from_millis(5);
 
 /// The longest pause between two polls. Polls cost CPU time, and many tests wait concurrently.
@@ -47,18 +47,9 @@ pub fn find_slowly<T>(timeout: Duration, mut probe: impl FnMut() -> Option<T>) -
 pub(crate) fn poll<T>(
     timeout: Duration,
     longest_pause: Duration,
-    mut probe: impl FnMut() -> Option<T>,
+    probe: impl FnMut() -> Option<T>,
 ) -> Option<T> {
-    let begun = now();
-    loop {
-        if let Some(found) = probe() {
-            return Some(found);
-        }
-        if begun.elapsed() >= timeout {
-            return None;
-        }
-        std::thread::park_timeout((begun.elapsed() / 10).clamp(PAUSE, longest_pause));
-    }
+    supervisor::Deadline::after(timeout).poll(longest_pause, probe)
 }
 
 /// The current time.

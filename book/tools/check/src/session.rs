@@ -7,7 +7,7 @@ mod guard;
 mod identity;
 mod ids;
 mod ports;
-pub(crate) mod process;
+mod process;
 mod programs;
 mod run;
 mod tally;

@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use clap::ValueEnum;
+use supervisor::Deadline;
 
 use super::output;
 use super::tree::Tree;
-use crate::session::process::Deadline;
 
 /// The shell prints this before it runs what was entered, which separates the output from the echo.
 const RUNNING: &str = "<running>";

@@ -9,8 +9,9 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use supervisor::Deadline;
 
-use super::process::{Deadline, Process};
+use super::process::Process;
 
 pub(super) struct Disks {
     /// Keeps the namespaces alive until its input is closed.

@@ -4,13 +4,10 @@
 //! also have four digits, so that lengths and columns in the output do not change.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Range;
 use std::sync::LazyLock;
-use std::sync::atomic::{AtomicU16, Ordering};
 
 use regex::{Captures, Regex};
-use socket2::{Domain, Socket, Type};
 
 static PAGE_PORT: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b7\d{3}\b").expect("a fixed pattern"));
 static FOUR_DIGITS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b\d{4}\b").expect("a fixed pattern"));
@@ -21,23 +18,16 @@ static PRINTED_PORT: LazyLock<Regex> =
 /// The ports that a page may name.
 pub(super) const PAGE_PORTS: Range<u16> = 7000..8000;
 
-/// The first substitute. The system tests avoid the bus ports of this range, because only a client port is
-/// reserved while its server is down.
-const FIRST: u16 = 8000;
-const COUNT: u16 = 2000;
-
-/// A shared counter, so that two sessions in this process never try the same port.
-static NEXT: AtomicU16 = AtomicU16::new(0);
+const SUBSTITUTES: Range<u16> = 8000..10_000;
 
 /// The substitute for each port of a page.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Ports {
     real: BTreeMap<u16, u16>,
     /// Numbers on the page that cannot be substitutes. For example, slot 9252 must not be mistaken for a
     /// port.
     avoid: BTreeSet<u16>,
-    /// A UDP socket on each substitute. It keeps other sessions off the port while its server is down.
-    reservations: Vec<UdpSocket>,
+    supply: supervisor::Ports,
 }
 
 impl Ports {
@@ -45,16 +35,13 @@ impl Ports {
     pub(super) fn avoiding<'t>(texts: impl IntoIterator<Item = &'t str>) -> Ports {
         let numbers = texts.into_iter().flat_map(|text| FOUR_DIGITS.find_iter(text));
         let avoid = numbers.filter_map(|number| number.as_str().parse().ok()).collect();
-        Ports { avoid, ..Ports::default() }
+        Ports { real: BTreeMap::new(), avoid, supply: supervisor::Ports::with_bus_ports(SUBSTITUTES) }
     }
 
     /// The substitute for this port of the page.
     pub(super) fn real(&mut self, page: u16) -> u16 {
-        *self.real.entry(page).or_insert_with(|| {
-            let (port, reservation) = free_port(&self.avoid);
-            self.reservations.push(reservation);
-            port
-        })
+        let free = || self.supply.take(|port| !self.avoid.contains(&port)).expect("a substitute is free");
+        *self.real.entry(page).or_insert_with(free)
     }
 
     /// Replaces the page's ports by their substitutes.
@@ -78,39 +65,20 @@ impl Ports {
     }
 }
 
-/// Reserves a free port whose cluster bus port (10,000 higher) is free as well.
-fn free_port(avoid: &BTreeSet<u16>) -> (u16, UdpSocket) {
-    // Concurrent checks start their search at different ports.
-    let start = (std::process::id() % u32::from(COUNT)) as u16;
-    (0..COUNT)
-        .map(|_| FIRST + (start + NEXT.fetch_add(1, Ordering::Relaxed) % COUNT) % COUNT)
-        .filter(|&port| !avoid.contains(&port) && is_free(port) && is_free(port + 10_000))
-        .find_map(|port| Some((port, UdpSocket::bind((Ipv4Addr::LOCALHOST, port)).ok()?)))
-        .expect("2,000 ports, and none of them is free")
-}
-
-/// Binds without listening: another session's new process could inherit a listener, and so block the port.
-fn is_free(port: u16) -> bool {
-    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port)).into();
-    let bind = |probe: Socket| probe.set_reuse_address(cfg!(unix)).and_then(|()| probe.bind(&address));
-    Socket::new(Domain::IPV4, Type::STREAM, None).and_then(bind).is_ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn substitute_ports_differ_from_all_numbers_on_the_page() {
-        let all: String =
-            (FIRST..FIRST + COUNT).filter(|port| port % 2 == 0).map(|port| format!("{port} ")).collect();
+        let all: String = SUBSTITUTES.filter(|port| port % 2 == 0).map(|port| format!("{port} ")).collect();
         let mut ports = Ports::avoiding([all.as_str(), "7000"]);
         assert!((7000..7010).all(|page| ports.real(page) % 2 == 1));
     }
 
     #[test]
     fn port_substitution_is_reversible() {
-        let mut ports = Ports::default();
+        let mut ports = Ports::avoiding([]);
         let text = "replicaof 127.0.0.1 7000, bus 17000, ip=::1,port=7001 70001";
         let real = ports.on_this_machine(text);
         assert!(!real.contains(" 7000,") && real.contains("17000") && real.contains("70001"), "{real}");
@@ -121,10 +89,9 @@ mod tests {
 
     #[test]
     fn a_substitute_is_reserved_although_no_server_listens_on_it() {
-        let mut first = Ports::default();
-        let taken = first.real(7000);
-        // Only 50 candidates are left, so the search passes `taken` again and again.
-        let avoid = (FIRST..FIRST + COUNT).filter(|port| port % 40 != taken % 40).collect();
-        assert!((0..100).all(|_| free_port(&avoid).0 != taken));
+        let mut sessions = [Ports::avoiding([]), Ports::avoiding([])];
+        let taken: BTreeSet<u16> =
+            sessions.iter_mut().flat_map(|ports| (7000..7050).map(|page| ports.real(page))).collect();
+        assert_eq!(taken.len(), 100);
     }
 }

@@ -1,41 +1,11 @@
-//! A child process whose output is read while it runs, and that never outlives its owner.
+//! A child process whose output is read while it runs.
 
 use std::io::{BufRead, BufReader, Write};
-use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex};
-use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-
-/// The minimum interval between two polls.
-const MIN_PAUSE: Duration = Duration::from_millis(5);
-/// The maximum interval between polls. Each poll may start a process, which slows down the server under test.
-const MAX_PAUSE: Duration = Duration::from_millis(250);
-
-#[derive(Clone, Copy)]
-pub(crate) struct Deadline {
-    begin: Instant,
-    limit: Duration,
-}
-
-#[expect(clippy::disallowed_methods, reason = "real processes run on the real clock")]
-impl Deadline {
-    pub(crate) fn after(limit: Duration) -> Deadline {
-        Deadline { begin: Instant::now(), limit }
-    }
-
-    /// The remaining time, or `None` after the deadline.
-    pub(crate) fn left(self) -> Option<Duration> {
-        self.limit.checked_sub(self.begin.elapsed()).filter(|left| !left.is_zero())
-    }
-
-    /// Sleeps for a tenth of the elapsed time, within the poll interval limits. Returns false after the
-    /// deadline.
-    pub(super) fn pause(self) -> bool {
-        let pause = (self.begin.elapsed() / 10).clamp(MIN_PAUSE, MAX_PAUSE);
-        self.left().map(|left| std::thread::sleep(pause.min(left))).is_some()
-    }
-}
+use supervisor::Deadline;
 
 /// The output so far, and whether it has ended.
 #[derive(Default)]
@@ -46,9 +16,7 @@ struct Output {
 
 /// A running program, which is killed on drop.
 pub(super) struct Process {
-    child: Child,
-    /// The child's standard input, if it is a pipe.
-    typist: Option<ChildStdin>,
+    program: supervisor::Process,
     output: Arc<(Mutex<Output>, Condvar)>,
 }
 
@@ -58,10 +26,7 @@ impl Process {
     pub(super) fn start(mut command: Command, input: Stdio) -> Result<Process> {
         let (reader, writer) = std::io::pipe().context("cannot start it")?;
         command.stdin(input).stdout(writer.try_clone().context("cannot start it")?).stderr(writer);
-        let mut child = command.spawn().context("cannot start it")?;
-        // `command` holds copies of the pipe's write end, which would keep the reader from seeing end of
-        // file.
-        drop(command);
+        let program = supervisor::Process::spawn(command).context("cannot start it")?;
         let output = Arc::new((Mutex::new(Output::default()), Condvar::new()));
         let shared = Arc::clone(&output);
         std::thread::spawn(move || {
@@ -78,44 +43,34 @@ impl Process {
             output.lock().expect("no reader panics").ended = true;
             changed.notify_all();
         });
-        Ok(Process { typist: child.stdin.take(), child, output })
+        Ok(Process { program, output })
     }
 
     pub(super) fn type_line(&mut self, line: &str) -> Result<()> {
-        let typist = self.typist.as_mut().context("nobody reads what is typed")?;
+        let typist = self.program.child.stdin.as_mut().context("nobody reads what is typed")?;
         typist.write_all(format!("{line}\n").as_bytes()).context("it does not read")
     }
 
     /// Closes standard input, which makes a client exit.
     pub(super) fn stop_typing(&mut self) {
-        self.typist = None;
+        self.program.child.stdin = None;
     }
 
     /// The process ID.
     pub(super) fn id(&self) -> u32 {
-        self.child.id()
+        self.program.child.id()
     }
 
     /// Sends a signal, such as `-TERM`. Returns false if that fails.
     pub(super) fn signal(&mut self, signal: &str) -> bool {
-        // Once the process has been reaped, another one may have its ID.
-        if self.ended().is_some() {
-            return false;
-        }
-        let sent = Command::new("kill")
-            .args([signal, &self.id().to_string()])
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .status();
-        sent.is_ok_and(|status| status.success())
+        self.program.signal(signal)
     }
 
     /// Sends `SIGINT`, as Ctrl-C does.
     pub(super) fn interrupt(&mut self) {
         // On a system without the `kill` command, kill the process instead.
         if !self.signal("-INT") {
-            let _ = self.child.kill();
+            self.program.kill();
         }
     }
 
@@ -133,26 +88,11 @@ impl Process {
 
     /// Waits for the process to exit. `None` if the deadline passes first.
     pub(super) fn wait(&mut self, deadline: Deadline) -> Option<ExitStatus> {
-        loop {
-            if let Some(status) = self.ended() {
-                return Some(status);
-            }
-            if !deadline.pause() {
-                return None;
-            }
-        }
+        self.program.wait(deadline)
     }
 
     /// The exit status, if the process has exited.
     pub(super) fn ended(&mut self) -> Option<ExitStatus> {
-        self.child.try_wait().ok().flatten()
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // `kill` fails if the process has already exited, but `wait` must still reap it.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        self.program.status()
     }
 }

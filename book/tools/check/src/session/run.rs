@@ -13,6 +13,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use supervisor::Deadline;
 use tempfile::TempDir;
 
 use super::compare::{self, Masks};
@@ -20,7 +21,7 @@ use chapters::session::{Action, BREAK, Block, OUR_SERVER, Step, is_id};
 
 use super::disks::Disks;
 use super::ports::Ports;
-use super::process::{Deadline, Process};
+use super::process::Process;
 use super::programs::{CommandLine, OF_VALKEY, Programs};
 use super::tally::Cost;
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
+use supervisor::Deadline;
 
-use super::process::{Deadline, Process};
+use super::process::Process;
 
 /// The tally writes to this many keys in turn, which are spread over all slots.
 const KEYS: usize = 16;

@@ -3,10 +3,11 @@
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
+use supervisor::Deadline;
 
 use super::Session;
 use crate::session::guard;
-use crate::session::process::{Deadline, Process};
+use crate::session::process::Process;
 use crate::session::programs::CommandLine;
 
 /// What `redis-cli` prints if its connection is closed while it logs in, or before the reply.

@@ -4,10 +4,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
+use supervisor::Deadline;
 
 use super::Session;
 use crate::session::ports::PAGE_PORTS;
-use crate::session::process::Deadline;
 use crate::session::programs::CommandLine;
 use crate::session::{compare, identity};
 

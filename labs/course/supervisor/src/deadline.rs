@@ -1,0 +1,48 @@
+//! Time limits for polling real processes.
+
+use std::time::{Duration, Instant};
+
+/// The minimum interval between two polls.
+const MIN_PAUSE: Duration = Duration::from_millis(5);
+/// The default maximum. Each poll may start a process, which slows down the server under test.
+const MAX_PAUSE: Duration = Duration::from_millis(250);
+
+/// A time limit on the real clock.
+#[derive(Clone, Copy, Debug)]
+pub struct Deadline {
+    begin: Instant,
+    limit: Duration,
+}
+
+#[expect(clippy::disallowed_methods, reason = "real processes run on the real clock")]
+impl Deadline {
+    /// A deadline `limit` from now.
+    pub fn after(limit: Duration) -> Deadline {
+        Deadline { begin: Instant::now(), limit }
+    }
+
+    /// The remaining time, or `None` after the deadline.
+    pub fn left(self) -> Option<Duration> {
+        self.limit.checked_sub(self.begin.elapsed()).filter(|left| !left.is_zero())
+    }
+
+    /// Sleeps between two polls, for a tenth of the elapsed time. Returns false after the deadline.
+    pub fn pause(self) -> bool {
+        self.pause_up_to(MAX_PAUSE)
+    }
+
+    /// Polls until `probe` returns a value, or the deadline passes.
+    pub fn poll<T>(self, max_pause: Duration, mut probe: impl FnMut() -> Option<T>) -> Option<T> {
+        loop {
+            let found = probe();
+            if found.is_some() || !self.pause_up_to(max_pause) {
+                return found;
+            }
+        }
+    }
+
+    fn pause_up_to(self, max: Duration) -> bool {
+        let pause = (self.begin.elapsed() / 10).max(MIN_PAUSE).min(max);
+        self.left().map(|left| std::thread::sleep(pause.min(left))).is_some()
+    }
+}
