@@ -255,3 +255,34 @@ fn the_finders_file_is_not_content() {
     let files = Tree::of_folder(root).expect("a release").0;
     assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from(".gitignore")]);
 }
+
+#[test]
+fn the_embedded_release_has_every_file_that_git_tracks() {
+    let root = Repo::find().expect("this workbook").root;
+    if !root.join(".git").exists() {
+        return eprintln!("SKIPPED the_embedded_release_has_every_file_that_git_tracks: not a git clone");
+    }
+    let list = |options: &[&str]| {
+        let mut git = std::process::Command::new("git");
+        let names =
+            git::run(git.args(["ls-files", "-z"]).args(options).current_dir(&root)).expect("git runs");
+        Vec::from_iter(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from))
+    };
+    // A learner may have deleted files, or committed their progress.
+    let own = [list(&["--deleted"]), list(&["--cached", "--ignored", "--exclude-standard"])].concat();
+    let embedded = Tree::of_folder(&root).expect("a release").0;
+    let mut missing = list(&[]);
+    assert!(!missing.is_empty());
+    missing.retain(|path| !embedded.contains_key(path) && !own.contains(path));
+    assert!(missing.is_empty(), "{missing:?}");
+}
+
+#[test]
+fn a_release_omits_only_the_learners_own_progress() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for path in ["progress.toml", "progress-backup/001/progress.toml", "tests/progress.toml"] {
+        crate::repo::write(&folder.path().join(path), "").expect("a file");
+    }
+    let files = Tree::of_folder(folder.path()).expect("a release").0;
+    assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from("tests/progress.toml")]);
+}

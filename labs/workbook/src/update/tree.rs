@@ -26,9 +26,11 @@ pub(crate) struct Tree(pub(crate) BTreeMap<PathBuf, File>);
 /// The binary file that the macOS Finder writes into the folders that it shows.
 const FINDER_FILE: &str = ".DS_Store";
 
-/// Names that are never part of a release: other tools' data, build output, and a learner's progress.
-const EXCLUDED: [&str; 7] =
-    [".git", "target", "node_modules", "progress.toml", "progress-backup", ".cargo-ok", FINDER_FILE];
+/// Names that are never part of a release, in any folder: other tools' data, and build output.
+const EXCLUDED_NAMES: [&str; 6] = [".git", "target", "node_modules", "__pycache__", ".cargo-ok", FINDER_FILE];
+
+/// Paths that are not part of a release: the built book, and a learner's progress.
+const EXCLUDED_PATHS: [&str; 4] = ["book/book", "progress.toml", "progress.toml.new", "progress-backup"];
 
 /// Whether a folder is missing, or looks empty to its owner.
 pub(crate) fn is_empty_folder(folder: &Path) -> bool {
@@ -46,8 +48,8 @@ impl Tree {
             for entry in fs::read_dir(root.join(&next)).with_context(context)? {
                 let entry = entry.with_context(context)?;
                 let inside = next.join(entry.file_name());
-                let is_included = EXCLUDED.iter().all(|name| entry.file_name() != *name)
-                    && inside != Path::new("book/book");
+                let is_included = EXCLUDED_NAMES.iter().all(|name| entry.file_name() != *name)
+                    && EXCLUDED_PATHS.iter().all(|path| inside != Path::new(path));
                 if is_included && entry.path().is_dir() {
                     left.push(inside);
                 } else if is_included {
