@@ -71,7 +71,8 @@ async fn main() -> anyhow::Result<()> {{
         if !path.exists() {
             return Ok(None);
         }
-        let mut commands = parse(&files::read(&path)?).map_err(|problem| Error::Commands(path, problem))?;
+        let bytes = std::fs::read(&path).map_err(|error| regions::Error::Read(path.clone(), error))?;
+        let mut commands = parse(&bytes).map_err(|problem| Error::Commands(path, problem))?;
         let Some(mut command) = commands.remove(self.name) else { return Ok(None) };
         // Systems differ on whether a relative path starts in the parent's or the child's working directory.
         if command[0].contains(std::path::is_separator) {
@@ -81,9 +82,9 @@ async fn main() -> anyhow::Result<()> {{
     }
 }
 
-fn parse(text: &str) -> std::result::Result<BTreeMap<String, Vec<String>>, String> {
-    let text = text.trim_start_matches('\u{feff}');
-    let table: toml::Table = toml::from_str(text).map_err(|error| {
+fn parse(bytes: &[u8]) -> std::result::Result<BTreeMap<String, Vec<String>>, String> {
+    let text = files::decode(bytes);
+    let table: toml::Table = toml::from_str(&text).map_err(|error| {
         let before = text.bytes().take(error.span().map_or(0, |span| span.start));
         let line = 1 + before.filter(|byte| *byte == b'\n').count();
         format!("line {line} is not valid TOML ({})", error.message())
@@ -111,10 +112,14 @@ mod tests {
 
     #[test]
     fn a_command_is_a_list_or_a_string() {
-        let commands = parse("\u{feff}replica = ['py', 'a b.py']\r\nclient = ' go  run . '\r\n").unwrap();
-        assert_eq!(commands["replica"], ["py", "a b.py"]);
-        assert_eq!(commands["client"], ["go", "run", "."]);
-        assert!(parse("# replica = 'x'").unwrap().is_empty());
+        let text = "\u{feff}replica = ['py', 'a b.py']\r\nclient = ' go  run . '\r\n";
+        // Windows PowerShell's `>` writes UTF-16.
+        for bytes in [text.into(), Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))] {
+            let commands = parse(&bytes).unwrap();
+            assert_eq!(commands["replica"], ["py", "a b.py"]);
+            assert_eq!(commands["client"], ["go", "run", "."]);
+        }
+        assert!(parse(b"# replica = 'x'").unwrap().is_empty());
     }
 
     #[test]
@@ -143,7 +148,7 @@ mod tests {
             ("client = ' '", "is empty"),
             ("client = ['a', 1]", "is not a list of strings"),
         ] {
-            let error = parse(text).unwrap_err();
+            let error = parse(text.as_bytes()).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
         }
     }
