@@ -27,7 +27,7 @@ pub fn missing_answers(records: &[Record]) -> u64 {
 
 /// How a reader has answered one question so far. The default is a question that was never asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(default, deny_unknown_fields)]
 pub struct Record {
     /// Consecutive right answers that counted.
     pub streak: u32,

@@ -1,21 +1,44 @@
 //! Reads `progress.toml`, even if it is damaged.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
 use anyhow::{Result, bail};
+use lessons::review::Record;
+use serde::Deserialize;
 
-use super::Progress;
+use super::{Exercise, Progress};
 use crate::source;
 
 /// The format version that this program writes. It is implied if the key `version` is absent.
 const VERSION: i64 = 1;
 
-/// The parsed file, and whether part of it was unreadable.
+/// All keys of the file. Any other key counts as damage, because the next write would drop it.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Stored {
+    #[serde(rename = "version")]
+    _version: i64,
+    #[serde(rename = "summary")]
+    _summary: BTreeMap<String, BTreeMap<String, bool>>,
+    current_lab: Option<u32>,
+    exercises: BTreeMap<String, Exercise>,
+    questions: BTreeMap<String, Record>,
+}
+
+impl From<Stored> for Progress {
+    fn from(Stored { current_lab, exercises, questions, .. }: Stored) -> Progress {
+        Progress { current_lab, exercises, questions }
+    }
+}
+
+/// The parsed file.
 #[derive(Default)]
 pub(super) struct Contents {
     pub(super) progress: Progress,
-    pub(super) is_damaged: bool,
+    /// The first line that could not be read, and why.
+    pub(super) damage: Option<String>,
 }
 
 /// Reads the file; a missing one counts as empty. Rejects a newer format, because rewriting it would lose
@@ -34,8 +57,12 @@ pub(super) fn read(path: &Path) -> Result<Contents> {
         );
     }
     Ok(match toml::from_str(&text) {
-        Ok(progress) => Contents { progress, is_damaged: false },
-        Err(_) => Contents { progress: salvage(&text), is_damaged: true },
+        Ok(progress) => Contents { progress, damage: None },
+        Err(error) => {
+            let before = text.bytes().take(error.span().map_or(0, |span| span.start));
+            let line = 1 + before.filter(|byte| *byte == b'\n').count();
+            Contents { progress: salvage(&text), damage: Some(format!("line {line}: {}", error.message())) }
+        }
     })
 }
 

@@ -26,19 +26,19 @@ const HEAD: &str = "\
 
 /// The contents of `progress.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(from = "file::Stored")]
 pub(crate) struct Progress {
     /// The lab that the learner scored or reset last. Earlier releases neither write nor read this key.
     pub(crate) current_lab: Option<u32>,
     /// Keyed by exercise ID.
-    #[serde(default)]
     pub(crate) exercises: BTreeMap<String, Exercise>,
     /// The results of `cargo workbook quiz`, keyed by question ID.
-    #[serde(default)]
     pub(crate) questions: BTreeMap<String, Record>,
 }
 
 /// The learner's progress on one exercise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(crate) struct Exercise {
     /// The result of the last score.
     #[serde(default)]
@@ -163,10 +163,10 @@ impl Progress {
         // Windows it opens the file, which can make another writer's rename fail.
         let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
         let contents = file::read(&path)?;
-        if contents.is_damaged {
+        if let Some(damage) = &contents.damage {
             let copy = backup::make(repo, [&PathBuf::from(FILE)])?.join(FILE);
             eprintln!(
-                "warning: {FILE} was damaged. The readable parts were kept, and the old file is backed up as {}",
+                "warning: {FILE} was damaged: {damage}\nThe readable parts were kept, and the old file is backed up as {}",
                 copy.display()
             );
         }

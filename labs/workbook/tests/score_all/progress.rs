@@ -123,3 +123,23 @@ fn each_cost_has_new_hints_after_those_of_the_design_are_used_up() {
         assert!(assert_says(&copy, &["hint", "2.10"], topic).contains(left));
     }
 }
+
+#[test]
+fn mistyped_progress_is_reported_and_backed_up() {
+    for (mistyped, error) in [
+        ("[exercises.\"5.1\"]\nstatus = \"passed\"", "line 5: unknown field `status`"),
+        ("[exercises.5.1]\nstate = \"passed\"", "line 4: unknown field `1`"),
+        ("[exercise.\"5.1\"]\nstate = \"passed\"", "line 4: unknown field `exercise`"),
+        ("[questions.first]\nstrike = 1", "line 5: unknown field `strike`"),
+        ("[summary]\nstate = \"passed\"", "line 5: invalid type"),
+    ] {
+        let copy = untouched_copy();
+        let text = format!("[exercises.\"1.1\"]\nstate = \"passed\"\n\n{mistyped}\n");
+        let read = |path: &str| fs::read_to_string(copy.path().join(path)).unwrap();
+        fs::write(copy.path().join("progress.toml"), &text).unwrap();
+        assert!(assert_says(&copy, &[], error).contains("backed up as"));
+        assert_eq!(read("progress-backup/001/progress.toml"), text);
+        assert!(read("progress.toml").contains("[exercises.\"1.1\"]\nstate = \"passed\""));
+        assert!(!workbook(&copy, &[]).1.contains("warning"));
+    }
+}
