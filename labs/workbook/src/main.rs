@@ -186,10 +186,10 @@ fn main() -> ExitCode {
         let args: Vec<String> = std::env::args().skip(1).collect();
         return copies::compile(copies.as_ref(), &args);
     }
-    exit_on_broken_pipe();
     terminal::init_colors();
     let matches = help::grouped(Cli::command()).try_get_matches();
     let cli = matches.and_then(|matches| Cli::from_arg_matches(&matches));
+    exit_on_failed_output(matches!(cli, Ok(Cli { command: Some(Task::Score { .. }), .. })));
     let cli = cli.unwrap_or_else(|error| exit_with_help(&error));
     let done = match cli.command {
         Some(Task::New { folder }) => update::new(&folder).map(|()| true),
@@ -220,17 +220,26 @@ fn exit_with_help(error: &clap::Error) -> ! {
     std::process::exit(0)
 }
 
-/// Exits quietly when standard output is closed early, as in `cargo workbook diff 0 | head`.
-fn exit_on_broken_pipe() {
+/// Exits without a panic when standard output cannot be written. A reader that leaves early, as in
+/// `cargo workbook diff 0 | head`, is not an error, unless exit code 0 would mean full points.
+fn exit_on_failed_output(is_score: bool) {
     let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
         let message = info.payload().downcast_ref::<String>();
-        if message.is_some_and(|message| message.starts_with("failed printing to stdout")) {
+        let Some(why) = message.and_then(|message| message.strip_prefix("failed printing to stdout: "))
+        else {
+            return default_hook(info);
+        };
+        if !is_score && BROKEN_PIPE.iter().any(|code| why.ends_with(&format!("(os error {code})"))) {
             std::process::exit(0);
         }
-        default_hook(info);
+        eprintln!("error: cannot write the output: {why}");
+        std::process::exit(2);
     }));
 }
+
+/// The system's error codes for a pipe without a reader.
+const BROKEN_PIPE: &[i32] = if cfg!(windows) { &[109, 232] } else { &[32] };
 
 /// Runs a command. Returns false if it found a failure, which gives exit code 1.
 fn run(repo: &Repo, task: Option<Task>) -> Result<bool> {

@@ -60,6 +60,30 @@ fn score_all_on_an_untouched_copy_succeeds_without_side_effects() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn output_that_cannot_be_written_is_an_error() {
+    let copy = untouched_copy();
+    let code = |args: &[&str], stdout: std::process::Stdio| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
+        command
+            .args(args)
+            .current_dir(&copy)
+            .env("CARGO", "sh")
+            .stdout(stdout)
+            .output()
+            .unwrap()
+            .status
+            .code()
+    };
+    let full_disk = || fs::File::create("/dev/full").unwrap().into();
+    let closed_pipe = || std::io::pipe().unwrap().1.into();
+    assert_eq!(code(&["score", "--all", "--json"], full_disk()), Some(2));
+    assert_eq!(code(&["score", "2", "--json"], closed_pipe()), Some(2));
+    assert_eq!(code(&[], full_disk()), Some(2));
+    assert_eq!(code(&[], closed_pipe()), Some(0), "as with `head`");
+}
+
+#[test]
 fn a_failing_score_all_keeps_the_current_lab() {
     let copy = untouched_copy();
     assert_eq!(workbook(&copy, &["score", "2"]).0, Some(1), "a lab that is named must pass");
