@@ -109,6 +109,12 @@ impl Default for Options {
 
 /// Checks the book, and returns its problems.
 pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
+    let is_checked =
+        |only: &Only| options.parts.iter().any(|part| selects(workspace, *part, only, &options.on));
+    if let Some(name) = options.only.unmatched(is_checked) {
+        let what = format!("nothing that these parts check has `{name}` in its name");
+        return vec![Problem::new(workspace.src(), 0, what).relative_to(&workspace.root)];
+    }
     let mut problems = Vec::new();
     // Build into a temporary folder, so that a running `cargo book serve` keeps its pages.
     let folder = tempfile::tempdir().expect("the system has a folder for temporary files");
@@ -154,6 +160,21 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
         }
     }
     shown
+}
+
+/// Whether this part checks anything that `only` names. `on` is [`Options::on`].
+pub fn selects(workspace: &Workspace, part: Part, only: &Only, on: &[String]) -> bool {
+    let has_file = |folder: &Path, pattern: &str| {
+        let files = crate::files(folder, pattern);
+        files.iter().filter_map(|file| file.file_name()?.to_str()).any(|name| only.matches(name))
+    };
+    match part {
+        Part::Traces => has_file(&workspace.traces(), "*.json"),
+        Part::Promises => has_file(&lessons::forks::folder(&workspace.root), "*.json"),
+        Part::Sessions => sessions::selects(workspace, only, on),
+        // These cover every page.
+        _ => has_file(&workspace.src(), "*.md"),
+    }
 }
 
 fn check_promises(workspace: &Workspace, only: &Only) -> Vec<Problem> {

@@ -9,7 +9,7 @@ mod reader;
 mod terminal;
 mod tree;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use chapters::problem::Problem;
 use chapters::session::{Action, Block, FIRST_LINE};
 use chapters::workspace::Workspace;
@@ -59,8 +59,10 @@ pub struct Report {
 pub fn run(workspace: &Workspace, options: &Options) -> Result<Report> {
     let only = Only(options.names.clone());
     let mut groups = groups(workspace)?;
+    if let Some(name) = only.unmatched(|only| groups.iter().any(|group| only.matches(&group.name))) {
+        bail!("no group of blocks has `{name}` in its name");
+    }
     groups.retain(|group| only.matches(&group.name));
-    ensure!(!groups.is_empty(), "no group of blocks has such a name");
     if let Some(mut rng) = options.shuffle.map(Rng::new) {
         // The README's commands are about the nodes of `start`, which any other group stops.
         groups.sort_by_cached_key(|group| (!group.is_readme(), rng.next_u64()));

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use chapters::workspace::Workspace;
 use clap::{Parser, Subcommand};
 use proof::check::{self, Part};
@@ -107,6 +107,11 @@ fn run(task: Task) -> Result<ExitCode> {
                 check::record(&workspace, recordings::all, &only).context("cannot write the recordings")?;
             done.extend(defaults::record(&workspace).context("cannot write the defaults")?);
             done.extend(forks::Catalog::load(&workspace.root, |name| only.matches(name))?.record()?);
+            let parts = [Part::Traces, Part::Promises, Part::Chapters];
+            let exists = |only: &Only| parts.iter().any(|part| check::selects(&workspace, *part, only, &[]));
+            if let Some(name) = only.unmatched(exists).filter(|_| done.is_empty()) {
+                bail!("no page or recording has `{name}` in its name");
+            }
             let nothing = done.is_empty().then(|| "every recording is up to date".to_string());
             done.iter().chain(&nothing).for_each(|line| println!("{line}"));
             Ok(ExitCode::SUCCESS)

@@ -11,6 +11,11 @@ impl Only {
         self.0.is_empty() || self.0.iter().any(|wanted| name.contains(wanted.as_str()))
     }
 
+    /// The first name for which `selects` is false. A mistyped name must not pass as a check of nothing.
+    pub fn unmatched(&self, selects: impl Fn(&Only) -> bool) -> Option<&str> {
+        self.0.iter().find(|name| !selects(&Only(vec![name.to_string()]))).map(String::as_str)
+    }
+
     /// Whether anything in this chapter may be selected. The names of a chapter's page and recordings begin
     /// with `chapter`, and those of scenes with `scene-`.
     pub fn may_match_in(&self, chapter: &str) -> bool {

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 
 use super::library::{Library, Script, Session};
 use super::{Options, exemptions, read, traits};
+use crate::only::Only;
 use crate::session::{Cost, Edit, Outcome, Programs, Runner};
 use chapters::problem::Problem;
 use chapters::session::OUR_SERVER;
@@ -39,6 +40,13 @@ pub(super) struct Findings {
 
 pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     run(workspace, options, |_| true).problems
+}
+
+/// Whether these names and servers select any run, or one that cannot be planned.
+pub(super) fn selects(workspace: &Workspace, only: &Only, on: &[String]) -> bool {
+    let (library, mut problems) = Library::read(workspace);
+    let options = Options { only: only.clone(), on: on.to_vec(), ..Options::default() };
+    !plan(&library, &options, &mut problems).is_empty() || !problems.is_empty()
 }
 
 /// Runs the sessions that the options select, and whose script is `wanted`.

@@ -212,6 +212,14 @@ fn a_failing_combination_of_traits_is_found_and_can_be_replayed_by_its_name() {
 }
 
 #[test]
+fn each_name_must_select_something() {
+    let book = SmallBook::new(&with_server("$ ha-cli -p 7000 GET a\nwrong"));
+    let only = Only(vec!["s".into(), "typo".into()]);
+    let problems = book.sessions_with(Options { only, ..Options::default() });
+    assert!(problems.len() == 1 && problems[0].contains("has `typo` in its name"), "{problems:?}");
+}
+
+#[test]
 fn a_condition_on_an_unknown_trait_is_reported() {
     has_problem(&with_server("#given a\n#if a #if b #kill 7000"), LONG, "no run has the trait `b`");
 }
