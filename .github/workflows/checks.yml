@@ -1,13 +1,20 @@
-# The checks on each push; from the main branch, the book as a web site. Each night, and by hand, the nightly parts as well.
+# The checks on each push and pull request; from the main branch, the book as a web site. Each night, and by hand, the nightly parts as well.
 # In the repository's settings, the source of the pages must be "GitHub Actions".
 name: checks
 
 on:
+  # Other branches are checked through their pull requests, so nothing runs twice.
   push:
+    branches: [main]
   pull_request:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+
+# The runs of one branch follow each other, so that no older commit is published last. A push to a pull request cancels its run.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 permissions:
   contents: read
@@ -42,7 +49,7 @@ jobs:
           node-version: 20
       # It installs actionlint, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
-      - run: bash .ci/run ${{ matrix.part }}
+      - run: bash .ci/run --strict ${{ matrix.part }}
 
   # On the systems that most readers have.
   reader:
