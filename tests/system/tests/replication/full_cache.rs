@@ -92,7 +92,7 @@ fn rewriting_a_large_value_during_a_stalled_snapshot_evicts_and_refuses_nothing(
         for (policy, command, between) in [
             ("allkeys-lru", "HSET large #", "DEL large"),
             ("allkeys-lru", "HSET large #", "PING"),
-            ("allkeys-lru", "RPUSH large", "FLUSHALL"),
+            ("allkeys-lru", "RPUSH large", "FLUSHDB"),
             ("noeviction", "HSET large #", "PING"),
             ("noeviction", "SETRANGE large @", "PING"),
             ("noeviction", "RPUSH large", "LTRIM large 0 0"),
