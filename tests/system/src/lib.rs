@@ -41,6 +41,7 @@ pub mod reply;
 pub mod scripted;
 mod sentinel;
 mod server;
+pub mod stale_packet;
 pub mod topology;
 pub mod wait;
 pub mod writers;

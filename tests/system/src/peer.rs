@@ -149,7 +149,7 @@ fn connect(bus_port: u16) -> TcpStream {
 }
 
 /// Reads one packet of whatever kind.
-fn read_packet(stream: &mut TcpStream) -> std::io::Result<Vec<u8>> {
+pub fn read_packet(stream: &mut TcpStream) -> std::io::Result<Vec<u8>> {
     let mut packet = vec![0; 8];
     stream.read_exact(&mut packet)?;
     let length = u32::from_be_bytes([packet[4], packet[5], packet[6], packet[7]]) as usize;

@@ -26,6 +26,8 @@
 //!   `,shard-id=…` from its `nodes.conf`, and it starts. It also lists too many shards, and a replica may
 //!   copy all data after a failover. All three happen beside Redis 7.0, too, and three of our tests fail with
 //!   that version. Prefer Valkey 9.
+//! - **Redis 8.8.0 in a mixed cluster** can, rarely, hang in an endless loop right after a failover. Its log
+//!   then has "Ignore stale message" near the end. It happens beside Redis 7.0, too, but not to Valkey 9.1.
 //! - **Newer types.** `ha-server` stops at a value of a [type that it does not have](#what-is-absent), and
 //!   names the key. These include hashes with expiring fields and the arrays of Redis 8.8.
 //! - **Newer commands.** `ha-server` has the commands of Redis 7.0. `CLUSTER MIGRATION` (Redis 8.4) and
@@ -52,4 +54,5 @@ mod open_migrations;
 mod propagation;
 mod refusals;
 mod slots;
+mod stale_packet;
 mod tools;
