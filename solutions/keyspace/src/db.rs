@@ -196,6 +196,10 @@ impl Db {
     /// Sets `key` to `entry`, expiry included. Returns its position.
     pub fn insert_entry(&mut self, key: &[u8], mut entry: Entry) -> usize {
         entry.epoch = self.epoch;
+        if entry.value.reclaim().is_some() {
+            // A snapshot knows the value only by its old key.
+            self.leftovers.add_shared(key);
+        }
         let at = entry.expire_at();
         let hash = self.entries.hash(key);
         match self.entries.find_hashed(key, hash) {

@@ -8,12 +8,12 @@
 //! memory synchronously, unless a directive such as `lazyfree-lazy-user-del` is set. Here, all deletions are
 //! lazy.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use crate::db::KeyEntry;
 use crate::dense::Chunks;
-use crate::{Keyspace, Value};
+use crate::{Db, Keyspace, Value};
 
 /// A collection that can be freed one part at a time.
 pub(crate) trait Parts {
@@ -50,6 +50,8 @@ pub(crate) const FEW_PARTS: usize = 64;
 pub(crate) struct Leftovers {
     tables: Vec<Chunks<KeyEntry>>,
     values: Vec<Box<dyn Parts>>,
+    /// Keys whose values may still have the old elements that a snapshot has needed.
+    shared: BTreeSet<Box<[u8]>>,
 }
 
 impl Leftovers {
@@ -72,6 +74,11 @@ impl Leftovers {
         if !view.is_empty() {
             self.values.push(Box::new(view));
         }
+    }
+
+    /// Notes a key whose value shares chunks with a snapshot.
+    pub(crate) fn add_shared(&mut self, key: &[u8]) {
+        self.shared.insert(key.into());
     }
 
     /// Queues the entries of a flushed table.
@@ -124,15 +131,34 @@ impl Clone for Leftovers {
     }
 }
 
+impl Db {
+    /// Takes back one chunk that a snapshot has released. False if there is none.
+    fn reclaim_chunk(&mut self) -> bool {
+        let mut keys = std::mem::take(&mut self.leftovers.shared);
+        let mut has_reclaimed = false;
+        keys.retain(|key| {
+            has_reclaimed || {
+                let reclaimed = self.find(key).and_then(|at| self.entries.at_mut(at).entry.value.reclaim());
+                has_reclaimed = reclaimed == Some(true);
+                reclaimed.is_some()
+            }
+        });
+        self.leftovers.shared = keys;
+        has_reclaimed
+    }
+}
+
 impl Keyspace {
     /// Frees up to `budget` deleted keys or elements of large values. Returns how many were freed. A result
     /// below `budget` means that nothing is left.
     pub fn free_some(&mut self, budget: usize) -> usize {
         let mut unused = budget;
         for index in 0..self.databases() {
-            let leftovers = &mut self.db_mut(index).leftovers;
-            if unused > 0 && !leftovers.is_empty() {
-                unused = leftovers.free(unused);
+            let db = self.db_mut(index);
+            unused = db.leftovers.free(unused);
+            // A chunk has more elements than any budget.
+            if unused > 0 && db.reclaim_chunk() {
+                unused = 0;
             }
         }
         budget - unused

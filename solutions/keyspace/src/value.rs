@@ -46,6 +46,17 @@ impl Value {
         }
     }
 
+    /// See [`Chunks::reclaim`](crate::dense::Chunks::reclaim).
+    #[inline]
+    pub(crate) fn reclaim(&mut self) -> Option<bool> {
+        match self {
+            Value::Hash(Hash::Table(fields)) => fields.slots_mut().reclaim(),
+            Value::Set(Set::Members(members)) => members.slots_mut().reclaim(),
+            Value::Zset(Zset::Large(tree)) => tree.slots_mut().reclaim(),
+            _ => None,
+        }
+    }
+
     /// Returns the parts of a large value, to be freed incrementally. A small value is freed immediately.
     pub(crate) fn into_parts(self) -> Option<Box<dyn Parts>> {
         match self {

@@ -58,14 +58,11 @@ impl<T: Clone> Chunks<T> {
         view
     }
 
-    /// Unshares the chunks that the snapshot has released, which makes access to them fast again. Without
-    /// this call, each chunk is unshared by the next write to it.
-    pub(crate) fn reclaim(&mut self) {
-        while let Some((&number, chunk)) = self.shared.first_key_value()
-            && chunk.is_released()
-        {
-            self.unshare(number);
-        }
+    /// Unshares the first shared chunk if the snapshot has released it, which frees the old versions of its
+    /// elements, and makes access fast again. Returns whether it did, or `None` if no chunk is shared.
+    pub(crate) fn reclaim(&mut self) -> Option<bool> {
+        let number = *self.shared.first_key_value()?.0;
+        Some(!self.stays_shared(number))
     }
 
     /// Drops the last element. If the snapshot still shares the last chunk, drops the whole chunk, which the

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use super::Form;
 use crate::dense::View;
 use crate::element::{Element, Sink};
-use crate::leftovers::Leftovers;
 use crate::packed::At;
 use crate::shared_bytes::BytesView;
 use crate::{Hash, Keyspace, Packed, Set, Value, Zset, aof, hash, rdb, set, zset};
@@ -80,22 +79,20 @@ impl LargeValue {
         }
     }
 
-    /// Unshares the chunks that have been written, if the value is still stored under the same key.
+    /// Lets the value take back the chunks that the view has released, in whichever database it is now.
     pub(super) fn return_chunks(&self, keyspace: &mut Keyspace) {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
-            let Some(position) = db.find(&self.writer.key) else { continue };
-            match &mut db.entries.at_mut(position).entry.value {
-                Value::Hash(Hash::Table(fields)) => fields.slots_mut().reclaim(),
-                Value::Set(Set::Members(members)) => members.slots_mut().reclaim(),
-                Value::Zset(Zset::Large(tree)) => tree.slots_mut().reclaim(),
-                _ => {}
+            if db.find(&self.writer.key).is_some() {
+                db.leftovers.add_shared(&self.writer.key);
             }
         }
     }
 
     /// Drops the view of a cancelled snapshot. If the value was deleted meanwhile, it is freed incrementally.
-    pub(super) fn discard(self, leftovers: &mut Leftovers) {
+    pub(super) fn discard(self, keyspace: &mut Keyspace) {
+        self.return_chunks(keyspace);
+        let leftovers = &mut keyspace.db_mut(0).leftovers;
         match self.content {
             Content::String(_) => {}
             Content::List(nodes, _) => leftovers.add_view(nodes),

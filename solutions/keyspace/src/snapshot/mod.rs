@@ -268,12 +268,12 @@ impl Snapshot {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
             let Some(capture) = db.capture.take() else { continue };
-            capture.old.discard(&mut db.leftovers);
             if let Some(flushed) = capture.flushed {
                 db.leftovers.add_table(flushed);
             }
+            capture.old.discard(keyspace);
         }
-        self.queue.discard(&mut keyspace.db_mut(0).leftovers);
+        self.queue.discard(keyspace);
     }
 
     /// The bytes that have been [encoded ahead](Snapshot::encode_ahead), and not written yet.

@@ -5,7 +5,6 @@ use std::collections::VecDeque;
 
 use super::Form;
 use super::large::{LargeValue, is_large};
-use crate::leftovers::Leftovers;
 use crate::{Entry, Keyspace};
 
 /// Encoded bytes are kept in buffers of about this size, so that no buffer is expensive to grow.
@@ -83,10 +82,10 @@ impl Queue {
     }
 
     /// Drops the queue of a cancelled snapshot.
-    pub(super) fn discard(self, leftovers: &mut Leftovers) {
+    pub(super) fn discard(self, keyspace: &mut Keyspace) {
         for part in self.parts {
             if let Part::Large(value) = part {
-                value.discard(leftovers);
+                value.discard(keyspace);
             }
         }
     }

@@ -107,6 +107,23 @@ fn rewriting_a_large_value_during_a_stalled_snapshot_evicts_and_refuses_nothing(
     }
 }
 
+/// The value has both versions of each field, until it takes its chunks back from the snapshot.
+#[test]
+fn a_rewritten_value_needs_no_more_memory_after_a_rename_or_a_cancelled_snapshot() {
+    for kind in both() {
+        let fill = |client: &mut Client| build(client, "HSET large #");
+        let (master, _replica) = stalled_with(kind, "noeviction", "yes", SPARE, fill);
+        master.ok("RENAME large renamed");
+        build(&mut master.client(), "HSET renamed #");
+
+        let (master, replica) = stalled_with(kind, "noeviction", "yes", SPARE + 2 * DATA as u64, fill);
+        fill(&mut master.client());
+        drop(replica);
+        master.wait_for_info("rdb_bgsave_in_progress", "0");
+        write(&mut master.client(), "new", DATA * 3 / 2, 1 << 20);
+    }
+}
+
 /// Nothing can be evicted afterwards, so a write that is wrongly accepted stays.
 #[test]
 fn writes_are_refused_at_maxmemory_whatever_a_stalled_snapshot_holds() {
