@@ -134,16 +134,13 @@ impl Clone for Leftovers {
 impl Db {
     /// Takes back one chunk that a snapshot has released. False if there is none.
     fn reclaim_chunk(&mut self) -> bool {
-        let mut keys = std::mem::take(&mut self.leftovers.shared);
-        let mut has_reclaimed = false;
-        keys.retain(|key| {
-            has_reclaimed || {
-                let reclaimed = self.find(key).and_then(|at| self.entries.at_mut(at).entry.value.reclaim());
-                has_reclaimed = reclaimed == Some(true);
-                reclaimed.is_some()
-            }
-        });
-        self.leftovers.shared = keys;
+        let (mut has_reclaimed, mut still_shared) = (false, Vec::new());
+        while !has_reclaimed && let Some(key) = self.leftovers.shared.pop_first() {
+            let reclaimed = self.find(&key).and_then(|at| self.entries.at_mut(at).entry.value.reclaim());
+            has_reclaimed = reclaimed == Some(true);
+            still_shared.extend(reclaimed.map(|_| key));
+        }
+        self.leftovers.shared.extend(still_shared);
         has_reclaimed
     }
 }
@@ -156,7 +153,7 @@ impl Keyspace {
         for index in 0..self.databases() {
             let db = self.db_mut(index);
             unused = db.leftovers.free(unused);
-            // A chunk has more elements than any budget.
+            // A chunk has many elements, so it takes the rest of the budget.
             if unused > 0 && db.reclaim_chunk() {
                 unused = 0;
             }

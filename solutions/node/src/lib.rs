@@ -25,10 +25,10 @@
 //! # Differences from Redis
 //!
 //! - Snapshots, for replicas and for files, are written in small steps between commands. Redis forks.
-//! - During a snapshot, `used_memory` exceeds `maxmemory` by more than the replicas' buffers. It includes the
-//!   old values of changed keys and the value that is being written, which Redis keeps in its child process.
-//!   Once encoded, they take at most the size of the snapshot. A full node encodes them before it evicts a
-//!   key or refuses a write. If it has no key to evict, its clients wait for that.
+//! - During a snapshot, `used_memory` can exceed `maxmemory` by up to the snapshot's size, in addition to the
+//!   replicas' buffers. That memory holds the old values of changed keys and the value that is being written,
+//!   which Redis keeps in its child process. A full node encodes them before it evicts a key or refuses a
+//!   write. If it has no key to evict, its clients wait for that.
 //! - A replica loads a snapshot alongside its old data, and swaps only when the snapshot is complete and its
 //!   checksum is valid (`repl-diskless-load swapdb` in Redis). An interrupted transfer therefore loses no
 //!   data.
