@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+pub use supervisor::Deadline;
+
 /// How long to wait for a condition. The timeout can be generous, since only a failing test reaches it.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -49,30 +51,13 @@ pub(crate) fn poll<T>(
     longest_pause: Duration,
     probe: impl FnMut() -> Option<T>,
 ) -> Option<T> {
-    supervisor::Deadline::after(timeout).poll(longest_pause, probe)
+    Deadline::after(timeout).poll(longest_pause, probe)
 }
 
 /// The current time.
 #[expect(clippy::disallowed_methods, reason = "real processes live in real time")]
 pub fn now() -> Instant {
     Instant::now()
-}
-
-/// An overall time limit for a loop whose single steps have their own timeouts.
-#[derive(Clone, Copy, Debug)]
-pub struct Deadline(Instant);
-
-impl Deadline {
-    /// A deadline `timeout` from now.
-    pub fn after(timeout: Duration) -> Deadline {
-        Deadline(now() + timeout)
-    }
-
-    /// # Panics
-    /// If the deadline has passed. The message includes `what`.
-    pub fn check(self, what: &str) {
-        assert!(now() < self.0, "this goes on and on: {what}");
-    }
 }
 
 /// Waits until `holds` returns true.

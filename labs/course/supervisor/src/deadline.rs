@@ -26,6 +26,11 @@ impl Deadline {
         self.limit.checked_sub(self.begin.elapsed()).filter(|left| !left.is_zero())
     }
 
+    /// Panics if the deadline has passed, for a loop whose single steps have their own timeouts.
+    pub fn check(self, what: &str) {
+        assert!(self.left().is_some(), "still not finished after {:?}: {what}", self.limit);
+    }
+
     /// Sleeps between two polls, for a tenth of the elapsed time. Returns false after the deadline.
     pub fn pause(self) -> bool {
         self.pause_up_to(MAX_PAUSE)

@@ -1,7 +1,7 @@
 //! A child process whose output is read while it runs.
 
 use std::io::{BufRead, BufReader, Write};
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::{Arc, Condvar, Mutex};
 
 use anyhow::{Context, Result};
@@ -16,7 +16,7 @@ struct Output {
 
 /// A running program, which is killed on drop.
 pub(super) struct Process {
-    program: supervisor::Process,
+    pub(super) program: supervisor::Process,
     output: Arc<(Mutex<Output>, Condvar)>,
 }
 
@@ -61,15 +61,10 @@ impl Process {
         self.program.child.id()
     }
 
-    /// Sends a signal, such as `-TERM`. Returns false if that fails.
-    pub(super) fn signal(&mut self, signal: &str) -> bool {
-        self.program.signal(signal)
-    }
-
     /// Sends `SIGINT`, as Ctrl-C does.
     pub(super) fn interrupt(&mut self) {
         // On a system without the `kill` command, kill the process instead.
-        if !self.signal("-INT") {
+        if !self.program.signal("-INT") {
             self.program.kill();
         }
     }
@@ -84,15 +79,5 @@ impl Process {
             guard = changed.wait_timeout(guard, left).expect("no reader panics").0;
         }
         guard.lines.clone()
-    }
-
-    /// Waits for the process to exit. `None` if the deadline passes first.
-    pub(super) fn wait(&mut self, deadline: Deadline) -> Option<ExitStatus> {
-        self.program.wait(deadline)
-    }
-
-    /// The exit status, if the process has exited.
-    pub(super) fn ended(&mut self) -> Option<ExitStatus> {
-        self.program.status()
     }
 }

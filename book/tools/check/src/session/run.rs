@@ -372,7 +372,7 @@ impl Session<'_> {
 
     /// Interrupts a background command, and returns all of its output.
     fn finish(&mut self, command: &str, mut process: Process, expected: &[String]) -> Result<Vec<String>> {
-        if let Some(status) = process.ended() {
+        if let Some(status) = process.program.status() {
             let printed = process.output(Deadline::after(self.limit), |_| false);
             let printed = self.on_page(&printed).join(" / ");
             bail!("`{command}` ended ({status}) before it was interrupted: {printed}");
@@ -384,7 +384,10 @@ impl Session<'_> {
         process.interrupt();
         let deadline = Deadline::after(self.limit);
         let mut output = process.output(deadline, |_| false);
-        process.wait(deadline).with_context(|| format!("`{command}` does not end when it is interrupted"))?;
+        process
+            .program
+            .wait(deadline)
+            .with_context(|| format!("`{command}` does not end when it is interrupted"))?;
         let mut after = output.split_off(before);
         // A terminal echoes `^C` without a newline, so a newline from the program only ends that line.
         if after.first().is_some_and(String::is_empty) {

@@ -72,6 +72,7 @@ impl Session<'_> {
         process.stop_typing();
         let output = process.output(deadline, |_| false);
         let status = process
+            .program
             .wait(deadline)
             .with_context(|| format!("`{command}` was stopped after {} s", self.limit.as_secs_f32()))?;
         Ok((self.on_page(&output), status.success()))

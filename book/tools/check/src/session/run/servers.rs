@@ -25,7 +25,7 @@ impl Session<'_> {
         let address = SocketAddr::from((host, self.ports.real(page_port)));
         // The previous server with this port may still be shutting down.
         if let Some(previous) = self.servers.get_mut(&page_port) {
-            let ended = previous.wait(Deadline::after(self.limit));
+            let ended = previous.program.wait(Deadline::after(self.limit));
             ensure!(ended.is_some(), "a server with port {page_port} is still running");
         }
         // Each server gets its own folder, so that servers do not share a dump.rdb.
@@ -43,7 +43,7 @@ impl Session<'_> {
         let mut process = self.launch(program, Stdio::null())?;
         let password = line.value_of("--requirepass").or(self.password.as_deref());
         loop {
-            if process.ended().is_some() {
+            if process.program.status().is_some() {
                 let output = process.output(deadline, |_| false);
                 return Ok((self.on_page(&output), true));
             }
@@ -70,9 +70,12 @@ impl Session<'_> {
         let port = pid.parse::<u16>().ok().and_then(|pid| pid.checked_sub(PAGE_PID_BASE));
         let server = port.and_then(|port| self.servers.get_mut(&port));
         let server = server.with_context(|| format!("{pid} is not {PAGE_PID_BASE} plus a server's port"))?;
-        ensure!(server.signal(signal), "process {pid} has ended");
+        ensure!(server.program.signal(signal), "process {pid} has ended");
         if signal == "-9" {
-            server.wait(Deadline::after(self.limit)).with_context(|| format!("{pid} does not end"))?;
+            server
+                .program
+                .wait(Deadline::after(self.limit))
+                .with_context(|| format!("{pid} does not end"))?;
         }
         Ok(())
     }

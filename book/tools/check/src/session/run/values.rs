@@ -58,7 +58,7 @@ impl Session<'_> {
     fn in_memory(&mut self, info_line: &str) -> Result<Vec<NamedCopy>> {
         let mut copies = Vec::new();
         for (port, server) in &mut self.servers {
-            if server.ended().is_some() {
+            if server.program.status().is_some() {
                 continue;
             }
             let mut node = Connection::open(&self.addresses[port], self.limit)?;
