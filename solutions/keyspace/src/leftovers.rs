@@ -152,9 +152,11 @@ impl Keyspace {
         let mut unused = budget;
         for index in 0..self.databases() {
             let db = self.db_mut(index);
-            unused = db.leftovers.free(unused);
+            if !db.leftovers.is_empty() {
+                unused = db.leftovers.free(unused);
+            }
             // A chunk has many elements, so it takes the rest of the budget.
-            if unused > 0 && db.reclaim_chunk() {
+            if unused > 0 && !db.leftovers.shared.is_empty() && db.reclaim_chunk() {
                 unused = 0;
             }
         }
