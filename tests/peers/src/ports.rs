@@ -12,7 +12,8 @@ pub(crate) fn lock() -> MutexGuard<'static, ()> {
     PROBING.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A port on which a program can listen without `SO_REUSEADDR`. A closed connection prevents that for a minute.
+/// A port on which a program can listen without `SO_REUSEADDR`. A closed connection prevents that for a
+/// minute.
 pub(crate) fn take(ports: &mut Ports) -> Option<u16> {
     let _probing = lock();
     ports.take(|port| {
