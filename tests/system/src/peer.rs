@@ -7,7 +7,7 @@ use bus::{Bitmap, Header, Kind, encode, node_flag};
 use bytes::BytesMut;
 use core_types::{Epoch, NodeId, Offset};
 
-use crate::{Server, wait};
+use crate::{Server, free_port, wait};
 
 /// An empty slot bitmap.
 pub const NO_SLOTS: Bitmap = [0; 2048];
@@ -146,6 +146,19 @@ fn connect(bus_port: u16) -> TcpStream {
     let stream = TcpStream::connect(("127.0.0.1", bus_port)).expect("the bus port");
     stream.set_read_timeout(Some(wait::TIMEOUT)).expect("a timeout");
     stream
+}
+
+/// Records a packet in which `node` announces its present role, epoch and slots.
+pub fn record_packet(node: &Server) -> Vec<u8> {
+    let port = free_port();
+    let listener = TcpListener::bind(("127.0.0.1", port)).expect("the port is free");
+    node.ok(&format!("CLUSTER MEET 127.0.0.1 {} {port}", free_port()));
+    read_packet(&mut listener.accept().expect("the node connects").0).expect("a MEET")
+}
+
+/// Sends a recorded packet to `node`, as if it had been delayed.
+pub fn replay_packet(packet: &[u8], node: &Server) {
+    connect(node.bus_port()).write_all(packet).expect("the node reads");
 }
 
 /// Reads one packet of whatever kind.

@@ -1,25 +1,19 @@
 //! A promoted replica's old packet reaches its former master; see [`system::stale_packet`].
 
-use std::io::Write;
-use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use system::peer::read_packet;
+use system::peer::{record_packet, replay_packet};
 use system::stale_packet::{LOG_LINE, hangs};
 use system::topology::each_newer;
-use system::{Cluster, Kind, free_port};
+use system::{Cluster, Kind};
 
 /// Fails the first master over to our replica, and then replays a packet that the replica has sent before.
 fn after_stale_packet(master: Kind) -> Cluster {
     let cluster = Cluster::with_replicas(&[master; 3], &[Kind::Ours], &[]);
-    let port = free_port();
-    let listener = TcpListener::bind(("127.0.0.1", port)).expect("the port is free");
-    cluster.servers[3].ok(&format!("CLUSTER MEET 127.0.0.1 {} {port}", free_port()));
-    let packet = read_packet(&mut listener.accept().expect("the replica connects").0).expect("a MEET");
+    let packet = record_packet(&cluster.servers[3]);
     cluster.promote(3, "");
     cluster.wait_until_replica(0, 3);
-    let mut link = TcpStream::connect(("127.0.0.1", cluster.servers[0].bus_port())).expect("it listens");
-    link.write_all(&packet).expect("it reads");
+    replay_packet(&packet, &cluster.servers[0]);
     cluster
 }
 
