@@ -6,7 +6,7 @@ use system::Cluster;
 use system::cluster::{NodeLine, as_seen_by, nodes};
 
 /// Waits until all live servers agree on the slots and the epoch of master `winner`. That epoch must be the
-/// greatest.
+/// greatest among the slot owners, because a late packet can make Redis list the old master in the same one.
 pub(crate) fn wait_until_all_follow(cluster: &Cluster, winner: usize) {
     let server = &cluster.servers[winner];
 
@@ -16,7 +16,7 @@ pub(crate) fn wait_until_all_follow(cluster: &Cluster, winner: usize) {
     });
     let own = as_seen_by(server, server).expect("it knows itself");
     let all = nodes(server);
-    let mut others = all.iter().filter(|node| node.is("master") && node.id != own.id);
+    let mut others = all.iter().filter(|node| !node.slots.is_empty() && node.id != own.id);
     assert!(others.all(|node| node.epoch < own.epoch), "{all:#?}");
 }
 

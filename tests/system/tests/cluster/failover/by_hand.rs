@@ -1,11 +1,12 @@
 //! Manual failover with `CLUSTER FAILOVER`.
 
 use core_types::Frame;
-use system::cluster::list_of;
+use system::cluster::{as_seen_by, list_of};
 use system::compare::alike;
+use system::peer::{record_packet, replay_packet};
 use system::topology::each_newer;
 use system::writers::figures;
-use system::{Client, Cluster, Kind, both, with_redis};
+use system::{Client, Cluster, Kind, both, wait, with_redis};
 
 use super::agreement::{wait_until_all_follow, wait_until_well};
 use super::load::{numbers, under_load};
@@ -52,6 +53,28 @@ fn manual_failover_with_redis_preserves_all_writes() {
 #[test]
 fn manual_failover_with_newer_servers_preserves_all_writes() {
     each_newer(|newer| fail_over_and_back([Ours, newer, Ours], [newer, Ours, newer]));
+}
+
+/// Two nodes share two links, so the old master's last packet as a master can arrive after its first as a
+/// replica. Until its next packet, Redis then lists it as a master without slots, in the winner's epoch.
+#[test]
+fn a_late_packet_makes_redis_list_the_old_master_in_the_winners_epoch() {
+    with_redis(|| {
+        let mut cluster = Cluster::with_replicas(&[Redis; 3], &[Redis], &FLAGS);
+        let packet = record_packet(&cluster.servers[0]);
+        take_over(&cluster, 3, "");
+        cluster.wait_until_replica(0, 3);
+        // No next packet corrects the winner's view.
+        cluster.servers[0].kill();
+        let (old, winner) = (&cluster.servers[0], &cluster.servers[3]);
+        let listed = wait::find("the late packet to take effect", || {
+            replay_packet(&packet, winner);
+            as_seen_by(winner, old).filter(|node| node.is("master"))
+        });
+        let own = as_seen_by(winner, winner).expect("it knows itself");
+        assert_eq!((listed.epoch, listed.slots.len()), (own.epoch, 0));
+        wait_until_all_follow(&cluster, 3);
+    });
 }
 
 /// Promotes `replica`, and waits until the other nodes follow it.
