@@ -18,6 +18,10 @@ fn pair() -> Option<(Server, Server)> {
 #[test]
 fn an_empty_node_replies_as_redis_does() {
     let Some((ours, real)) = pair() else { return };
+    // For its first two seconds, a master does not compute the cluster state, and reports a size of 1.
+    for server in [&ours, &real] {
+        wait::until("the first computed state", || server.cluster_info("cluster_size") == "0");
+    }
     play(ours.port(), real.port(), include_str!("../../scripts/cluster_empty.txt"));
 }
 
