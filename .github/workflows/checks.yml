@@ -27,7 +27,8 @@ jobs:
       matrix:
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
-          && '["lints", "tests", "book", "nightly-tests", "nightly-seeds", "nightly-releases", "nightly-servers", "nightly-pages"]'
+          && '["lints", "tests", "book", "nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-releases",
+          "nightly-sessions", "nightly-platforms", "nightly-deployment", "nightly-pages"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
@@ -36,8 +37,8 @@ jobs:
       # Without an init process, nothing reaps orphans, and a stopped daemon stays a zombie.
       # A browser needs more shared memory than a container's 64 MB.
       # Each night, tests/sandbox creates network namespaces. It mounts nothing, so Docker's AppArmor profile allows that.
-      options: --init --shm-size=1g ${{ matrix.part == 'nightly-servers' && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
-    timeout-minutes: ${{ startsWith(matrix.part, 'nightly') && 120 || 90 }}
+      options: --init --shm-size=1g ${{ contains(fromJSON('["nightly-sessions", "nightly-deployment"]'), matrix.part) && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
