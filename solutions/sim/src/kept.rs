@@ -51,6 +51,8 @@ pub(crate) const KEPT: &[(&str, u64, &str)] = &[
     // The best replica's last valid reply was too old, after a jump of the leader's clock or a pause.
     ("sentinel operations", 2_026_123_104_166, "a_replica_without_a_recent_pong_is_passed_over"),
     ("sentinels", 2_026_123_107_474, "a_replica_without_a_recent_pong_is_passed_over"),
+    // The group seemed to agree at the moment of the repair, but a paused replica had not read its promotion.
+    ("sentinels", 2_027_010_102_175, "a_promotion_that_arrives_after_the_abort_is_undone"),
 ];
 
 #[cfg(test)]

@@ -167,6 +167,9 @@ impl Run {
     /// Repairs all faults, and checks liveness.
     pub(crate) fn settle(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         world.heal_all()?;
+        // Commands that a fault has held up arrive now. As in Redis, one may be the promotion of an aborted
+        // failover, so an agreement counts only after their arrival.
+        world.run_for(self.setting.profile.latency.1)?;
         self.check_recovery(world)
     }
 

@@ -1,6 +1,7 @@
 //! Scripted reproductions of situations that random seeds have found.
 
 use core_types::{Broken, Endpoint, Millis, Rng, Role};
+use node::layers::failover::Stage;
 use sim::nodes::sentinels::{self, NAME};
 use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
@@ -119,4 +120,28 @@ fn a_replica_without_a_recent_pong_is_passed_over() -> Result<(), Broken> {
     world.order(sentinel, &format!("SENTINEL FAILOVER {NAME}"))?;
     let is_promoted = |world: &World<'_>| rules::node(world, other).unwrap().role() == &Role::Master;
     world.run_to(Millis::from_secs(3), "the other replica is promoted", is_promoted).map(drop)
+}
+
+/// A leader gives up on a paused replica, whose promotion still waits in its socket. The replica becomes a
+/// second master when it resumes, and the sentinels must make it a replica again.
+#[test]
+fn a_promotion_that_arrives_after_the_abort_is_undone() -> Result<(), Broken> {
+    let mut rng = Rng::new(1);
+    let setting = Setting { failover_timeout: Millis(300), ..Setting::plain(&mut rng, Millis(1000)) };
+    let (mut world, mut run) = Run::start(setting, rng, None, |host, _| host)?;
+    let (sentinel, master, replica) = (run.roster.sentinels[0], run.roster.nodes[0], run.roster.nodes[1]);
+    world.order(replica, "CONFIG SET replica-priority 10")?;
+    world.run_for(Millis::from_secs(11))?;
+    world.order(sentinel, &format!("SENTINEL FAILOVER {NAME}"))?;
+    let is_promoting = |world: &World<'_>| {
+        let failover = rules::node(world, sentinel).and_then(|node| node.watched(NAME)?.failover());
+        matches!(failover, Some((_, Stage::WaitPromotion)))
+    };
+    world.run_to(Millis::from_secs(2), "the promotion is on its way", is_promoting)?;
+    world.inflict(Fault::Pause(replica))?;
+    let seems_settled = |world: &World<'_>| sentinels::settled(world, &run.roster) == Some(master);
+    world.run_to(Millis::from_secs(2), "the failover is aborted", seems_settled)?;
+    run.settle(&mut world)?;
+    assert_eq!(sentinels::masters(&world, &run.roster), [master]);
+    Ok(())
 }
