@@ -28,7 +28,7 @@ jobs:
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
           && '["lints", "tests", "book", "nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-releases",
-          "nightly-sessions", "nightly-platforms", "nightly-deployment", "nightly-pages"]'
+          "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
