@@ -37,6 +37,7 @@ jobs:
       # Without an init process, nothing reaps orphans, and a stopped daemon stays a zombie.
       # A browser needs more shared memory than a container's 64 MB.
       # Each night, tests/sandbox creates network namespaces. It mounts nothing, so Docker's AppArmor profile allows that.
+      # The sessions with a full disk need namespaces, too.
       options: --init --shm-size=1g ${{ contains(fromJSON('["nightly-sessions", "nightly-deployment"]'), matrix.part) && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
     timeout-minutes: 90
     steps:
