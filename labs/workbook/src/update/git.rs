@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 
+use super::plan::Plan;
 use super::tree::Tree;
 
 /// A git clone whose root is the workbook's root.
@@ -46,13 +47,18 @@ impl Git {
         named("upstream").or_else(|| named("origin")).or_else(|| all.lines().next()).map(str::to_string)
     }
 
-    /// Fails if a merge, rebase or cherry-pick is in progress.
-    pub(crate) fn require_no_merge(&self) -> Result<()> {
+    /// Fails if git has an unfinished operation or an unresolved conflict. An update moves the branch and
+    /// resets the index, so git would lose track of them.
+    pub(crate) fn require_idle(&self) -> Result<()> {
         for (file, what, end) in [
             ("MERGE_HEAD", "merge", "git merge --abort"),
             ("rebase-merge", "rebase", "git rebase --abort"),
+            ("rebase-apply/applying", "`git am`", "git am --abort"),
             ("rebase-apply", "rebase", "git rebase --abort"),
             ("CHERRY_PICK_HEAD", "cherry-pick", "git cherry-pick --abort"),
+            ("REVERT_HEAD", "revert", "git revert --abort"),
+            ("sequencer", "series of cherry-picks or reverts", "git cherry-pick --quit"),
+            ("BISECT_LOG", "bisection", "git bisect reset"),
         ] {
             let path = self.output_of(&["rev-parse", "--git-path", file])?;
             ensure!(
@@ -60,6 +66,14 @@ impl Git {
                 "a {what} is in progress in this clone. Finish it first, or abort it: {end}"
             );
         }
+        // A conflict in `git stash pop` is recorded only in the index.
+        let unmerged = self.output_of(&["diff", "--cached", "--name-only", "--diff-filter=U"])?;
+        ensure!(
+            unmerged.is_empty(),
+            "git has unresolved conflicts in {}. Resolve them (look for `<<<<<<<`), run `git add` on each \
+             file, and update again. Nothing was changed",
+            unmerged.replace('\n', ", ")
+        );
         Ok(())
     }
 
@@ -82,7 +96,10 @@ impl Git {
     }
 
     pub(crate) fn head(&self) -> Result<String> {
-        self.output_of(&["rev-parse", "HEAD"])
+        self.output_of(&["rev-parse", "--verify", "HEAD"]).ok().context(
+            "this git branch has no commit yet, so the update cannot be added to its history. Run `git add \
+             --all` and `git commit -m Start`, and update again. Nothing was changed",
+        )
     }
 
     /// The latest common ancestor. `None` if a shallow clone does not include it.
@@ -96,8 +113,8 @@ impl Git {
     }
 
     /// Fast-forwards the branch to the release. If the learner has commits, creates a merge commit with
-    /// `files`.
-    pub(crate) fn record(&self, release: &str, files: impl Fn(&str) -> Result<Tree>) -> Result<()> {
+    /// the changes that `plan` returns for the files of the last commit.
+    pub(crate) fn record(&self, release: &str, plan: impl Fn(&Tree) -> Result<Plan>) -> Result<()> {
         let head = self.head()?;
         let base = self.merge_base(&head, release);
         let next = if base.as_ref() == Some(&head) {
@@ -105,7 +122,7 @@ impl Git {
         } else if base.as_deref() == Some(release) {
             head.clone()
         } else {
-            self.merge(&head, release, &files(&head)?)?
+            self.merge(&head, release, &plan(&self.tree(&head)?)?)?
         };
         self.output_of(&["update-ref", "-m", "workbook: update", "HEAD", &next, &head])?;
         // Reset the index to the new commit, so that uncommitted work stays uncommitted.
@@ -114,19 +131,27 @@ impl Git {
         Ok(())
     }
 
-    /// Creates a merge commit with these files.
-    fn merge(&self, head: &str, release: &str, files: &Tree) -> Result<String> {
+    /// Creates a merge commit by applying the plan to `head`. All other entries stay, including symbolic
+    /// links and submodules, which a [`Tree`] cannot hold.
+    fn merge(&self, head: &str, release: &str, plan: &Plan) -> Result<String> {
         let git = PathBuf::from(self.output_of(&["rev-parse", "--absolute-git-dir"])?);
         let (folder, index) = (git.join("workbook-update"), git.join("workbook-update-index"));
         let _ = fs::remove_dir_all(&folder);
         let _ = fs::remove_file(&index);
-        files.write(&folder)?;
+        fs::create_dir(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
+        plan.write.write(&folder)?;
         let with_index = |args: &[&str]| {
             let mut command = self.command(&[]);
             command.env("GIT_INDEX_FILE", &index).arg("--work-tree").arg(&folder).args(args);
             run(command.current_dir(&folder))
         };
-        let tree = with_index(&["add", "--all", "--force", "."]).and_then(|_| with_index(&["write-tree"]));
+        let tree = with_index(&["read-tree", head]).and_then(|_| {
+            for path in &plan.remove {
+                with_index(&["update-index", "--force-remove", "--", &crate::repo::slashes(path)])?;
+            }
+            with_index(&["add", "--ignore-removal", "--force", "."])?;
+            with_index(&["write-tree"])
+        });
         let _ = fs::remove_dir_all(&folder);
         let _ = fs::remove_file(&index);
         let tree = String::from_utf8_lossy(&tree?).trim().to_string();

@@ -1,37 +1,26 @@
 //! Merges what a learner has written outside of the regions with the changes of a release.
-//!
-//! Learners never have to resolve a conflict. If both sides added lines at the same place, all are kept. If
-//! both changed an existing line, the release's version wins, because the tests and the node depend on it.
 
-use std::fmt::Write;
-
-use diffy::{ConflictStyle, MergeOptions};
+use std::path::Path;
 
 use super::imports;
+use super::lines::{self, Merged};
 
-/// The length of conflict markers: longer than any run of these characters in a source file.
-const MARKER: usize = 71;
-
-/// The merged text, and the learner's lines that were dropped.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Merged {
-    pub(super) text: String,
-    pub(super) dropped: Vec<String>,
-}
-
-/// A three-way merge of a text file. `answered` means that the learner has written in its regions, and may
+/// A three-way merge of a lab's file. `answered` means that the learner has written in its regions, and may
 /// need an import that the release has removed.
 pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -> Merged {
+    if release == base {
+        return Merged { text: learners.to_string(), dropped: Vec::new() };
+    }
     if learners == base && !answered {
         return Merged { text: release.to_string(), dropped: Vec::new() };
     }
     let blocks = (imports::block(base), imports::block(learners), imports::block(release));
-    let (Some(a), Some(b), Some(c)) = blocks else { return merge_lines(base, learners, release) };
+    let (Some(a), Some(b), Some(c)) = blocks else { return lines::merge(base, learners, release) };
     let imported = imports::paths(&learners[b.clone()]);
     let with_the_releases = |text: &str, block: std::ops::Range<usize>| {
         format!("{}{}{}", &text[..block.start], &release[c.clone()], &text[block.end..])
     };
-    let mut merged = merge_lines(&with_the_releases(base, a), &with_the_releases(learners, b), release);
+    let mut merged = lines::merge(&with_the_releases(base, a), &with_the_releases(learners, b), release);
     if let Some(block) = imports::block(&merged.text) {
         let given = imports::paths(&merged.text[block.clone()]);
         let is_taken = |path: &str| {
@@ -48,46 +37,20 @@ pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -
     merged
 }
 
-fn merge_lines(base: &str, learners: &str, release: &str) -> Merged {
-    let mut options = MergeOptions::new();
-    options.set_conflict_style(ConflictStyle::Diff3).set_conflict_marker_length(MARKER);
-    let conflicts = match options.merge(base, learners, release) {
-        Ok(text) => return Merged { text, dropped: Vec::new() },
-        Err(text) => text,
+/// A three-way merge of a file outside of the labs. Returns `None` for a binary file, and if the result is
+/// likely to stop `cargo workbook` from building.
+pub(super) fn merge_other(path: &Path, base: &[u8], learners: &[u8], release: &[u8]) -> Option<Merged> {
+    let text = |bytes| str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
+    let merged = lines::merge(text(base)?, text(learners)?, text(release)?);
+    let is_usable = match path.extension().and_then(|extension| extension.to_str()) {
+        // Cargo adds the learner's dependencies to the release's lock file at the next build.
+        Some("lock") => false,
+        // Both sides may have added the same key.
+        Some("toml") => toml::from_str::<toml::Table>(&merged.text).is_ok(),
+        Some("rs") => merged.dropped.is_empty(),
+        _ => true,
     };
-    let [ours, original, theirs, end] = ["<", "|", "=", ">"].map(|sign| sign.repeat(MARKER));
-    let mut merged = Merged { text: String::new(), dropped: Vec::new() };
-    let mut lines = conflicts.lines();
-    while let Some(line) = lines.next() {
-        if !line.starts_with(&ours) {
-            let _ = writeln!(merged.text, "{line}");
-            continue;
-        }
-        let mut up_to =
-            |sign: &str| lines.by_ref().take_while(|line| !line.starts_with(sign)).collect::<Vec<_>>();
-        let (ours, base, theirs) = (up_to(&original), up_to(&theirs), up_to(&end));
-        merged.text.extend(theirs.iter().flat_map(|line| [*line, "\n"]));
-        if let Some(added) = added(&base, &ours) {
-            let new = added.iter().filter(|line| !theirs.contains(line) || line.trim().is_empty());
-            merged.text.extend(new.flat_map(|line| [*line, "\n"]));
-        } else {
-            let own = ours.iter().filter(|line| !base.contains(line) && !theirs.contains(line));
-            merged.dropped.extend(own.map(|line| line.trim().to_string()).filter(|line| !line.is_empty()));
-        }
-    }
-    merged
-}
-
-/// The lines added to `base`, or `None` if any line was changed or removed.
-fn added<'t>(base: &[&'t str], changed: &[&'t str]) -> Option<Vec<&'t str>> {
-    let mut left = base.iter().peekable();
-    let mut added = Vec::new();
-    for line in changed {
-        if left.next_if_eq(&line).is_none() {
-            added.push(*line);
-        }
-    }
-    left.peek().is_none().then_some(added)
+    is_usable.then_some(merged)
 }
 
 #[cfg(test)]
@@ -139,5 +102,50 @@ mod tests {
     fn changes_to_different_lines_are_both_kept() {
         let merged = merged(&BASE.replace("= 3", "= 4"), &BASE.replace("Docs", "Words"));
         assert_eq!(merged.text, BASE.replace("= 3", "= 4").replace("Docs", "Words"));
+    }
+
+    #[test]
+    fn a_derive_next_to_a_line_that_the_release_changed_is_kept() {
+        let (anchor, old, new) = ("// ANCHOR: a\n", "#[derive(Debug)]\n", "#[derive(Debug, PartialEq)]\n");
+        for case in [
+            [[anchor, old], [anchor, new], ["", old], ["", new]],
+            [[anchor, old], ["", new], ["", old], ["", new]],
+            [["/// Old.\n", old], ["/// Mine.\n", new], ["/// New.\n", old], ["/// New.\n", new]],
+            [[old, "struct A;\n"], [new, "struct A;\n"], [old, "struct B;\n"], [new, "struct B;\n"]],
+            [["", "struct A;\n"], [new, "struct A;\n"], ["", "struct B;\n"], [new, "struct B;\n"]],
+        ] {
+            let [base, learners, release, expected] = case.map(|lines| lines.concat());
+            assert_eq!(merge(&base, &learners, &release, true).text, expected, "{case:?}");
+        }
+    }
+
+    #[test]
+    fn functions_added_at_the_same_place_keep_their_common_lines() {
+        let [mine, given] = ["mine", "given"].map(|name| format!("\nfn {name}() {{\n    one();\n}}\n"));
+        let (release, both) = (format!("{BASE}{given}"), format!("{BASE}{given}{mine}"));
+        assert_eq!(merged(&format!("{BASE}{mine}"), &release).text, both);
+        assert_eq!(merged(&both, &release).text, both);
+        assert_eq!(merged(&release, &release).text, release);
+    }
+
+    #[test]
+    fn a_dependency_that_both_sides_added_appears_once() {
+        assert_eq!(merge("", "a = 1\nb = 1\n", "b = 1\nc = 1\n", false).text, "b = 1\nc = 1\na = 1\n");
+    }
+
+    #[test]
+    fn imports_are_not_rewritten_if_the_release_has_not_changed_the_file() {
+        let learners = BASE.replace("use a::B;", "// Mine.\nuse a::{B, C};");
+        assert_eq!(merged(&learners, BASE).text, learners);
+    }
+
+    #[test]
+    fn a_merge_that_would_break_the_build_is_rejected() {
+        let merge = |path, base, learners| merge_other(Path::new(path), base, learners, b"a = 1\n");
+        assert!(merge("config.toml", b"", b"b = 2\n").is_some());
+        assert_eq!(merge("config.toml", b"", b"a = 2\n"), None);
+        assert_eq!(merge("Cargo.lock", b"", b"b = 2\n"), None);
+        assert_eq!(merge("lib.rs", b"a = 0\n", b"a = 2\n"), None);
+        assert_eq!(merge("engine.wasm", b"", b"\0asm"), None);
     }
 }

@@ -1,4 +1,4 @@
-//! `cargo workbook update`: replaces everything with a newer release, except the learner's answers.
+//! `cargo workbook update`: brings a copy to a newer release, and keeps the learner's work.
 //!
 //! An update needs three versions of the workbook: the release that the copy was made from (the *base*), the
 //! copy as it is now, and the newest release. [`plan`] decides what to write. [`copies`] backs up the old
@@ -6,10 +6,12 @@
 //! update finishes an interrupted one.
 
 pub(crate) mod answers;
+mod base;
 pub(crate) mod carried;
 mod copies;
 pub(crate) mod git;
 mod imports;
+mod lines;
 mod merge;
 mod new;
 pub(crate) mod plan;
@@ -52,10 +54,14 @@ struct Release {
 pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
     let git = Git::of(&repo.root);
     if let Some(git) = &git {
-        git.require_no_merge()?;
+        git.require_idle()?;
     }
     let _lock = if check { None } else { Some(copies::lock(repo)?) };
     let release = newest(git.as_ref(), &repo.root)?;
+    update_to(repo, git.as_ref(), &release, check)
+}
+
+fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> Result<()> {
     let unfinished = Copies::unfinished(repo)?;
     let read = |path: &Path| match &unfinished {
         Some((copies, _)) => copies.read(path),
@@ -63,7 +69,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
     };
     let base = match &unfinished {
         Some((_, base)) => base.clone(),
-        None => base(git.as_ref(), &release, &read)?,
+        None => base::find(&repo.root, git, release, &read)?,
     };
     let releases = Releases::of(&release.tree)?;
     let since = releases.since(&Releases::of(&base.texts)?);
@@ -93,9 +99,15 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
         renumber(progress, &plan);
         forget_scores(repo);
     })?;
-    if let (Some(git), Some(commit)) = (&git, &release.commit) {
-        git.record(commit, |head| committed(&git.tree(head)?, &files, &base))?;
+    if let (Some(git), Some(commit)) = (git, &release.commit) {
+        // The last commit gets its own plan, so that uncommitted work is not committed.
+        git.record(commit, |head| {
+            let read = |path: &Path| head.0.get(path).map(|file| file.bytes.clone());
+            let base = base::find(&repo.root, Some(git), release, &read).unwrap_or_else(|_| base.clone());
+            plan::plan(&files, &base, handout.is_some(), &read)
+        })?;
     }
+    base::store(&repo.root, &release.tree)?;
     if let Some(folder) = copies.finish()? {
         say!("  {}   your old files are backed up in {}", "Backup".bold(), repo::here().show(folder));
     }
@@ -139,27 +151,6 @@ fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
     }
 }
 
-/// Finds the release that the copy is based on, from git's history or else from its files.
-fn base(git: Option<&Git>, release: &Release, read: plan::Read<'_>) -> Result<Base> {
-    if let (Some(git), Some(commit)) = (git, &release.commit)
-        && let Some(base) = git.merge_base(&git.head()?, commit)
-    {
-        let short: String = base.chars().take(7).collect();
-        return Ok(Base::of_tree(short, &git.tree(&base)?));
-    }
-    Base::recognised(&release.tree, &Releases::of(&release.tree)?, read)
-}
-
-/// Applies the update to the learner's last commit. Files that the learner added are kept.
-fn committed(head: &Tree, release: &Tree, base: &Base) -> Result<Tree> {
-    let read = |path: &Path| head.0.get(path).map(|file| file.bytes.clone());
-    let plan = plan::plan(release, base, false, &read)?;
-    let mut files = head.clone();
-    files.0.extend(plan.write.0);
-    files.0.retain(|path, _| !plan.remove.contains(path));
-    Ok(files)
-}
-
 fn print_plan(base: &Base, since: &Releases, plan: &Plan, check: bool) {
     say!(
         "\n  {} from {}\n",
@@ -174,6 +165,9 @@ fn print_plan(base: &Base, since: &Releases, plan: &Plan, check: bool) {
         number => format!("{number} answers"),
     };
     say!("  {}     {answers}, your progress, and the hints that you have used", "Kept".bold());
+    for path in &plan.preserved {
+        say!("           your changes to {}", repo::here().show(path));
+    }
     for (number, line) in plan.notes.iter().map(|note| repo::here().convert(note)).enumerate() {
         say!("  {}     {line}", if number == 0 { "Note".bold() } else { "    ".normal() });
     }

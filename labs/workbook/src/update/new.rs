@@ -8,8 +8,8 @@ use lessons::mistakes::REDIS_7_0;
 use lessons::patches;
 use terminal::say;
 
-use super::carried;
 use super::tree::{Tree, is_empty_folder};
+use super::{base, carried};
 use crate::author::handout::make as seal_all;
 use crate::author::{catalog, generate};
 use crate::handout::{self, Handout};
@@ -23,7 +23,7 @@ pub(crate) fn new(folder: &Path) -> Result<()> {
         Some(tree) => tree,
         None => enclosing_workbook(&env::current_dir().context("cannot read the current directory")?)?,
     };
-    tree.write(folder)?;
+    write_copy(&tree, folder)?;
     say!(
         "\n  Your workbook is in {}. In that folder, serve the book and start some nodes:\n",
         folder.display()
@@ -32,6 +32,12 @@ pub(crate) fn new(folder: &Path) -> Result<()> {
     say!("  Then score your first lab:\n");
     say!("      cargo test -p lab-1\n");
     Ok(())
+}
+
+/// Writes a release's files, and the record that the first update needs.
+pub(super) fn write_copy(release: &Tree, folder: &Path) -> Result<()> {
+    release.write(folder)?;
+    base::store(folder, release)
 }
 
 /// The files of the workbook that contains `here`, for a program without an embedded release.

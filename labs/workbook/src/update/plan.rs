@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 use super::answers;
-use super::merge::merge;
-use super::releases::{Base, Releases, checksum, is_learners};
+use super::merge::{merge, merge_other};
+use super::releases::{Base, FOLDER, Releases, checksum, is_learners};
 use super::tree::{File, Tree};
 use crate::region::{self, Region};
-use crate::repo;
+use crate::{handout, repo};
 
 /// Reads a file of the learner's copy. Returns `None` if it is missing.
 pub(crate) type Read<'r> = &'r dyn Fn(&Path) -> Option<Vec<u8>>;
@@ -25,6 +25,8 @@ pub(crate) struct Plan {
     pub(crate) remove: Vec<PathBuf>,
     /// Files with the learner's changes that will be overwritten or removed. They are backed up first.
     pub(crate) keep: BTreeSet<PathBuf>,
+    /// Files outside of the labs in which all of the learner's changes are preserved.
+    pub(crate) preserved: Vec<PathBuf>,
     /// Maps the old number of each renumbered exercise to its new one, or to `None` if it was removed.
     pub(crate) renamed: BTreeMap<String, Option<String>>,
     /// Exercises that have to be written again.
@@ -33,6 +35,16 @@ pub(crate) struct Plan {
     pub(crate) answers: usize,
     /// Notes for the learner, one sentence each.
     pub(crate) notes: Vec<String>,
+}
+
+const REPLACED: &str = "is replaced by the release's version";
+
+impl Plan {
+    /// Backs up a file in which the learner loses a change, and says what happens to it.
+    fn back_up(&mut self, path: &Path, outcome: &str) {
+        self.keep.insert(path.to_path_buf());
+        self.notes.push(format!("{} {outcome}. Your version is in the backup", repo::slashes(path)));
+    }
 }
 
 /// What happens to an answer.
@@ -93,31 +105,66 @@ pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>
     for (path, file) in &release.0 {
         let mine = read(path);
         let file = if is_learners(path) {
-            let text = release.text(path).unwrap_or_default();
-            File::text(lab_file(path, &text, sources.get(path.as_path()), &answers, &mut plan)?)
+            let (text, source) = (release.text(path).unwrap_or_default(), sources.get(path.as_path()));
+            let file = File::text(lab_file(path, &text, source, &answers, &mut plan)?);
+            // The learner has created a file with the same name as a new one.
+            if source.is_none() && mine.as_ref().is_some_and(|mine| *mine != file.bytes) {
+                plan.back_up(path, REPLACED);
+            }
+            Some(file)
+        } else if is_handout && is_sealed(path, base) {
+            Some(file.clone())
         } else {
-            file.clone()
+            other_file(path, file, mine.as_deref(), base, &mut plan)
         };
-        if mine.as_ref() == Some(&file.bytes) {
-            continue;
+        if let Some(file) = file.filter(|file| mine.as_ref() != Some(&file.bytes)) {
+            plan.write.0.insert(path.clone(), file);
         }
-        if !is_learners(path) && mine.is_some_and(|mine| is_changed(path, &mine, base, is_handout)) {
-            plan.keep.insert(path.clone());
-            plan.notes.push(format!(
-                "{} is replaced by the release's version. Your version is in the backup",
-                repo::slashes(path)
-            ));
-        }
-        plan.write.0.insert(path.clone(), file);
     }
     for path in base.sums.keys().filter(|path| !release.0.contains_key(*path)) {
         let Some(mine) = read(path) else { continue };
         if is_changed(path, &mine, base, is_handout) {
-            plan.keep.insert(path.clone());
+            plan.back_up(path, "is no longer part of the workbook");
         }
         plan.remove.push(path.clone());
     }
     Ok(plan)
+}
+
+/// The new version of a file outside of the labs, or `None` if it stays as the learner has left it.
+fn other_file(
+    path: &Path,
+    release: &File,
+    mine: Option<&[u8]>,
+    base: &Base,
+    plan: &mut Plan,
+) -> Option<File> {
+    let matches_base = |bytes: &[u8]| base.sums.get(path).is_some_and(|sum| *sum == checksum(bytes));
+    let original = base.texts.0.get(path);
+    let Some(mine) = mine else {
+        // Without the original in git's history, an update is the only way to get a deleted file back.
+        return (original != Some(release)).then(|| release.clone());
+    };
+    if mine == release.bytes || matches_base(mine) {
+        return Some(release.clone());
+    }
+    if matches_base(&release.bytes) {
+        plan.preserved.push(path.to_path_buf());
+        return None;
+    }
+    // The list of releases identifies the copy's base, so it must be exactly the release's.
+    let original = original.filter(|_| !path.starts_with(FOLDER));
+    let Some(merged) = original.and_then(|file| merge_other(path, &file.bytes, mine, &release.bytes)) else {
+        plan.back_up(path, REPLACED);
+        return Some(release.clone());
+    };
+    if merged.dropped.is_empty() {
+        plan.keep.insert(path.to_path_buf());
+        plan.preserved.push(path.to_path_buf());
+    } else {
+        plan.back_up(path, "has the release's version of lines that you also changed");
+    }
+    Some(File { bytes: merged.text.into_bytes(), executable: release.executable })
 }
 
 /// Whether the learner has changed a file. In a handout, sealed files always differ from the release.
@@ -126,10 +173,15 @@ fn is_changed(path: &Path, mine: &[u8], base: &Base, is_handout: bool) -> bool {
         && !(is_handout && is_sealed(path, base))
 }
 
-/// Whether a handout rewrites this file: the lock file, or part of a chapter's solution.
+/// Whether a handout has its own version of this file of the base: the lock file, a generated file, or
+/// part of a chapter's solution. A base from the teacher's repository already has the handout's versions.
 fn is_sealed(path: &Path, base: &Base) -> bool {
     let exercises = path.iter().take(2).collect::<PathBuf>().join("exercises");
-    path == Path::new("Cargo.lock") || base.sums.keys().any(|file| file.starts_with(&exercises))
+    let is_generated = path.ends_with("catalog.json") || path.ends_with("tests/score.rs");
+    let is_solution =
+        || path.starts_with("solutions") && base.sums.keys().any(|file| file.starts_with(&exercises));
+    !base.sums.contains_key(Path::new(handout::FILE))
+        && (path == Path::new("Cargo.lock") || is_generated || is_solution())
 }
 
 /// Splits one file of a lab, and stores each answer under its new name.

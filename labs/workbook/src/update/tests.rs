@@ -1,5 +1,8 @@
 //! End-to-end updates of small workbooks, with and without git.
 
+mod git_states;
+mod other_files;
+
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
@@ -32,6 +35,8 @@ impl World {
         let remote = world.path("remote");
         for (path, text) in [
             ("Cargo.toml", ""),
+            ("Cargo.lock", ""),
+            ("README.md", "One\nTwo\nThree\n"),
             (".gitignore", "/target\n/progress.toml\n"),
             ("solutions/wire/Cargo.toml", "[package]\ndescription = \"Chapter 0, the wire: answers\"\n"),
             ("solutions/wire/src/lib.rs", STARTER),
@@ -57,13 +62,25 @@ impl World {
         self.folder.path().join(name)
     }
 
-    fn git(&self, folder: &str, args: &[&str]) -> String {
+    fn read(&self, name: &str) -> String {
+        repo::read(&self.path(name)).expect("a file").replace("\r\n", "\n")
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        repo::write(&self.path(name), text).expect("a file");
+    }
+
+    fn try_git(&self, folder: &str, args: &[&str]) -> Result<Vec<u8>> {
         let mut command = Command::new("git");
         command
             .current_dir(self.path(folder))
             .args(["-c", "user.name=a", "-c", "user.email=a@localhost"])
             .args(args);
-        String::from_utf8(git::run(&mut command).expect("git works")).expect("text").trim().to_string()
+        git::run(&mut command)
+    }
+
+    fn git(&self, folder: &str, args: &[&str]) -> String {
+        String::from_utf8(self.try_git(folder, args).expect("git works")).expect("text").trim().to_string()
     }
 
     fn commit(&self, folder: &str) {

@@ -139,3 +139,27 @@ fn windows_line_endings_do_not_count_as_changes() {
     let plan = planned(&old_starter().replace('\n', "\r\n"));
     assert_eq!((plan.answers, plan.keep.len()), (0, 0));
 }
+
+#[test]
+fn a_handout_keeps_the_learners_changes_and_gets_its_generated_files() {
+    let paths = ["README.md", "Cargo.lock", "solutions/wire/exercises/0.1.toml", "tests/a/catalog.json"];
+    let mut release = tree(&paths.map(|path| (path, "same")));
+    let written = |release: &Tree| {
+        let base = Base::of_tree("old".into(), release);
+        let plan = plan(release, &base, true, &|_| Some(b"changed".to_vec())).unwrap();
+        Vec::from_iter(plan.write.0.keys().map(|path| repo::slashes(path)))
+    };
+    assert_eq!(written(&release), paths[1..]);
+    // In a clone of the teacher's handout, every difference is the learner's.
+    release.0.insert(handout::FILE.into(), File::text(String::new()));
+    assert!(written(&release).is_empty());
+}
+
+#[test]
+fn a_learners_file_that_is_replaced_or_removed_is_backed_up_and_reported() {
+    let base = Base::of_tree("old".into(), &tree(&[("README.md", "old"), ("removed.md", "old")]));
+    let release = tree(&[("README.md", "new"), (SOURCE, "new")]);
+    let plan = plan(&release, &base, false, &|_| Some(b"mine".to_vec())).unwrap();
+    assert_eq!(plan.keep, ["README.md", SOURCE, "removed.md"].map(PathBuf::from).into());
+    assert_eq!((plan.write.0.len(), plan.remove.len(), plan.notes.len()), (2, 1, 3));
+}

@@ -1,0 +1,83 @@
+//! Finds the release that a copy is based on.
+//!
+//! An update treats every difference from the base as the learner's work, so a wrong base would leave old
+//! files in place. Git's history gives the exact base, and so does the record that `new` and `update` store
+//! in a copy without that history. If there is neither, the base is recognised from the files.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+
+use super::Release;
+use super::git::Git;
+use super::plan::Read;
+use super::releases::{Base, FOLDER, Releases, checksum};
+use super::tree::{File, Tree};
+use crate::{backup, repo};
+
+/// Stands in for a checksum if we cannot know which version of the file the copy started with.
+const UNKNOWN: &str = "unknown";
+
+fn record_path(root: &Path) -> PathBuf {
+    root.join(backup::FOLDER).join("release.tar.gz")
+}
+
+/// Records that the copy in `root` is now based on this release.
+pub(super) fn store(root: &Path, release: &Tree) -> Result<()> {
+    repo::write(&root.join(backup::FOLDER).join(".gitignore"), "*\n")?;
+    let bytes = Base::of_tree(String::new(), release).record().packed()?;
+    File { bytes, executable: false }.write(&record_path(root))
+}
+
+fn stored(root: &Path) -> Option<Base> {
+    let record = Tree::unpacked(&std::fs::read(record_path(root)).ok()?).ok()?;
+    Some(Base::of_record("the release in this folder".into(), record))
+}
+
+/// The base of the files that `read` returns: those in `root`, or those of its last commit.
+pub(super) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read<'_>) -> Result<Base> {
+    let known = known_releases(read).unwrap_or_default();
+    if let (Some(git), Some(commit)) = (git, &release.commit)
+        && let Some(ancestor) = git.merge_base(&git.head()?, commit)
+    {
+        let tree = git.tree(&ancestor)?;
+        // The files are newer than the history after an update from the release embedded in a program.
+        if !known.is_after(&Releases::of(&tree)?) {
+            return Ok(with_originals(ancestor.chars().take(7).collect(), tree, read));
+        }
+    }
+    // The record is outdated if the files have been replaced since, for example by `git reset`.
+    match stored(root) {
+        Some(base) if Releases::of(&base.texts)? == known => Ok(base),
+        _ => recognised(&release.tree, read),
+    }
+}
+
+/// The copy's own list of releases, which shows how old its files are.
+fn known_releases(read: Read<'_>) -> Option<Releases> {
+    toml::from_str(&crate::source::text(&read(&Path::new(FOLDER).join("releases.toml"))?)).ok()
+}
+
+/// A base that also has the original of each file that the learner has changed or deleted, for merging.
+fn with_originals(name: String, mut tree: Tree, read: Read<'_>) -> Base {
+    let mut base = Base::of_tree(name, &tree);
+    tree.0.retain(|path, file| read(path).as_ref() != Some(&file.bytes));
+    base.texts.0.extend(tree.0);
+    base
+}
+
+/// The recorded release that is most like the copy.
+///
+/// A copy that still has a file of the previous release was made between the two. Any of its differences may
+/// then be an old version of ours, so those files must be replaced.
+fn recognised(newest: &Tree, read: Read<'_>) -> Result<Base> {
+    let mut base = Base::recognised(newest, &Releases::of(newest)?, read)?;
+    let Some(previous) = Releases::of(&base.texts)?.all.pop() else { return Ok(base) };
+    let previous = Base::released(newest, &previous.commit)?;
+    let sums = base.sums.keys().filter_map(|path| Some((path.clone(), checksum(&read(path)?))));
+    let different = Vec::from_iter(sums.filter(|(path, sum)| base.sums[path] != *sum));
+    if different.iter().any(|(path, sum)| previous.sums.get(path) == Some(sum)) {
+        base.sums.extend(different.into_iter().map(|(path, _)| (path, UNKNOWN.to_string())));
+    }
+    Ok(base)
+}
