@@ -82,16 +82,17 @@ fn kill_group(watchdog: &mut Child) {
 
 /// Sends a signal as `kill` takes it, such as `-TERM`. Returns false if that fails.
 pub fn signal(pid: u32, name: &str) -> bool {
-    let mut kill = Command::new("kill");
-    kill.args([name, &pid.to_string()])
-        .stdin(Stdio::null())
-        .output()
-        .is_ok_and(|output| output.status.success())
+    // A slim container has no `kill` program, but every shell has the command built in. A system call would
+    // need a crate, which lab 12's first score would have to compile.
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", r#"kill "$@""#, "sh", name, &pid.to_string()]).stdin(Stdio::null());
+    shell.output().is_ok_and(|output| output.status.success())
 }
 
 #[cfg(all(test, unix))]
 mod tests {
     use std::io::Read;
+    use std::os::unix::process::ExitStatusExt;
 
     use super::*;
 
@@ -117,6 +118,22 @@ mod tests {
         process.kill();
         assert_closes(output);
         assert!(!process.signal("-0"));
+    }
+
+    #[test]
+    fn a_signal_reaches_the_program() {
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", "read -r line"]).stdin(Stdio::piped());
+        let mut process = Process::spawn(shell).unwrap();
+        assert!(process.signal("-KILL"));
+        assert_eq!(process.child.wait().unwrap().signal(), Some(9));
+    }
+
+    #[test]
+    fn signals_need_no_kill_program() {
+        let mut tests = Command::new(std::env::current_exe().unwrap());
+        let output = tests.arg("a_signal_reaches_the_program").env("PATH", "/nonexistent").output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     }
 
     #[test]

@@ -4,7 +4,6 @@ use std::fs;
 use std::io::Read;
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use crate::drills::{self, Drill, Outcome};
 use crate::{IOREDIS, PYTHON, SHAPES, Symptom, assert_passes_all, installed, rows, run_pattern_tests, start};
@@ -244,7 +243,7 @@ fn a_program_that_exits_or_hangs_is_a_result_and_is_started_again() {
 #[ignore = "needs redis-py"]
 fn neither_a_frozen_master_nor_the_program_outlives_the_drill() {
     let Some(server) = server() else { return };
-    for signal in ["INT", "KILL"] {
+    for signal in ["-INT", "-KILL"] {
         // At its first error, the program connects to this listener, and hangs.
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -253,8 +252,7 @@ fn neither_a_frozen_master_nor_the_program_outlives_the_drill() {
         let mut connections = vec![listener.accept().unwrap().0];
         let nodes = drill.ports.clone().take(6);
         connections.extend(nodes.map(|port| TcpStream::connect(("127.0.0.1", port)).unwrap()));
-        let kill = Command::new("kill").args(["-s", signal, &drill.child.id().to_string()]).status();
-        assert!(kill.unwrap().success());
+        assert!(supervisor::signal(drill.child.id(), signal));
         drill.child.wait().unwrap();
         for mut connection in connections {
             connection.set_read_timeout(Some(std::time::Duration::from_secs(60))).unwrap();
