@@ -9,6 +9,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use terminal::say;
 
 use super::picture::{Aspect, DOWN, Facts, Picture};
+use super::process::Signal;
 use super::programs::{self, Programs};
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
@@ -346,7 +347,7 @@ fn stop(repo: &Repo, node: &Node, pid: u32, is_listening: bool) -> Result<()> {
         let _ = talk::ask(node.port, "SHUTDOWN NOSAVE NOW");
     }
     if !wait_for_exit(repo, node, pid, if is_listening { 40 } else { 0 }) {
-        process::kill(pid)?;
+        process::signal(pid, Signal::Kill)?;
         wait_for_exit(repo, node, pid, 40);
     }
     Ok(())
@@ -362,15 +363,10 @@ pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
     let pid = running(repo, node).with_context(|| {
         format!("{} is not running, or was not started by `cargo workbook cluster up`", node.name)
     })?;
-    process::kill(pid)?;
+    process::signal(pid, Signal::Kill)?;
     wait_for_exit(repo, node, pid, 40);
     let _ = fs::remove_file(pid_path(repo, &node.name));
     Ok(pid)
-}
-
-/// Sends a signal, such as `STOP` or `CONT`, to a node. Windows has no signals.
-pub(super) fn signal(repo: &Repo, node: &Node, name: &str) -> Result<()> {
-    process::signal(running(repo, node).with_context(|| format!("{} has exited", node.name))?, name)
 }
 
 fn kill(repo: &Repo, node: &Node) -> Result<()> {

@@ -108,7 +108,7 @@ fn scope(text: &str) -> Result<Scope> {
     name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all or client")
 }
 
-/// Runs a drill, and prints its report. Returns false if the nodes did not recover or broke a promise.
+/// Runs a drill, and prints its report. Returns true only if the nodes recovered and kept their promises.
 pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let _lock = locks::drill(repo)?;
     let scope = match options.subject {
@@ -140,10 +140,14 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         return Ok(false);
     }
     say!("{}", report::render(&records, &authors, scope));
-    let Some(failed) = records.iter().find(|record| !record.passes()) else { return Ok(true) };
-    let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
-    let written: Vec<&str> = written.map(|(exercise, _)| exercise.id.as_str()).collect();
-    say!("{}", report::suspects(&failing_exercises(repo, failed, &written)?, failed));
+    if records.iter().all(Record::passes) {
+        return Ok(true);
+    }
+    if let Some(failed) = records.iter().find(|record| !record.passes() && !record.is_inconclusive()) {
+        let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
+        let written: Vec<&str> = written.map(|(exercise, _)| exercise.id.as_str()).collect();
+        say!("{}", report::suspects(&failing_exercises(repo, failed, &written)?, failed));
+    }
     say!("  Logs: {}\n", nodes_folder(repo).display());
     Ok(false)
 }

@@ -16,6 +16,7 @@ use anyhow::{Result, bail};
 use lessons::mistakes;
 use regions::copy::{self, Fallback, Generator, Source};
 
+use super::process;
 use crate::author::generate;
 use crate::copies::Purpose;
 use crate::exercises::{self, Exercise};
@@ -27,7 +28,7 @@ use crate::{code, source};
 pub(super) fn command(program: &Path, labs: &[u32], mistakes: &[String]) -> Command {
     // The mistakes come last, so that they override the learner's bodies.
     let names: Vec<String> = labs.iter().map(|&lab| choice_name(lab)).chain(mistakes.to_vec()).collect();
-    let mut command = Command::new(program);
+    let mut command = process::command(program);
     command.env(copy::CHOSEN, names.join(","));
     command
 }

@@ -1,9 +1,27 @@
-//! Detaches, checks and kills processes that outlive a run of `cargo workbook`.
+//! Starts, checks and signals processes, which may outlive a run of `cargo workbook`.
 
+use std::ffi::OsStr;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+
+use super::EXIT_WITH_PARENT;
+
+/// The variables from which `ha-cli`, `redis-cli` or `valkey-cli` takes a password.
+pub(super) const PASSWORD_VARIABLES: [&str; 2] = ["REDISCLI_AUTH", "VALKEYCLI_AUTH"];
+
+/// The command for one of the workbook's nodes or clients, without the variables that are not meant for it.
+///
+/// The reader's password belongs to other servers, and ours would reject it. With an inherited
+/// [`EXIT_WITH_PARENT`], a node that has no standard input would exit at once.
+pub(super) fn command(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    for name in PASSWORD_VARIABLES.into_iter().chain([EXIT_WITH_PARENT]) {
+        command.env_remove(name);
+    }
+    command
+}
 
 /// Protects a process from Ctrl-C on Windows.
 ///
@@ -63,31 +81,46 @@ pub(super) fn servers() -> Vec<(u32, String)> {
     Vec::new()
 }
 
-/// Kills a process, as a crash would. Check [`is_ours`] first.
-pub(super) fn kill(pid: u32) -> Result<()> {
-    let (program, flags) =
-        if cfg!(windows) { ("taskkill", &["/F", "/PID"][..]) } else { ("kill", &["-9"][..]) };
-    let status = detach(&mut Command::new(program))
-        .args(flags)
-        .arg(pid.to_string())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .status();
-    let status = status.with_context(|| format!("cannot kill process {pid}"))?;
-    ensure!(status.success(), "cannot kill process {pid}: {status}");
-    Ok(())
+/// What can be done to a process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Signal {
+    /// Ends it, as a crash would.
+    Kill,
+    /// Freezes it, with its connections open.
+    Stop,
+    /// Resumes it after `Stop`.
+    Continue,
 }
 
-/// Sends the signal with this name. Check [`is_ours`] first.
-pub(super) fn signal(pid: u32, name: &str) -> Result<()> {
-    let status = Command::new("kill").args(["-s", name, &pid.to_string()]).status();
-    let status = status.context("cannot run kill")?;
-    ensure!(status.success(), "cannot signal process {pid}: {status}");
+/// Sends a signal with a system call, because a slim container has no `kill` program. Check [`is_ours`]
+/// first.
+#[cfg(unix)]
+pub(super) fn signal(pid: u32, signal: Signal) -> Result<()> {
+    use rustix::process::{self, Pid};
+    let signal = match signal {
+        Signal::Kill => process::Signal::KILL,
+        Signal::Stop => process::Signal::STOP,
+        Signal::Continue => process::Signal::CONT,
+    };
+    let context = || format!("cannot signal process {pid}");
+    let target = i32::try_from(pid).ok().and_then(Pid::from_raw).with_context(context)?;
+    process::kill_process(target, signal).with_context(context)
+}
+
+/// Windows has no signals, so it can only kill a process. Check [`is_ours`] first.
+#[cfg(windows)]
+pub(super) fn signal(pid: u32, signal: Signal) -> Result<()> {
+    anyhow::ensure!(signal == Signal::Kill, "Windows cannot freeze a process; use WSL");
+    let output = detach(&mut Command::new("taskkill")).args(["/F", "/PID", &pid.to_string()]).output();
+    let status = output.with_context(|| format!("cannot kill process {pid}"))?.status;
+    anyhow::ensure!(status.success(), "cannot kill process {pid}: {status}");
     Ok(())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::process::Stdio;
+
     use super::*;
 
     #[test]

@@ -17,7 +17,7 @@ use sessions::Group;
 use terminal::say;
 
 use super::shape::{Node, Plan, Shape};
-use super::{cluster, locks, ports, programs, shell};
+use super::{cluster, locks, ports, process, programs, shell};
 use crate::repo::Repo;
 pub(super) use servers::is_scratch_server;
 
@@ -35,8 +35,8 @@ pub(crate) fn scratch(repo: &Repo, section: Option<&str>, keep: bool) -> Result<
     );
     let group = section.map(|name| pages::find(repo, name)).transpose()?;
     group.iter().try_for_each(pages::require_programs)?;
-    let code = with_stdout_on_stderr(|| prepare(repo, group.as_ref(), keep))
-        .context("cannot redirect standard output")??;
+    let work = || prepare(repo, group.as_ref(), keep).inspect(|_| warn_about_passwords());
+    let code = with_stdout_on_stderr(work).context("cannot redirect standard output")??;
     println!("{code}");
     Ok(())
 }
@@ -71,6 +71,17 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
         None => say!("  You are in {name}, an empty folder. To return: cd ../.."),
     }
     Ok(format!("cd {} && {export}", quoted(&folder)?))
+}
+
+/// The set-up runs without the reader's password, but the commands that the reader types would send it. The
+/// variable is left as it is, because the reader may still need it for other servers.
+fn warn_about_passwords() {
+    for name in process::PASSWORD_VARIABLES.into_iter().filter(|name| env::var_os(name).is_some()) {
+        say!(
+            "\nwarning: {name} is set, so clients may send that password to the book's servers, and report \
+             \"AUTH failed\". To remove it from this terminal:\n\n      unset {name}\n\n  In fish: set -e {name}"
+        );
+    }
 }
 
 /// Fails if a port of the group is taken. Without a group, it is unknown which ports the reader will need, so

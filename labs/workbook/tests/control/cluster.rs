@@ -6,7 +6,8 @@ use crate::workbook::Workbook;
 #[ignore = "uses the book's ports"]
 fn kill_selects_a_node_by_its_current_role_or_its_port() {
     let script = r#"
-        cargo workbook cluster up --shape cluster
+        # The password is for other servers, so it must not keep the cluster from being created.
+        REDISCLI_AUTH=secret cargo workbook cluster up --shape cluster
         await state=online ha-cli -p 7000 INFO replication
         replica=$(ha-cli -p 7000 INFO replication | sed -n 's/^slave0.*port=\([0-9]*\).*/\1/p')
         ha-cli -p $replica CLUSTER FAILOVER TAKEOVER; await slave ha-cli -p 7000 ROLE
@@ -62,4 +63,22 @@ fn ctrl_c_in_a_pasted_watch_keeps_the_changes_and_the_nodes() {
         cat screen; ha-cli -p 7000 PING"#;
     let leave_alternate_screen = "\x1b[?1049l";
     Workbook::new().expect(script, &[leave_alternate_screen, "replica: runs → down", "PONG"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn nodes_are_killed_and_stopped_without_kill_ps_or_lsof() {
+    let workbook = Workbook::new();
+    let script = "
+        cargo workbook cluster up; rm target/cluster/replica.pid
+        PATH=$PWD/tools; cargo workbook cluster kill master; cargo workbook cluster down";
+    workbook.expect(script, &["has crashed", "stopped replica"]);
+    assert_eq!(workbook.processes(), []);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn nodes_listen_on_loopback_and_do_not_inherit_exit_with_parent() {
+    let script = "HA_EXIT_WITH_PARENT=1 cargo workbook cluster up; ha-cli -p 7000 CONFIG GET bind";
+    Workbook::new().expect(script, &["link up", "bind\n127.0.0.1\n"]);
 }

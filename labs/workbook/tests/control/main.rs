@@ -1,4 +1,4 @@
-//! `scratch`, `start`, `cluster` and the choice of ports, with real shells and processes.
+//! `scratch`, `start`, `cluster`, `drill` and the choice of ports, with real shells and processes.
 //!
 //! These tests use the book's own ports, so they take turns, and run only when asked. Build the programs with
 //! `cargo build -p server`, or name their folder in `HA_BIN_DIR`. Then:
@@ -6,6 +6,7 @@
 #![cfg(target_os = "linux")]
 
 mod cluster;
+mod drill;
 mod ports;
 mod scratch;
 mod sections;

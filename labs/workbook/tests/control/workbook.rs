@@ -69,6 +69,17 @@ impl Workbook {
         Workbook { root, _folder, _ports }
     }
 
+    /// Puts a script first on the PATH. If it replaces one of our programs, that moves to `tools/real`.
+    pub(crate) fn install(&self, name: &str, script: &str) {
+        let [path, real] = [name, "real"].map(|name| self.root.join("tools").join(name));
+        if path.is_symlink() {
+            fs::create_dir_all(&real).unwrap();
+            fs::rename(&path, real.join(name)).unwrap();
+        }
+        fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
+        fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+    }
+
     /// Runs a script in a new shell, and checks that it succeeds and prints these texts in this order.
     #[track_caller]
     pub(crate) fn expect_in(&self, shell: &str, script: &str, expected: &[&str]) -> String {
@@ -79,6 +90,7 @@ impl Workbook {
         command.args(["--kill-after=5", "90", shell, "-c", script]).current_dir(&self.root);
         command.env("PATH", format!("{}/tools:{}", self.root.display(), env::var("PATH").unwrap()));
         command.env("WORKBOOK", env!("CARGO_BIN_EXE_workbook")).env("NO_COLOR", "1").env_remove("CARGO");
+        command.env_remove("REDISCLI_AUTH").env_remove("VALKEYCLI_AUTH");
         // The user's startup files might put the real cargo first.
         command.env("HOME", &self.root).env("SHELL", "/bin/sh").env("TERM", "xterm");
         let status = command.stdin(Stdio::null()).stdout(open()).stderr(open()).status().unwrap();

@@ -53,8 +53,7 @@ impl Client {
         } else if nodes[0].in_cluster {
             command.arg("-c");
         }
-        // The nodes have no password, so ignore one that the learner has set for other servers.
-        command.env(EXIT_WITH_PARENT, "1").env_remove("REDISCLI_AUTH");
+        command.env(EXIT_WITH_PARENT, "1");
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(log)?).spawn()?;
         let output = BufReader::new(child.stdout.take().expect("standard output is piped"));

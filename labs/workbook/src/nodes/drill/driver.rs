@@ -19,7 +19,9 @@ use crate::nodes::credit::{self, Credit};
 use crate::nodes::picture::{Aspect, Facts};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
-use crate::nodes::{cluster, log_path, log_tail, nodes_folder, now, partition, talk, wait_until, watch};
+use crate::nodes::{
+    cluster, log_path, log_tail, nodes_folder, now, partition, ports, talk, wait_until, watch,
+};
 use crate::repo::Repo;
 
 /// The timeouts of one step. Each allows three elections: after a split vote, a cluster retries in 20 s, and
@@ -117,7 +119,8 @@ impl Driver<'_> {
             cluster::forget_state(self.repo, node);
             self.start_node(node)?;
         }
-        cluster::wait_for_discovery(self.repo, self.programs, &self.nodes)?;
+        cluster::wait_for_discovery(self.repo, self.programs, &self.nodes)
+            .map_err(|error| Problem::at_startup(&error))?;
         self.wait(|driver| health::check(&driver.nodes))?;
         let command = self.programs.client()?;
         self.client = Some(Client::start(command, &self.nodes, &self.log("client")).map_err(cannot_run)?);
@@ -129,7 +132,11 @@ impl Driver<'_> {
             return Err(Problem::Interrupted);
         }
         let program = self.programs.of(node)?;
-        Ok(cluster::start(self.repo, program, node)?)
+        cluster::start(self.repo, program, node).map_err(|error| {
+            // Another program may have taken a port while the node was down.
+            let taken = ports::taken(self.repo, &Vec::from_iter(node.ports()));
+            taken.map_or_else(|| Problem::at_startup(&error), Problem::Operation)
+        })
     }
 
     fn inject(&mut self, incident: Incident) -> Result<(), Problem> {
@@ -212,6 +219,7 @@ impl Driver<'_> {
     }
 
     fn crash(&mut self, node: Node) -> Result<(), Problem> {
+        self.require_running(&node)?;
         cluster::crash(self.repo, &node)?;
         self.calls.retain(|(number, _), _| *number != node.number);
         self.victim = Some(node);
@@ -233,7 +241,7 @@ impl Driver<'_> {
         command.args(["--cluster", "reshard", &format!("127.0.0.1:{}", from.port), "--cluster-yes"]);
         command.args(["--cluster-from", &self.ask(from, "CLUSTER MYID")?]);
         command.args(["--cluster-to", &self.ask(to, "CLUSTER MYID")?]);
-        command.args(["--cluster-slots", &MOVED_SLOTS.to_string()]).env_remove("REDISCLI_AUTH");
+        command.args(["--cluster-slots", &MOVED_SLOTS.to_string()]);
         command.stdin(Stdio::null()).stdout(output.try_clone().map_err(cannot_run)?).stderr(output);
         let mut tool = Process(command.spawn().map_err(cannot_run)?);
         if self.plan.mine.contains(&8) {
@@ -340,14 +348,8 @@ impl Driver<'_> {
                 return Err(Problem::Interrupted);
             }
             self.print_changes();
-            let has_ended = |node: &&Node| {
-                Some(*node) != self.victim.as_ref()
-                    && talk::ask(node.port, "PING").is_err()
-                    && cluster::running(self.repo, node).is_none()
-            };
-            if let Some(node) = self.nodes.iter().find(has_ended) {
-                return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
-            }
+            let mut working = self.nodes.iter().filter(|node| Some(*node) != self.victim.as_ref());
+            working.try_for_each(|node| self.require_running(node))?;
             if !has_client {
                 return Err(Problem::Ended("The client".into(), log_tail(&self.log("client"))));
             }
@@ -356,6 +358,13 @@ impl Driver<'_> {
                 return Err(problem);
             }
         }
+    }
+
+    fn require_running(&self, node: &Node) -> Result<(), Problem> {
+        if talk::ask(node.port, "PING").is_err() && cluster::running(self.repo, node).is_none() {
+            return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
+        }
+        Ok(())
     }
 
     fn facts(&self) -> Facts {

@@ -1,6 +1,6 @@
 //! Whether the nodes have recovered, judged by what they report and by the data that they hold.
 
-use std::fmt;
+use std::{fmt, io};
 
 use crate::nodes::members::{Row, View};
 use crate::nodes::shape::Node;
@@ -26,9 +26,24 @@ pub(super) enum Problem {
     Unfinished(&'static str),
     /// A process exited unexpectedly: its name, and the end of its log.
     Ended(String, String),
-    /// An operation of the drill itself failed, such as starting a node.
+    /// A node was started, but did not become ready or join the others.
+    Startup(String),
+    /// An operation of the drill itself failed, such as killing a node. The learner's code is not the cause.
     Operation(String),
     Interrupted,
+}
+
+impl Problem {
+    /// An I/O error means that the system has refused the drill a file or a process. Any other error comes
+    /// from a program that did run, perhaps with the learner's code.
+    pub(super) fn at_startup(error: &anyhow::Error) -> Problem {
+        let message = format!("{error:#}");
+        if error.is::<io::Error>() || error.is::<regions::Error>() {
+            Problem::Operation(message)
+        } else {
+            Problem::Startup(message)
+        }
+    }
 }
 
 impl From<anyhow::Error> for Problem {
@@ -64,7 +79,7 @@ impl fmt::Display for Problem {
             }
             Problem::Unfinished(what) => write!(f, "{what} timed out."),
             Problem::Ended(name, log) => write!(f, "{name} exited unexpectedly.\n{}", log.trim_end()),
-            Problem::Operation(error) => write!(f, "{}", error.trim_end()),
+            Problem::Startup(error) | Problem::Operation(error) => write!(f, "{}", error.trim_end()),
             Problem::Interrupted => write!(f, "Interrupted."),
         }
     }

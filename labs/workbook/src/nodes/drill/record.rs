@@ -83,6 +83,11 @@ impl Record {
         self.problem.is_none() && self.account.as_ref().is_some_and(is_intact) && self.forbidden_losses() == 0
     }
 
+    /// Whether the drill itself has failed, so that the stage says nothing about the learner's code.
+    pub(super) fn is_inconclusive(&self) -> bool {
+        matches!(self.problem, Some(Problem::Operation(_)))
+    }
+
     /// Notes that these exercises have run in the current phase.
     pub(super) fn add_runs(&mut self, exercises: &[(u32, u32)]) {
         self.ran.extend(exercises);

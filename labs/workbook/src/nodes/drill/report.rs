@@ -189,6 +189,9 @@ fn failure(record: &Record) -> String {
     let shape = record.shape.label();
     if let Some(problem) = &record.problem {
         let phase = record.phases.last().map_or("", |phase| &phase.title);
+        if record.is_inconclusive() {
+            return no_verdict(phase, &problem.to_string());
+        }
         return format!(
             "\n  {} The {shape} failed at \"{phase}\".\n  {problem}\n",
             "Not recovered.".red().bold()
@@ -205,6 +208,15 @@ fn failure(record: &Record) -> String {
     format!(
         "\n  {} The {shape} serves again, but its data is wrong:\n{lines}",
         "Broken promise.".red().bold()
+    )
+}
+
+/// Takes the place of the verdict if the drill itself has failed in this step.
+pub(super) fn no_verdict(step: &str, error: &str) -> String {
+    format!(
+        "\n  {} The drill itself failed at \"{step}\":\n  {}\n\n  This says nothing about your code.\n",
+        "No verdict.".yellow().bold(),
+        error.trim_end()
     )
 }
 

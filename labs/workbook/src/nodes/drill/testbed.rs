@@ -3,17 +3,18 @@
 mod program;
 pub(super) mod sharding;
 
-use std::fs;
 use std::path::{self, Path, PathBuf};
 use std::process::ExitStatus;
+use std::{fmt, fs};
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
 use terminal::say;
 
 use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
-use crate::nodes::drill::{health, is_interrupted};
+use crate::nodes::drill::{health, is_interrupted, report};
 use crate::nodes::excerpt::program_log_tail;
+use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
 use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, talk};
 use crate::repo::Repo;
@@ -46,6 +47,22 @@ pub(super) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<Pat
             say!("  Neither redis-server nor valkey-server is in PATH, so the nodes run ha-server.");
             Ok(programs::build_reference(repo)?.0)
         }
+    }
+}
+
+/// The context of an error that the learner's program cannot have caused.
+#[derive(Debug)]
+enum DrillError {
+    Start,
+    Inject,
+}
+
+impl fmt::Display for DrillError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            DrillError::Start => "cannot start the nodes",
+            DrillError::Inject => "cannot inject the fault",
+        })
     }
 }
 
@@ -96,9 +113,23 @@ impl<'a> Testbed<'a> {
         for node in nodes {
             ensure!(!is_interrupted(), "interrupted");
             cluster::forget_state(self.repo, node);
-            cluster::start(self.repo, self.server, node)?;
+            cluster::start(self.repo, self.server, node).context(DrillError::Start)?;
         }
         Ok(())
+    }
+
+    pub(super) fn crash(&self, node: &Node) -> Result<()> {
+        cluster::crash(self.repo, node).map(drop).context(DrillError::Inject)
+    }
+
+    pub(super) fn signal(&self, node: &Node, signal: Signal) -> Result<()> {
+        process::signal(self.pid(node)?, signal).context(DrillError::Inject)
+    }
+
+    /// The process ID of a node that is to get a signal.
+    pub(super) fn pid(&self, node: &Node) -> Result<u32> {
+        let pid = cluster::running(self.repo, node).with_context(|| format!("{} has exited", node.name));
+        pid.context(DrillError::Inject)
     }
 
     pub(super) fn start_program(&mut self, options: &[[&str; 2]]) -> Result<()> {
@@ -168,6 +199,10 @@ impl<'a> Testbed<'a> {
     }
 
     pub(super) fn print_failure(&self, error: &Error) {
+        if error.is::<DrillError>() {
+            say!("{}", report::no_verdict(self.step, &format!("{error:#}")).trim_end());
+            return;
+        }
         say!("\n  {} in the step \"{}\": {error:#}", "Failed".red().bold(), self.step);
         if self.file("log").exists() {
             say!("\n{}", program_log_tail(&self.file("log")).trim_end());

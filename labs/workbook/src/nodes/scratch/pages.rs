@@ -10,6 +10,11 @@ use crate::nodes::programs::find_in_path;
 use crate::repo::{self, Repo};
 use crate::source;
 
+/// For a name in `#on`, the product and its oldest version that can run the pages' sessions. Those for
+/// Redis 8 use atomic slot migration, which 8.0 and 8.2 lack.
+const REQUIREMENTS: [(&str, &str, [u32; 2]); 3] =
+    [("redis-7", "Redis", [7, 0]), ("redis-8", "Redis", [8, 4]), ("valkey-9", "Valkey", [9, 0])];
+
 /// The groups of each page whose file name `is_wanted` accepts. An operator's pages start no servers.
 pub(super) fn groups(repo: &Repo, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<Group>> {
     let mut groups = Vec::new();
@@ -39,36 +44,54 @@ pub(super) fn find(repo: &Repo, name: &str) -> Result<Group> {
     bail!("the book has no section named {name:?}. That page has: {}", others.join(", "))
 }
 
-/// Fails if the group needs a program of Redis or Valkey that is missing, or older than its `#on` says.
+/// Fails if the group needs a program of Redis or Valkey that is missing, or not the one that `#on` names.
 pub(super) fn require_programs(group: &Group) -> Result<()> {
     let mut missing = group.real_programs();
     missing.retain(|program| find_in_path(program).is_none());
     if let Some((product, _)) = missing.first().and_then(|program| program.split_once('-')) {
         bail!(
-            "this section needs {}, which your PATH does not have. On a Mac, `brew install {product}` \
-             installs it. Or only read the section: the page shows its output",
-            Vec::from_iter(missing.iter().copied()).join(" and ")
+            "this section needs {}, which your PATH does not have. {}",
+            Vec::from_iter(missing.iter().copied()).join(" and "),
+            advice(product)
         );
     }
-    let server = group.blocks[0].servers().and_then(<[String]>::first);
-    let Some((product, wanted)) = server.and_then(|server| server.split_once('-')) else { return Ok(()) };
-    let program = format!("{product}-server");
-    let (Some(path), Ok(wanted)) = (find_in_path(&program), wanted.parse()) else { return Ok(()) };
-    let version = version(&path)?;
+    let Some([server, ..]) = group.blocks[0].servers() else { return Ok(()) };
+    let requirement = REQUIREMENTS.into_iter().find(|(name, ..)| name == server);
+    requirement.map_or(Ok(()), |(_, product, oldest)| require_version(product, oldest))
+}
+
+fn require_version(product: &str, [major, minor]: [u32; 2]) -> Result<()> {
+    let package = product.to_lowercase();
+    let Some(path) = find_in_path(&format!("{package}-server")) else { return Ok(()) };
+    let (installed, version) = product_and_version(&path)?;
+    let numbers = version.split('.').map_while(|number| number.parse::<u32>().ok());
     ensure!(
-        version.split('.').next().and_then(|major| major.parse::<u32>().ok()) >= Some(wanted),
-        "this section needs {program} {wanted} or newer, but {} is version {version}. Install a newer one, or \
-         only read the section: the page shows its output",
-        path.display()
+        installed == product && numbers.ge([major, minor]),
+        "this section needs {product} {major}.{minor} or newer, but {} is version {version} of {installed}. {}",
+        path.display(),
+        advice(&package)
     );
     Ok(())
 }
 
-fn version(server: &Path) -> Result<String> {
+/// The file's name does not tell the product, because Valkey also installs a `redis-server`.
+fn product_and_version(server: &Path) -> Result<(&'static str, String)> {
     let context = || format!("`{} --version` reports no version", server.display());
     let output = Command::new(server).arg("--version").output().with_context(context)?;
     let text = String::from_utf8_lossy(&output.stdout);
-    text.split(' ').find_map(|word| word.strip_prefix("v=")).map(String::from).with_context(context)
+    let version = text.split_whitespace().find_map(|word| word.strip_prefix("v=")).with_context(context)?;
+    Ok((if text.starts_with("Redis ") { "Redis" } else { "Valkey" }, version.to_owned()))
+}
+
+/// What to do without the package `redis` or `valkey`. A reader who has switched before needs `brew link`,
+/// because `brew install` does not link a package that is installed already.
+fn advice(package: &str) -> String {
+    let other = if package == "redis" { "valkey" } else { "redis" };
+    format!(
+        "Install it, or only read the section: the page shows its output.\n\n  On a Mac, Homebrew's redis and \
+         valkey conflict. Skip the first line if you do not have {other}:\n\n      brew unlink {other}\n      \
+         brew install {package}\n      brew link {package}\n"
+    )
 }
 
 #[cfg(test)]

@@ -3,13 +3,13 @@
 use std::fs::File;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 use sessions::Setup;
 use terminal::say;
 
-use crate::nodes::{log_tail, pause, talk};
+use crate::nodes::{log_tail, pause, process, talk};
 
 /// A server of the set-up. It keeps running after this program has exited.
 struct Server<'a> {
@@ -22,7 +22,7 @@ struct Server<'a> {
 /// Runs the steps in `folder`, with `search_path` as their PATH, and prints what is running afterwards.
 pub(super) fn run(steps: &[Setup], folder: &Path, search_path: &Path) -> Result<()> {
     let shell = |line: &str| {
-        let mut shell = Command::new("sh");
+        let mut shell = process::command("sh");
         shell
             .args(["-c", &format!("exec {line}")])
             .current_dir(folder)

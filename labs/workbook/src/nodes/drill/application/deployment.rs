@@ -9,9 +9,10 @@ use clap::ValueEnum;
 use super::relay::{Action, Relay};
 use crate::nodes::drill::testbed::sharding::{create_cluster, set_node_timeout};
 use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
+use crate::nodes::process::{self, Signal};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};
-use crate::nodes::{cluster, process, talk, wait_until};
+use crate::nodes::{talk, wait_until};
 
 /// The beginning of every key. Its slot is 105.
 pub(super) const TAG: &str = "{orders}";
@@ -184,29 +185,30 @@ impl Deployment {
         if let Some(relay) = self.relay.as_mut().filter(|relay| relay.master_port() == node.port) {
             relay.refuse()?;
         }
-        cluster::crash(testbed.repo, node).map(drop)
+        testbed.crash(node)
     }
 
     /// Stops a node's process. Its kernel still accepts connections and receives commands.
     pub(super) fn freeze(&mut self, testbed: &Testbed<'_>, node: &Node) -> Result<()> {
         self.down.push(node.port);
-        cluster::signal(testbed.repo, node, "STOP")
+        testbed.signal(node, Signal::Stop)
     }
 
     /// Freezes the master until the write of `key` times out. A longer stall would hide a retry, because the
     /// retry's new connection would time out in its handshake.
     pub(super) fn stall_master(&mut self, testbed: &Testbed<'_>, key: String) -> Result<()> {
         let master = self.nodes[0].clone();
-        let pid = cluster::running(testbed.repo, &master).context("the master has exited")?;
+        let pid = testbed.pid(&master)?;
         // A short timeout cannot wait for the drill's next poll. If this fails, so does `resume_master`.
-        self.relay().watch(key, Action::OnTimeout(Box::new(move || drop(process::signal(pid, "CONT")))));
+        let resume = move || drop(process::signal(pid, Signal::Continue));
+        self.relay().watch(key, Action::OnTimeout(Box::new(resume)));
         self.freeze(testbed, &master)
     }
 
     /// Ends a stall, whether or not the relay has resumed the process already.
     pub(super) fn resume_master(&mut self, testbed: &Testbed<'_>) -> Result<()> {
         self.down.clear();
-        cluster::signal(testbed.repo, &self.nodes[0], "CONT")
+        testbed.signal(&self.nodes[0], Signal::Continue)
     }
 
     /// Swaps the roles of the master and its replica, without closing the clients' connections.

@@ -6,8 +6,9 @@ use crate::nodes::drill::driver::LIMIT;
 use crate::nodes::drill::is_interrupted;
 use crate::nodes::drill::testbed::sharding::{Migration, create_cluster, set_node_timeout};
 use crate::nodes::drill::testbed::{Testbed, address, execute, info};
+use crate::nodes::process::Signal;
 use crate::nodes::shape::{Node, Shape};
-use crate::nodes::{cluster, now, pause};
+use crate::nodes::{now, pause};
 
 /// A key on each of the three masters.
 const KEYS: [&str; 3] = ["{b}:visits", "{c}:visits", "{a}:visits"];
@@ -42,7 +43,7 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.wait_until_healthy(&nodes)?;
     // Replication is asynchronous, and a write that is lost in the failover would not be the client's fault.
     testbed.wait_for_replica(&nodes[0], "{b}:replicated")?;
-    cluster::crash(testbed.repo, &nodes[0])?;
+    testbed.crash(&nodes[0])?;
     round(testbed, &mut counters)?;
     testbed.observe("It has found node-3, the promoted replica.");
 
@@ -93,11 +94,11 @@ fn without_moved(nodes: &[Node], action: impl FnOnce() -> Result<()>) -> Result<
 /// `INCR` after the timeout, the counter shows it.
 fn freeze(testbed: &mut Testbed<'_>, master: &Node, counter: &mut Counter) -> Result<()> {
     testbed.step("timeout", &format!("{} freezes during an INCR, and resumes later.", master.name));
-    cluster::signal(testbed.repo, master, "STOP")?;
+    testbed.signal(master, Signal::Stop)?;
     testbed.program().type_line(&format!("INCR {}", counter.key));
     let reply =
         (0..FROZEN_POLLS).take_while(|_| !is_interrupted()).find_map(|_| testbed.program().read_line());
-    cluster::signal(testbed.repo, master, "CONT")?;
+    testbed.signal(master, Signal::Continue)?;
     let reply = reply.map_or_else(|| read_reply(testbed), Ok)?;
     counter.record(&reply)?;
     counter.increment(testbed)?;

@@ -4,7 +4,6 @@
 
 use anyhow::{Result, ensure};
 
-use crate::nodes::cluster;
 use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::shape::{Node, Shape};
 
@@ -53,7 +52,7 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     require_partial_resync(testbed, relay)?;
 
     testbed.step("promotion", "The master crashes, and the node that you follow is promoted.");
-    cluster::crash(testbed.repo, master)?;
+    testbed.crash(master)?;
     execute(relay, "REPLICAOF NO ONE")?;
     execute(relay, "INCR visits")?;
     testbed.wait_for_reply(mine, "GET visits", "44")?;

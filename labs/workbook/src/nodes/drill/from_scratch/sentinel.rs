@@ -8,9 +8,9 @@ use std::fs;
 use anyhow::{Context, Result, ensure};
 
 use crate::nodes::drill::testbed::{Testbed, address, execute, info};
+use crate::nodes::log_path;
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{Node, Shape};
-use crate::nodes::{cluster, log_path};
 
 /// The ID of the learner's sentinel, which is easy to find in the logs.
 const ID: &str = "1212121212121212121212121212121212121212";
@@ -43,7 +43,7 @@ fn lead(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.observe("Both real sentinels have found yours.");
 
     testbed.step("election", "The master crashes. Only your sentinel has a quorum that it can reach.");
-    cluster::crash(testbed.repo, &group.master)?;
+    testbed.crash(&group.master)?;
     let voter = testbed.wait(|testbed| {
         let has_voted = |node: &&Node| {
             let log = fs::read_to_string(log_path(testbed.repo, node)).unwrap_or_default();
@@ -69,8 +69,8 @@ fn vote(testbed: &mut Testbed<'_>) -> Result<()> {
     let group = Group::start(testbed, UNREACHABLE, MAJORITY)?;
 
     testbed.step("vote", "sentinel-2 and the master crash, so sentinel-1 needs your vote.");
-    cluster::crash(testbed.repo, &group.real[1])?;
-    cluster::crash(testbed.repo, &group.master)?;
+    testbed.crash(&group.real[1])?;
+    testbed.crash(&group.master)?;
     let promoted = group.wait_for_promotion(testbed)?;
     testbed.observe(&format!("sentinel-1 was elected, and has promoted {}.", promoted.name));
 

@@ -7,7 +7,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
-use crate::nodes::PAUSE;
+use crate::nodes::{PAUSE, process};
 
 /// How to start a program.
 pub(crate) struct Executable {
@@ -35,7 +35,7 @@ impl Running {
         let log = File::options().create(true).append(true).open(log)?;
         writeln!(&log, "(started {} {})", executable.command.join(" "), args.join(" "))?;
         let mut stdout_log = log.try_clone()?;
-        let mut command = Command::new(&executable.command[0]);
+        let mut command = process::command(&executable.command[0]);
         command.args(&executable.command[1..]).args(args).current_dir(&executable.directory);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.try_clone()?);
         #[cfg(unix)]
