@@ -30,7 +30,8 @@ pub(crate) struct Releases {
 pub(crate) struct Release {
     /// The commit's short hash, which is also the name of its folder.
     pub(crate) commit: String,
-    /// What a learner gains by updating from this release.
+    /// What a learner must know or do after updating from this release, warnings first. An entry is
+    /// identified by its text, so a reworded one counts as new.
     #[serde(default)]
     pub(crate) news: Vec<String>,
     /// The exercises whose old answers cannot be carried over unchanged.
@@ -173,5 +174,39 @@ impl Base {
         let path = Path::new(FOLDER).join(commit).join("starters.tar.gz");
         let file = newer.0.get(&path).with_context(|| format!("{} is missing", path.display()))?;
         Ok(Base::of_record(format!("the release {commit}"), Tree::unpacked(&file.bytes)?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::{self, Repo};
+
+    const MAX_NEWS: usize = 5;
+
+    #[test]
+    fn the_news_of_each_release_is_short() {
+        let releases: Releases = repo::read_toml(&Repo::find().unwrap().path(LIST)).unwrap();
+        for Release { commit, news, .. } in releases.all {
+            assert!(news.len() <= MAX_NEWS, "{commit} has {} entries", news.len());
+        }
+    }
+
+    /// A copy is updated by its own program, and all released programs compare the entries by their text.
+    #[test]
+    fn no_released_copy_is_shown_old_news() {
+        let repo = Repo::find().unwrap();
+        let releases: Releases = repo::read_toml(&repo.path(LIST)).unwrap();
+        for (index, Release { commit, .. }) in releases.all.iter().enumerate() {
+            let record = std::fs::read(repo.path(FOLDER).join(commit).join("starters.tar.gz")).unwrap();
+            let known = Releases::of(&Tree::unpacked(&record).unwrap()).unwrap();
+            let shown = releases.since(&known).all;
+            let old = Vec::from_iter(shown[..index].iter().flat_map(|release| &release.news));
+            assert!(
+                old.is_empty(),
+                "a copy of {commit} would print these added or reworded entries: {old:#?}"
+            );
+            assert_eq!(shown[index..], releases.all[index..], "a copy of {commit} would miss news");
+        }
     }
 }
