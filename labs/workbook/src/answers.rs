@@ -16,7 +16,7 @@ use crate::name::Name;
 use crate::progress::{self, Progress};
 use crate::region;
 use crate::repo::{self, Lab, Repo};
-use crate::{backup, source};
+use crate::{backup, scoring, source};
 
 /// Resets one exercise (`0.3`) or a whole lab (`0`) to its starter.
 pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<()> {
@@ -115,6 +115,9 @@ pub(crate) type GivesUp<'a> = Option<Option<&'a str>>;
 pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result<()> {
     let id = &name.to_string();
     let (lab, exercise) = exercises::find(repo, id)?;
+    if gives_up.is_none() {
+        scoring::score_unscored(repo, Some(name))?;
+    }
     if !Progress::load(repo)?.passed(id) {
         let Some(key) = gives_up else {
             bail!(
@@ -153,6 +156,9 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<()> {
         Some(_) => vec![exercises::find(repo, &name.to_string())?.1],
         None => exercises::load(repo, lab)?,
     };
+    if matches!(other, Other::Reference(None)) {
+        scoring::score_unscored(repo, Some(name))?;
+    }
     let progress = Progress::load(repo)?;
     if let Other::Reference(Some(key)) = other {
         may_give_up(repo, key)?;
@@ -272,6 +278,7 @@ mod tests {
         assert_eq!(error(hint(&repo, Some(name("7.1")), false)), "there is no lab 7. Available labs: 0");
         assert_eq!(error(hint(&repo, Some(name("0.9")), false)), "lab 0 has no exercise 0.9. It has: 0.1");
         assert_eq!(error(solution(&repo, name("0"), None)), "0 is a whole lab; name an exercise of it: 0.1");
+        reset(&repo, name("0.1"), true).unwrap();
         assert!(error(solution(&repo, name("0.1"), None)).starts_with("0.1 does not pass yet"));
         repo::write(&repo.path("labs/lab-0-wire/src/lib.rs"), "pub fn one() -> u8 {\n    2\n}\n").unwrap();
         assert!(error(reset(&repo, name("0.1"), true)).contains("has no region `// <exercise 0.1>`"));

@@ -18,6 +18,10 @@ const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third questi
 
 /// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
 pub(crate) fn hint(repo: &Repo, name: Option<Name>, all: bool) -> Result<()> {
+    // The scores decide which exercise is next.
+    if name.is_none_or(|name| name.exercise.is_none()) {
+        scoring::score_unscored(repo, name)?;
+    }
     let (lab, exercise) = match name {
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?,
         Some(name) => next_in(repo, repo.lab(name.lab)?.clone())?,
@@ -46,6 +50,8 @@ pub(crate) fn hint(repo: &Repo, name: Option<Name>, all: bool) -> Result<()> {
     say!("\n  {}\n", format!("{} {}", exercise.id, exercise.display_title).bold());
     if topic.is_some() && progress.failed(id) && history::stale(repo, &lab, &progress)?.contains(id) {
         say!("  These hints are about your last score. The code has changed since then.\n");
+    } else if topic.is_none() && progress.unscored(repo, &lab)?.contains(id) {
+        say!("  No score is stored for your code. To see whether it passes: cargo workbook score {id}\n");
     }
     let labels = if exercise.world.is_some() { QUESTIONS } else { HINTS };
     let about = topic.as_ref().map(Topic::name).filter(|name| !name.is_empty());

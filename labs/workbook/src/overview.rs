@@ -9,29 +9,37 @@ use terminal::say;
 use crate::exercises::{self, Exercise};
 use crate::progress::{self, Progress, history};
 use crate::repo::{self, Lab, Repo};
-use crate::scoring::{current, next};
+use crate::scoring::{current_with, next, next_from};
 
 pub(crate) fn overview(repo: &Repo) -> Result<()> {
     // Save the results of any `cargo test` runs since the last command.
     let progress = Progress::edit(repo, |_| ())?;
     say!("\n  {}\n", "Redis High Availability by Hand".bold());
-    let mut stale = Vec::new();
+    let (mut stale, mut unscored) = (Vec::new(), Vec::new());
     for lab in &repo.labs {
         stale.extend(history::stale(repo, lab, &progress)?);
+        unscored.extend(progress.unscored(repo, lab)?);
     }
-    labs(repo, &progress, &stale)?;
+    stale.retain(|id| !unscored.contains(id));
+    labs(repo, &progress, &stale, &unscored)?;
     println!();
-    explain_stale(&stale);
-    let here = &repo.labs[current(repo, &progress).unwrap_or(0)];
+    footnote("* Changed since the last score:", &stale);
+    footnote("? Written, but no score is stored:", &unscored);
+    let current =
+        current_with(repo, &progress, |lab| unscored.iter().any(|id| exercises::number(id).0 == lab.id));
+    let here = &repo.labs[current.unwrap_or(0)];
     costs(repo, here, &stale);
     let exercises = exercises::load(repo, here)?;
     let is_finished = passes(here, &exercises, &progress);
     if is_finished && !exercises.iter().any(|exercise| exercise.core && stale.contains(&exercise.id)) {
         finished(repo, here, &progress)?;
     }
-    let next = next(repo, &progress)?;
+    let next = next_from(repo, &progress, current)?;
     let watch = format!("cargo workbook watch {}", next.as_ref().map_or(1, |(lab, _)| lab.id));
     match next {
+        Some((_, exercise)) if unscored.contains(&exercise.id) => {
+            say!("  {}  Score your code with the command above, to see what is left.\n", "Next".bold());
+        }
         Some((lab, exercise)) => {
             let name = format!("{} {}", exercise.id, exercise.display_title);
             let name = if lab.has_programs() { format!("{name} (optional)") } else { name };
@@ -62,14 +70,14 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     Ok(())
 }
 
-/// The footnote for results whose code has changed.
-fn explain_stale(stale: &[String]) {
-    if stale.is_empty() {
+/// Explains a mark in the table, and says how to score the exercises that have it.
+fn footnote(label: &str, ids: &[String]) {
+    if ids.is_empty() {
         return;
     }
-    let mut labs: Vec<_> = stale.iter().map(|id| exercises::number(id).0.to_string()).collect();
+    let mut labs: Vec<_> = ids.iter().map(|id| exercises::number(id).0.to_string()).collect();
     labs.dedup();
-    say!("  {} {}", "* Changed since the last score:".yellow().bold(), stale.join(", "));
+    say!("  {} {}", label.yellow().bold(), ids.join(", "));
     say!("        score    cargo workbook score {}\n", labs.join(" "));
 }
 
@@ -111,7 +119,7 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
 
 /// A row for each lab: its core, its extras, its points, its understood exercises and its stars. The points
 /// have no total, because the share that a finished core earns would look like a failing grade.
-fn labs(repo: &Repo, progress: &Progress, stale: &[String]) -> Result<()> {
+fn labs(repo: &Repo, progress: &Progress, stale: &[String], unscored: &[String]) -> Result<()> {
     let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
     // A row is 56 columns wide without its title.
     let width = terminal::columns().map_or(widest, |columns| columns.saturating_sub(56).min(widest));
@@ -127,23 +135,32 @@ fn labs(repo: &Repo, progress: &Progress, stale: &[String]) -> Result<()> {
     };
     row("", "", ["written", "extras", "points", "understood", ""]);
     for lab in &repo.labs {
-        let exercises = exercises::load(repo, lab)?;
+        let (tasks, exercises): (Vec<_>, Vec<_>) =
+            exercises::load_all(repo, lab)?.into_iter().partition(|exercise| exercise.world.is_some());
         let passing = exercises.iter().filter(|exercise| progress.passed(&exercise.id));
         let points: u64 = passing.map(|exercise| exercise.points).sum();
-        let task = exercises::task(repo, lab)?;
-        let stars = task.map_or(String::new(), |task| stars(progress, &task.id) + mark(stale, &task.id));
+        let stars = tasks.first().map_or(String::new(), |task| {
+            stars(progress, &task.id) + if unscored.contains(&task.id) { "?" } else { mark(stale, &task.id) }
+        });
+        let is_unscored =
+            |core: bool| exercises.iter().any(|one| one.core == core && unscored.contains(&one.id));
         let is_stale = |core: bool| exercises.iter().any(|one| one.core == core && stale.contains(&one.id));
         let extras = || exercises.iter().filter(|exercise| !exercise.core);
         let extras = match (extras().filter(|extra| progress.passed(&extra.id)).count(), extras().count()) {
             (_, 0) => String::new(),
-            (passed, all) => format!("{passed} of {all}{}", if is_stale(false) { "*" } else { "" }),
+            (passed, all) => format!(
+                "{} of {all}{}",
+                count(passed as u64, is_unscored(false)),
+                if is_stale(false) { "*" } else { "" }
+            ),
         };
         let questions = questions::load(&repo.root, lab.id)?;
         let quizzed = || exercises.iter().filter_map(|one| progress.understood(&one.id, &questions));
         let understood = format!("{} of {}", quizzed().filter(|is| *is).count(), quizzed().count());
         let (passed, all) = core(&exercises, progress);
+        let passed = count(passed, is_unscored(true));
         let (core, understood) = match lab.has_programs() {
-            true if !progress.has_begun(lab) => ("optional".to_string(), String::new()),
+            true if !progress.has_begun(lab) && !is_unscored(true) => ("optional".to_string(), String::new()),
             true => (format!("done: {passed} of {all}"), String::new()),
             false => (format!("core: {passed} of {all}"), understood),
         };
@@ -152,9 +169,19 @@ fn labs(repo: &Repo, progress: &Progress, stale: &[String]) -> Result<()> {
             true => format!("{core} ✓").green().to_string(),
             false => core,
         };
-        row(&lab.id.to_string(), &lab.title, [&core, &extras, &points.to_string(), &understood, &stars]);
+        let points = count(points, is_unscored(true) || is_unscored(false));
+        row(&lab.id.to_string(), &lab.title, [&core, &extras, &points, &understood, &stars]);
     }
     Ok(())
+}
+
+/// A number in the table. It has a question mark if unscored code may add to it.
+fn count(number: u64, has_unscored: bool) -> String {
+    match (number, has_unscored) {
+        (_, false) => number.to_string(),
+        (0, true) => "?".to_string(),
+        (_, true) => format!("{number}?"),
+    }
 }
 
 fn mark(stale: &[String], id: &str) -> &'static str {

@@ -35,7 +35,10 @@ fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Ques
         for lab in &repo.labs {
             let questions = questions::load(&repo.root, lab.id)?;
             let is_answered = |question: &Question| progress.questions.contains_key(&question.id);
-            if progress.has_begun(lab) || questions.iter().any(is_answered) {
+            if progress.has_begun(lab)
+                || questions.iter().any(is_answered)
+                || !progress.unscored(repo, lab)?.is_empty()
+            {
                 pool.extend(questions);
             }
         }

@@ -10,6 +10,7 @@ use lessons::programs::Program;
 use lessons::questions::{self, Question};
 use serde_json::Value;
 use tempfile::{NamedTempFile, TempPath};
+use terminal::say;
 
 use crate::exercises::{self, Exercise};
 use crate::name::Name;
@@ -22,10 +23,19 @@ pub(crate) fn cargo() -> Command {
     Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// The index of the learner's current lab: the most recently scored one, or else the highest with a result.
+/// The index of the learner's current lab: the most recently scored one, or else the highest that is begun.
 pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
+    current_with(repo, progress, |lab| progress.unscored(repo, lab).is_ok_and(|ids| !ids.is_empty()))
+}
+
+/// Like [`current`], for a caller that has already searched the labs for unscored code.
+pub(crate) fn current_with(
+    repo: &Repo,
+    progress: &Progress,
+    has_unscored: impl Fn(&Lab) -> bool,
+) -> Option<usize> {
     let scored = repo.labs.iter().position(|lab| Some(lab.id) == progress.current_lab);
-    scored.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab)))
+    scored.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab) || has_unscored(lab)))
 }
 
 /// The first failing exercise in this lab, or by default in the learner's current lab. The exercises that
@@ -62,7 +72,12 @@ pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exer
     next_from(repo, progress, current(repo, progress))
 }
 
-fn next_from(repo: &Repo, progress: &Progress, here: Option<usize>) -> Result<Option<(Lab, Exercise)>> {
+/// Like [`next`], given the index of the current lab.
+pub(crate) fn next_from(
+    repo: &Repo,
+    progress: &Progress,
+    here: Option<usize>,
+) -> Result<Option<(Lab, Exercise)>> {
     let (before, after) = repo.labs.split_at(here.unwrap_or(0));
     type Filter = fn(&Exercise) -> bool;
     let passes: [(bool, Filter); 5] = [
@@ -123,6 +138,26 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
     Ok(passed)
 }
 
+/// Scores the code in a lab or an exercise that has no score, for a command that depends on the result. The
+/// default is the current lab.
+pub(crate) fn score_unscored(repo: &Repo, name: Option<Name>) -> Result<()> {
+    let progress = Progress::load(repo)?;
+    let lab = match name {
+        Some(name) => repo.lab(name.lab)?,
+        None => &repo.labs[current(repo, &progress).unwrap_or(0)],
+    };
+    let mut ids = progress.unscored(repo, lab)?;
+    ids.retain(|id| name.is_none_or(|name| name.exercise.is_none() || name.to_string() == *id));
+    if ids.is_empty() {
+        return Ok(());
+    }
+    say!("\n  No score is stored for your code of {}. Scoring it now …", ids.join(", "));
+    let digests = history::digests(repo, lab)?;
+    // If the lab does not compile, the compiler's messages say so, and the exercises do not pass.
+    let report = run_suite(repo, &lab.package(), &ids, false)?;
+    report.map_or(Ok(()), |report| remember(repo, lab, &report, &digests, None))
+}
+
 /// Fails if the lab or exercise does not exist.
 pub(crate) fn require(repo: &Repo, name: Name) -> Result<()> {
     match name.exercise {
@@ -170,7 +205,7 @@ pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: Name, rows: Option<u
 }
 
 /// Saves a result. The `digests` are from before the build, so an edit during the run makes the result stale.
-/// Scoring all labs has no `selection`, and changes neither the current lab nor the current exercise.
+/// Without a `selection`, as when all labs are scored, the current lab and exercise stay the same.
 fn remember(
     repo: &Repo,
     lab: &Lab,

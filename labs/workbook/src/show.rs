@@ -34,6 +34,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     let exercise = match name {
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?.1,
         _ => {
+            scoring::score_unscored(repo, name)?;
             let failing = scoring::failing(repo, name.map(|name| name.lab))?;
             failing.context("no exercise of this lab failed when it was last scored. To score it again: cargo workbook score")?
         }

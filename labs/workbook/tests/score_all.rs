@@ -6,6 +6,8 @@
 
 #[path = "score_all/progress.rs"]
 mod progress;
+#[path = "score_all/unscored.rs"]
+mod unscored;
 #[cfg(target_os = "linux")]
 #[path = "score_all/watch.rs"]
 mod watch;

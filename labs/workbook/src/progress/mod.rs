@@ -3,6 +3,7 @@
 
 mod file;
 pub(crate) mod history;
+mod unscored;
 
 use std::collections::BTreeMap;
 use std::fs;

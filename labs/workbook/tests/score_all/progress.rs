@@ -31,7 +31,7 @@ fn write(copy: &TempDir, id: &str, body: &str) {
 }
 
 #[track_caller]
-fn assert_says(copy: &TempDir, args: &[&str], text: &str) -> String {
+pub(super) fn assert_says(copy: &TempDir, args: &[&str], text: &str) -> String {
     let (_, output) = workbook(copy, args);
     assert!(output.contains(text), "no {text:?} in:\n{output}");
     output

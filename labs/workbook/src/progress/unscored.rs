@@ -1,0 +1,57 @@
+//! Finds code that is written but has no score.
+//!
+//! `cargo test` stores its results in `target`, and they reach `progress.toml` only when the workbook next
+//! saves that file. So after `cargo clean`, or in a new clone of the answers, only the code shows what the
+//! learner has done.
+
+use anyhow::Result;
+use lessons::programs::Program;
+
+use super::{LastScore, Progress, history};
+use crate::author::generate;
+use crate::code::{is_todo, normalised};
+use crate::exercises::{self, Exercise};
+use crate::region::{self, Region};
+use crate::repo::{Lab, Repo};
+use crate::source;
+
+impl Progress {
+    /// The exercises of a lab that are written, at least in part, but have no score.
+    pub(crate) fn unscored(&self, repo: &Repo, lab: &Lab) -> Result<Vec<String>> {
+        let mut written = exercises::load_all(repo, lab)?;
+        written.retain(|exercise| !self.done(&exercise.id) && is_written(repo, lab, exercise));
+        if written.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (scored, current) = (history::read(repo, lab).digests, history::digests(repo, lab)?);
+        let has_score = |id: &String| match self.exercises.get(id).map(|entry| entry.state) {
+            None | Some(LastScore::Never) => false,
+            // If the digest is gone, a later result that passed may have been deleted with it.
+            Some(_) if self.failed(id) => scored.contains_key(id),
+            // Code that reaches a `todo!` scores as "not started", which holds until the code changes.
+            Some(_) => scored.get(id) == current.get(id),
+        };
+        Ok(written.into_iter().map(|exercise| exercise.id).filter(|id| !has_score(id)).collect())
+    }
+}
+
+/// Whether the exercise differs from its starter in more than comments and layout.
+fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
+    let folder = repo.path(&lab.lab);
+    if Program::of(&exercise.id).is_some_and(|program| matches!(program.command(&folder), Ok(Some(_)))) {
+        return true;
+    }
+    let path = folder.join(&exercise.file);
+    let Ok(text) = source::read(&path) else { return false };
+    let mut regions = region::parse(&path, &text).unwrap_or_default();
+    regions.retain(|region| region.id == exercise.id);
+    if regions.is_empty() {
+        // The learner has removed a marker, which does not keep the code from being scored.
+        return !normalised(&text).contains(&generate::todo(exercise));
+    }
+    let is_changed = |region: &Region| {
+        let code = normalised(&region.body(&text).join("\n"));
+        !is_todo(&code) && code != normalised(&generate::first_body(exercise, region))
+    };
+    regions.iter().any(is_changed)
+}
