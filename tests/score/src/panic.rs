@@ -60,7 +60,7 @@ pub(crate) fn set_hook(with_backtrace: bool) {
         // `{:#}` prints absolute paths.
         let capture = || allocator::without_cap(|| frames(&format!("{:#}", Backtrace::force_capture())));
         // For a panic inside a library, report the code that called it.
-        let caller = || capture().into_iter().find_map(|frame| frame.location);
+        let caller = || capture().into_iter().find_map(|frame| in_repository(&frame.location?));
         let message = text_of(info.payload());
         // Resolving symbols is slow, and every unwritten exercise ends in such a panic.
         let with_backtrace = with_backtrace && judge::unwritten(&message).is_none();
@@ -134,7 +134,7 @@ pub(crate) fn printed_frames(output: &[String], file: &str) -> Vec<String> {
 
 struct Frame {
     function: String,
-    /// The location, if it is [`in_repository`].
+    /// The location as printed. A build without debug information has none.
     location: Option<String>,
 }
 
@@ -143,7 +143,7 @@ fn frames(backtrace: &str) -> Vec<Frame> {
     let mut frames: Vec<Frame> = Vec::new();
     for line in backtrace.lines().map(str::trim) {
         match (line.strip_prefix("at "), frames.last_mut()) {
-            (Some(location), Some(frame)) => frame.location = in_repository(location),
+            (Some(location), Some(frame)) => frame.location = Some(location.to_string()),
             _ => {
                 let symbol =
                     line.split_once(" - ").or(line.split_once(": ")).map_or(line, |(_, symbol)| symbol);
@@ -164,11 +164,20 @@ fn without_hashes(symbol: &str) -> String {
 
 fn learners_frames(frames: Vec<Frame>) -> Vec<String> {
     let describe = |Frame { function, location }: Frame| match location {
-        Some(at) => (at.starts_with("labs/") && at.contains("/src/")).then(|| format!("{function} at {at}")),
-        // A build without debug information has only the names.
-        None => function.trim_start_matches('<').starts_with("lab_").then_some(function),
+        Some(location) => {
+            let at = in_repository(&location)?;
+            (at.starts_with("labs/") && at.contains("/src/")).then(|| format!("{function} at {at}"))
+        }
+        None => is_in_lab(&function).then_some(function),
     };
     frames.into_iter().filter_map(describe).take(MAX_FRAMES).collect()
+}
+
+/// Judges a function by its name alone. With v0 mangling, the compiler's adapter for a closure begins with
+/// the closure's crate too: `<lab_2::trim::{closure#0} as core::ops::function::FnOnce<()>>::call_once`.
+fn is_in_lab(function: &str) -> bool {
+    let is_adapter = ["::Fn<", "::FnMut<", "::FnOnce<"].iter().any(|name| function.contains(name));
+    function.starts_with("lab_") || function.starts_with("<lab_") && !is_adapter
 }
 
 #[cfg(test)]
@@ -212,6 +221,15 @@ mod tests {
             learners_frames(frames(backtrace)),
             ["lab_0::head at labs/lab-0-wire/src/a.rs:9:5", "<lab_0::Parser<[u8]>>::head"]
         );
+    }
+
+    #[test]
+    fn library_frames_that_are_named_after_a_labs_type_are_left_out() {
+        let backtrace = "0: 0x1 - <lab_0::Line as core::fmt::Display>::fmt
+            1: 0x2 - <lab_0::Line as alloc::string::ToString>::to_string
+                at /rustc/x/library/alloc/src/string.rs:1:2
+            2: 0x3 - <lab_0::head::{closure#0} as core::ops::function::FnOnce<()>>::call_once";
+        assert_eq!(learners_frames(frames(backtrace)), ["<lab_0::Line as core::fmt::Display>::fmt"]);
     }
 
     #[test]
