@@ -146,6 +146,11 @@ fn the_children_of_a_program_are_killed_with_it() {
         let mut process = run.start(&[])?;
         let child = process.read_line("no process ID")?;
         let is_running = || {
+            // A slim container has no `ps`, and macOS has no `/proc`.
+            if cfg!(target_os = "linux") {
+                let stat = std::fs::read_to_string(format!("/proc/{child}/stat"));
+                return stat.is_ok_and(|stat| !stat.contains(") Z "));
+            }
             let state = Command::new("ps").args(["-o", "stat=", "-p", &child]).output().unwrap().stdout;
             state.trim_ascii().first().is_some_and(|state| *state != b'Z')
         };

@@ -32,7 +32,7 @@ fn twice(kind: &str, number: u64) -> u64 {
         "squares" => number * number,
         // Begins to fail as "squares" does.
         "unchanged" => number,
-        "wrong_then_panics" => [0, 7, 4][number as usize],
+        "wrong_then_panics" => look_up([0, 7, 4], number),
         "unlucky" if number > 900 => 0,
         // Prints in every case, and is wrong in one.
         "chatty" => {
@@ -43,7 +43,7 @@ fn twice(kind: &str, number: u64) -> u64 {
         }
         "panics" => {
             println!("twice of {number}?");
-            [0, 2, 4][number as usize]
+            look_up([0, 2, 4], number)
         }
         "loops" => {
             while hint::black_box(number) == 3 {}
@@ -60,10 +60,15 @@ fn twice(kind: &str, number: u64) -> u64 {
         // Panics with hardly any memory left.
         "stuffed" => {
             let hoard = hint::black_box(vec![1u8; (MEMORY_MB << 20) - (64 << 10)]);
-            [0, 2, 4][number as usize] + u64::from(hoard[0]) - 1
+            look_up([0, 2, 4], number) + u64::from(hoard[0]) - 1
         }
         _ => number + number,
     }
+}
+
+/// Panics with its own message, so that no snapshot depends on the wording of the standard library.
+fn look_up(table: [u64; 3], index: u64) -> u64 {
+    *table.get(index as usize).unwrap_or_else(|| panic!("the table has no entry {index}"))
 }
 
 /// Exercise 9.2, as each kind of answer writes it.

@@ -87,11 +87,10 @@ impl SmallBook {
     }
 }
 
-/// The path of the binary built from `examples/pretend.rs`. Cargo builds examples next to the tests.
+/// The path of the binary built from `examples/pretend.rs`. Cargo puts `examples` next to the programs.
 fn pretend() -> PathBuf {
-    let test = std::env::current_exe().expect("the path of this test");
-    let target = test.parent().and_then(Path::parent).expect("target/debug/deps");
-    let path = target.join("examples").join(format!("pretend{}", std::env::consts::EXE_SUFFIX));
+    let examples = Path::new(env!("CARGO_BIN_EXE_proof")).with_file_name("examples");
+    let path = examples.join(format!("pretend{}", std::env::consts::EXE_SUFFIX));
     assert!(path.is_file(), "{} is missing: `cargo build -p proof --examples`", path.display());
     path
 }
