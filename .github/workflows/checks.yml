@@ -28,7 +28,7 @@ jobs:
         part: >-
           ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
           && '["lints", "tests", "book", "nightly-node", "nightly-seeds", "nightly-suites", "nightly-drills", "nightly-releases",
-          "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages"]'
+          "nightly-sessions", "nightly-shells", "nightly-platforms", "nightly-deployment", "nightly-pages", "nightly-rust"]'
           || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
@@ -54,7 +54,7 @@ jobs:
       # A container may mount no file system, which the sessions with a full disk need.
       - run: bash .ci/run --strict --allow-skip 'user namespaces for' ${{ matrix.part }}
 
-  # On the systems that most readers have.
+  # On the systems that most readers have, with the Rust that they install.
   reader:
     strategy:
       fail-fast: false
@@ -67,7 +67,7 @@ jobs:
         shell: bash
     steps:
       - uses: actions/checkout@v7
-      - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
+      - run: rustup toolchain install stable --profile minimal --no-self-update && rustup default stable
       - run: bash .ci/reader
 
   # The only job that needs GitHub Pages.
