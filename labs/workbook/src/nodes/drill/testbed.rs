@@ -52,8 +52,9 @@ pub(super) fn choose_server(repo: &Repo, requested: Option<&Path>) -> Result<Pat
 
 /// The context of an error that the learner's program cannot have caused.
 #[derive(Debug)]
-enum DrillError {
+pub(super) enum DrillError {
     Start,
+    Command,
     Inject,
 }
 
@@ -61,6 +62,7 @@ impl fmt::Display for DrillError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             DrillError::Start => "cannot start the nodes",
+            DrillError::Command => "a server has failed a command of the drill",
             DrillError::Inject => "cannot inject the fault",
         })
     }
@@ -219,10 +221,12 @@ pub(super) fn ask(node: &Node, command: &str) -> Result<String> {
     talk::request(node.port, &[command]).with_context(|| format!("{} does not answer `{command}`", node.name))
 }
 
-/// Sends a command that must succeed.
+/// Sends a command that must succeed to one of the drill's own servers.
 pub(super) fn execute(node: &Node, command: &str) -> Result<String> {
-    let reply = ask(node, command)?;
-    ensure!(!reply.starts_with("(error)"), "{} answers `{command}` with `{reply}`", node.name);
+    let reply = ask(node, command).context(DrillError::Command)?;
+    if reply.starts_with("(error)") {
+        return Err(anyhow!("{} answers `{command}` with `{reply}`", node.name).context(DrillError::Command));
+    }
     Ok(reply)
 }
 

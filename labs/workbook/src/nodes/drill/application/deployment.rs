@@ -3,12 +3,12 @@
 //! All keys have one hash tag, so a cluster has only one master that matters: node-0. No master is replaced
 //! unless a fault asks for it, because a failover on a busy machine would otherwise change the result.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::ValueEnum;
 
 use super::relay::{Action, Relay};
 use crate::nodes::drill::testbed::sharding::{create_cluster, set_node_timeout};
-use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
+use crate::nodes::drill::testbed::{DrillError, Testbed, address, ask, execute, info};
 use crate::nodes::process::{self, Signal};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};
@@ -223,8 +223,10 @@ impl Deployment {
         testbed.wait(|_| {
             let reply = ask(receiver, &command)?;
             let is_done = || has_role(successor, "master") && has_role(master, "slave");
-            ensure!(wait_until(HANDOVER_POLLS, is_done), "`{command}` has no effect. Its reply is `{reply}`");
-            Ok(())
+            if wait_until(HANDOVER_POLLS, is_done) {
+                return Ok(());
+            }
+            Err(anyhow!("`{command}` has no effect. Its reply is `{reply}`").context(DrillError::Inject))
         })?;
         match self.shape {
             // A sentinel disconnects the clients of a node that it reconfigures. The old master already
