@@ -153,17 +153,13 @@ impl Context<'_> {
         Snapshot::begin_commands(self.keyspace, header.into())
     }
 
-    /// Opens the AOF for appending after it was loaded, or was found missing. `old_style` means that the
-    /// single file of Redis 6 or older was loaded.
-    pub(super) fn open_aof_after_load(&mut self, manifest: Manifest, sizes: (u64, u64), old_style: bool) {
+    /// Opens the AOF for appending after it was loaded, or was found missing.
+    pub(super) fn open_aof_after_load(&mut self, manifest: Manifest, sizes: (u64, u64)) {
         let aof = &mut self.persistence.aof;
         aof.on = true;
         aof.manifest = manifest;
         (aof.base_size, aof.increment_size) = sizes;
         aof.last_sync = self.now;
-        if old_style {
-            self.adopt_old_style();
-        }
         let mut changed = false;
         if self.persistence.aof.manifest.base.is_none() && self.persistence.aof.manifest.increments.is_empty()
         {
@@ -193,24 +189,6 @@ impl Context<'_> {
         }
         self.remove_history();
         self.persistence.aof.size_at_rewrite = self.persistence.aof.size();
-    }
-
-    /// Turns the single file of Redis 6 or older into the base. As in Redis, the manifest is written first,
-    /// and then the file is moved. After a crash in between, loading finds the file at its old path.
-    fn adopt_old_style(&mut self) {
-        let name = self.config.appendfilename.clone();
-        let manifest = &mut self.persistence.aof.manifest;
-        manifest.last_base = 1;
-        manifest.base = Some(Part { name: name.clone(), number: 1 });
-        let text = manifest.to_text();
-        self.replace_file(self.manifest_path(), text.into());
-        let file = self.file_ids.allocate();
-        self.file(FileEffect::Open { file, name: name.clone() });
-        self.file(FileEffect::Commit { file, to: Some(self.aof_path(&name)) });
-        let folder = &self.config.appenddirname;
-        self.notice(format!(
-            "Successfully migrated an old-style AOF file ({name}) into the AOF directory ({folder})."
-        ));
     }
 
     /// Has the AOF been enabled, with its first base still incomplete?

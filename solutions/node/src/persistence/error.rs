@@ -17,6 +17,10 @@ pub(super) enum LoadError {
         why: String,
         at: u64,
     },
+    /// A line of the command or annotation at byte `at` does not end with CR LF.
+    LineEnd {
+        at: u64,
+    },
     /// The command at byte `at` cannot be applied.
     Apply {
         error: ApplyError,
@@ -26,6 +30,8 @@ pub(super) enum LoadError {
     Truncated,
     /// A part other than the last is truncated.
     TruncatedInTheMiddle,
+    /// The single file of Redis 6 or older cannot become the base. Holds the system's error message.
+    Upgrade(String),
 }
 
 impl From<RdbError> for LoadError {
@@ -50,6 +56,12 @@ impl LoadError {
                 "Bad file format reading the append only file {name}: make a backup of your AOF file, then \
                  use ./redis-check-aof --fix <filename.manifest> ({why}, at byte {at})"
             ),
+            // Redis recommends `redis-check-aof --fix` here too, which would discard the converted commands.
+            LoadError::LineEnd { at } => format!(
+                "Bad file format reading the append only file {name}: a line does not end with CR LF, in the \
+                 command at byte {at}. Git or an editor may have converted the line ends. Restore the \
+                 original file, or make a backup and convert them back"
+            ),
             LoadError::Apply { error, at } => explain(error, name, *at),
             LoadError::Truncated => format!(
                 "Unexpected end of file reading the append only file {name}. You can: 1) Make a backup of \
@@ -58,6 +70,9 @@ impl LoadError {
             ),
             LoadError::TruncatedInTheMiddle => {
                 format!("Fatal error: the truncated file {name} is not the last file")
+            }
+            LoadError::Upgrade(why) => {
+                format!("Can't move the old-style AOF file {name} into the AOF directory: {why}")
             }
         }
     }

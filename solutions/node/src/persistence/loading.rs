@@ -6,7 +6,7 @@
 //! decide which data to give up.
 //!
 //! Redis 6 and older kept the AOF as a single file next to `dump.rdb`. If there is no manifest, or only one
-//! from an interrupted upgrade, that file is loaded and then becomes the base: see `aof`.
+//! from an interrupted upgrade, that file is loaded and then becomes the base: see `opening`.
 //!
 //! A master drops expired keys from an RDB file. If replicas can resume from the file's replication offset,
 //! the backlog starts with a `DEL` for each dropped key. With an AOF, expired keys are kept until loading
@@ -19,6 +19,7 @@ use keyspace::{Keyspace, rdb};
 use super::error::LoadError;
 use super::machine::{Context, Output};
 use super::manifest::Manifest;
+use super::opening::Step;
 use super::reload::Reload;
 use super::replay::Commands;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
@@ -26,19 +27,19 @@ use crate::layers::sharding::key_slot;
 
 pub(super) struct Loading {
     pub(super) begun: Millis,
-    file: FileId,
+    pub(super) file: FileId,
     pub(super) name: String,
     pub(super) stage: Stage,
     /// The append-only file is being loaded, not the RDB file.
     aof: bool,
-    manifest: Manifest,
+    pub(super) manifest: Manifest,
     /// The index of the part that is being read. The base is 0.
     part: usize,
     /// The base is the single file of Redis 6 or older, at its old path.
-    old_style: bool,
+    pub(super) old_style: bool,
     /// The bytes read so far: in total, and of the base.
     pub(super) bytes: u64,
-    base_bytes: u64,
+    pub(super) base_bytes: u64,
     /// A key or a command has been read.
     pub(super) has_data: bool,
     /// Loading has failed, and the process is about to exit.
@@ -57,8 +58,8 @@ pub(super) enum Stage {
     Part,
     Rdb(Box<rdb::Loader>),
     Commands(Box<Commands>),
-    /// Everything is loaded. Waiting for the manifest that lists the new increment.
-    Opening,
+    /// Everything is loaded, and the append-only file is being prepared for appending.
+    Opening(Step),
 }
 
 impl Loading {
@@ -104,7 +105,7 @@ impl Loading {
 
     /// Is loading complete, with the append-only file still being opened?
     pub(super) fn is_opening(&self) -> bool {
-        matches!(self.stage, Stage::Opening)
+        matches!(self.stage, Stage::Opening(_))
     }
 }
 
@@ -144,7 +145,7 @@ impl Context<'_> {
             Some(Stage::Written(position)) if !aof.is_recording() || aof.written >= *position => {
                 self.load_aof_again();
             }
-            Some(Stage::Opening) if !aof.is_writing_manifest() => {
+            Some(Stage::Opening(Step::OpenIncrement)) if !aof.is_writing_manifest() => {
                 self.persistence.loading = None;
                 self.end_start();
             }
@@ -167,12 +168,9 @@ impl Context<'_> {
         if loading.reload.is_some() {
             return self.reload_event(loading, event);
         }
-        let outcome = match event {
-            FileEvent::Piece(bytes) => self.load_piece(&mut loading, bytes).map(|()| true),
-            FileEvent::End => self.load_end(&mut loading),
-            FileEvent::Missing => self.load_missing(&mut loading),
-            FileEvent::Failed(why) => Err(LoadError::Read(why)),
-            FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => Ok(true),
+        let outcome = match loading.stage {
+            Stage::Opening(step) => self.opening_event(&mut loading, step, event).map(|()| true),
+            _ => self.reading_event(&mut loading, event),
         };
         match outcome {
             Ok(true) => self.persistence.loading = Some(loading),
@@ -187,6 +185,17 @@ impl Context<'_> {
         }
     }
 
+    /// Handles an event of the file that is being read. Returns `Ok(false)` after the last file.
+    fn reading_event(&mut self, loading: &mut Loading, event: FileEvent<'_>) -> Result<bool, LoadError> {
+        match event {
+            FileEvent::Piece(bytes) => self.load_piece(loading, bytes).map(|()| true),
+            FileEvent::End => self.load_end(loading),
+            FileEvent::Missing => self.load_missing(loading),
+            FileEvent::Failed(why) => Err(LoadError::Read(why)),
+            FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => Ok(true),
+        }
+    }
+
     pub(super) fn load_piece(&mut self, loading: &mut Loading, bytes: &[u8]) -> Result<(), LoadError> {
         loading.bytes += bytes.len() as u64;
         if let Stage::Part = loading.stage {
@@ -196,7 +205,7 @@ impl Context<'_> {
         }
         match &mut loading.stage {
             Stage::Manifest(text) => text.extend_from_slice(bytes),
-            Stage::Part | Stage::Written(_) | Stage::Opening => {}
+            Stage::Part | Stage::Written(_) | Stage::Opening(_) => {}
             Stage::Rdb(loader) => {
                 let before = loader.keys_loaded();
                 let taken = loader.feed_until_end(bytes)?;
@@ -237,7 +246,7 @@ impl Context<'_> {
                 return self.load_first(loading);
             }
             // An empty file holds no command.
-            Stage::Part | Stage::Written(_) | Stage::Opening => {}
+            Stage::Part | Stage::Written(_) | Stage::Opening(_) => {}
             stage @ Stage::Rdb(_) => {
                 loading.stage = stage;
                 self.end_rdb(loading)?;
@@ -307,7 +316,7 @@ impl Context<'_> {
         true
     }
 
-    fn read_next(&mut self, loading: &mut Loading, name: String) {
+    pub(super) fn read_next(&mut self, loading: &mut Loading, name: String) {
         loading.file = self.file_ids.allocate();
         loading.name.clone_from(&name);
         self.file(FileEffect::Read { file: loading.file, name });
@@ -436,9 +445,7 @@ impl Context<'_> {
             if loading.bytes > 0 {
                 self.notice(format!("DB loaded from append only file: {seconds:.3} seconds"));
             }
-            let sizes = (loading.base_bytes, loading.bytes - loading.base_bytes);
-            self.open_aof_after_load(std::mem::take(&mut loading.manifest), sizes, loading.old_style);
-            loading.stage = Stage::Opening;
+            self.begin_opening(&mut loading);
             self.persistence.loading = Some(loading);
             return self.continue_loading();
         }

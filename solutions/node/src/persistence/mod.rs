@@ -6,7 +6,8 @@
 //! - `job`: the one snapshot that may be in progress, for replicas, the RDB file or an AOF base.
 //! - `commands`, `rdb_file`: `SAVE`, `BGSAVE`, save points and shutdown.
 //! - `sync_file`: the RDB file that a full synchronisation leaves on a replica.
-//! - `loading`, `replay`, `reload`, `error`: reading files at startup and for `DEBUG RELOAD`.
+//! - `loading`, `replay`, `tail`, `reload`, `error`: reading files at startup and for `DEBUG RELOAD`.
+//! - `opening`: preparing a loaded AOF for appending.
 //! - `manifest`, `aof`: the AOF's parts, in Redis 7's layout, and rewrites.
 //! - `feed`, `outcome`: appending to the AOF, durability, and failed writes.
 //!
@@ -24,6 +25,8 @@
 //! - With save points, `FLUSHALL` saves the RDB file after the commands that arrived together with it, so the
 //!   file can hold their keys. Redis saves an empty file at once, with the replication offset from before the
 //!   `FLUSHALL`.
+//! - If an increment exists at startup but no manifest lists one, the new increment gets the next free
+//!   number. Redis appends to the existing file, and loads its old commands at the next start.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 
@@ -36,11 +39,13 @@ mod job;
 mod loading;
 mod machine;
 mod manifest;
+mod opening;
 mod outcome;
 mod rdb_file;
 mod reload;
 mod replay;
 mod sync_file;
+mod tail;
 
 use core_types::Millis;
 

@@ -11,6 +11,7 @@ use keyspace::Effects;
 use super::error::{LoadError, file_name};
 use super::loading::{Loading, Stage};
 use super::machine::{Context, Output};
+use super::tail::{self, Damage};
 use crate::config::PropagationError;
 use crate::effect::FileEffect;
 use crate::layers::wire::{CommandDecoder, Limits};
@@ -73,6 +74,9 @@ impl Context<'_> {
                         length
                     }
                     Ok(None) => break,
+                    Err(_) if tail::check(rest) == Err(Damage::LineEnd) => {
+                        return Err(LoadError::LineEnd { at });
+                    }
                     Err(error) => return Err(malformed(error.to_string())),
                 },
                 _ => return Err(malformed("a command does not begin with '*'".into())),
@@ -167,7 +171,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Handles the end of a part. An incomplete command or transaction in the last part is truncated.
+    /// Handles the end of a part. An incomplete command or transaction in the last part is truncated, but
+    /// only if an interrupted write can explain it.
     pub(super) fn end_commands(
         &mut self,
         loading: &mut Loading,
@@ -177,6 +182,11 @@ impl Context<'_> {
         if pending.is_empty() && commands.transaction.is_none() {
             return Ok(());
         }
+        let at = commands.read;
+        tail::check(pending).map_err(|damage| match damage {
+            Damage::LineEnd => LoadError::LineEnd { at },
+            Damage::Syntax => LoadError::Format { why: "the file ends with a malformed command".into(), at },
+        })?;
 
         // An incomplete annotation loses no data. Remove it, or the next appended command would become part
         // of it.

@@ -4,16 +4,8 @@ use core_types::Millis;
 use keyspace::rdb::crc64;
 use node::config::Config;
 
-use super::{MANIFEST, append_only, plain};
+use super::{BASE, INCREMENT, MANIFEST, append_only, command, fatal_error, plain};
 use crate::harness::{Disk, Process, START};
-
-const BASE: &str = "appendonlydir/appendonly.aof.1.base.rdb";
-const INCREMENT: &str = "appendonlydir/appendonly.aof.1.incr.aof";
-
-fn command(words: &[&str]) -> String {
-    let words = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len()));
-    format!("*{}\r\n{}", words.len(), words.collect::<String>())
-}
 
 /// An RDB file of this version, with `body` between its header and its EOF marker.
 fn rdb(version: u32, body: &[u8]) -> Vec<u8> {
@@ -22,12 +14,6 @@ fn rdb(version: u32, body: &[u8]) -> Vec<u8> {
         file.extend_from_slice(&crc64(&file).to_le_bytes());
     }
     file
-}
-
-/// The last log line of a failed startup.
-fn fatal_error(process: &Process) -> &str {
-    assert_eq!(process.exit, Some(1), "{:#?}", process.log);
-    process.log.last().expect("a reason")
 }
 
 #[test]

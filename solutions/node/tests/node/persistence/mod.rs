@@ -1,5 +1,6 @@
 //! Persistence: writing and loading RDB and append-only files. `transcripts/persistence.txt` has more.
 
+mod damage;
 mod expiries;
 mod foreign;
 mod refusals;
@@ -12,6 +13,19 @@ use node::{ConnId, FileEffect};
 use crate::harness::{Disk, Operation, Process, START};
 
 const MANIFEST: &str = "appendonlydir/appendonly.aof.manifest";
+const BASE: &str = "appendonlydir/appendonly.aof.1.base.rdb";
+const INCREMENT: &str = "appendonlydir/appendonly.aof.1.incr.aof";
+
+fn command(words: &[&str]) -> String {
+    let words = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len()));
+    format!("*{}\r\n{}", words.len(), words.collect::<String>())
+}
+
+/// The last log line of a failed startup.
+fn fatal_error(process: &Process) -> &str {
+    assert_eq!(process.exit, Some(1), "{:#?}", process.log);
+    process.log.last().expect("a reason")
+}
 
 fn plain() -> Config {
     Config::default()
@@ -171,7 +185,7 @@ fn aof_files_have_the_names_and_content_that_redis_expects() {
         "file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n"
     );
     assert_eq!(
-        process.disk.text("appendonlydir/appendonly.aof.1.incr.aof"),
+        process.disk.text(INCREMENT),
         "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n"
     );
     assert_eq!(
@@ -237,18 +251,17 @@ fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
 fn aof_load_truncated_repairs_nothing_but_the_end_of_the_file() {
     let mut process = Process::start(append_only(), Disk::default());
     process.call_on_new_conn("SET a 1");
-    let name = "appendonlydir/appendonly.aof.1.incr.aof";
-    let whole = process.disk.text(name).len();
+    let whole = process.disk.text(INCREMENT).len();
     for tail in
         ["*3\r\n$3\r\nSET\r\n$1\r\nb", "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n2\r\n", "*"]
     {
         let mut disk = process.disk.after_crash();
-        disk.files.get_mut(name).unwrap().extend_from_slice(tail.as_bytes());
+        disk.files.get_mut(INCREMENT).unwrap().extend_from_slice(tail.as_bytes());
         let strict = Process::start(Config { aof_load_truncated: false, ..append_only() }, disk.clone());
         assert_eq!(strict.exit, Some(1));
         let mut again = Process::start(append_only(), disk);
         assert!(again.log.iter().any(|line| line.starts_with("!!! Warning: short read")), "{:#?}", again.log);
-        assert_eq!(again.disk.text(name).len(), whole);
+        assert_eq!(again.disk.text(INCREMENT).len(), whole);
         assert_eq!(again.call_on_new_conn("DBSIZE"), ":1\r\n");
         again.call_on_new_conn("SET c 1");
         assert_eq!(
@@ -258,7 +271,7 @@ fn aof_load_truncated_repairs_nothing_but_the_end_of_the_file() {
     }
     for broken in ["hello\r\n", "*0\r\n", "*1\r\n$x\r\n", "\0\0\0\0"] {
         let mut disk = process.disk.after_crash();
-        let bytes = disk.files.get_mut(name).unwrap();
+        let bytes = disk.files.get_mut(INCREMENT).unwrap();
         bytes.splice(23..23, broken.bytes());
         let again = Process::start(append_only(), disk);
         assert_eq!(again.exit, Some(1), "{broken}");
