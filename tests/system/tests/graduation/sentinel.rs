@@ -43,7 +43,7 @@ impl Setup {
     fn new(engine: Kind, replicas: usize) -> Setup {
         let mut ours = vec![Server::start(Ours, &[])];
         for _ in 0..replicas {
-            ours.push(replica(Ours, &ours[0], 0));
+            ours.push(replica(Ours, &ours[0], 100));
         }
 
         let watch = |_| Sentinel::start(Ours, ours[0].port(), QUORUM);
@@ -114,12 +114,16 @@ fn replica(kind: Kind, of: &Server, priority: u32) -> Server {
     Server::start_replica(kind, of, &["--replica-priority", &priority.to_string()])
 }
 
-/// Adds three real replicas. Only the first of them may be promoted.
+/// Adds three real replicas. Once they have the data, the first becomes the only one that may be promoted.
 fn join(setup: &mut Setup) {
-    for priority in [10, 0, 0] {
-        setup.theirs.push(replica(setup.engine, &setup.ours[0], priority));
+    for _ in 0..3 {
+        setup.theirs.push(replica(setup.engine, &setup.ours[0], 0));
     }
     setup.theirs.iter().for_each(|server| wait_for_small_lag(server, &setup.ours[0]));
+    setup.theirs[0].ok("CONFIG SET replica-priority 10");
+    for server in &setup.ours {
+        server.ok("CONFIG SET replica-priority 0");
+    }
     setup.until_all_see(5);
     setup.until_all_know_priorities(&["0", "0", "0", "0", "10"]);
 }
@@ -138,7 +142,6 @@ fn take_over(setup: &Setup) {
     for server in &setup.theirs {
         server.ok("CONFIG SET replica-priority 100");
     }
-    setup.ours[0].ok("CONFIG SET replica-priority 0");
     setup.until_all_see(5);
     setup.until_all_know_priorities(&["0", "0", "0", "100", "100"]);
 }
