@@ -8,7 +8,7 @@ use core_types::{Frame, Rng};
 use system::compare::alike;
 use system::reply::{bulk, ok};
 use system::topology::each_pair;
-use system::{Server, ask, both, wait};
+use system::{Kind, Server, ask, both, wait};
 
 const AOF: [&str; 2] = ["--appendonly", "yes"];
 
@@ -184,6 +184,57 @@ fn an_aof_corrupted_in_the_middle_is_refused_as_in_redis() {
         for (ours, real) in logs[0].iter().zip(real) {
             assert!(ours.starts_with(real.as_str()), "{logs:#?}");
         }
+    }
+}
+
+/// A server whose increment ends with one `SET`.
+fn with_one_write(kind: Kind) -> Server {
+    let server = Server::start(kind, &AOF);
+    server.run("SET whole 1");
+    wait_until_written(&server, b"whole\r\n$1\r\n1\r\n");
+    server
+}
+
+#[test]
+fn an_aof_with_lf_line_ends_is_refused_as_in_redis() {
+    for kind in both() {
+        let mut server = with_one_write(kind);
+        let (path, bytes) = relaunch_with(&mut server, |bytes| bytes.retain(|byte| *byte != b'\r'));
+        assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
+        assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}");
+        assert!(server.log().contains("Bad file format reading the append only file"), "{kind:?}");
+    }
+}
+
+#[test]
+fn an_increment_survives_a_start_without_its_manifest_as_in_redis() {
+    for kind in both() {
+        let mut server = with_one_write(kind);
+        let path = increment(server.dir());
+        let bytes = std::fs::read(&path).expect("the file");
+        std::fs::remove_file(path.with_file_name("appendonly.aof.manifest")).expect("the manifest");
+        server.restart();
+        assert_eq!(server.run("DBSIZE"), Frame::Integer(0), "{kind:?}");
+        assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}");
+    }
+}
+
+#[test]
+fn an_old_style_aof_is_not_moved_without_a_manifest_as_in_redis() {
+    for kind in both() {
+        let mut server = with_one_write(kind);
+        server.kill();
+        let folder = server.dir().join("appendonlydir");
+        std::fs::rename(increment(server.dir()), server.dir().join("appendonly.aof")).expect("the file");
+        std::fs::remove_dir_all(&folder).expect("the folder");
+        // A directory with the name of the temporary file makes writing the manifest fail.
+        let obstacle = folder.join("temp-appendonly.aof.manifest");
+        std::fs::create_dir_all(&obstacle).expect("a directory");
+        server.relaunch();
+        assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
+        std::fs::remove_dir(&obstacle).expect("the directory");
+        server.restart();
+        assert_eq!(server.run("GET whole"), bulk("1"), "{kind:?}");
     }
 }
 
