@@ -39,8 +39,8 @@ function hostSteps(before, after) {
         if (!old) return [{ text: t("Add {host} ({role}) in zone {zone}.", values), link }];
         if (old.down && !host.down) return [{ text: t("Start {host} again, or replace it in zone {zone}.", values), link }];
         if (old.zone === host.zone) return [];
-        if (host.role !== "master") return [{ text: t("Add a replacement for {host} in zone {zone}, and then remove {host}.", values), link }];
-        const text = t("Add a replica of {host} in zone {zone}, fail over to it, and then remove {host}.", values);
+        if (host.role !== "master") return [{ text: t("Add a replacement for {host} in zone {zone}, verify it, and only then remove {host}.", values), link }];
+        const text = t("Add a replica of {host} in zone {zone}. When it has synchronised, fail over to it, and then remove {host}.", values);
         return [{ text, link: `runbooks.html#${isCluster ? "upgrade-cluster" : "switchover"}` }];
     });
 }
