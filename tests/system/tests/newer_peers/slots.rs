@@ -114,6 +114,25 @@ fn our_replicas_follow_atomic_migrations_of_newer_masters() {
     });
 }
 
+/// Redis 8.8 does not count the keys of a slot that it neither owns nor imports.
+#[test]
+fn keys_stranded_on_newer_servers_are_found_and_collected() {
+    each_newer(|newer| {
+        let cluster = Cluster::masters(&[newer; 3], &[]);
+        let (owner, other) = (&cluster.servers[0], &cluster.servers[1]);
+        owner.ok("MSET {b}1 1 {b}2 2 {b}3 3");
+        other.ok(&format!("CLUSTER SETSLOT 3300 IMPORTING {}", cluster.id(0)));
+        owner.ok(&format!("MIGRATE 127.0.0.1 {} {{b}}1 0 10000", other.port()));
+        other.ok("CLUSTER SETSLOT 3300 STABLE");
+        let line = |task| format!("{task} {} --cluster-search-multiple-owners", cluster.address(0));
+        let (text, succeeded) = try_manage(&ha_cli(), &line("check"));
+        assert!(!succeeded, "{text}");
+        manage(&ha_cli(), &line("fix"));
+        assert_eq!(owner.text("GET {b}1"), "1");
+        manage(&ha_cli(), &line("check"));
+    });
+}
+
 /// Valkey 9 allows several databases in a cluster.
 #[test]
 fn resharding_newer_servers_moves_the_keys_of_all_databases() {

@@ -2,6 +2,7 @@
 
 mod cli;
 mod cli_cluster;
+mod cli_repair;
 mod distribution;
 mod lifecycle;
 mod ordinary_files;

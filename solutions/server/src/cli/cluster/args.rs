@@ -52,7 +52,7 @@ pub(super) enum Task {
     Check {
         #[command(flatten)]
         entry: Entry,
-        /// Also look for slots that several nodes claim
+        /// Also look for slots that several masters claim or hold keys of
         #[arg(long = "cluster-search-multiple-owners")]
         several_owners: bool,
     },

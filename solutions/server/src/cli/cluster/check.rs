@@ -1,10 +1,11 @@
 //! `check` and `info`: report the state of the cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::Slot;
 
 use super::console::{self, Failure};
+use super::hidden::Count;
 use super::keys::databases;
 use super::links::Links;
 use super::member::{Member, list, show_ranges};
@@ -131,22 +132,28 @@ pub(super) fn coverage(view: &View) -> Vec<Slot> {
     uncovered
 }
 
-/// Reports and returns the slots that several nodes claim, with those nodes.
-pub(super) fn several_owners(view: &View) -> Vec<(Slot, Vec<&Member>)> {
+/// Reports and returns the slots with several owners. As in `redis-cli`, a master that only holds keys of a
+/// slot counts as an owner, because no other check finds keys that an abandoned migration has stranded.
+pub(super) fn several_owners(links: &mut Links, view: &View, count: Count) -> Result<Vec<Slot>, Failure> {
     console::step("Check for multiple slot owners...");
-    let mut found = Vec::new();
-    for slot in Slot::all() {
-        let owners: Vec<&Member> = view.masters().filter(|master| master.slots.contains(slot)).collect();
-        if owners.len() > 1 {
-            console::warning(format!("Slot {slot} has {} owners:", owners.len()));
-            for owner in &owners {
-                outln!("    {}", owner.at);
-            }
-            found.push((slot, owners));
+    let mut found: BTreeMap<Slot, Vec<&Member>> = BTreeMap::new();
+    for master in view.masters() {
+        let others: Vec<Slot> = Slot::all().filter(|slot| !master.slots.contains(*slot)).collect();
+        let counts = count(links, master, &others)?;
+        let stranded = others.into_iter().zip(counts).filter(|(_, keys)| *keys > 0).map(|(slot, _)| slot);
+        for slot in master.slots.iter().chain(stranded) {
+            found.entry(slot).or_default().push(master);
+        }
+    }
+    found.retain(|_, owners| owners.len() > 1);
+    for (slot, owners) in &found {
+        console::warning(format!("Slot {slot} has {} owners:", owners.len()));
+        for owner in owners {
+            outln!("    {}", owner.at);
         }
     }
     if found.is_empty() {
         console::ok("No multiple owners found.");
     }
-    found
+    Ok(found.into_keys().collect())
 }

@@ -1,22 +1,23 @@
 //! `fix`: closes open slots and assigns uncovered ones.
 //!
-//! The code of chapter 8 plans each repair from the masters' state of the slot. This module collects that
-//! state and executes the plan.
+//! This module finds the slots that need a repair, and collects each master's state of them. [`repair`] plans
+//! and executes the steps.
 
 use std::collections::BTreeMap;
 
 use clap::Args;
-use core_types::{Endpoint, Frame, NodeId, Slot};
-use node::layers::redirection::{Finding, Move, Repair, close, cover};
+use core_types::{Endpoint, NodeId, Slot};
+use node::layers::redirection::{Finding, Repair};
 
 use super::args::{Entry, Moving};
 use super::check;
 use super::console::{self, Failure};
-use super::keys::{self, KeyMove};
+use super::hidden;
 use super::links::Links;
 use super::member::list;
-use super::mover::execute_plan;
 use super::ready;
+use super::repair;
+use super::stop;
 use super::view::View;
 
 /// The options of `fix`.
@@ -24,7 +25,7 @@ use super::view::View;
 pub(super) struct Options {
     #[command(flatten)]
     pub(super) entry: Entry,
-    /// Also fix slots that several nodes claim
+    /// Also fix slots that several masters claim or hold keys of
     #[arg(long = "cluster-search-multiple-owners")]
     several_owners: bool,
     /// Reassign the slots of unreachable masters (their keys are lost)
@@ -40,27 +41,35 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
     let health = check::check(links, view, false);
     if !health.open.is_empty() {
         require_reachable(view, options, "open slots")?;
-        for slot in &health.open {
-            fix_open(links, &view.entry, *slot)?;
-        }
     }
-    // Closing a slot may have assigned it to a node.
-    let view = &View::load(links, &view.entry)?;
-    let covered = view.covered();
-    let uncovered: Vec<Slot> = health.uncovered.into_iter().filter(|slot| !covered.contains(*slot)).collect();
-    if !uncovered.is_empty() {
+    // Coverage comes first, because a cluster that is down refuses `MIGRATE`.
+    let mut is_covered = true;
+    if !health.uncovered.is_empty() {
         require_reachable(view, options, "slots coverage")?;
         console::step("Fixing slots coverage...");
-        fix_coverage(links, view, &uncovered)?;
+        is_covered = fix_coverage(links, view, &health.uncovered)?;
+    }
+    for &slot in health.open.iter().filter(|slot| !health.uncovered.contains(slot)) {
+        console::step(format!("Fixing open slot {slot}"));
+        fix_slot(links, &view.entry, slot)?;
+    }
+    if !is_covered {
+        return Err("These slots stay uncovered.".into());
     }
     if options.several_owners {
-        fix_several_owners(links, view)?;
+        let view = View::load(links, &view.entry)?;
+        for slot in check::several_owners(links, &view, hidden::count_all)? {
+            console::step(format!("Fixing multiple owners for slot {slot}..."));
+            fix_slot(links, &view.entry, slot)?;
+        }
     }
     let view = View::load(links, &view.entry)?;
     view.wait_for_agreement(links, ready::TIMEOUT);
     let view = View::load(links, &view.entry)?;
     outln!("");
-    if check::check(links, &view, true).is_good() {
+    if check::check(links, &view, true).is_good()
+        && (!options.several_owners || check::several_owners(links, &view, hidden::count_all)?.is_empty())
+    {
         Ok(())
     } else {
         Err("The cluster still has the problems listed above. Run `check` again, or another `fix`.".into())
@@ -90,7 +99,7 @@ fn inspect(
 ) -> Result<BTreeMap<Slot, Vec<Finding<NodeId>>>, Failure> {
     let mut found: BTreeMap<Slot, Vec<Finding<NodeId>>> = BTreeMap::new();
     for master in view.masters() {
-        for (slot, keys) in slots.iter().zip(keys::count(links, &master.at, slots)?) {
+        for (slot, keys) in slots.iter().zip(hidden::count_all(links, master, slots)?) {
             let mark =
                 |marks: &[(Slot, NodeId)]| marks.iter().find(|(own, _)| own == slot).map(|(_, node)| *node);
             found.entry(*slot).or_default().push(Finding {
@@ -105,11 +114,10 @@ fn inspect(
     Ok(found)
 }
 
-/// Repairs one open slot.
-fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failure> {
+/// Repairs a slot that is open, or has several owners.
+fn fix_slot(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failure> {
     // Reload the view: repairing other slots may have changed this slot's state.
     let view = View::load(links, entry)?;
-    console::step(format!("Fixing open slot {slot}"));
     let findings = inspect(links, &view, &[slot])?.remove(&slot).unwrap_or_default();
     let which = |holds: &dyn Fn(&Finding<NodeId>) -> bool| {
         let addresses = findings
@@ -118,8 +126,14 @@ fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failu
             .map(|finding| view.address(finding.node).to_string());
         addresses.collect::<Vec<_>>().join(",")
     };
-    outln!("Set as migrating in: {}", which(&|finding| finding.migrating.is_some()));
-    outln!("Set as importing in: {}", which(&|finding| finding.importing.is_some()));
+    for (state, addresses) in [
+        ("migrating", which(&|finding| finding.migrating.is_some())),
+        ("importing", which(&|finding| finding.importing.is_some())),
+    ] {
+        if !addresses.is_empty() {
+            outln!("Set as {state} in: {addresses}");
+        }
+    }
     for finding in findings.iter().filter(|finding| finding.keys > 0 && !finding.owns) {
         let keys = console::count(finding.keys, "key");
         console::remark(format!(
@@ -127,29 +141,23 @@ fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failu
             view.address(finding.node)
         ));
     }
-    if findings.iter().all(|finding| finding.migrating.is_none() && finding.importing.is_none()) {
-        // Only a replica still shows the slot as open, or it has been closed meanwhile.
-        return Ok(());
-    }
-    match close(&findings) {
-        Ok(repairs) => repair_all(links, &view, slot, &repairs),
-        // No node claims the slot or holds keys in it. Close it, and treat it as uncovered.
-        Err(_) => {
-            for finding in
-                findings.iter().filter(|finding| finding.importing.is_some() || finding.migrating.is_some())
-            {
-                repair(links, &view, slot, &Repair::Stable { at: finding.node })?;
-            }
-            Ok(())
-        }
-    }
+    let owner = findings.iter().find(|finding| finding.owns);
+    let owner = owner.ok_or_else(|| format!("Slot {slot} has just lost its owner. Run `fix` again."))?;
+    stop::defer(|| repair::execute(links, &view, slot, &repair::plan(&findings, owner.node)))
 }
 
-/// Assigns uncovered slots. Asks first, because their owner may be down only temporarily.
-fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<(), Failure> {
+/// Assigns uncovered slots. Asks first, because their owner may be down only temporarily, and returns false
+/// if the user declines.
+fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<bool, Failure> {
     let findings = inspect(links, view, uncovered)?;
     let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
     let holders = |slot: &Slot| findings[slot].iter().filter(|finding| finding.keys > 0).count();
+    // An open slot with keys lost its owner in a migration, so it needs no confirmation.
+    let (mut accepted, uncovered): (Vec<Slot>, Vec<Slot>) =
+        uncovered.iter().partition(|slot| holders(slot) > 0 && findings[*slot].iter().any(repair::is_open));
+    for slot in &accepted {
+        console::step(format!("Fixing open slot {slot}"));
+    }
     for (min, max, what, question) in [
         (
             0,
@@ -176,85 +184,31 @@ fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<()
             continue;
         }
         outln!("{what}\n{}", list(slots.iter().copied()));
-        if !console::confirm(false, question) {
-            return Err("These slots stay uncovered.".into());
-        }
-        for slot in slots {
-            repair_all(links, view, slot, &cover(&findings[&slot], spare))?;
+        if console::confirm(false, question) {
+            accepted.extend(slots);
         }
     }
-    Ok(())
-}
-
-/// Gives each slot with several owners to the node that holds most of its keys.
-fn fix_several_owners(links: &mut Links, view: &View) -> Result<(), Failure> {
-    let contested: Vec<Slot> = check::several_owners(view).into_iter().map(|(slot, _)| slot).collect();
-    for (slot, findings) in inspect(links, view, &contested)? {
-        console::step(format!("Fixing multiple owners for slot {slot}..."));
-        let Some(first) = findings.iter().find(|finding| finding.owns) else { continue };
-        repair_all(links, view, slot, &cover(&findings, first.node))?;
-        let owner =
-            View::load(links, &view.entry)?.members.iter().find(|m| m.slots.contains(slot)).map(|m| m.id);
-        for other in view.masters().filter(|other| owner.is_some_and(|owner| owner != other.id)) {
-            let owner = owner.expect("it was just looked at");
-            repair(links, view, slot, &Repair::Tell { at: other.id, owner })?;
-        }
+    let plans = accepted.iter().map(|slot| (*slot, repair::plan(&findings[slot], spare)));
+    if !accepted.is_empty() {
+        stop::defer(|| assign(links, view, plans))?;
     }
-    Ok(())
+    Ok(accepted.len() == findings.len())
 }
 
-/// Executes a plan, but lets the other nodes yield before the new owner claims the slot. A node that still
-/// owns the slot when that claim arrives deletes its keys, while one that is importing the slot ignores it.
-fn repair_all(links: &mut Links, view: &View, slot: Slot, repairs: &[Repair<NodeId>]) -> Result<(), Failure> {
-    let (yields, rest): (Vec<_>, Vec<_>) =
-        repairs.iter().partition(|step| matches!(step, Repair::Yield { .. }));
-    yields.into_iter().chain(rest).try_for_each(|step| repair(links, view, slot, step))
-}
-
-/// Executes one step of a repair.
-fn repair(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId>) -> Result<(), Failure> {
-    match *step {
-        Repair::Stable { at } => {
-            let at = view.address(at);
-            outln!("Setting {slot} as STABLE in {at}");
-            links.must(at, format!("CLUSTER SETSLOT {slot} STABLE"))?;
+/// Executes the plans of uncovered slots. Keys can move only when the nodes know an owner for every slot, so
+/// each plan first runs up to its first `MoveKeys`.
+fn assign(
+    links: &mut Links,
+    view: &View,
+    plans: impl Iterator<Item = (Slot, Vec<Repair<NodeId>>)>,
+) -> Result<(), Failure> {
+    let mut postponed = Vec::new();
+    for (slot, mut steps) in plans {
+        if let Some(index) = steps.iter().position(|step| matches!(step, Repair::MoveKeys { .. })) {
+            postponed.push((slot, steps.split_off(index)));
         }
-        Repair::Own { at } => {
-            let at = view.address(at);
-            outln!("Configuring {at} as the slot owner of {slot}");
-            // Without a transaction, a heartbeat of the old owner could take the slot back halfway.
-            links.must(at, "MULTI")?;
-            links.must(at, format!("CLUSTER DELSLOTS {slot}"))?;
-            links.must(at, format!("CLUSTER ADDSLOTS {slot}"))?;
-            links.must(at, "CLUSTER BUMPEPOCH")?;
-            // `DELSLOTS` may fail: the slot need not have an owner.
-            if let Frame::Array(replies) = links.must(at, "EXEC")?
-                && let [_, Frame::Error(why), _] | [_, _, Frame::Error(why)] = &replies[..]
-            {
-                return Err(format!("{at} refuses to take slot {slot}: {why}").into());
-            }
-        }
-        Repair::Yield { at, to } => {
-            let address = view.address(at);
-            outln!("{address} gives up its claim on {slot}");
-            links.call(address, format!("CLUSTER DELSLOTS {slot}"))?;
-            links.must(address, format!("CLUSTER SETSLOT {slot} NODE {to}"))?;
-            links.must(address, format!("CLUSTER SETSLOT {slot} IMPORTING {to}"))?;
-        }
-        Repair::Transfer { from, to } => {
-            outln!("Moving slot {slot} from {} to {}", view.address(from), view.address(to));
-            execute_plan(links, view, &[Move { slot, from, to }])?;
-        }
-        Repair::MoveKeys { from, to } => {
-            let (from, to) = (view.address(from), view.address(to));
-            outln!("Moving all the {slot} slot keys from {from} to its owner {to}");
-            for db in keys::databases(links, from)?.into_keys() {
-                KeyMove { slot, db, from, to }.run(links, links.moving.replace)?;
-            }
-        }
-        Repair::Tell { at, owner } => {
-            links.must(view.address(at), format!("CLUSTER SETSLOT {slot} NODE {owner}"))?;
-        }
+        repair::execute(links, view, slot, &steps)?;
     }
-    Ok(())
+    ready::wait_until_serving(links, view);
+    postponed.iter().try_for_each(|(slot, steps)| repair::execute(links, view, *slot, steps))
 }

@@ -9,16 +9,21 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use core_types::{Endpoint, Frame, Slot};
 
-use super::console::{self, Failure};
+use super::console::Failure;
 use super::links::{Argv, Links, argv};
 
 /// How many keys a node has in each database that is not empty.
 pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>, Failure> {
+    Ok(parse_keyspace(&links.text(at, "INFO keyspace")?))
+}
+
+/// The key count of each database in the text of `INFO keyspace`.
+pub(super) fn parse_keyspace(info: &str) -> BTreeMap<u32, u64> {
     let parse = |line: &str| {
         let (db, rest) = line.strip_prefix("db")?.split_once(":keys=")?;
         Some((db.parse().ok()?, rest.split(',').next()?.parse().ok()?))
     };
-    Ok(links.text(at, "INFO keyspace")?.lines().filter_map(parse).collect())
+    info.lines().filter_map(parse).collect()
 }
 
 /// How many keys a node has in each of these slots, in one database.
@@ -74,9 +79,10 @@ pub(super) struct KeyMove<'a> {
 }
 
 impl KeyMove<'_> {
-    /// Moves the keys and returns their count. Without `replace`, a key that has a different value on the
-    /// target is an error.
-    pub(super) fn run(self, links: &mut Links, replace: bool) -> Result<usize, Failure> {
+    /// Moves the keys and returns their count. Without `--cluster-replace`, a key that has a different value
+    /// on the target is an error. Of two equal copies, the one on `non_owner` is deleted, because a client
+    /// may change the owner's copy right after the comparison.
+    pub(super) fn run(self, links: &mut Links, non_owner: &Endpoint) -> Result<usize, Failure> {
         let KeyMove { slot, db, from, to } = self;
         let call =
             |links: &mut Links, command| Ok::<_, Failure>(links.call_in(from, db, vec![command])?.remove(0));
@@ -93,52 +99,19 @@ impl KeyMove<'_> {
                 return Ok(moved);
             }
             require_database(links, from, to, db)?;
-            let send = |links: &mut Links, replace: bool| call(links, migrate(links, to, db, &keys, replace));
-            let is_busy = |reply: &Frame| matches!(reply, Frame::Error(why) if why.contains("BUSYKEY"));
-            let mut reply = send(links, replace)?;
-            if is_busy(&reply) && self.are_equal(links, &keys)? {
-                reply = send(links, true)?;
+            let send = |links: &mut Links| call(links, migrate(links, to, db, &keys, links.moving.replace));
+            let mut reply = send(links)?;
+            if matches!(&reply, Frame::Error(why) if why.contains("BUSYKEY")) {
+                for key in self.duplicates(links, &keys)? {
+                    self.ask(links, non_owner, "DEL", &key)?;
+                }
+                reply = send(links)?;
             }
             match reply {
-                reply if is_busy(&reply) => return Err(self.conflict(&keys)),
                 Frame::Error(why) => return Err(format!("{from} could not move keys to {to}: {why}").into()),
                 _ => moved += keys.len(),
             }
         }
-    }
-
-    /// True if every key that exists on both nodes has the same value on both. Sends `ASKING`, which the
-    /// importing node needs and the owner ignores.
-    fn are_equal(self, links: &mut Links, keys: &[Bytes]) -> Result<bool, Failure> {
-        let mut dump = |at: &Endpoint| {
-            let commands = keys.iter().flat_map(|key| [argv("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);
-            let replies = links.call_in(at, self.db, commands.collect())?.into_iter().skip(1).step_by(2);
-            let value = |reply| match reply {
-                Frame::Error(why) => {
-                    Err(format!("{at} refuses `DUMP`, so keys cannot be compared: {why}").into())
-                }
-                reply => Ok(reply),
-            };
-            replies.map(value).collect::<Result<Vec<_>, Failure>>()
-        };
-        Ok(dump(self.from)?.into_iter().zip(dump(self.to)?).all(|pair| match pair {
-            (Frame::Bulk(one), Frame::Bulk(other)) => one == other,
-            // The key exists only on the source, so nothing is overwritten.
-            (Frame::Bulk(_), Frame::Null) => true,
-            _ => false,
-        }))
-    }
-
-    fn conflict(self, keys: &[Bytes]) -> Failure {
-        let KeyMove { slot, from, to, .. } = self;
-        console::remark(format!(
-            "{from} and {to} both hold keys of slot {slot}, with different values. Check these keys:"
-        ));
-        for key in keys {
-            outln!("    {}", core_types::show_bytes(key));
-        }
-        format!("Use --cluster-replace to keep the values of {from}, or delete the wrong keys there first.")
-            .into()
     }
 }
 

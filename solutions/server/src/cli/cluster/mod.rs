@@ -7,6 +7,14 @@
 //! # Differences from Redis
 //!
 //! - It migrates sixteen slots concurrently. Each slot goes through the same steps in the same order.
+//! - The first Ctrl-C or SIGTERM finishes the slots in progress, and SIGHUP does not stop a migration.
+//!   `redis-cli` exits at once, and may leave a slot open.
+//! - `fix` finishes an interrupted migration, and assigns a slot only after its keys have arrived.
+//!   `redis-cli` first assigns it to the master with the most keys, which then answers for keys that it
+//!   lacks.
+//! - On Valkey, `fix` refuses a slot that is split over several masters and has no single owner.
+//! - `--cluster-search-multiple-owners` also notices stranded keys that Redis 8.8 leaves out of
+//!   `CLUSTER COUNTKEYSINSLOT`.
 //! - A node ID may be shortened to a unique prefix.
 //! - Before it changes a cluster, and after it has moved slots, it waits up to ten seconds until the nodes
 //!   agree and all masters are serving. With `redis-cli`, a second command may come too early.
@@ -15,8 +23,8 @@
 //! - `del-node` refuses a master that still has keys or open slots.
 //! - It warns about a `--cluster-…` option that has no effect on the command, and rejects
 //!   `--cluster-simulate` for commands that would change the cluster anyway.
-//! - A key that exists on both source and target is compared with `DUMP` before it is overwritten.
-//!   `redis-cli` compares digests, which requires `DEBUG` to be enabled.
+//! - It compares a key that exists on both source and target by reading both values. `redis-cli` compares
+//!   digests, which requires `DEBUG` to be enabled.
 //! - A list of slots is written as ranges.
 //! - `import` and `backup` are not supported.
 //!
@@ -28,7 +36,9 @@ mod call;
 mod check;
 mod console;
 mod create;
+mod duplicates;
 mod fix;
+mod hidden;
 mod keys;
 mod layout;
 mod links;
@@ -38,7 +48,9 @@ mod mover;
 pub(super) mod options;
 mod ready;
 mod rebalance;
+mod repair;
 mod reshard;
+mod stop;
 mod view;
 
 use std::ffi::OsString;
@@ -95,7 +107,8 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             let view = View::load(links, &entry.endpoint()?)?;
             let is_counted = check::info(links, &view);
             let health = check::check(links, &view, false);
-            let contested = several_owners && !check::several_owners(&view).is_empty();
+            let contested =
+                several_owners && !check::several_owners(links, &view, hidden::count_or_fail)?.is_empty();
             if is_counted && health.is_good() && !contested { Ok(()) } else { Err(Failure::Reported) }
         }
         Task::Info { entry } => {

@@ -7,7 +7,7 @@
 //! target replies. In a plan, each node is only a source or only a target, so this cannot happen.
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -18,6 +18,7 @@ use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 use super::console::{self, Failure};
 use super::keys::{self, KeyMove};
 use super::links::{Argv, Links, argv, unreachable_text};
+use super::stop;
 use super::view::{View, wait_until};
 use crate::clock::pause;
 
@@ -44,7 +45,8 @@ struct Running {
     why: String,
 }
 
-/// Executes a plan. If a slot cannot be moved, finishes the active transfers and fails.
+/// Executes a plan. If a slot cannot be moved, finishes the active transfers and fails. After Ctrl-C,
+/// finishes them and returns what has moved. The first batch always runs.
 pub(super) fn execute_plan(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
     let mut by_route: BTreeMap<(NodeId, NodeId), Vec<Slot>> = BTreeMap::new();
     let mut handovers: BTreeMap<NodeId, usize> = BTreeMap::new();
@@ -76,9 +78,11 @@ impl Mover<'_> {
         let mut waiting: VecDeque<&Move<NodeId>> = plan.iter().collect();
         let mut running: Vec<Running> = Vec::new();
         let mut stuck: Vec<(Slot, String)> = Vec::new();
+        let mut started = BTreeSet::new();
         loop {
             while running.len() < MAX_CONCURRENT && stuck.is_empty() {
                 let Some(step) = waiting.pop_front() else { break };
+                started.insert(step.to);
                 running.push(self.start(step));
             }
             if running.is_empty() {
@@ -86,7 +90,7 @@ impl Mover<'_> {
             }
             let mut keep = Vec::with_capacity(running.len());
             let mut replies = self.send(&running);
-            self.move_other_databases(&running, &mut replies);
+            self.protect_keys(&running, &mut replies);
             let mut slow = false;
             for (mut one, outcome) in running.into_iter().zip(replies) {
                 match self.take(&mut one, outcome) {
@@ -108,8 +112,26 @@ impl Mover<'_> {
                 pause(Duration::from_millis(500));
             }
             running = keep;
+            if stop::is_requested() {
+                self.cancel(&started, &mut waiting);
+            }
         }
         if stuck.is_empty() { Ok(self.moved) } else { Err(self.explain(&stuck)) }
+    }
+
+    /// Drops the moves that have not started. A target in `started` keeps at least one handover,
+    /// because [`Mover::wait_for_broadcasts`] needs to know which one is its last.
+    fn cancel(&mut self, started: &BTreeSet<NodeId>, waiting: &mut VecDeque<&Move<NodeId>>) {
+        let mut kept = VecDeque::new();
+        while let Some(step) = waiting.pop_back() {
+            let Some(remaining) = self.handovers.get_mut(&step.to) else { continue };
+            if *remaining == 1 && started.contains(&step.to) {
+                kept.push_front(step);
+            } else {
+                *remaining -= 1;
+            }
+        }
+        *waiting = kept;
     }
 
     fn start(&self, step: &Move<NodeId>) -> Running {
@@ -149,22 +171,29 @@ impl Mover<'_> {
         replies.into_iter().zip(&addresses).map(outcome).collect()
     }
 
-    /// Moves the keys of the other databases. A transfer reassigns its slot as soon as database 0 has no keys
-    /// in it, so they must move now. If moving them fails, the transfer gets an error. No new keys can
-    /// appear, because the source already redirects to the target.
-    fn move_other_databases(&mut self, running: &[Running], replies: &mut [(Told, String)]) {
+    /// Steps in before a transfer sees a reply that could make it discard keys. After `BUSYKEY` it would
+    /// overwrite the target's copy, and once database 0 is empty it would reassign the slot. If that is not
+    /// safe, the transfer gets an error instead.
+    fn protect_keys(&mut self, running: &[Running], replies: &mut [(Told, String)]) {
         let mut databases = BTreeMap::new();
-        for (one, reply) in running.iter().zip(replies) {
-            if matches!(&reply.0, Told::Keys(keys) if keys.is_empty())
-                && let Err(failure) = self.move_rest(&one.transfer, &mut databases)
-            {
+        for (Running { transfer, .. }, reply) in running.iter().zip(replies) {
+            let result = match (&reply.0, &transfer.stage) {
+                (Told::Keys(keys), _) if keys.is_empty() => self.move_rest(transfer, &mut databases),
+                (Told::BusyKey, Stage::Send { keys, .. }) => {
+                    let (from, to) = (self.view.address(transfer.source), self.view.address(transfer.target));
+                    KeyMove { slot: transfer.slot, db: 0, from, to }.duplicates(self.links, keys).map(drop)
+                }
+                _ => Ok(()),
+            };
+            if let Err(failure) = result {
                 let why = if let Failure::Because(why) = failure { why } else { String::new() };
                 *reply = (Told::Error, why);
             }
         }
     }
 
-    /// `databases` caches the non-empty databases of each source for this round.
+    /// Moves the keys of the other databases. No new keys can appear, because the source already redirects to
+    /// the target. `databases` caches the non-empty databases of each source for this round.
     fn move_rest(
         &mut self,
         transfer: &Transfer<NodeId>,
@@ -176,8 +205,7 @@ impl Mover<'_> {
             Entry::Vacant(unknown) => unknown.insert(keys::databases(self.links, from)?),
         };
         for &db in databases.keys().filter(|db| **db != 0) {
-            // Overwrite: until the slot is reassigned, clients use the source's copy of a key.
-            self.moved.keys += KeyMove { slot: transfer.slot, db, from, to }.run(self.links, true)?;
+            self.moved.keys += KeyMove { slot: transfer.slot, db, from, to }.run(self.links, to)?;
         }
         Ok(())
     }
@@ -222,6 +250,16 @@ impl Mover<'_> {
             });
             pending.is_empty()
         });
+        for master in pending {
+            let (master, target) = (self.view.address(master), self.view.address(last.target));
+            self.bar.suspend(|| {
+                console::warning(format!(
+                    "Gave up waiting for {master} to learn from {target} that it owns slot {}. Check the \
+                     cluster bus before you move these slots again: a late packet could delete their keys.",
+                    last.slot
+                ));
+            });
+        }
     }
 
     fn command(&self, slot: Slot, order: &Order<NodeId>) -> Argv {
@@ -247,7 +285,7 @@ impl Mover<'_> {
         );
         outln!("No key is lost: each key of an open slot is on either its source or its target.");
         outln!(
-            "When all nodes are up again, `ha-cli --cluster fix {}` completes the open migrations.",
+            "Once you have removed the cause, `ha-cli --cluster fix {}` completes the open migrations.",
             self.view.entry
         );
         Failure::Reported

@@ -31,6 +31,22 @@ pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure>
     View::load(links, entry)
 }
 
+/// Waits up to [`TIMEOUT`] until all masters are serving. If one is not, its next reply will say so.
+pub(super) fn wait_until_serving(links: &mut Links, view: &View) {
+    wait_until(TIMEOUT, || obstacle(links, view).is_none());
+}
+
+/// Waits until `target` knows the epoch of `source`, which an earlier repair may just have raised. Otherwise
+/// the target's new epoch might not exceed it, and a late packet could take the slot back and delete its
+/// keys.
+pub(super) fn wait_for_epoch(links: &mut Links, source: &Endpoint, target: &Endpoint) -> Result<(), Failure> {
+    let mut epoch = |at, name| field(&links.text(at, "CLUSTER INFO").ok()?, name)?.parse::<u64>().ok();
+    if wait_until(TIMEOUT, || epoch(source, "cluster_my_epoch") <= epoch(target, "cluster_current_epoch")) {
+        return Ok(());
+    }
+    Err(format!("{target} has not learned the epoch of {source}. Check the cluster bus.").into())
+}
+
 /// Fails unless the cluster passes the check and all masters are serving. `quiet` omits the list of nodes.
 /// `before` names the operation in the error message.
 pub(super) fn require(links: &mut Links, view: &View, quiet: bool, before: &str) -> Result<(), Failure> {

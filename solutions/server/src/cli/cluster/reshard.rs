@@ -11,6 +11,7 @@ use super::links::Links;
 use super::member::{Member, list};
 use super::mover::execute_plan;
 use super::ready;
+use super::stop;
 use super::view::View;
 
 /// The options of `reshard`. Missing ones are prompted for.
@@ -62,12 +63,18 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(),
 
 /// Executes a plan, prints the totals, and waits until the nodes agree.
 pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<(), Failure> {
-    let moved = execute_plan(links, view, plan)?;
-    console::ok(format!(
-        "{} and {} moved.",
-        console::count(moved.slots, "slot"),
-        console::count(moved.keys, "key")
-    ));
+    stop::defer(|| {
+        execute_plan(links, view, plan).map(|moved| {
+            let (slots, keys) = (console::count(moved.slots, "slot"), console::count(moved.keys, "key"));
+            match plan.len() - moved.slots {
+                0 => console::ok(format!("{slots} and {keys} moved.")),
+                left => console::remark(format!(
+                    "Interrupted: {slots} and {keys} moved, {} not moved. No slot is open.",
+                    console::count(left, "slot")
+                )),
+            }
+        })
+    })?;
     if !view.wait_for_agreement(links, ready::TIMEOUT) {
         console::warning("The nodes do not agree yet. Wait a moment, then run `check`.");
     }
