@@ -9,18 +9,18 @@ use system::topology::together;
 use system::{Cluster, Kind, Server, both, bounded, free_port, ha_cli, redis_tool_or_skip, wait};
 
 /// Runs `ha-cli --cluster …`, which must succeed, and returns its output.
-fn succeed(line: &str) -> String {
+pub(crate) fn succeed(line: &str) -> String {
     manage(&ha_cli(), line)
 }
 
 /// Runs `ha-cli --cluster …`, which must fail with this message.
-fn fail(line: &str, message: &str) {
+pub(crate) fn fail(line: &str, message: &str) {
     let (text, succeeded) = try_manage(&ha_cli(), line);
     assert!(!succeeded && text.contains(message), "{line}: {text}");
 }
 
 /// Runs `--cluster …` of either program, without confirming any prompt.
-fn run(program: &Path, line: &str) -> (String, bool) {
+pub(crate) fn run(program: &Path, line: &str) -> (String, bool) {
     let (text, succeeded) =
         bounded::run(program, &format!("--cluster {line}").split(' ').collect::<Vec<_>>());
     (without_colours(&text), succeeded)
@@ -63,7 +63,7 @@ fn holds_all(nodes: &Cluster, keys: usize) {
 }
 
 /// Runs `ha-cli` with this input.
-fn feed(args: &[&str], input: &str) -> (String, bool) {
+pub(crate) fn feed(args: &[&str], input: &str) -> (String, bool) {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(file.path(), input).expect("it can be written");
     let stdin = std::fs::File::open(file.path()).expect("it is there");
@@ -82,7 +82,7 @@ fn without_colours(text: &str) -> String {
 }
 
 /// Runs a scenario with each installed kind of server. It is skipped without `redis-cli`.
-fn each_kind(scenario: impl Fn(Kind, &Path) + Sync) {
+pub(crate) fn each_kind(scenario: impl Fn(Kind, &Path) + Sync) {
     let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     together(both(), |kind| scenario(*kind, &real));
 }
@@ -282,26 +282,6 @@ fn cluster_fix_repairs_a_reshard_interrupted_by_a_node_crash() {
             wait_until_healthy(&nodes);
             holds_all(&nodes, 1000);
         });
-    });
-}
-
-/// The target has more of the keys, so it becomes the owner. If the source saw that claim while it still
-/// owned the slot, it would delete its own key.
-#[test]
-fn cluster_fix_releases_a_slot_before_it_is_claimed() {
-    each_kind(|kind, _| {
-        let nodes = Cluster::masters(&[kind; 3], &[]);
-        let (source, target) = (&nodes.servers[0], &nodes.servers[1]);
-        source.ok("MSET {b}1 1 {b}2 2 {b}3 3");
-        target.ok(&format!("CLUSTER SETSLOT 3300 IMPORTING {}", nodes.id(0)));
-        source.ok(&format!("CLUSTER SETSLOT 3300 MIGRATING {}", nodes.id(1)));
-        for key in ["{b}1", "{b}2"] {
-            source.ok(&format!("MIGRATE 127.0.0.1 {} {key} 0 10000", target.port()));
-        }
-        let text = succeed(&format!("fix {}", nodes.address(0)));
-        let (before, _) = text.split_once("as the slot owner of 3300").expect(&text);
-        assert!(before.contains("gives up its claim on 3300"), "{text}");
-        assert_eq!((source.size(), target.size()), (0, 3));
     });
 }
 
