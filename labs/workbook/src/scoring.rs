@@ -1,8 +1,9 @@
 //! `score`, and which exercise comes next.
 
-use std::env;
+use std::io::{self, BufRead, BufReader, Write};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::{self, Command, Stdio};
+use std::{env, thread};
 
 use anyhow::{Context, Result};
 use formats::report::{HISTORY, Report, State, Understanding};
@@ -290,12 +291,36 @@ pub(crate) fn compiler_messages(stderr: &[u8]) -> String {
 fn capture(mut suite: Command, only: &[String]) -> Result<Output> {
     let path = temporary_file()?;
     suite.env("SCORE_JSON", &path).arg("--").args(only);
-    let output = suite.output().context("cannot run cargo")?;
+    let output = output_with_progress(&mut suite)?;
     let report = Report::read(&path);
     // Drop cargo's "test failed" line: the score screen already shows that.
     let is_needed = |line: &&str| report.is_none() || !line.contains("test failed, to rerun pass");
     let compiler = compiler_messages(&output.stderr).split_inclusive('\n').filter(is_needed).collect();
     Ok(Output { report, compiler, screen: String::from_utf8_lossy(&output.stdout).into_owned() })
+}
+
+/// Runs a suite and captures its output, except that the progress of a long score is shown at once.
+pub(crate) fn output_with_progress(suite: &mut Command) -> Result<process::Output> {
+    let mut child =
+        suite.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().context("cannot run cargo")?;
+    let stderr = child.stderr.take().expect("standard error is piped");
+    let reader = thread::spawn(|| forward_progress(BufReader::new(stderr), io::stderr()));
+    let output = child.wait_with_output().context("cannot read cargo's output")?;
+    Ok(process::Output { stderr: reader.join().unwrap_or_default(), ..output })
+}
+
+/// Copies the harness's progress lines to `terminal`, and returns all other lines.
+fn forward_progress(stderr: impl BufRead, mut terminal: impl Write) -> Vec<u8> {
+    let mut others = Vec::new();
+    for mut line in stderr.split(b'\n').map_while(Result::ok) {
+        line.push(b'\n');
+        if line.starts_with(b"  Still scoring ") {
+            let _ = terminal.write_all(&line);
+        } else {
+            others.extend(line);
+        }
+    }
+    others
 }
 
 /// The command that runs a package's suite. Arguments after `--` go to the harness.
@@ -346,6 +371,14 @@ mod tests {
         let names = ["5.1", "2.3", "5.4", "2"].map(|name| name.parse().unwrap());
         assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"]);
         assert!(named_exercises(&names, 2).is_empty());
+    }
+
+    #[test]
+    fn progress_is_separated_from_the_compilers_messages() {
+        let (progress, mut terminal) = ("  Still scoring 7.10, now in run 9 …\n", Vec::new());
+        let others = forward_progress(format!("warning\n{progress}error\n").as_bytes(), &mut terminal);
+        assert_eq!(terminal, progress.as_bytes());
+        assert_eq!(others, b"warning\nerror\n");
     }
 
     #[test]

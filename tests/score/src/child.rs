@@ -9,10 +9,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, OnceLock, mpsc};
 use std::{env, thread};
 
 use serde::{Deserialize, Serialize};
@@ -20,13 +17,12 @@ use serde::{Deserialize, Serialize};
 use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
+use crate::watchdog::{self, Stop};
 use crate::{Lab, panic, printed, settings, snapshot, task};
 
 /// Rust's default thread stack size. It is small, so unbounded recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
 
-/// The number of events in the current run. A child has one run at a time.
-static EVENTS: AtomicUsize = AtomicUsize::new(0);
 /// The report file, if the job logs each event.
 static EVENT_LOG: OnceLock<Arc<File>> = OnceLock::new();
 /// The range of events whose output is wanted. Set when the answer's first run starts.
@@ -53,20 +49,13 @@ pub(crate) struct Job {
 #[derive(Serialize, Deserialize)]
 pub(crate) enum End {
     Scored(Outcome),
-    /// One run, or all runs together, took longer than `limit`. `events` counts the events of the last run.
-    TimedOut {
-        in_one_run: bool,
-        limit: Duration,
+    /// The watchdog gave up after this many `events` of the last run.
+    Stopped {
+        reason: Stop,
         events: usize,
     },
     /// The harness itself failed, with this message.
     Error(String),
-}
-
-/// A message from the answer's thread to the thread that enforces the timeouts.
-enum Message {
-    RunStarts,
-    Ended(End),
 }
 
 /// The child's entry point. `id` is the exercise to score.
@@ -95,13 +84,8 @@ pub(crate) fn score_in_process(lab: &Lab, id: &str, job: &Job) -> Result<Outcome
     score(lab, id, job, |_| {})
 }
 
-/// The number of events in the current run.
-pub(crate) fn events() -> usize {
-    EVENTS.load(Relaxed)
-}
-
 fn count_event() {
-    let events = EVENTS.fetch_add(1, Relaxed) + 1;
+    let events = watchdog::count_event();
     match CASE.get() {
         Some(Some(case)) if events == case.start => printed::mark("the case"),
         Some(Some(case)) if events == case.end => std::process::exit(0),
@@ -112,45 +96,26 @@ fn count_event() {
     }
 }
 
-/// Scores the exercise on a separate thread, and enforces the timeouts.
+/// Scores the exercise on a separate thread, while this thread is the watchdog.
 fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<File>) -> End {
-    let (sender, inbox) = mpsc::channel();
+    let is_design = lab.subject.iter().all(|check| check.id != id);
+    let (sender, result) = mpsc::channel();
     let (id, report) = (id.to_string(), Arc::clone(report));
     let spawned = thread::Builder::new().name("answer".into()).stack_size(STACK).spawn(move || {
         let begin = |seed: Option<u64>| {
-            EVENTS.store(0, Relaxed);
+            watchdog::start_run();
             CASE.get_or_init(|| job.case.clone());
             printed::mark(&seed.map_or("fixed scenario".to_string(), |seed| format!("seed {seed}")));
             line(&report, &seed.map_or("run fixed".to_string(), |seed| format!("run {seed}")));
-            let _ = sender.send(Message::RunStarts);
         };
         let end =
             score(&lab, &id, &job, begin).map_or_else(|error| End::Error(error.to_string()), End::Scored);
-        let _ = sender.send(Message::Ended(end));
+        let _ = sender.send(end);
     });
     if let Err(error) = spawned {
         return End::Error(format!("cannot start a thread: {error}"));
     }
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "the watch over an answer that does not come back needs a real clock"
-    )]
-    let begun = Instant::now();
-    let (each, all) = (settings::timeout(), settings::timeout() * 6);
-    // Allow a longer timeout for the setup, which runs none of the learner's code and may be slow under load.
-    let mut timeout = all;
-    let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: events() };
-    loop {
-        match inbox.recv_timeout(timeout) {
-            Ok(Message::RunStarts) if begun.elapsed() < all => timeout = each,
-            Ok(Message::RunStarts) => return timed_out(false, all),
-            Ok(Message::Ended(end)) => return end,
-            Err(RecvTimeoutError::Timeout) => return timed_out(true, timeout),
-            Err(RecvTimeoutError::Disconnected) => {
-                return End::Error("the scoring thread ended without an outcome".into());
-            }
-        }
-    }
+    watchdog::wait(&result, is_design)
 }
 
 /// Scores an exercise or the design task. `begin` is called before each run of the answer.

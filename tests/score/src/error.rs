@@ -55,7 +55,8 @@ impl fmt::Display for Error {
             Error::Spawn(id, error) => write!(f, "cannot start a process for {id}: {error}"),
             Error::Overloaded(id) => write!(
                 f,
-                "{id} could not even start, because this machine is too busy. Try again, or allow more time with SCORE_TIMEOUT_MS"
+                "{id} was not judged, because its test did not start in time. Your stored score is unchanged. \
+                 Try again when this machine is less busy, or allow more time with SCORE_TIMEOUT_MS"
             ),
             Error::EarlyExit(id, lines) => {
                 write!(f, "the process for {id} ended before its first run. It printed: {}", lines.join("\n"))

@@ -9,7 +9,7 @@ use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::{self, Panic};
 use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
-use crate::{Check, child, difference, fingerprint, runs, snapshot, source};
+use crate::{Check, difference, fingerprint, runs, snapshot, source, watchdog};
 
 /// The seed of a random scenario, or `None` for the fixed scenario.
 pub(crate) type Seed = Option<u64>;
@@ -192,7 +192,7 @@ fn compare_runs(
 
 /// Locates the failure in the run that has just ended.
 fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
-    let (counted, length) = (child::events(), yours.events.len());
+    let (counted, length) = (watchdog::events(), yours.events.len());
     // The event counter may include events of a trace that the suite has since replaced.
     let discarded = counted.saturating_sub(length);
     let differs = expected.and_then(|expected| {

@@ -48,6 +48,7 @@ mod snapshot;
 mod source;
 mod task;
 mod verdict;
+mod watchdog;
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -164,7 +165,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     };
     let (waiting, scored): (Vec<usize>, Vec<usize>) = chosen.iter().partition(|index| waits(**index));
     let ids: Vec<String> = scored.iter().map(|&index| exercises[index].id.clone()).collect();
-    let outcomes = parent::score_all(lab, &ids, &options);
+    let outcomes = parent::score_all(lab, &ids, &options)?;
     let is_any_started = outcomes.iter().any(|outcome| !matches!(outcome, Outcome::NotStarted { .. }));
     let row = |(index, outcome): (usize, Outcome)| {
         let exercise = exercises[index].clone();

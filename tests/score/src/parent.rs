@@ -1,9 +1,11 @@
 //! The parent process: starts a child for each exercise, and reports why a child has died.
 
-use std::io::{self, PipeReader};
+use std::io::{self, PipeReader, Write};
+use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::{Mutex, mpsc};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::{env, fs, thread};
 
 use formats::report::Stars;
@@ -15,6 +17,7 @@ use crate::compare::{self, Window};
 use crate::error::Error;
 use crate::printed::Printed;
 use crate::verdict::{Outcome, Verdict};
+use crate::watchdog::{MAX_EVENTS, Stop};
 use crate::{Check, Lab, fingerprint, program, settings, snapshot};
 
 /// How to run the children.
@@ -28,31 +31,28 @@ pub(crate) struct Options {
 }
 
 /// Scores these exercises in parallel, and returns their outcomes in the same order. An ID that is not in the
-/// suite refers to the design task.
-pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Outcome> {
+/// suite refers to the design task. Fails if one does not start in time, so that no score is stored.
+pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Result<Vec<Outcome>, Error> {
     let next = AtomicUsize::new(0);
-    let outcomes = Mutex::new(vec![None; ids.len()]);
+    let results: Vec<_> = ids.iter().map(|_| OnceLock::new()).collect();
     thread::scope(|scope| {
         for _ in 0..options.threads.clamp(1, ids.len().max(1)) {
             scope.spawn(|| {
                 loop {
                     let turn = next.fetch_add(1, Relaxed);
                     let Some(id) = ids.get(turn) else { return };
-                    let outcome = score(lab, id, options).unwrap_or_else(|error| {
-                        let verdict = Verdict::workbook("The scoring did not work:", vec![error.to_string()]);
-                        Outcome::Failed(Box::new(verdict))
-                    });
-                    if let Ok(mut outcomes) = outcomes.lock() {
-                        outcomes[turn] = Some(outcome);
-                    }
+                    results[turn].get_or_init(|| score(lab, id, options));
                 }
             });
         }
     });
-    let outcomes = outcomes.into_inner().unwrap_or_default();
-    let missing =
-        || Outcome::Failed(Box::new(Verdict::workbook("This exercise was not scored.", Vec::new())));
-    outcomes.into_iter().map(|outcome| outcome.unwrap_or_else(missing)).collect()
+    let failed = |happened, details| Ok(Outcome::Failed(Box::new(Verdict::workbook(happened, details))));
+    let outcomes = results.into_iter().map(|result| match result.into_inner() {
+        Some(result @ (Ok(_) | Err(Error::Overloaded(_)))) => result,
+        Some(Err(error)) => failed("The scoring did not work:", vec![error.to_string()]),
+        None => failed("This exercise was not scored.", Vec::new()),
+    });
+    outcomes.collect()
 }
 
 fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
@@ -72,7 +72,7 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
             return Ok(outcome);
         }
         Some(End::Error(message)) => return Err(Error::Child(message)),
-        Some(End::TimedOut { events, .. }) => Some(events),
+        Some(End::Stopped { events, .. }) => Some(events),
         None => None,
     };
     let Some(seed) = first.report.run else {
@@ -142,11 +142,17 @@ struct Attempt {
 struct Report {
     /// The seed of the last run: `None` before the first run, and `Some(None)` for the fixed scenario.
     run: Option<Option<u64>>,
+    /// The number of runs that have started.
+    runs: usize,
     events: usize,
     end: Option<End>,
 }
 
 impl Report {
+    fn read(path: &Path) -> Report {
+        Report::parse(&fs::read_to_string(path).unwrap_or_default())
+    }
+
     fn parse(text: &str) -> Report {
         let mut report = Report::default();
         for line in text.lines() {
@@ -154,6 +160,7 @@ impl Report {
             match word {
                 "run" => {
                     report.run = Some(rest.parse().ok());
+                    report.runs += 1;
                     report.events = 0;
                 }
                 "event" => report.events += 1,
@@ -192,20 +199,32 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
     let child = command.spawn().map_err(spawn_error)?;
     // The command holds the pipe's write end. Drop it, or the reader would never see the end of the output.
     drop(command);
-    let (status, printed) = wait(child, output, echo.then(|| id.to_string()));
-    let text = fs::read_to_string(&report).unwrap_or_default();
-    Ok(Attempt { report: Report::parse(&text), status, printed })
+    let (status, printed) = wait(child, output, echo.then(|| id.to_string()), || show_progress(id, &report));
+    Ok(Attempt { report: Report::read(&report), status, printed })
 }
 
-/// Waits for the child, and kills it if it fails to time out by itself, for example because it is suspended.
-fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<ExitStatus>, Printed) {
+/// Waits for the child, and calls `still_running` once per timeout. The child has its own watchdog.
+fn wait(
+    mut child: Child,
+    output: PipeReader,
+    echo: Option<String>,
+    still_running: impl Fn(),
+) -> (Option<ExitStatus>, Printed) {
     let (sender, tail) = mpsc::channel();
     thread::spawn(move || sender.send(Printed::read(output, echo.as_deref())));
-    let printed = tail.recv_timeout(settings::timeout() * 8).or_else(|_| {
-        let _ = child.kill();
-        tail.recv()
-    });
-    (child.wait().ok(), printed.unwrap_or_default())
+    loop {
+        match tail.recv_timeout(settings::timeout()) {
+            Err(RecvTimeoutError::Timeout) => still_running(),
+            printed => return (child.wait().ok(), printed.unwrap_or_default()),
+        }
+    }
+}
+
+/// `cargo workbook` recognises this line by its first two words, and forwards it at once.
+fn show_progress(id: &str, report: &Path) {
+    if settings::shows_progress() {
+        let _ = writeln!(io::stderr(), "  Still scoring {id}, now in run {} …", Report::read(report).runs);
+    }
 }
 
 /// The outcome of an answer that died after `events` events. Marks that point in the reference's run.
@@ -237,8 +256,7 @@ const WINDOWS_ABORT: i32 = 0xC000_0409_u32.cast_signed();
 
 /// Why a child ended abnormally.
 enum Death {
-    Loop { seconds: f64 },
-    Slow { seconds: f64 },
+    Stopped(Stop),
     Stack,
     Memory,
     Abort,
@@ -247,9 +265,8 @@ enum Death {
 
 impl Death {
     fn of(attempt: &Attempt) -> Death {
-        if let Some(End::TimedOut { in_one_run, limit, .. }) = attempt.report.end {
-            let seconds = limit.as_secs_f64();
-            return if in_one_run { Death::Loop { seconds } } else { Death::Slow { seconds } };
+        if let Some(End::Stopped { reason, .. }) = attempt.report.end {
+            return Death::Stopped(reason);
         }
         // Rust's runtime prints these messages before it aborts, on every platform.
         if attempt.printed.contains("has overflowed its stack") {
@@ -268,8 +285,7 @@ impl Death {
 
     fn kind(&self) -> &'static str {
         match self {
-            Death::Loop { .. } => "loops",
-            Death::Slow { .. } => "slow",
+            Death::Stopped(_) => "loops",
             Death::Stack => "overflows the stack",
             Death::Memory => "eats memory",
             Death::Abort => "aborts",
@@ -279,13 +295,13 @@ impl Death {
 
     fn sentence(&self) -> String {
         match self {
-            Death::Loop { seconds } => {
-                format!(
-                    "Your code did not return within {seconds} s, so it was stopped. Is there an endless loop?"
-                )
-            }
-            Death::Slow { seconds } => format!(
-                "All runs together took more than {seconds} s, so they were stopped. Your code is far too slow."
+            Death::Stopped(Stop::NoProgress) => format!(
+                "Your code did not return within {} s, so it was stopped. Is there an endless loop?",
+                settings::timeout().as_secs_f64()
+            ),
+            Death::Stopped(Stop::TooManyEvents) => format!(
+                "The run had not ended after {MAX_EVENTS} events, so it was stopped. \
+                 Does your code repeat a step without making progress?"
             ),
             Death::Stack => {
                 "Your code overflowed the stack. Its recursion never ends, or is as deep as the input.".into()
@@ -324,7 +340,7 @@ mod tests {
     #[test]
     fn a_report_shows_the_progress_of_the_child_process() {
         let report = Report::parse("run fixed\nevent\nevent\nrun 7\nevent\n");
-        assert_eq!((report.run, report.events), (Some(Some(7)), 1));
+        assert_eq!((report.run, report.runs, report.events), (Some(Some(7)), 2, 1));
         assert_eq!(Report::parse("run fixed\n").run, Some(None));
         // A line truncated by a crash is ignored.
         assert!(Report::parse("run 1\nend {\"Scored\":{\"Pas").end.is_none());

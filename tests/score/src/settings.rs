@@ -28,6 +28,11 @@ pub(crate) fn has_reader() -> bool {
     env::var_os(HISTORY).is_some() || [JSON, RUNS].iter().all(|name| env::var_os(name).is_none())
 }
 
+/// Whether a long score says that it is still running. A tool that only wants the JSON has no use for that.
+pub(crate) fn shows_progress() -> bool {
+    has_reader() || env::var_os(JSON).is_none()
+}
+
 /// The folder from which printed paths must work. Cargo runs a test in its package's folder, so only the
 /// shell's `PWD` says where the user is. A tool that starts cargo elsewhere sets `SCORE_FOLDER`.
 pub(crate) fn folder(lab: u32) -> Folder {
@@ -52,7 +57,7 @@ pub(crate) fn storms() -> u64 {
     number("STORM_SEEDS").unwrap_or(200)
 }
 
-/// How long one run of an answer may take (`SCORE_TIMEOUT_MS`).
+/// How long one call to an answer may take (`SCORE_TIMEOUT_MS`).
 pub(crate) fn timeout() -> Duration {
     Duration::from_millis(number("SCORE_TIMEOUT_MS").unwrap_or(10_000))
 }

@@ -29,7 +29,7 @@ pub(crate) struct Runner {
     pub(crate) program: PathBuf,
     pub(crate) crate_dir: PathBuf,
     pub(crate) snapshots: PathBuf,
-    /// The time limit of a scenario, unless `SCORE_TIMEOUT_MS` is set.
+    /// The time limit of one call, unless `SCORE_TIMEOUT_MS` is set.
     pub(crate) timeout_ms: &'static str,
 }
 

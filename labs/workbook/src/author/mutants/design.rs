@@ -9,8 +9,7 @@ use crate::author::choices::{self, Runner};
 use crate::copies::Purpose;
 use crate::exercises::Exercise;
 
-/// The limit of one storm, which stops a mutant that loops. All storms together may take six times as long,
-/// and a correct mutant must stay well below that on a busy machine.
+/// The time limit of one call, which stops a mutant that loops.
 const TIMEOUT_MS: &str = "10000";
 
 /// Most mutants already fail in these first storms. That saves the others, and the verdict has fewer failures
