@@ -39,7 +39,7 @@ pub(crate) fn judge(
 ) -> (Stars, Option<Verdict>) {
     let request =
         Request { seeds: settings::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
-    let Judgement { safe, live, lean, figures, shown, .. } = (task.judge)(request, begin);
+    let Judgement { safe, live, lean, figures, progress, shown, .. } = (task.judge)(request, begin);
     let costs = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Cost {
         name: name.into(),
         unit: unit.into(),
@@ -54,7 +54,7 @@ pub(crate) fn judge(
             _ => verdict(&shown),
         };
         runs::keep(id, &verdict, &shown.story, None, &shown.violation);
-        verdict
+        Verdict { progress: progress.map(|progress| progress.to_string()).unwrap_or_default(), ..verdict }
     });
     (stars, verdict)
 }

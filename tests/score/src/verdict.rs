@@ -57,6 +57,8 @@ pub(crate) struct Verdict {
     pub(crate) case: Case,
     /// What the answer printed during `case`.
     pub(crate) printed: Printed,
+    /// How many random storms a design passes, while it is not safe or not live.
+    pub(crate) progress: String,
     /// Where the exercise fails, if it is a whole program.
     pub(crate) stage: Option<FailedStage>,
 }

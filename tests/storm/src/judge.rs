@@ -9,7 +9,7 @@ use trace::Trace;
 use crate::bench::{AnyRequest, Bench, Played, fails, is_unsafe};
 use crate::run::{End, Run, run};
 use crate::search::{Search, Space};
-use crate::{FIRST_TARGETED, LONG, Small, Star, Timed, World, summary};
+use crate::{FIRST_TARGETED, LONG, Progress, Small, Star, Timed, World, summary};
 
 /// A cost of a design, averaged over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +46,8 @@ pub struct Judgement {
     pub lean: bool,
     /// The costs, if any run completed.
     pub figures: Vec<(Figure, u64)>,
+    /// How many random storms pass, if *safe* or *live* is missing. `None` in a replay.
+    pub progress: Option<Progress>,
     /// The run that explains the first missing star.
     pub shown: Option<Box<Shown>>,
     /// The seed of the first storm that lost that star. The one that is shown may be of another kind.
@@ -162,6 +164,7 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
         let further = bench.search(&mut search, budget, FURTHER_UNSAFE, begin);
         let shown = bench.simplest(&run.end, &[&runs, &targeted, &aimed, &further, &long], begin);
         let mut judgement = Judgement { first_failure: Some(storm.seed), ..Judgement::failed(shown) };
+        judgement.progress = request.only.is_none().then(|| Progress::of(&runs, request.seeds));
         if panicked.is_none() {
             judgement.safe = broken.is_none();
             judgement.live = late.is_none() && !figures.is_empty();
@@ -178,7 +181,7 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
         false => Some(bench.explain_cost(&runs, &figures, &over, begin)),
     };
     let (lean, shown) = (over.is_empty(), shown.map(Box::new));
-    Judgement { safe: true, live: true, lean, figures, shown, first_failure: None }
+    Judgement { safe: true, live: true, lean, figures, progress: None, shown, first_failure: None }
 }
 
 /// The indexes of the costs that exceed their budgets.
@@ -210,8 +213,8 @@ fn costs_of_replay(
 
 impl Judgement {
     fn failed(shown: Shown) -> Judgement {
-        let shown = Some(Box::new(shown));
-        Judgement { safe: false, live: false, lean: false, figures: Vec::new(), shown, first_failure: None }
+        let (figures, shown) = (Vec::new(), Some(Box::new(shown)));
+        Judgement { safe: false, live: false, lean: false, figures, progress: None, shown, first_failure: None }
     }
 }
 

@@ -270,6 +270,9 @@ impl Screen<'_> {
             exercise.display_title(),
             words.dimmed()
         );
+        if let Outcome::Judged(_, Some(verdict)) = &row.outcome {
+            verdict.progress.lines().for_each(|line| indented(out, "            ", line));
+        }
         for Cost { name, unit, yours, most, reference } in costs {
             let unit = if unit.is_empty() { String::new() } else { format!(" {unit}") };
             let line = format!("{name}: {yours}{unit} (lean: up to {most}; reference: {reference})");
