@@ -30,15 +30,16 @@ fn show_known(known: &Known) -> String {
     text
 }
 
+/// Records the updates that have an effect. An answer may return the others or omit them.
 fn merge_entry(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
     let belief = lab::merge(NOW, entry, known, votes);
     let mut parts = Vec::new();
     match belief.report {
-        None => {}
         Some(true) => parts.push("report: failing".to_string()),
-        Some(false) => parts.push("report: well".to_string()),
+        Some(false) if known.reported => parts.push("report: well".to_string()),
+        Some(false) | None => {}
     }
-    if let Some(heard) = belief.heard {
+    if let Some(heard) = belief.heard.filter(|heard| *heard != known.pong_received) {
         parts.push(match NOW.0.checked_sub(heard.0) {
             Some(ago) => format!("answered {ago} ago"),
             None => format!("answered {} ahead", heard.0 - NOW.0),
@@ -79,6 +80,8 @@ fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
         (at(NOW + Millis(501)), fine, false),
         (healthy, Known { waiting: true, ..fine }, true),
         (healthy, Known { reported: true, ..fine }, true),
+        (healthy, Known { reported: true, ..fine }, false),
+        (healthy, Known { myself: true, reported: true, ..fine }, true),
         (moved, fine, false),
         (moved, lost, false),
         (moved, lost, true),

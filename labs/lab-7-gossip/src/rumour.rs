@@ -94,7 +94,7 @@ pub struct Known {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Belief {
     /// `Some(true)`: note that the sender reports the member as failing.
-    /// `Some(false)`: drop the sender's earlier report.
+    /// `Some(false)`: drop the sender's earlier report, if there is one.
     pub report: Option<bool>,
     /// A newer time for the last pong, which postpones the next ping.
     pub heard: Option<Millis>,
