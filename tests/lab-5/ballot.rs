@@ -34,7 +34,6 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("votes");
     let mut rng = Rng::new(seed);
     // Start with a ballot as loaded from disk.
     let leader_epoch = rng.below(5);
@@ -43,6 +42,8 @@ fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         leader: (leader_epoch > 0).then(|| id('a')),
         leader_epoch: Epoch(leader_epoch),
     };
+    let vote = ballot.leader.map_or("no vote".into(), |_| format!("voted for a in epoch {leader_epoch}"));
+    *trace = Trace::table(format!("votes (at first: current epoch {}, {vote})", ballot.current));
     let mut given: Vec<(Epoch, RunId)> =
         ballot.leader.map(|leader| (ballot.leader_epoch, leader)).into_iter().collect();
     for _ in 0..rng.between(1, 12) {

@@ -15,26 +15,54 @@ fn show_act(act: Act) -> String {
     }
 }
 
+/// Lists the inputs that are set, by the names of their fields.
+fn show_facts(facts: &Facts, forced: bool) -> String {
+    let choice = format!("choice {}", facts.choice.unwrap_or_default());
+    let inputs = [
+        (forced, "forced"),
+        (facts.elected, "elected"),
+        (facts.election_over, "election_over"),
+        (facts.choice.is_some(), choice.as_str()),
+        (facts.promoted_connected, "promoted_connected"),
+        (facts.promoted_is_master, "promoted_is_master"),
+        (facts.promoted_down, "promoted_down"),
+        (facts.rewired, "rewired"),
+    ];
+    let set: Vec<&str> = inputs.into_iter().filter_map(|(is_set, name)| is_set.then_some(name)).collect();
+    if set.is_empty() { "no facts".into() } else { set.join(", ") }
+}
+
+/// A failover under test. The trace takes its inputs from here, because the answer can change `failover`.
+struct FailoverRun {
+    failover: Failover,
+    stage_began: u64,
+    forced: bool,
+}
+
 /// Runs one step. Returns false if the failover is over.
-fn step(trace: &mut Trace, failover: &mut Failover, now: u64, facts: Facts, timing: &Timing) -> bool {
-    let before = failover.stage;
-    let act = score::with_input(format_args!("{now}ms # {before:?}: {facts:?}"), || {
-        failover.step(Millis(now), &facts, timing)
+fn step(trace: &mut Trace, run: &mut FailoverRun, now: u64, facts: Facts, timing: &Timing) -> bool {
+    let before = run.failover.stage;
+    let input = format!("{}; {}ms in {before:?}", show_facts(&facts, run.forced), now - run.stage_began);
+    let act = score::with_input(format_args!("{now}ms # {input}"), || {
+        run.failover.step(Millis(now), &facts, timing)
     });
-    let text = act.map_or("nothing".to_string(), show_act);
-    let stage = if failover.stage == before { String::new() } else { format!(" ⇨ {:?}", failover.stage) };
-    trace.note(Millis(now), None, format!("{before:?}: {text}{stage}"));
+    let mut text = act.map_or("nothing".to_string(), show_act);
+    if run.failover.stage != before {
+        run.stage_began = now;
+        text += &format!(" ⇨ {:?}", run.failover.stage);
+    }
+    trace.note(Millis(now), None, format!("{input}: {text}"));
     !matches!(act, Some(Act::NotElected | Act::NoReplica | Act::ReplicaTimeout | Act::SwitchOver))
 }
 
-fn begin(trace: &mut Trace, title: &str, at: u64, forced: bool) -> Failover {
+fn begin(trace: &mut Trace, title: &str, at: u64, forced: bool) -> FailoverRun {
     trace.note(Millis(at), None, title.to_string());
-    Failover::new(Millis(at), Epoch(7), forced)
+    FailoverRun { failover: Failover::new(Millis(at), Epoch(7), forced), stage_began: at, forced }
 }
 
 fn failovers(trace: &mut Trace) -> Result<(), Broken> {
-    trace.title = "a failover, step by step".into();
     let timing = timing(5000);
+    trace.title = format!("a failover, step by step (failover_timeout is {})", timing.failover_timeout);
     let none = Facts::default();
     let elected = Facts { elected: true, ..none };
     let chosen = Facts { choice: Some(1), ..none };
@@ -95,14 +123,17 @@ fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     for (at, facts) in [(60_100, none), (60_200, chosen)] {
         step(trace, &mut f, at, facts, &timing);
     }
+    let mut f = begin(trace, "8. the election lasts longer than failover_timeout", 70_000, false);
+    step(trace, &mut f, 75_001, none, &timing);
+    step(trace, &mut f, 75_400, elected, &timing);
     Ok(())
 }
 
 fn failover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    trace.title = "a failover, step by step".into();
     let mut rng = Rng::new(seed);
     let timing = timing(rng.between(500, 5000));
-    let mut failover = begin(trace, "a failover", 0, rng.chance(15));
+    trace.title = format!("a failover, step by step (failover_timeout is {})", timing.failover_timeout);
+    let mut run = begin(trace, "a failover", 0, rng.chance(15));
     let mut now = 0;
     for _ in 0..60 {
         now += if rng.chance(10) { rng.below(timing.failover_timeout.0 * 2) } else { 100 };
@@ -115,7 +146,7 @@ fn failover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             promoted_down: rng.chance(20),
             rewired: rng.chance(15),
         };
-        if !step(trace, &mut failover, now, facts, &timing) {
+        if !step(trace, &mut run, now, facts, &timing) {
             break;
         }
     }

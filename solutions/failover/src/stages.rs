@@ -38,7 +38,7 @@ pub enum Stage {
 pub struct Facts {
     /// This sentinel is the leader of the attempt's epoch. A forced failover needs no election.
     pub elected: bool,
-    /// The election has timed out.
+    /// The election has timed out. It has its own time limit, which the caller checks.
     pub election_over: bool,
     /// The replica that would be chosen now.
     pub choice: Option<usize>,
@@ -101,12 +101,13 @@ impl Failover {
     }
 
     /// Advances the failover by at most one stage, and returns the action to take, or `None` to wait. The
-    /// chapter's section on the failover state machine gives the stages and their timeouts.
+    /// chapter's section on the failover state machine gives the stages. A forced failover counts as elected.
     ///
     /// - Keep `stage` and `since` up to date. Both [`Act::SwitchOver`] and [`Act::RewireAll`] lead to
     ///   [`Stage::SwitchOver`]. An abort leaves the stage unchanged.
-    /// - A stage times out after *more* than `timing.failover_timeout`. If its condition is met, it succeeds
-    ///   even after the timeout. A forced failover counts as elected.
+    /// - `SendNoOne`, `WaitPromotion` and `Rewire` each time out after *more* than `timing.failover_timeout`.
+    ///   `WaitElection` times out only when `facts.election_over` is true, and the other two stages never
+    ///   wait. If a stage's condition is met, it succeeds even after its timeout.
     /// - Only [`Stage::Rewire`] depends on `facts.promoted_down`. While that is true, the result is `None`,
     ///   even if the other replicas are done or the stage has timed out.
     /// - `facts` may have any combination of values, including those that concern other stages.
