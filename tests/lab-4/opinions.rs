@@ -144,9 +144,9 @@ fn questions(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("whom to ask, and what to answer");
     let mut rng = Rng::new(seed);
     let periods = Periods { ask: Millis(rng.between(100, 2000)), ..Periods::default() };
+    *trace = Trace::table(format!("whom to ask, and what to answer (ask period {})", periods.ask));
     let mut others = Vec::new();
     for _ in 0..rng.below(6) {
         let answered = rng.chance(80).then(|| near(&mut rng, periods.ask.0));

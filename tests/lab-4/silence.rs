@@ -153,13 +153,13 @@ fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn dead_link_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("is the connection the cause?");
     let mut rng = Rng::new(seed);
     let periods = Periods {
         link_min_age: Millis(rng.between(100, 20_000)),
         hello: Millis(rng.between(100, 5000)),
         ..Periods::default()
     };
+    *trace = Trace::table(format!("is the connection the cause? (hello period {})", periods.hello));
     let down_after = rng.between(100, 30_000);
     let half = down_after / 2;
     let age = rng.chance(90).then(|| near(&mut rng, periods.link_min_age.0));

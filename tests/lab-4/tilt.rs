@@ -27,7 +27,6 @@ fn tilts(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("is the timer regular?");
     let mut rng = Rng::new(seed);
     let periods = Periods {
         tilt_trigger: Millis(rng.between(100, 3000)),
@@ -35,6 +34,8 @@ fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         ..Periods::default()
     };
     let mut now = 50_000;
+    let Periods { tilt_trigger, tilt, .. } = periods;
+    *trace = Trace::table(format!("a timer from {now} ms (tilt_trigger {tilt_trigger}, tilt {tilt})"));
     let mut tilt = Tilt::new(Millis(now));
     for _ in 0..rng.between(3, 25) {
         now = match rng.below(10) {

@@ -8,8 +8,8 @@
 //! reported. Reporting a paused master, up to three seconds after it resumes, is a false alarm and counts as
 //! a cost. Any other report of a running master as dead breaks the promise.
 //!
-//! One message in ten is always lost. The master can be slow, or pause for seconds. At most two of the five
-//! sentinels have faults: their links are cut, they pause, or they crash.
+//! One message in ten is always lost. The master can pause, and its messages can be up to 1.2 s late. At most
+//! two sentinels have faults: they pause or crash, or their links are cut or add up to 0.9 s of delay.
 //!
 //! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
 //! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
