@@ -42,7 +42,11 @@ struct FailoverRun {
 /// Runs one step. Returns false if the failover is over.
 fn step(trace: &mut Trace, run: &mut FailoverRun, now: u64, facts: Facts, timing: &Timing) -> bool {
     let before = run.failover.stage;
-    let input = format!("{}; {}ms in {before:?}", show_facts(&facts, run.forced), now - run.stage_began);
+    let mut elapsed = Millis(now - run.stage_began).to_string();
+    if matches!(before, Stage::SendNoOne | Stage::WaitPromotion | Stage::Rewire) {
+        elapsed += &format!(" of {}", timing.failover_timeout);
+    }
+    let input = format!("{}; {elapsed} in {before:?}", show_facts(&facts, run.forced));
     let act = score::with_input(format_args!("{now}ms # {input}"), || {
         run.failover.step(Millis(now), &facts, timing)
     });

@@ -4,7 +4,7 @@
 use core_types::{Broken, Endpoint, Epoch, Millis, Offset, Periods, Rng, RunId};
 use lab::{
     Act, AdvertisedConfig, Attempt, Ballot, Candidate, Correction, Facts, Failover, Reconfiguration,
-    ReconfigurationStep, Reported, Situation, Standing, Timing, Vote,
+    ReconfigurationStep, Reported, Situation, Stage, Standing, Timing, Vote,
 };
 use score::Check;
 use trace::Trace;
