@@ -27,6 +27,12 @@ impl Task {
     pub(crate) fn is_untouched(&self) -> bool {
         source::design(self.yours) == source::design(self.starter)
     }
+
+    /// Whether the keyword `static` occurs outside a line comment. The lifetime `'static` does not count.
+    fn declares_static(&self) -> bool {
+        let code = self.yours.lines().filter_map(|line| line.split("//").next());
+        code.flat_map(|line| line.split([' ', '\t', '{', '(', ';'])).any(|word| word == "static")
+    }
 }
 
 /// Judges the design in the child process. The verdict explains the first missing star. For a passing replay,
@@ -39,7 +45,9 @@ pub(crate) fn judge(
 ) -> (Stars, Option<Verdict>) {
     let request =
         Request { seeds: settings::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
-    let Judgement { safe, live, lean, figures, progress, shown, .. } = (task.judge)(request, begin);
+    let judgement = (task.judge)(request, begin);
+    let Judgement { safe, live, lean, figures, progress, shown, is_repeatable, .. } =
+        if task.declares_static() { judgement.with_static() } else { judgement };
     let costs = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Cost {
         name: name.into(),
         unit: unit.into(),
@@ -54,7 +62,8 @@ pub(crate) fn judge(
             _ => verdict(&shown),
         };
         runs::keep(id, &verdict, &shown.story, None, &shown.violation);
-        Verdict { progress: progress.map(|progress| progress.to_string()).unwrap_or_default(), ..verdict }
+        let progress = progress.map(|progress| progress.to_string()).unwrap_or_default();
+        Verdict { progress, is_nondeterministic: !is_repeatable, ..verdict }
     });
     (stars, verdict)
 }
@@ -93,6 +102,13 @@ fn verdict(shown: &Shown) -> Verdict {
         }
         (None, Some(panic)) => panic.explain(&mut verdict, "design"),
         (None, None) => {}
+    }
+    if let Some(since) = shown.idle_since {
+        verdict.details.extend([
+            format!("Nothing was left to happen: no member was called after {since},"),
+            "and in the end no alarm was set and no message was in transit.".into(),
+            "An alarm fires only once, so each retry needs a new `io.alarm(…)`.".into(),
+        ]);
     }
     verdict
 }

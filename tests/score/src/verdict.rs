@@ -59,6 +59,8 @@ pub(crate) struct Verdict {
     pub(crate) printed: Printed,
     /// How many random storms a design passes, while it is not safe or not live.
     pub(crate) progress: String,
+    /// Whether a design did different things in two runs of one storm.
+    pub(crate) is_nondeterministic: bool,
     /// Where the exercise fails, if it is a whole program.
     pub(crate) stage: Option<FailedStage>,
 }

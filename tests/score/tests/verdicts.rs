@@ -4,6 +4,8 @@
 //! The test program is also the fake lab. With `SCORE_FAKE=kind` it scores that kind of answer. Otherwise it
 //! starts itself once for each kind.
 
+mod slips;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -214,7 +216,7 @@ fn task<M: Member<Task = OneLeader> + 'static>() -> Option<score::Task> {
     let judge = |request, begin: &mut dyn FnMut(u64)| {
         score::storm::judge::<score::storm::tasks::Sentinels>(launch::<M>, request, begin)
     };
-    Some(score::Task { judge, yours: "mine", starter: "given" })
+    Some(score::Task { judge, yours: "const NAME: &'static str; // not a static", starter: "given" })
 }
 
 fn suite<const IS_SUBJECT: bool>() -> Vec<score::Check> {
@@ -232,11 +234,13 @@ fn fake(kind: &str) -> ExitCode {
         "design_loops" => task::<Design<LOOPS>>(),
         "design_talks" => task::<Design<TALKS>>(),
         "design_hoards" => task::<Design<HOARDS>>(),
-        "design_remembers" => task::<Design<REMEMBERS>>(),
+        "design_remembers" => {
+            task::<Design<REMEMBERS>>().map(|task| score::Task { yours: "static EVER: AtomicU32", ..task })
+        }
         "design_is_chatty" => task::<Turns<50>>(),
         "design_is_slow" => task::<Turns<400>>(),
         "design_dives" => task::<Design<DIVES>>(),
-        _ => None,
+        _ => slips::design(kind),
     };
     // Only a reference package may write snapshots. To update `fake/*.snap`, run `SCORE_FAKE=author
     // INSTA_UPDATE=always cargo test -p score --test verdicts`.
@@ -308,6 +312,7 @@ fn main() -> ExitCode {
     trials.push(Trial::test("a_designs_report_names_the_broken_rule", broken_rule));
     trials.push(Trial::test("the_runs_of_a_failure_are_kept", kept_runs));
     trials.push(Trial::test("a_missing_snapshot_is_not_the_learners_fault", missing_snapshot));
+    trials.extend(slips::trials());
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 

@@ -15,7 +15,9 @@ use crate::{AIMED, FIRST_TARGETED, Judgement, LONG, Request, Star, World, judge}
 const SEEDS: u64 = 200;
 
 fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
-    judge::<W>(launch, Request { seeds: SEEDS, only: None, until: None }, &mut |_| ())
+    let judgement = judge::<W>(launch, Request { seeds: SEEDS, only: None, until: None }, &mut |_| ());
+    assert!(judgement.is_repeatable, "a known answer must be deterministic\n{}", verdict(&judgement));
+    judgement
 }
 
 fn verdict(judgement: &Judgement) -> String {

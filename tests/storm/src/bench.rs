@@ -7,7 +7,7 @@ use std::rc::Rc;
 use core_types::Broken;
 use trace::Trace;
 
-use crate::cost::{self, Explanation, Traced};
+use crate::cost::{self, Explanation, Traced, flood};
 use crate::run::{End, Run};
 use crate::search::{Search, Space};
 use crate::summary::{Facts, summary};
@@ -19,6 +19,10 @@ const MIN_RUNS: usize = 20;
 /// How many runs are traced to estimate the parts of an average cost, and the calls after which fewer do.
 const SAMPLE: usize = 16;
 const SAMPLE_CALLS: u64 = 60_000;
+
+/// How often a failing storm is repeated to detect nondeterminism, and the calls after which it no longer is.
+const REPEATS: u64 = 8;
+const REPEAT_CALLS: u64 = 20_000;
 
 pub(crate) type AnyRequest = Rc<dyn Any>;
 /// [`run`](crate::run()) with a given world and design.
@@ -127,6 +131,13 @@ impl Bench<'_> {
         (self.play)(storm.run_seed, &storm.schedule, None, None)
     }
 
+    /// Whether this storm gives the same run again. A small hash set often has the same order twice, so a
+    /// short run is repeated several times.
+    pub(crate) fn is_repeatable(&self, storm: &Storm, run: &Run, begin: &mut dyn FnMut(u64)) -> bool {
+        let repeats = (REPEAT_CALLS / run.calls.max(1)).clamp(1, REPEATS);
+        (0..repeats).all(|_| self.run(storm, begin).repeats(run))
+    }
+
     /// Shows a storm in a run of its own, so that the learner sees only what the design prints in that run.
     pub(crate) fn replay(&self, storm: &Storm, begin: &mut dyn FnMut(u64)) -> Shown {
         begin(storm.seed);
@@ -139,6 +150,9 @@ impl Bench<'_> {
         let has_failed = until.is_some() || !matches!(run.end, End::Kept | End::Stopped);
         let last = trace.events.len().checked_sub(1).filter(|_| has_failed);
         let (broken, about, reports) = match run.end {
+            End::Lost(lost) if flood::is_flood(&run.end) => {
+                return flood::explain(*seed, lost.broken, run.ledger, trace);
+            }
             End::Lost(Lost { broken, about, reports, .. }) => (Some(broken), about, reports),
             _ => (None, Vec::new(), Vec::new()),
         };
@@ -150,7 +164,7 @@ impl Bench<'_> {
             alarms: run.ledger.alarms().collect(),
         };
         let (story, violation) = summary(trace, &facts);
-        Shown { seed: *seed, broken, story, violation, about: facts.about }
+        Shown { seed: *seed, broken, story, violation, idle_since: run.idle_since, about: facts.about }
     }
 
     /// Plays a completed run again with a trace. Only a nondeterministic design can fail to complete it.

@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
-use core_types::{Broken, Rng};
+use core_types::{Broken, Millis, Rng};
 use design::Launch;
 use trace::Trace;
 
 use crate::bench::{AnyRequest, Bench, Played, fails, is_unsafe};
+use crate::cost::flood::is_flood;
 use crate::run::{End, Run, run};
 use crate::search::{Search, Space};
 use crate::{FIRST_TARGETED, LONG, Progress, Small, Star, Timed, World, summary};
@@ -50,6 +51,10 @@ pub struct Judgement {
     pub progress: Option<Progress>,
     /// The run that explains the first missing star.
     pub shown: Option<Box<Shown>>,
+    /// Whether each storm that was repeated gave the same run. If not, a replay may end differently.
+    pub is_repeatable: bool,
+    /// The seed of the first storm, if the contents of its messages or saves changed when it was repeated.
+    changed: Option<u64>,
     /// The seed of the first storm that lost that star. The one that is shown may be of another kind.
     pub(crate) first_failure: Option<u64>,
 }
@@ -65,6 +70,8 @@ pub struct Shown {
     pub story: Trace,
     /// The indexes of the events of `story` that together break the promise, or at which the code failed.
     pub violation: Vec<usize>,
+    /// If the group missed a deadline with no alarm set and no message in transit, when it last acted.
+    pub idle_since: Option<Millis>,
     /// The members to which a long run is reduced. Empty for all.
     pub(crate) about: Vec<String>,
 }
@@ -137,9 +144,8 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
     let runs = bench.run_all(seeds, ENOUGH_CALLS, begin);
     let Some((first, run)) = runs.first() else { return Judgement::failed(Shown::empty(0)) };
     let again = bench.run(first, begin);
-    if (again.sum, again.calls) != (run.sum, run.calls) {
-        return Judgement::failed(Shown { broken: Some(two_runs()), ..Shown::empty(first.seed) });
-    }
+    let changed = ((again.sum, again.calls) != (run.sum, run.calls)).then_some(first.seed);
+    let is_repeatable = again.repeats(run);
     let is_safe = |runs: &[Played]| !runs.iter().any(|(_, run)| is_unsafe(&run.end));
     let goes_on = request.only.is_none() && is_safe(&runs);
     let count = if goes_on { runs.len() as u64 / RANDOM_PER_TARGETED } else { 0 };
@@ -158,13 +164,19 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
     let (panicked, broken, late) = (failing(None), failing(Some(Star::Safe)), failing(Some(Star::Live)));
     let figures = averages(bench.figures, &runs);
     if let Some((storm, run)) = panicked.or(broken).or(late) {
+        let is_repeatable = is_repeatable && bench.is_repeatable(storm, run, begin);
         // Aimed storms are small, so look among them. They only explain the failure, and affect no star.
-        let searches_on = request.only.is_none() && !LONG.contains(&storm.seed);
+        let searches_on = request.only.is_none() && !LONG.contains(&storm.seed) && !is_flood(&run.end);
         let budget = if searches_on { FURTHER_CALLS.min(2 * effort) } else { 0 };
         let further = bench.search(&mut search, budget, FURTHER_UNSAFE, begin);
         let shown = bench.simplest(&run.end, &[&runs, &targeted, &aimed, &further, &long], begin);
-        let mut judgement = Judgement { first_failure: Some(storm.seed), ..Judgement::failed(shown) };
-        judgement.progress = request.only.is_none().then(|| Progress::of(&runs, request.seeds));
+        let mut judgement = Judgement {
+            progress: request.only.is_none().then(|| Progress::of(&runs, request.seeds)),
+            is_repeatable: is_repeatable && shown.is_some(),
+            changed,
+            first_failure: Some(storm.seed),
+            ..Judgement::failed(shown.unwrap_or_else(|| Shown::without_timeline(storm.seed, &run.end)))
+        };
         if panicked.is_none() {
             judgement.safe = broken.is_none();
             judgement.live = late.is_none() && !figures.is_empty();
@@ -181,7 +193,17 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
         false => Some(bench.explain_cost(&runs, &figures, &over, begin)),
     };
     let (lean, shown) = (over.is_empty(), shown.map(Box::new));
-    Judgement { safe: true, live: true, lean, figures, progress: None, shown, first_failure: None }
+    Judgement {
+        safe: true,
+        live: true,
+        lean,
+        figures,
+        progress: None,
+        shown,
+        is_repeatable,
+        changed,
+        first_failure: None,
+    }
 }
 
 /// The indexes of the costs that exceed their budgets.
@@ -207,14 +229,33 @@ fn costs_of_replay(
     }
     let rejected = over_budget(&averages(bench.figures, &bench.run_all(0..seeds, ENOUGH_CALLS, begin)));
     over.retain(|index| rejected.contains(index));
-    // Beside three stars, a cost above its budget would look like an error.
+    // In a replay that passes, a cost above its budget would look like an error.
     (if over.is_empty() { Vec::new() } else { figures }, over)
 }
 
 impl Judgement {
+    /// The verdict if the design declares a `static`. Nondeterminism alone costs no star, but all members
+    /// share a `static` and it survives their crashes, so a design that depends on one evades the faults.
+    #[must_use]
+    pub fn with_static(self) -> Judgement {
+        match self.changed {
+            Some(seed) => Judgement::failed(Shown { broken: Some(two_runs()), ..Shown::empty(seed) }),
+            None => self,
+        }
+    }
+
     fn failed(shown: Shown) -> Judgement {
-        let (figures, shown) = (Vec::new(), Some(Box::new(shown)));
-        Judgement { safe: false, live: false, lean: false, figures, progress: None, shown, first_failure: None }
+        Judgement {
+            safe: false,
+            live: false,
+            lean: false,
+            figures: Vec::new(),
+            progress: None,
+            shown: Some(Box::new(shown)),
+            is_repeatable: true,
+            changed: None,
+            first_failure: None,
+        }
     }
 }
 
@@ -224,8 +265,20 @@ impl Shown {
         summary::timeline(&self.story, &self.violation)
     }
 
+    fn without_timeline(seed: u64, end: &End) -> Shown {
+        let broken = if let End::Lost(lost) = end { Some(lost.broken.clone()) } else { None };
+        Shown { broken, ..Shown::empty(seed) }
+    }
+
     pub(crate) fn empty(seed: u64) -> Shown {
-        Shown { seed, broken: None, story: Trace::default(), violation: Vec::new(), about: Vec::new() }
+        Shown {
+            seed,
+            broken: None,
+            story: Trace::default(),
+            violation: Vec::new(),
+            idle_since: None,
+            about: Vec::new(),
+        }
     }
 }
 
@@ -233,8 +286,8 @@ fn two_runs() -> Broken {
     Broken::new(
         "The same run gives the same result each time.",
         "the first run was played twice, with different results.\n\
-         A process must keep everything in its state or on its disk. \
-         Look for a `static`, a clock, random numbers of your own, or iteration over a `HashMap`",
+         A process must keep everything in its state or on its disk, and nothing in a `static`.\n\
+         The order of a `HashMap` or `HashSet` and the system's clock also change between runs.",
     )
 }
 

@@ -29,6 +29,11 @@ impl<E> Queue<E> {
         self.order.push(Reverse(u128::from(at.0) << 64 | u128::from(rank) << 32 | index as u128));
     }
 
+    /// The pending events, in no particular order.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = &E> {
+        self.events.iter().flatten()
+    }
+
     pub(crate) fn pop(&mut self) -> Option<(Millis, E)> {
         let Reverse(key) = self.order.pop()?;
         let (at, index) = (Millis((key >> 64) as u64), key as u32 as usize);

@@ -17,7 +17,7 @@ use crate::queue::Queue;
 use crate::search::History;
 use crate::summary::{BEFORE, Delay, LOADS};
 use crate::world::Intent;
-use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, LONG, Line, Lost, Timed, World};
+use crate::{AIMED, Act, Context, Disruption, FIRST_TARGETED, LONG, Line, Lost, Star, Timed, World};
 use network::Packet;
 
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
@@ -64,6 +64,10 @@ pub struct Run {
     pub(crate) evidence: Vec<Evidence>,
     /// A checksum of all messages and saves, for detecting nondeterminism.
     pub sum: u64,
+    /// A checksum of the links that the messages took. Unlike `sum`, it depends on the order of a broadcast.
+    pub(crate) order: u64,
+    /// In a traced run that missed a deadline with nothing left to happen, the time of the last call.
+    pub(crate) idle_since: Option<Millis>,
     /// The number of calls to members.
     pub calls: u64,
     /// The time at which the run ended.
@@ -76,6 +80,14 @@ pub struct Run {
     pub(crate) delays: BTreeMap<u64, Delay>,
     /// Empty unless the storm is aimed.
     pub(crate) history: History,
+}
+
+impl Run {
+    /// Whether the design did the same as in an earlier run of this storm.
+    pub(crate) fn repeats(&self, earlier: &Run) -> bool {
+        (self.sum, self.order, self.calls, &self.end)
+            == (earlier.sum, earlier.order, earlier.calls, &earlier.end)
+    }
 }
 
 /// Runs the schedule, up to call number `until` if given. The same seed and schedule give the same run.
@@ -112,6 +124,8 @@ pub fn run<W: World>(
         queue: Queue::new(),
         sequence: 0,
         sum: 0,
+        order: 0,
+        idle_since: None,
         calls: 0,
         loop_crashes: Vec::new(),
         ledger: Ledger::default(),
@@ -132,8 +146,22 @@ pub fn run<W: World>(
             evidence.push(play.world.evidence(figure));
         }
     }
-    let Play { sum, calls, loop_crashes, ledger, delays, history, context, .. } = play;
-    Run { end, figures, evidence, sum, calls, ended_at: context.now, loop_crashes, ledger, delays, history }
+    let Play { sum, order, idle_since, calls, loop_crashes, ledger, delays, history, context, .. } = play;
+    let ended_at = context.now;
+    Run {
+        end,
+        figures,
+        evidence,
+        sum,
+        order,
+        idle_since,
+        calls,
+        ended_at,
+        loop_crashes,
+        ledger,
+        delays,
+        history,
+    }
 }
 
 enum Event<R> {
@@ -160,6 +188,8 @@ struct Play<'t, W: World> {
     queue: Queue<Event<RequestOf<W>>>,
     sequence: u32,
     sum: u64,
+    order: u64,
+    idle_since: Option<Millis>,
     calls: u64,
     loop_crashes: Vec<(Millis, Disruption)>,
     ledger: Ledger,
@@ -215,7 +245,17 @@ impl<W: World> Play<'_, W> {
         if let Some(trace) = &mut self.trace {
             trace.note(self.context.now, None, "the time is up");
         }
+        self.idle_since = self.ledger.last_call().filter(|_| lost.star == Star::Live && self.is_idle());
         End::Lost(lost)
+    }
+
+    /// Whether no alarm, message or restart is pending, so that the group would never act again by itself.
+    fn is_idle(&self) -> bool {
+        self.queue.pending().all(|event| match event {
+            Event::Alarm(member, number) => self.hosts[*member].alarms != *number,
+            Event::Start(_) | Event::Deliver(_) => false,
+            Event::Act(_) | Event::Wake(_) | Event::Calm | Event::End => true,
+        })
     }
 
     fn plan(&mut self, at: Millis, event: Event<RequestOf<W>>) {

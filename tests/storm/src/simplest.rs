@@ -6,6 +6,7 @@
 //! seed must replay the run that is shown.
 
 use crate::bench::{AnyRequest, Bench, Played, Storm};
+use crate::cost::flood::is_flood;
 use crate::disruption::sort_by_time;
 use crate::run::{End, Run};
 use crate::shrink::{polish, shrink};
@@ -26,6 +27,8 @@ const LONG_STORM_CALLS: u64 = 1_500_000;
 const TRACING: u64 = 4;
 /// A verdict with this many lines of evidence and timeline is short enough to end the search.
 const SHORT: usize = 20;
+/// How often the chosen storm is run at most, because a nondeterministic design may not fail each time.
+const ATTEMPTS: usize = 20;
 
 /// The columns of a timeline in a terminal of 100, and the length at which the screen truncates a row.
 const COLUMNS: usize = 85;
@@ -120,8 +123,13 @@ fn lines(shown: &Shown) -> usize {
 
 impl Bench<'_> {
     /// The shortest run that ends like `first`. It is derived from the storms in `kinds`, which take turns,
-    /// each kind beginning with its smallest run.
-    pub(crate) fn simplest(&self, first: &End, kinds: &[&[Played]], begin: &mut dyn FnMut(u64)) -> Shown {
+    /// each kind beginning with its smallest run. `None` if a nondeterministic design does not fail again.
+    pub(crate) fn simplest(
+        &self,
+        first: &End,
+        kinds: &[&[Played]],
+        begin: &mut dyn FnMut(u64),
+    ) -> Option<Shown> {
         let mut queue: Vec<(usize, &Played)> = Vec::new();
         for runs in kinds {
             let mut alike: Vec<_> =
@@ -130,6 +138,11 @@ impl Bench<'_> {
             queue.extend(alike.into_iter().enumerate());
         }
         queue.sort_by_key(|(turn, (_, run))| (*turn, run.calls));
+        // Each run of a flood is expensive, and shrinking would not shorten its verdict.
+        if is_flood(first) {
+            let (_, (storm, _)) = queue.first()?;
+            return self.reproduce(storm, first, begin);
+        }
         let (mut candidates, mut spent) = (Vec::new(), 0);
         for (_, (storm, run)) in queue.into_iter().take(CANDIDATES) {
             begin(storm.seed);
@@ -154,7 +167,15 @@ impl Bench<'_> {
                 break;
             }
         }
-        let best = finalists.into_iter().min_by_key(|(lines, _)| *lines);
-        best.map_or_else(|| Shown::empty(0), |(_, storm)| self.replay(&storm, begin))
+        let (_, storm) = finalists.into_iter().min_by_key(|(lines, _)| *lines)?;
+        self.reproduce(&storm, first, begin)
+    }
+
+    /// Shows a run of this storm that ends like `first`.
+    fn reproduce(&self, storm: &Storm, first: &End, begin: &mut dyn FnMut(u64)) -> Option<Shown> {
+        let rule = failure(first)?.map(|(_, rule)| rule);
+        (0..ATTEMPTS).map(|_| self.replay(storm, begin)).find(|shown| {
+            !shown.violation.is_empty() && shown.broken.as_ref().map(|broken| broken.rule.as_str()) == rule
+        })
     }
 }

@@ -194,8 +194,15 @@ impl Screen<'_> {
         format!("cargo test -p {} -- {id}{seed}", self.package)
     }
 
-    /// Shows the complete passing runs for `--seed N`.
+    /// Shows the complete passing runs for `--seed N`. For a design, says how to run all storms instead.
     fn replays(&self, out: &mut String) {
+        if let Some(task) = self.task.filter(|task| passed(task)) {
+            if let Outcome::Judged(_, Some(verdict)) = &task.outcome {
+                self.warn_of_nondeterminism(out, verdict);
+            }
+            let command = self.replay(&task.exercise.id, None);
+            let _ = writeln!(out, "  A replay awards no stars. Run all storms:  {}\n", command.bold());
+        }
         for row in self.rows {
             let Outcome::Passed { timeline: lines } = &row.outcome else { continue };
             let seed = self.seed.unwrap_or_default();
@@ -247,6 +254,14 @@ impl Screen<'_> {
     fn task_lines(&self, out: &mut String, row: &Row) {
         let exercise = &row.exercise;
         let (stars, words, costs) = match &row.outcome {
+            // One storm cannot show that a design is safe or live, so a replay has no stars.
+            Outcome::Judged(stars, _) if self.seed.is_some() => {
+                let words = match stars.named().into_iter().find(|(_, has_it)| !has_it) {
+                    Some((star, _)) => format!("this storm fails: not {star}"),
+                    None => "this storm passes".into(),
+                };
+                ([if stars.all() { '✓' } else { '✗' }, ' ', ' '], words, &stars.costs[..])
+            }
             Outcome::Judged(stars, _) => {
                 let all = stars.named();
                 let marks = all.map(|(_, has_it)| if has_it { '★' } else { '☆' });

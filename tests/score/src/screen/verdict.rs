@@ -12,6 +12,8 @@ use crate::verdict::Verdict;
 
 /// With the header and the result line, a verdict of this many rows fits a terminal of 24.
 const MAX_ROWS: usize = 20;
+/// With the stars, the costs and the result line, a design's verdict of this many rows stays within 100.
+const MAX_DESIGN_ROWS: usize = 86;
 /// The most lines of context that an exercise's verdict can have.
 const MAX_CONTEXT: usize = 18;
 
@@ -19,8 +21,8 @@ const MAX_CONTEXT: usize = 18;
 const WIDEST: usize = 150;
 
 impl Screen<'_> {
-    /// Prints the verdict with as much context as fits. Printed output and a backtrace come on top of
-    /// that. A design's verdict is not shortened, because the whole storm explains it.
+    /// Prints the verdict with as much context as fits. For an exercise, printed output and a backtrace come
+    /// on top of that. A design gets many more rows, because the whole storm explains its failure.
     pub(super) fn verdict(&self, out: &mut String, exercise: &Exercise, verdict: &Verdict, layout: Layout) {
         let render = |verdict: &Verdict, context: usize| {
             let mut text = String::new();
@@ -28,14 +30,17 @@ impl Screen<'_> {
             text
         };
         let silent = Verdict { printed: Printed::default(), backtrace: Vec::new(), ..verdict.clone() };
+        let (measured, max_rows, max_context) = match self.is_task(exercise) {
+            true => (verdict, MAX_DESIGN_ROWS, MAX_DESIGN_ROWS),
+            false => (&silent, MAX_ROWS, MAX_CONTEXT),
+        };
         let fits = |context: &usize| {
-            terminal::fit(&render(&silent, *context), Some(self.columns)).trim_end().lines().count()
-                <= MAX_ROWS
+            terminal::fit(&render(measured, *context), Some(self.columns)).trim_end().lines().count()
+                <= max_rows
         };
         let context = match layout {
             Layout::Compact(lines) => lines,
-            Layout::Full if self.is_task(exercise) => usize::MAX,
-            Layout::Full => (1..=MAX_CONTEXT).rev().find(fits).unwrap_or(0),
+            Layout::Full => (1..=max_context).rev().find(fits).unwrap_or(0),
         };
         out.push_str(&render(verdict, context));
     }
@@ -76,11 +81,15 @@ impl Screen<'_> {
         out.push('\n');
         indented(out, "  ", &self.folder.convert(&verdict.happened));
         let limit = match layout {
-            Layout::Full if self.is_task(exercise) => usize::MAX,
+            Layout::Full if self.is_task(exercise) => context,
             Layout::Full => 12,
             Layout::Compact(_) => context.clamp(3, 12),
         };
         verdict.details.iter().take(limit).for_each(|detail| indented(out, "      ", &cut(detail)));
+        let is_full_design = layout == Layout::Full && self.is_task(exercise);
+        if is_full_design && verdict.details.len() > limit {
+            indented(out, "      ", &format!("… the rest: cargo workbook show {}", exercise.id));
+        }
         if !verdict.backtrace.is_empty() {
             indented(out, "  ", "Backtrace of your code, innermost call first:");
             verdict.backtrace.iter().for_each(|frame| indented(out, "      ", &self.folder.convert(frame)));
@@ -93,13 +102,17 @@ impl Screen<'_> {
         }
         let is_summary =
             self.is_task(exercise) && verdict.timeline.iter().any(|(gutter, _)| *gutter == Gutter::Here);
-        if is_summary && verdict.timeline.len() > context {
+        if is_full_design {
+            self.timeline(out, &without_middle(&verdict.timeline, context, &exercise.id));
+        } else if is_summary && verdict.timeline.len() > context {
             self.timeline(out, &violation_only(&verdict.timeline, &exercise.id));
         } else {
             self.timeline(out, &shortened(&verdict.timeline, context));
         }
-        printed(out, verdict, if layout == Layout::Full { usize::MAX } else { context.max(3) });
+        let is_unlimited = layout == Layout::Full && !is_full_design;
+        printed(out, verdict, if is_unlimited { usize::MAX } else { context.max(3) });
         out.push('\n');
+        self.warn_of_nondeterminism(out, verdict);
         // Other mistakes can fail in the same way, so the cause is only a suggestion.
         if let Some(mistake) = verdict.cause(exercise) {
             let known = format!("This often means: {}.", mistake.why.trim().trim_end_matches('.'));
@@ -123,7 +136,7 @@ impl Screen<'_> {
             field(out, "Replay", &self.replay(&exercise.id, verdict.seed));
         }
         if helps && self.package.starts_with("lab-") {
-            if layout == Layout::Full && self.is_task(exercise) {
+            if is_full_design {
                 field(
                     out,
                     "Show",
@@ -136,6 +149,16 @@ impl Screen<'_> {
             field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
         }
         out.push('\n');
+    }
+
+    pub(super) fn warn_of_nondeterminism(&self, out: &mut String, verdict: &Verdict) {
+        const WARNING: &str = "Your design is nondeterministic: two runs of one storm differed. That costs no \
+            star, but a replay may pass although the mistake is still there. Use `BTreeMap` and `BTreeSet` \
+            instead of `HashMap` and `HashSet`, whose order changes, `io.now()` instead of the system's clock, \
+            and `io.random(…)` for random numbers.";
+        if verdict.is_nondeterministic {
+            self.paragraph(out, "Warning", &WARNING.yellow().to_string(), WARNING);
+        }
     }
 
     pub(super) fn timeline(&self, out: &mut String, lines: &Timeline) {
@@ -165,6 +188,24 @@ impl Screen<'_> {
             }
         }
     }
+}
+
+/// About `limit` lines of a design's timeline: its beginning, its end, and the arrows between them.
+fn without_middle(timeline: &Timeline, limit: usize, id: &str) -> Timeline {
+    if timeline.len() <= limit {
+        return timeline.clone();
+    }
+    let (head, rest) = timeline.split_at(limit / 3);
+    let (middle, tail) = rest.split_at(timeline.len() - limit);
+    let mut lines = head.to_vec();
+    for part in middle.chunk_by(|(a, _), (b, _)| *a != Gutter::Here && *b != Gutter::Here) {
+        lines.push(match part {
+            [line] => line.clone(),
+            _ => (Gutter::Remark, format!("… {} more lines: cargo workbook show {id}", part.len())),
+        });
+    }
+    lines.extend_from_slice(tail);
+    lines
 }
 
 /// A design's timeline for a screen that is too short for it. The cause may be in any line, so showing only

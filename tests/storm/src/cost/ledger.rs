@@ -70,6 +70,11 @@ impl Ledger {
         self.steps.iter().filter(|step| step.trigger == Trigger::Alarm).map(|step| step.events)
     }
 
+    /// When a member was last called.
+    pub(crate) fn last_call(&self) -> Option<Millis> {
+        self.steps.last().map(|step| step.at)
+    }
+
     pub(crate) fn alarm_set(&mut self) {
         if let Some(step) = self.steps.last_mut() {
             step.sets_alarm = true;

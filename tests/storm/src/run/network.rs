@@ -5,7 +5,7 @@ use design::{Call, Id};
 use trace::Trace;
 
 use super::{End, Event, Play, mix};
-use crate::cost::Message;
+use crate::cost::{Message, flood};
 use crate::summary::{AGAIN, Delay};
 use crate::{AIMED, Disruption, Lost, World};
 
@@ -35,9 +35,10 @@ impl<W: World> Play<'_, W> {
         if self.context.meter.messages > limit {
             self.remark(from, "exceeds the limit on messages");
             let seen = format!("{limit} messages after {}", self.context.now);
-            return Err(End::Lost(Lost::live("The number of messages stays bounded.", seen)));
+            return Err(End::Lost(Lost::live(flood::RULE, seen)));
         }
         self.count(&bytes);
+        self.order = self.order.wrapping_mul(31).wrapping_add((from * W::MEMBERS + to) as u64);
         let link = &mut self.links[from * W::MEMBERS + to];
         *link += 1;
         // Seed by the message's number on its link, so that removing an unrelated fault changes little.
