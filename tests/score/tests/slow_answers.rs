@@ -1,7 +1,8 @@
-//! A slow answer gets the same score as a fast one. With `SCORE_FAKE`, this program is also the fake lab.
+//! A score goes on for as long as it makes progress. With `SCORE_FAKE`, this program is also the fake lab.
 
-use std::process::{Command, ExitCode, Output};
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::{self, Command, ExitCode, Output, Stdio};
 use std::time::Duration;
 use std::{env, fs, thread};
 
@@ -13,22 +14,10 @@ use score::storm::{self, tasks::Sentinels};
 use score::{Check, Lab, Task};
 use trace::Trace;
 
-const TIMEOUT: Duration = Duration::from_millis(400);
-
-/// Together, these calls of a slow answer take nine timeouts.
-const SLOW_CALLS: u32 = 180;
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 fn is_fake(kind: &str) -> bool {
     env::var("SCORE_FAKE").is_ok_and(|fake| fake == kind)
-}
-
-/// One call to an answer.
-fn work() {
-    static CALLS: AtomicU32 = AtomicU32::new(0);
-    if CALLS.fetch_add(1, Relaxed) < SLOW_CALLS && is_fake("slow") {
-        #[expect(clippy::disallowed_methods, reason = "simulates a busy machine, and waits for nothing")]
-        thread::sleep(TIMEOUT / 20);
-    }
 }
 
 /// A design that is safe because it never elects a leader.
@@ -47,7 +36,10 @@ impl Member for Idle {
     fn message(&mut self, _: Id, (): (), _: &mut Io<Self>) {}
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        work();
+        // The test removes this folder when it has seen enough.
+        if !env::var_os("SCORE_HISTORY").is_some_and(|folder| Path::new(&folder).exists()) {
+            process::exit(0);
+        }
         io.alarm(Millis(500));
     }
 }
@@ -67,17 +59,13 @@ fn subject(trace: &mut Trace) -> Result<(), Broken> {
     while is_fake("never_ends") {
         trace::happened();
     }
-    for _ in 0..SLOW_CALLS {
-        work();
-        trace::happened();
-    }
     reference(trace)
 }
 
 fn main() -> ExitCode {
     if env::var_os("SCORE_FAKE").is_none() {
         let trials = vec![
-            Trial::test("a_slow_exercise_and_a_slow_design_keep_their_scores", slow),
+            Trial::test("a_long_score_is_not_stopped_and_says_that_it_runs", slow),
             Trial::test("a_run_without_end_is_stopped_although_its_calls_return", never_ends),
             Trial::test("a_test_that_cannot_start_stores_no_score", never_starts),
         ];
@@ -95,27 +83,33 @@ fn main() -> ExitCode {
     })
 }
 
-/// Scores this kind of answer. Returns the output, and the JSON report if there is one.
-fn run(kind: &str, ids: &[&str], timeout: Duration) -> Result<(Output, Option<String>), Failed> {
-    let folder = tempfile::tempdir()?;
-    let report = folder.path().join("score.json");
+/// The command that scores this kind of answer, and writes its results into `folder`.
+fn command(kind: &str, folder: &Path, timeout: Duration) -> Result<Command, Failed> {
     let mut command = Command::new(env::current_exe()?);
-    command.env("SCORE_FAKE", kind).env("SCORE_JSON", &report).env("SCORE_HISTORY", folder.path());
+    command.env("SCORE_FAKE", kind).env("SCORE_JSON", folder.join("score.json")).env("SCORE_HISTORY", folder);
     command.env("SCORE_SNAPSHOTS", std::path::absolute(env!("CARGO_MANIFEST_DIR"))?.join("tests/fake"));
-    command.env("SCORE_TIMEOUT_MS", timeout.as_millis().to_string()).env("STORM_SEEDS", "2");
-    let output = command.args(ids).arg("--test-threads=2").output()?;
-    Ok((output, fs::read_to_string(report).ok()))
+    command.env("SCORE_TIMEOUT_MS", timeout.as_millis().to_string());
+    Ok(command)
 }
 
+/// Returns the output of a score, and the JSON report if there is one.
+fn run(kind: &str, ids: &[&str], timeout: Duration) -> Result<(Output, Option<String>), Failed> {
+    let folder = tempfile::tempdir()?;
+    let output = command(kind, folder.path(), timeout)?.args(ids).output()?;
+    Ok((output, fs::read_to_string(folder.path().join("score.json")).ok()))
+}
+
+/// There are so many storms that the score outlasts this test. It prints one notice for each timeout.
 fn slow() -> Result<(), Failed> {
-    let (_, expected) = run("fast", &[], TIMEOUT)?;
-    let (output, report) = run("slow", &[], TIMEOUT)?;
-    assert_eq!(report, expected);
-    assert!(output.status.success() && report.is_some_and(|json| json.contains(r#""safe": true"#)));
-    let progress = String::from_utf8(output.stderr)?;
-    for id in ["9.1", "9.3"] {
-        assert!(progress.contains(&format!("  Still scoring {id}, now in run ")), "{progress}");
-    }
+    const NOTICES: usize = 7;
+    let folder = tempfile::tempdir()?;
+    let mut command = command("slow", folder.path(), TIMEOUT)?;
+    let mut score = command.arg("9.3").env("STORM_SEEDS", "900000").stderr(Stdio::piped()).spawn()?;
+    let lines = BufReader::new(score.stderr.as_mut().ok_or("no pipe")?).lines().map_while(Result::ok);
+    let notices = lines.filter(|line| line.contains("Still scoring 9.3, now in run ")).take(NOTICES).count();
+    score.kill()?;
+    score.wait()?;
+    assert_eq!(notices, NOTICES);
     Ok(())
 }
 
