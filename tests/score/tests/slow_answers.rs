@@ -71,8 +71,10 @@ fn main() -> ExitCode {
         ];
         return libtest_mimic::run(&Arguments::from_args(), trials).exit_code();
     }
-    let judge =
-        |request, begin: &mut dyn FnMut(u64)| storm::judge::<Sentinels>(launch::<Idle>, request, begin);
+    // This repeats the storms, so the score outlasts the test on any machine.
+    let judge = |request, begin: &mut dyn FnMut(u64)| loop {
+        storm::judge::<Sentinels>(launch::<Idle>, request, begin);
+    };
     score::main(Lab {
         id: 9,
         package: "lab-9",
@@ -99,12 +101,12 @@ fn run(kind: &str, ids: &[&str], timeout: Duration) -> Result<(Output, Option<St
     Ok((output, fs::read_to_string(folder.path().join("score.json")).ok()))
 }
 
-/// There are so many storms that the score outlasts this test. It prints one notice for each timeout.
+/// A score prints one notice for each timeout.
 fn slow() -> Result<(), Failed> {
     const NOTICES: usize = 7;
     let folder = tempfile::tempdir()?;
     let mut command = command("slow", folder.path(), TIMEOUT)?;
-    let mut score = command.arg("9.3").env("STORM_SEEDS", "900000").stderr(Stdio::piped()).spawn()?;
+    let mut score = command.arg("9.3").stderr(Stdio::piped()).spawn()?;
     let lines = BufReader::new(score.stderr.as_mut().ok_or("no pipe")?).lines().map_while(Result::ok);
     let notices = lines.filter(|line| line.contains("Still scoring 9.3, now in run ")).take(NOTICES).count();
     score.kill()?;
