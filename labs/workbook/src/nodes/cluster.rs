@@ -4,20 +4,24 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use terminal::say;
 
+use super::discovery::{self, Server, Subject};
 use super::picture::{Aspect, DOWN, Facts, Picture};
 use super::process::Signal;
-use super::programs::{self, Programs};
+use super::programs::Programs;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
     command, credit, drawing, end_of_input, locks, log_path, members, nodes_folder, partition, ports,
-    process, sentinels, status, talk, wait_until, wait_until_ready, watch,
+    process, report, sentinels, status, talk, wait_until, wait_until_ready,
 };
 use crate::repo::{self, Repo};
+
+/// The roles by which a node can be selected.
+const ROLES: [&str; 2] = ["master", "replica"];
 
 /// The `cluster` subcommands.
 #[derive(Subcommand)]
@@ -47,7 +51,7 @@ pub(crate) enum Task {
     /// breaks the promise. An unknown name prints the list of promises.
     #[command(verbatim_doc_comment)]
     Up(UpOptions),
-    /// Stop the nodes that `up` started
+    /// Stop the nodes, and the servers in scratch folders
     Down {
         /// Wait until standard input closes first (used to clean up after a drill that is killed)
         #[arg(long, hide = true)]
@@ -56,6 +60,7 @@ pub(crate) enum Task {
     /// Show the nodes, the replication topology, and each replica's lag
     ///
     /// For a cluster, this shows roles, slots, epochs, links, lag, and how each node sees the others.
+    /// If no node of `up` is running, it shows the servers in scratch folders, named by their ports.
     Status {
         #[command(flatten)]
         then: WatchOption,
@@ -112,28 +117,38 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
                 end_of_input();
             }
             let _lock = locks::nodes(repo)?;
-            if down(repo) == 0 {
-                say!("  No node started by `cargo workbook cluster up` is running.");
+            let stopped = down(repo);
+            // The clean-up after a drill stops only the drill's nodes.
+            #[cfg(unix)]
+            let stopped = stopped + if *after_input { 0 } else { super::scratch::servers::stop(repo)? };
+            if stopped == 0 {
+                say!("  {}", report::NOTHING_RUNS);
             }
             Ok(())
         }
-        Task::Status { then: WatchOption { watch: true } } => watch(repo),
+        Task::Status { then: WatchOption { watch: true } } => report::watch(repo),
         Task::Status { .. } => {
-            show(repo, &plan(repo));
+            report::status(repo);
             Ok(())
         }
         Task::Kill { name, then } => {
-            kill(repo, &find(repo, &plan(repo), name)?)?;
+            match Subject::find(repo) {
+                Subject::Plan(plan) => kill(repo, &find(repo, &plan, name)?)?,
+                Subject::Scratch(servers) => kill_in_scratch(&servers, name)?,
+                Subject::Nothing => {
+                    bail!("cannot kill {name}.\n  {}", report::without_servers(repo).join("\n  "))
+                }
+            }
             watch_or_suggest(repo, *then)
         }
         Task::Partition { groups, then } => {
-            let mut plan = plan(repo);
+            let mut plan = running_plan(repo)?;
             plan.partition = partition::sides(&plan, groups, |name| find(repo, &plan, name))?;
             apply_partition(repo, &plan)?;
             watch_or_suggest(repo, *then)
         }
         Task::Heal { then } => {
-            apply_partition(repo, &Plan { partition: Vec::new(), ..plan(repo) })?;
+            apply_partition(repo, &Plan { partition: Vec::new(), ..running_plan(repo)? })?;
             watch_or_suggest(repo, *then)
         }
     }
@@ -142,35 +157,32 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
 /// Like [`Plan::find`], but `master` and `replica` select by the current role if no node has that name.
 fn find(repo: &Repo, plan: &Plan, name: &str) -> Result<Node> {
     let nodes = plan.nodes();
-    if !["master", "replica"].contains(&name) || nodes.iter().any(|node| node.name == name) {
+    if !ROLES.contains(&name) || nodes.iter().any(|node| node.name == name) {
         return plan.find(name);
     }
-    let facts = state(repo, plan).facts;
-    let has_role = |node: &Node| {
-        facts.get(&(node.name.clone(), Aspect::Role)).is_some_and(|role| role.starts_with(name))
-    };
-    nodes.into_iter().find(has_role).with_context(|| {
-        format!("no node answers as a {name}. To see the roles: cargo workbook cluster status")
+    plan.find(&first_with_role(state(repo, plan).facts, name)?)
+}
+
+/// The name of the first node that has this role now.
+fn first_with_role(facts: Facts, role: &str) -> Result<String> {
+    let found =
+        facts.into_iter().find(|((_, aspect), text)| *aspect == Aspect::Role && text.starts_with(role));
+    found.map(|((name, _), _)| name).with_context(|| {
+        format!("no node answers as a {role}. To see the roles: cargo workbook cluster status")
     })
 }
 
 fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<()> {
     if then.watch {
-        return watch(repo);
+        return report::watch(repo);
     }
     say!("  To see the effect: cargo workbook cluster status, or status --watch\n");
     Ok(())
 }
 
-fn watch(repo: &Repo) -> Result<()> {
-    // Reload the plan each time: another terminal may create or heal a partition.
-    watch::watch(|| picture(repo, &plan(repo)))
-}
-
 /// Applies the plan's partition to the running nodes, and saves the plan.
 fn apply_partition(repo: &Repo, plan: &Plan) -> Result<()> {
     let up: Vec<Node> = plan.nodes().into_iter().filter(|node| running(repo, node).is_some()).collect();
-    ensure!(!up.is_empty(), "no node is running. Start some: cargo workbook cluster up");
     let notes = partition::apply(&up, &plan.partition)?;
     plan.save(repo)?;
     println!();
@@ -179,6 +191,14 @@ fn apply_partition(repo: &Repo, plan: &Plan) -> Result<()> {
     }
     println!();
     Ok(())
+}
+
+/// The plan for `partition` and `heal`, which need a setting that `up` gives its nodes.
+fn running_plan(repo: &Repo) -> Result<Plan> {
+    let plan = Plan::load(repo).filter(|plan| is_running(repo, plan));
+    plan.context(
+        "this needs nodes of `cluster up`, and none is running. Start some: cargo workbook cluster up",
+    )
 }
 
 /// The saved plan, or the default one.
@@ -201,7 +221,7 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
         forget_logs(repo, &plan.nodes());
     }
     start_missing(repo, &plan)?;
-    show(repo, &plan);
+    report::show_plan(repo, &plan);
     if is_new { suggest(repo, &plan) } else { Ok(()) }
 }
 
@@ -327,7 +347,7 @@ pub(super) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
 
 /// Finds nodes by their logs, because `cargo clean` deletes the plan and the PID files. Their ports are
 /// unknown.
-fn orphans(repo: &Repo) -> Vec<(Node, u32)> {
+pub(super) fn orphans(repo: &Repo) -> Vec<(Node, u32)> {
     let nodes =
         || Shape::value_variants().iter().flat_map(|&shape| Plan { shape, ..Plan::default() }.nodes());
     let named = process::servers()
@@ -379,16 +399,33 @@ fn kill(repo: &Repo, node: &Node) -> Result<()> {
     Ok(())
 }
 
+/// Kills the server in a scratch folder that has this port or role.
+fn kill_in_scratch(servers: &[Server], name: &str) -> Result<()> {
+    let port = match ROLES.contains(&name) {
+        true => first_with_role(discovery::picture(servers).facts, name)?,
+        false => name.to_owned(),
+    };
+    let server = servers.iter().find(|server| server.name() == port).with_context(|| {
+        format!("there is no server \"{name}\". The servers are: {}", discovery::names(servers))
+    })?;
+    process::signal(server.pid, Signal::Kill)?;
+    say!("  {port} (process {}) has crashed.", server.pid);
+    Ok(())
+}
+
 /// The nodes and their replication topology.
 pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
-    let nodes = plan.nodes();
-    let running = |node: &Node| running(repo, node);
-    if nodes[0].in_cluster {
-        return drawing::probe(&nodes, running);
-    }
-    let (watchers, data) = watchers_and_data(&nodes);
-    let mut picture = status::probe(&data, running);
-    picture.extend(sentinels::probe(&watchers, &data, running));
+    probe(&plan.nodes(), |node| running(repo, node))
+}
+
+/// Draws cluster members, other data nodes and sentinels. `running` returns a node's process ID.
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
+    let (members, others): (Vec<_>, Vec<_>) = nodes.iter().cloned().partition(|node| node.in_cluster);
+    let (watchers, data) = watchers_and_data(&others);
+    let mut picture =
+        if members.is_empty() { Picture::default() } else { drawing::probe(&members, &running) };
+    picture.extend(status::probe(&data, &running));
+    picture.extend(sentinels::probe(&watchers, &data, &running));
     picture
 }
 
@@ -433,23 +470,6 @@ pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
 
 fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {
     nodes.iter().cloned().partition(|node| node.watches.is_some())
-}
-
-fn show(repo: &Repo, plan: &Plan) {
-    let nodes = plan.nodes();
-    let (watchers, _) = watchers_and_data(&nodes);
-    println!();
-    picture(repo, plan).print();
-    say!("\n  Logs: {}", nodes_folder(repo).display());
-    let client = programs::client_name(repo);
-    if let Some(sentinel) = watchers.first() {
-        let (port, name) = (sentinel.port, sentinels::WATCHED);
-        println!("  Find the master: {client} -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}");
-    }
-    let flag = if nodes[0].in_cluster { "-c " } else { "" };
-    let port = plan.port;
-    say!("  Connect with redis-cli, or with ha-cli:\n");
-    println!("      {client} {flag}-p {port}\n");
 }
 
 fn pid_path(repo: &Repo, name: &str) -> PathBuf {

@@ -25,7 +25,7 @@ const COLORS: [Color; 6] =
 /// A node, and its view of the cluster if it answers.
 struct Probe<'n> {
     node: &'n Node,
-    /// The process that `cluster up` started, if it is still running.
+    /// The node's process, if it is still running.
     pid: Option<u32>,
     view: Option<View>,
 }
@@ -224,7 +224,7 @@ impl<'s> Drawing<'s> {
         known.map_or_else(|| format!("port {}", row.port), |one| one.node.name.clone())
     }
 
-    /// Describes the members that `cluster up` did not start.
+    /// Describes the members that have no row.
     fn other_members(&self) -> Vec<String> {
         let rows = self.best.map(|view| &view.rows[..]).unwrap_or_default();
         let is_other = |row: &&Row| self.probes.iter().all(|one| one.node.port != row.port);

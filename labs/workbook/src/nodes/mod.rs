@@ -3,6 +3,7 @@
 pub(crate) mod building;
 pub(crate) mod cluster;
 mod credit;
+mod discovery;
 mod drawing;
 pub(crate) mod drill;
 mod excerpt;
@@ -15,6 +16,7 @@ mod ports;
 pub(crate) mod prepare;
 mod process;
 pub(crate) mod programs;
+mod report;
 pub(crate) mod riddle;
 #[cfg(unix)]
 pub(crate) mod scratch;
@@ -42,13 +44,16 @@ use crate::repo::Repo;
 /// If this variable is set, a node, a client or this program exits when its standard input closes.
 const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
+/// Tests set this variable to a folder for their own nodes, so that they leave the reader's servers alone.
+const TEST_FOLDER: &str = "WORKBOOK_NODES";
+
 /// How many times to poll a node for readiness, and the interval between polls.
 const READY_TRIES: u32 = 150;
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The folder for logs, PID files and the nodes' data. Tests override it with `WORKBOOK_NODES`.
+/// The folder for logs, PID files and the nodes' data.
 fn nodes_folder(repo: &Repo) -> PathBuf {
-    std::env::var_os("WORKBOOK_NODES")
+    std::env::var_os(TEST_FOLDER)
         .map_or_else(|| repo.path("target").join("cluster"), |nodes_folder| repo.path(nodes_folder))
 }
 

@@ -3,7 +3,7 @@
 //! A program cannot change its shell's directory or PATH, so this one prints the commands that do.
 
 mod pages;
-mod servers;
+pub(super) mod servers;
 mod setup;
 
 use std::env;
@@ -17,9 +17,8 @@ use sessions::Group;
 use terminal::say;
 
 use super::shape::{Node, Plan, Shape};
-use super::{cluster, locks, ports, process, programs, shell};
+use super::{cluster, discovery, locks, ports, process, programs, report, shell};
 use crate::repo::Repo;
-pub(super) use servers::is_scratch_server;
 
 /// The name of a scratch folder in `target`, without its number.
 const PREFIX: &str = "scratch-";
@@ -54,6 +53,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
     );
     programs::build_reference(repo)?;
     if keep {
+        print!("{}", report::scratch_folders(repo, &discovery::servers(repo)));
         return Ok(export);
     }
     servers::stop(repo)?;

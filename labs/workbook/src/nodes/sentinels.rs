@@ -57,7 +57,10 @@ pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
 pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let mut picture = Picture::default();
     for node in sentinels {
-        let answer = talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}"));
+        let answer = talk::ask(node.port, "INFO sentinel").and_then(|info| {
+            let name = first_master(&info).map_or(WATCHED, |(name, _)| name);
+            talk::ask_list(node.port, &format!("SENTINEL MASTER {name}"))
+        });
         let mut fact = |aspect: Aspect, text: &str| {
             picture.facts.insert((node.name.clone(), aspect), text.to_owned());
         };
@@ -73,6 +76,12 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
         picture.rows.push(status::row("", node, text));
     }
     picture
+}
+
+/// The name and port of the first master in a sentinel's `INFO`.
+pub(super) fn first_master(info: &str) -> Option<(&str, u16)> {
+    let value = |prefix| talk::field(info, "master0")?.split(',').find_map(|pair| pair.strip_prefix(prefix));
+    Some((value("name=")?, value("address=")?.rsplit(':').next()?.parse().ok()?))
 }
 
 /// The sentinel's current epoch, which is only available from its configuration file.

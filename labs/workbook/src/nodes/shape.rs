@@ -14,7 +14,7 @@ use super::{mine, nodes_folder, programs};
 use crate::repo::{self, Repo};
 
 /// A node and how it is started.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Node {
     pub(crate) name: String,
     /// The offset of this node's port from the first node's port.
@@ -33,6 +33,8 @@ pub(crate) struct Node {
     pub(crate) without: Option<Without>,
     /// Whether the node runs the ordinary build, which has neither the learner's code nor known mistakes.
     pub(crate) is_plain: bool,
+    /// For a server in a scratch folder, the name of its program. It is empty once the process has exited.
+    pub(crate) process_name: Option<String>,
 }
 
 impl Node {
@@ -47,6 +49,9 @@ impl Node {
 
     /// The program's label: `redis-server`, `ha-server`, or `ha-server, your labs 7, 9`.
     pub(crate) fn program(&self) -> String {
+        if let Some(name) = &self.process_name {
+            return name.clone();
+        }
         match (self.is_redis, &self.mine[..]) {
             (true, _) => "redis-server".to_string(),
             (false, []) => "ha-server".to_string(),
@@ -77,7 +82,7 @@ fn listed(numbers: &[impl ToString], between: &str) -> String {
 pub(super) const FIRST_PORT: u16 = 7000;
 
 /// The offset of the cluster bus port from the client port.
-const BUS_PORT_OFFSET: u16 = 10_000;
+pub(super) const BUS_PORT_OFFSET: u16 = 10_000;
 
 /// Parses the first node's port. It must leave room for the other nodes and their bus ports.
 pub(crate) fn first_port(text: &str) -> Result<u16> {
@@ -392,6 +397,7 @@ impl Plan {
                 // All our nodes share the build with the known mistakes, unless that build has the learner's
                 // code.
                 is_plain: if self.mine.is_empty() { is_redis || self.without.is_none() } else { !is_mine },
+                process_name: None,
             }
         };
         if self.shape == Shape::Cluster {

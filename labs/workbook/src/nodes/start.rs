@@ -24,8 +24,8 @@ use super::building::{Target, build};
 use super::programs::{self, Programs};
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::{
-    EXIT_WITH_PARENT, cluster, command, end_of_input, locks, log_path, log_tail, nodes_folder, ports,
-    wait_until, wait_until_ready,
+    EXIT_WITH_PARENT, cluster, command, discovery, end_of_input, locks, log_path, log_tail, nodes_folder,
+    ports, wait_until, wait_until_ready,
 };
 use crate::repo::Repo;
 
@@ -105,6 +105,10 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     // belong to another command. A drill stops its own.
     if has_nodes && !locks::is_drill_running(repo) {
         cluster::down(repo);
+    }
+    // The reader may be in the middle of a section in another terminal.
+    if !discovery::servers(repo).is_empty() {
+        say!("  Servers are still running in a scratch folder. To stop them: cargo workbook cluster down");
     }
     // Ignore errors caused by Ctrl-C during a build or a start.
     if was_stopped { Ok(()) } else { served }
@@ -293,13 +297,12 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
         programs::client_name(repo)
     };
     say!("      {client} {flag}-p {first} SET greeting hello");
-    say!("      {client} {flag}-p {last} GET greeting");
-    say!("      cargo workbook cluster status --watch\n");
-    say!("  {}   in a third one, crash a node, and then score your first lab:\n", "Type".bold());
-    say!("      cargo workbook cluster kill {}", nodes.get(1).map_or(0, |node| node.number));
+    say!("      {client} {flag}-p {last} GET greeting\n");
+    say!("  {}   crash a master, watch until Ctrl-C, and score your first lab:\n", "Then".bold());
+    say!("      cargo workbook cluster kill master --watch");
     say!("      cargo test -p lab-1\n");
     say!("  {}", described(plan, last));
-    say!("  Logs are in {}. Ctrl-C stops everything.", nodes_folder(repo).display());
+    say!("  Logs are in {}. Ctrl-C stops the book and these nodes.", nodes_folder(repo).display());
 }
 
 /// Takes the place of [`greet`] if the nodes could not start.

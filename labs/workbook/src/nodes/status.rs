@@ -13,7 +13,7 @@ use super::talk;
 /// A node, and its `INFO` if it answers.
 struct Probe<'n> {
     node: &'n Node,
-    /// The process that `cluster up` started, if it is still running.
+    /// The node's process, if it is still running.
     pid: Option<u32>,
     info: Option<String>,
 }

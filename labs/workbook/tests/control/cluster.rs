@@ -11,8 +11,9 @@ fn kill_selects_a_node_by_its_current_role_or_its_port() {
         await state=online ha-cli -p 7000 INFO replication
         replica=$(ha-cli -p 7000 INFO replication | sed -n 's/^slave0.*port=\([0-9]*\).*/\1/p')
         ha-cli -p $replica CLUSTER FAILOVER TAKEOVER; await slave ha-cli -p 7000 ROLE
-        for node in master replica 7002; do cargo workbook cluster kill $node; done"#;
-    Workbook::new().expect(script, &["node-1 (process", "node-0 (process", "node-2 (process"]);
+        for node in master replica 7002; do cargo workbook cluster kill $node; done
+        script -qc 'stty cols 80 rows 24; cargo workbook cluster status' /dev/null | tail -n 22"#;
+    Workbook::new().expect(script, &["node-1 (process", "node-0 (process", "node-2 (process", "port  role"]);
 }
 
 #[test]

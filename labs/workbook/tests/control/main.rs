@@ -6,6 +6,7 @@
 #![cfg(target_os = "linux")]
 
 mod cluster;
+mod discovery;
 mod drill;
 mod ports;
 mod scratch;

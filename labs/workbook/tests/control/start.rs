@@ -1,4 +1,4 @@
-//! `start`, when its nodes cannot start.
+//! `start`, beside other servers and when its nodes cannot start.
 
 use crate::workbook::Workbook;
 
@@ -17,11 +17,22 @@ fn the_book_is_served_while_ports_are_taken_and_the_advice_starts_the_nodes() {
         r#"(eval "$(cargo workbook scratch)"; for port in 7000 7001; do ha-server --port $port > log & done)
         for port in 7000 7001; do await PONG ha-cli -p $port PING; done
         {START}
-        eval "$(grep '^ *eval' start.log)"; cd ../..; eval "$(grep 'cluster up' start.log | tail -n 1)"
+        eval "$(grep 'cluster down' start.log)"; eval "$(grep 'cluster up' start.log | tail -n 1)"
         {INTERRUPT}"#
     );
     let [first, second] = [7000, 7001].map(|port| format!("port {port}: ha-server in a scratch folder"));
     Workbook::new().expect(&script, &[&first, &second, "--port 7400", "is served", "Stopped 2", "link up"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn ctrl_c_mentions_the_servers_that_it_leaves_in_a_scratch_folder() {
+    let script = format!(
+        "mkdir -p target/scratch-1; ha-server --port 7110 --dir target/scratch-1 > log &
+         await PONG ha-cli -p 7110 PING {START}
+         {INTERRUPT}; tail -n 1 start.log; ha-cli -p 7110 PING"
+    );
+    Workbook::new().expect(&script, &["kill master --watch", "is served", "cluster down", "PONG"]);
 }
 
 #[test]

@@ -1,5 +1,5 @@
 //! This machine's processes. `ha-server --stop` and `cargo workbook` use this to find those that they may
-//! stop.
+//! show or stop.
 #![cfg(unix)]
 
 mod listeners;
@@ -8,7 +8,7 @@ mod open_files;
 use std::process::Command;
 use std::time::Duration;
 
-pub use listeners::listening_on;
+pub use listeners::{listening_on, ports_of};
 pub use open_files::{as_seen_by, standard_output, working_directory};
 use rustix::process::{Pid, Signal, getpid, kill_process};
 

@@ -10,10 +10,14 @@ use crate::{Process, has_procfs, running};
 /// The processes that accept connections to 127.0.0.1 on these ports, each with its port. Those of other
 /// users are usually missing, because we may not inspect them.
 pub fn listening_on(ports: &[u16]) -> Vec<(u16, Process)> {
-    let all = running();
-    let found = if has_procfs() { from_proc(&all) } else { from_lsof() };
-    let with_process = |(port, pid)| Some((port, all.iter().find(|process| process.id() == pid)?.clone()));
-    found.into_iter().filter(|(port, _)| ports.contains(port)).filter_map(with_process).collect()
+    ports_of(&running()).into_iter().filter(|(port, _)| ports.contains(port)).collect()
+}
+
+/// The ports on which these processes accept connections to 127.0.0.1, in ascending order.
+pub fn ports_of(processes: &[Process]) -> Vec<(u16, Process)> {
+    let found = if has_procfs() { from_proc(processes) } else { from_lsof() };
+    let process = |pid| processes.iter().find(|process| process.id() == pid).cloned();
+    found.into_iter().filter_map(|(port, pid)| Some((port, process(pid)?))).collect()
 }
 
 /// Pairs of port and process ID. The kernel's tables name each socket's inode, to which a descriptor links.

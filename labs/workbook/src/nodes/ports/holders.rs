@@ -22,10 +22,8 @@ struct Holder {
     expect(dead_code, reason = "on Windows, only the workbook's nodes are identified")
 )]
 enum Kind {
-    /// A node of this workbook.
+    /// A node of this workbook, or a server in one of its scratch folders.
     Node,
-    /// A server in one of this workbook's scratch folders.
-    ScratchServer,
     /// Another server of this user, whose data may matter.
     Server { pid: u32, is_suspended: bool },
     /// Any other program. It may be part of the system, so we never suggest killing it.
@@ -52,10 +50,7 @@ pub(super) fn describe(repo: &Repo, ports: &[u16]) -> String {
 fn advice(kinds: &[Kind]) -> String {
     let mut text = String::new();
     if kinds.contains(&Kind::Node) {
-        text += "\n\n  To stop this workbook's nodes:\n\n      cargo workbook cluster down";
-    }
-    if kinds.contains(&Kind::ScratchServer) {
-        text += "\n\n  To stop the servers in scratch folders:\n\n      eval \"$(cargo workbook scratch)\"";
+        text += "\n\n  To stop this workbook's servers:\n\n      cargo workbook cluster down";
     }
     let pids = |only_suspended: bool| -> String {
         let pid = |kind: &Kind| match *kind {
@@ -106,8 +101,8 @@ fn find(repo: &Repo, ports: &[u16]) -> Vec<(u16, Holder)> {
 fn from_system(repo: &Repo, ports: &[u16]) -> Vec<(u16, Holder)> {
     let holder = |process: processes::Process| {
         let (pid, is_suspended) = (process.id(), process.is_suspended);
-        let (kind, place) = if crate::nodes::scratch::is_scratch_server(repo, &process) {
-            (Kind::ScratchServer, " in a scratch folder")
+        let (kind, place) = if crate::nodes::scratch::servers::is_scratch_server(repo, &process) {
+            (Kind::Node, " in a scratch folder")
         } else if process.is_server() {
             (Kind::Server { pid, is_suspended }, "")
         } else {
@@ -145,7 +140,7 @@ mod tests {
         let text = advice(&[server(11, false), Kind::Other, server(12, true), Kind::Node]);
         assert!(text.contains("\n      kill 11 12; kill -CONT 12\n"), "{text}");
         assert!(text.contains("cluster down") && !text.contains("eval"), "{text}");
-        let text = advice(&[Kind::Other, Kind::ScratchServer]);
-        assert!(text.contains("eval \"$(cargo workbook scratch)\"") && !text.contains("kill"), "{text}");
+        let text = advice(&[Kind::Other, Kind::Node]);
+        assert!(text.contains("cluster down") && !text.contains("kill"), "{text}");
     }
 }

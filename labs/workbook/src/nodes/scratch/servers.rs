@@ -1,4 +1,4 @@
-//! Stops the servers that run in this workbook's scratch folders.
+//! Finds and stops the servers that run in this workbook's scratch folders.
 //!
 //! A server changes into its data directory, so its working directory tells whether its data is disposable.
 //! The terminal that started it tells nothing: it may be closed, or may also run a server that matters.
@@ -12,15 +12,23 @@ use rustix::process::{Signal, kill_process};
 use terminal::say;
 
 use super::PREFIX;
-use crate::nodes::{READY_TRIES, wait_until};
+use crate::nodes::{READY_TRIES, TEST_FOLDER, wait_until};
 use crate::repo::Repo;
 
 /// How many poll intervals a server gets before it is killed.
 const GRACE_POLLS: u32 = 20;
 
-pub(super) fn stop(repo: &Repo) -> Result<()> {
-    let mut servers = processes::running();
-    servers.retain(|process| is_scratch_server(repo, process));
+/// The servers that run in scratch folders. A test that has its own folder for nodes sees none of them.
+pub(in crate::nodes) fn running(repo: &Repo) -> Vec<Process> {
+    if std::env::var_os(TEST_FOLDER).is_some() {
+        return Vec::new();
+    }
+    processes::running().into_iter().filter(|process| is_scratch_server(repo, process)).collect()
+}
+
+/// Stops the servers, and returns their number.
+pub(in crate::nodes) fn stop(repo: &Repo) -> Result<usize> {
+    let servers = running(repo);
     let have_exited = || processes::still_running(&servers).is_empty();
     servers.iter().for_each(Process::terminate);
     if !wait_until(GRACE_POLLS, have_exited) {
@@ -38,7 +46,7 @@ pub(super) fn stop(repo: &Repo) -> Result<()> {
         1 => say!("  Stopped 1 server that ran in a scratch folder."),
         count => say!("  Stopped {count} servers that ran in scratch folders."),
     }
-    Ok(())
+    Ok(servers.len())
 }
 
 /// Whether this is a server that runs in or below one of this workbook's scratch folders, even a deleted one.

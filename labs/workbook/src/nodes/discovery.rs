@@ -1,0 +1,127 @@
+//! Finds out which servers the reader is working with: the nodes of `cluster up`, or those of a section.
+//!
+//! A section's servers have no saved plan, because the reader may start any of them by hand. So they are
+//! found among the processes, and named by their ports, like their logs.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, ensure};
+
+use super::picture::Picture;
+use super::shape::{BUS_PORT_OFFSET, Node, Plan};
+use super::{cluster, ports, sentinels, talk};
+use crate::repo::{self, Repo};
+
+/// What `cluster status` shows, and `cluster kill` chooses from.
+pub(super) enum Subject {
+    /// The nodes of `cluster up` or `start`, which may all be down.
+    Plan(Plan),
+    /// The servers in scratch folders.
+    Scratch(Vec<Server>),
+    Nothing,
+}
+
+impl Subject {
+    pub(super) fn find(repo: &Repo) -> Subject {
+        match Plan::load(repo) {
+            Some(plan) if cluster::is_running(repo, &plan) => Subject::Plan(plan),
+            plan => match servers(repo) {
+                servers if servers.is_empty() => plan.map_or(Subject::Nothing, Subject::Plan),
+                servers => Subject::Scratch(servers),
+            },
+        }
+    }
+}
+
+/// A server that runs in a scratch folder.
+pub(super) struct Server {
+    pub(super) pid: u32,
+    program: String,
+    folder: PathBuf,
+    /// In ascending order, so the client port precedes the bus port. Empty if 127.0.0.1 does not reach it.
+    ports: Vec<u16>,
+}
+
+impl Server {
+    pub(super) fn name(&self) -> String {
+        self.ports.first().map_or_else(|| self.program.clone(), u16::to_string)
+    }
+
+    /// The node to draw. The error says why the server has no place in the topology.
+    fn node(&self) -> Result<Node> {
+        ensure!(!self.ports.is_empty(), "does not listen on 127.0.0.1");
+        ensure!(self.program != "ha-proxy", "is a proxy");
+        let port = self.ports[0];
+        // A frozen server has no `INFO`, but still gets a row.
+        let info = talk::ask(port, "INFO").unwrap_or_else(|error| error.to_string());
+        ensure!(!info.starts_with("-NOAUTH"), "requires a password");
+        ensure!(talk::field(&info, "sentinel_masters") != Some("0"), "monitors no master");
+        Ok(Node {
+            watches: sentinels::first_master(&info).map(|(_, port)| port),
+            in_cluster: self.ports.iter().any(|other| other - port == BUS_PORT_OFFSET),
+            ..node_on(port, &self.program)
+        })
+    }
+}
+
+fn node_on(port: u16, program: &str) -> Node {
+    Node { name: port.to_string(), number: port, port, process_name: Some(program.into()), ..Node::default() }
+}
+
+/// The servers in scratch folders, in the order of their ports.
+#[cfg(unix)]
+pub(super) fn servers(repo: &Repo) -> Vec<Server> {
+    let running = super::scratch::servers::running(repo);
+    let listeners = processes::ports_of(&running);
+    let mut servers = Vec::from_iter(running.into_iter().filter_map(|process| {
+        let pid = process.id();
+        let ports = listeners.iter().filter(|(_, owner)| owner.id() == pid).map(|(port, _)| *port).collect();
+        Some(Server { pid, program: process.name, folder: processes::working_directory(pid)?, ports })
+    }));
+    servers.sort_by_key(|server| server.ports.first().copied());
+    servers
+}
+
+/// Windows has no scratch folders.
+#[cfg(windows)]
+pub(super) fn servers(_: &Repo) -> Vec<Server> {
+    Vec::new()
+}
+
+pub(super) fn names(servers: &[Server]) -> String {
+    Vec::from_iter(servers.iter().map(Server::name)).join(", ")
+}
+
+/// The servers' working directories.
+pub(super) fn folders(servers: &[Server]) -> BTreeSet<&Path> {
+    servers.iter().map(|server| server.folder.as_path()).collect()
+}
+
+/// Draws the servers, and those that have exited in the same folders.
+pub(super) fn picture(servers: &[Server]) -> Picture {
+    let (mut nodes, mut notes) = (Vec::new(), Vec::new());
+    for server in servers {
+        match server.node() {
+            Ok(node) => nodes.push(node),
+            Err(reason) => notes.push(format!("{} (process {}) {reason}.", server.name(), server.pid)),
+        }
+    }
+    let pid = |port| servers.iter().find(|server| server.ports.contains(&port)).map(|server| server.pid);
+    // If another program has taken over a port, its replies must not be drawn as our server's.
+    let exited =
+        logged_ports(servers).into_iter().filter(|&port| pid(port).is_none() && !ports::accepts(port));
+    let in_cluster = nodes.iter().any(|node| node.in_cluster);
+    nodes.extend(exited.map(|port| Node { in_cluster, ..node_on(port, "") }));
+    nodes.sort_by_key(|node| node.port);
+    let mut picture = cluster::probe(&nodes, |node| pid(node.port));
+    picture.notes.extend(notes);
+    picture
+}
+
+/// The ports that have a file such as `7100.log`, which outlives its server.
+fn logged_ports(servers: &[Server]) -> BTreeSet<u16> {
+    let files =
+        folders(servers).into_iter().flat_map(|folder| repo::sorted_entries(folder).unwrap_or_default());
+    files.filter_map(|file| file.file_name()?.to_str()?.strip_suffix(".log")?.parse().ok()).collect()
+}

@@ -1,0 +1,55 @@
+//! `cluster status`, `kill` and `down` with the servers of a scratch folder.
+
+use crate::workbook::Workbook;
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_second_terminal_finds_watches_kills_and_stops_the_servers() {
+    let workbook = Workbook::new();
+    let first_terminal = r#"
+        eval "$(cargo workbook scratch)"
+        echo 'sentinel monitor shop 127.0.0.1 7100 2' > s.conf
+        ha-server --port 7100 --pidfile 7100.pid > 7100.log &
+        ha-server --port 7101 --replicaof 127.0.0.1 7100 > 7101.log &
+        ha-server --port 7102 --requirepass secret > 7102.log &
+        ha-server --port 7103 --cluster-enabled yes > 7103.log &
+        ha-server s.conf --sentinel --port 7110 > 7110.log &
+        for port in 7100 7101 7103 7110; do await PONG ha-cli -p $port PING; done
+        await NOAUTH ha-cli -p 7102 PING"#;
+    workbook.expect(first_terminal, &[]);
+    let folder = "cd target/scratch-1";
+    let expected = ["7103  master", "└─ 7101", "watches 7100", "requires a password", folder, folder];
+    workbook.expect("cargo workbook cluster status; cargo workbook scratch --keep", &expected);
+    let script = "
+        cargo workbook cluster status --watch > screen & await watches cat screen
+        cargo workbook cluster kill master; await 7100: cat screen; kill -INT $!; wait
+        cargo workbook cluster status | grep '^  7100 .* down'
+        cargo workbook cluster down; cargo workbook cluster status";
+    workbook.expect(script, &["7100 (process", "Stopped 4 servers", "No node is running"]);
+    assert_eq!(workbook.processes(), []);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_server_outside_the_scratch_folders_is_neither_shown_nor_stopped() {
+    let script = r#"
+        ha-server --port 7000 > log & outsider=$!; await PONG ha-cli -p 7000 PING
+        cargo workbook cluster status
+        eval "$(cargo workbook scratch 2> /dev/null)"; touch 7000.log; echo $outsider > 7000.pid
+        ha-server --port 7101 > 7101.log & await PONG ha-cli -p 7101 PING
+        cargo workbook cluster status; cargo workbook cluster kill 7000 2> /dev/null || echo refused
+        cargo workbook cluster down; ha-cli -p 7000 PING"#;
+    let screen =
+        Workbook::new().expect(script, &["No node is running", ":7101", "refused", "Stopped 1", "PONG"]);
+    assert!(!screen.contains(":7000"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn the_clean_up_of_a_drill_or_a_test_leaves_the_servers_running() {
+    let script = r#"
+        eval "$(cargo workbook scratch)"; ha-server --port 7100 > 7100.log & await PONG ha-cli -p 7100 PING
+        cargo workbook cluster down --after-input; WORKBOOK_NODES=elsewhere cargo workbook cluster down
+        ha-cli -p 7100 PING"#;
+    Workbook::new().expect(script, &["PONG"]);
+}
