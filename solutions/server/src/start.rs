@@ -238,7 +238,7 @@ Usage: ha-server [/path/to/redis.conf] [options] [-]
        ha-server - (read config from stdin)
        ha-server -v or --version
        ha-server -h or --help
-       ha-server --stop (stop the servers started from this terminal)
+       ha-server --stop (stop the servers that are jobs of this shell)
 
 Examples:
        ha-server (run the server with default conf)

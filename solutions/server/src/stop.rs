@@ -1,30 +1,21 @@
-//! `ha-server --stop`: stops the servers that were started from this terminal, in any shell.
+//! `ha-server --stop`: stops the servers that are jobs of the calling shell.
 //!
-//! A shell's background jobs have the same parent as this program. Nodes of `cargo workbook cluster up`,
-//! servers of other terminals, and system services have a different parent.
+//! A shell's jobs have the same parent as this program. The servers that `cargo workbook` starts, those of
+//! other terminals, and system services have a different parent.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use processes::{Process, SHUTDOWN_TIMEOUT};
-use rustix::process::{getppid, test_kill_process};
+use rustix::process::getppid;
 
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub(crate) fn main() -> ExitCode {
-    let servers = processes::running().into_iter().filter(Process::is_server);
-    let (ours, others): (Vec<_>, Vec<_>) =
-        servers.partition(|server| getppid().is_some_and(|shell| server.is_job_of(shell)));
+    let mut ours = processes::running();
+    ours.retain(|process| process.is_server() && getppid().is_some_and(|shell| process.is_job_of(shell)));
     if ours.is_empty() {
-        println!("This terminal has started no server that is still running.");
-        let others: Vec<_> = others.iter().filter(|server| test_kill_process(server.pid).is_ok()).collect();
-        if !others.is_empty() {
-            println!("These were started elsewhere:");
-            others.iter().for_each(|server| println!("  {:>7}  {}", server.pid, server.line));
-            println!("To stop one left behind by a closed terminal, run `kill` with its process ID.");
-            println!("To stop the nodes of `cargo workbook cluster up`: cargo workbook cluster down");
-        }
-        return ExitCode::SUCCESS;
+        println!("This shell's jobs include no server that is still running.");
     }
     ours.iter().for_each(Process::terminate);
     let left = wait_for_exit(&ours);
@@ -39,6 +30,7 @@ pub(crate) fn main() -> ExitCode {
             server.pid
         );
     }
+    println!("To stop all of the workbook's servers: cargo workbook cluster down");
     if left.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 

@@ -38,6 +38,7 @@ fn the_stop_command_leaves_servers_of_other_shells_running() {
     assert!(output.status.success() && ended.len() == 2, "{output:?}");
     assert!(ports.iter().all(|port| ended.iter().any(|line| line.contains(port.as_str()))), "{text}");
     let (_, second_time) = text.split_once("no server that is still running").expect("a second answer");
-    assert!(second_time.contains(&neighbour.pid().to_string()), "{text}");
+    assert!(second_time.contains("cargo workbook cluster down"), "{text}");
+    assert!(!second_time.contains(&neighbour.pid().to_string()), "{text}");
     assert!(neighbour.is_alive());
 }
