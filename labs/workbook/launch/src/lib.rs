@@ -6,7 +6,7 @@ use std::io::IsTerminal;
 pub const BUILD: [&str; 3] = ["build", "--profile=reader", "--no-default-features"];
 
 /// With all these packages selected, cargo enables the features that any of them needs in a dependency. So
-/// each dependency is compiled once, in whichever order the programs are built.
+/// these three share their dependencies, in whichever order the programs are built.
 pub const PACKAGES: [&str; 3] = ["--package=workbook", "--package=book", "--package=server"];
 
 /// Makes `eval "$(cargo workbook scratch)"` fail, and does nothing in other commands. `eval` ignores our exit

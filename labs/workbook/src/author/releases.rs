@@ -121,7 +121,7 @@ pub(super) fn check(repo: &Repo, folder: &Path, sample: bool) -> Result<bool> {
     Ok(good)
 }
 
-/// The two learners of a release: one with the reference answers, and one with different correct answers.
+/// The learners of a release: one with other correct answers if it has any, and one with the reference's.
 fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
     let base = Base::released(release, commit)?;
     let archive = Path::new(ANSWERS).join(format!("{commit}.tar.gz"));
@@ -135,7 +135,8 @@ fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
         }
     }
     let learner = |name: &str, labs| Learner { name: format!("{commit}, {name}"), base: base.clone(), labs };
-    Ok(vec![learner("alternative answers", others), learner("the reference answers", solved)])
+    let alternative = (others.0 != solved.0).then(|| learner("alternative answers", others));
+    Ok(alternative.into_iter().chain([learner("the reference answers", solved)]).collect())
 }
 
 /// The labs after a learner has pulled this release into a branch with their answers.

@@ -50,8 +50,8 @@ fn take(bytes: usize) -> bool {
     true
 }
 
-// The one place with unsafe code in the workspace: an allocator cannot be written without it, and no
-// portable way to bound a process's memory exists in the standard library.
+// An allocator needs unsafe code, and the standard library has no other portable way to bound a process's
+// memory.
 // SAFETY: every call goes to `System` with the arguments it came with, or returns null, which the trait
 // allows as "out of memory". The counters do not influence which pointer is returned.
 #[expect(unsafe_code, reason = "GlobalAlloc is an unsafe trait; all work is done by System")]
