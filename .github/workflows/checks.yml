@@ -37,8 +37,11 @@ jobs:
       # Without an init process, nothing reaps orphans, and a stopped daemon stays a zombie.
       # A browser needs more shared memory than a container's 64 MB.
       # Each night, tests/sandbox creates network namespaces. It mounts nothing, so Docker's AppArmor profile allows that.
-      # The sessions with a full disk need namespaces, too.
-      options: --init --shm-size=1g ${{ contains(fromJSON('["nightly-sessions", "nightly-deployment"]'), matrix.part) && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
+      # The sessions with a full disk need namespaces too, and mount a tmpfs in them, which that profile forbids.
+      options: >-
+        --init --shm-size=1g
+        ${{ contains(fromJSON('["nightly-sessions", "nightly-deployment"]'), matrix.part) && '--cap-add=SYS_ADMIN --cap-add=NET_ADMIN' || '' }}
+        ${{ matrix.part == 'nightly-sessions' && '--security-opt=apparmor=unconfined' || '' }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
@@ -49,10 +52,10 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
-      # It installs actionlint, geckodriver and newer Redis and Valkey, which Debian does not have.
+      # It installs actionlint, mdBook, geckodriver and newer Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
-      # A container may mount no file system, which the sessions with a full disk need.
-      - run: bash .ci/run --strict --allow-skip 'user namespaces for' ${{ matrix.part }}
+      # The container of `book` may mount nothing, so it leaves the sessions with a full disk to `nightly-sessions`.
+      - run: bash .ci/run --strict ${{ matrix.part == 'book' && '--allow-skip "user namespaces for"' || '' }} ${{ matrix.part }}
 
   # On the systems that most readers have, with the Rust that they install.
   reader:
