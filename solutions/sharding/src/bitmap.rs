@@ -19,7 +19,17 @@ pub fn to_wire(slots: &SlotSet) -> [u8; WIRE_LEN] {
 /// Decodes a bitmap written by [`to_wire`]. Any 2048 bytes are a valid set.
 pub fn from_wire(bytes: &[u8; WIRE_LEN]) -> SlotSet {
     // <exercise 6.6 from_wire>
-    Slot::all().filter(|slot| bytes[slot.index() / 8] & (1 << (slot.index() % 8)) != 0).collect()
+    let mut slots = SlotSet::new();
+    let mut first = 0;
+    for &byte in bytes {
+        // Skipping empty bytes is optional, but saves time: a node often decodes a bitmap with one slot.
+        if byte != 0 {
+            slots
+                .extend((0..8).filter(|bit| byte & (1 << bit) != 0).filter_map(|bit| Slot::new(first + bit)));
+        }
+        first += 8;
+    }
+    slots
     // </exercise>
 }
 

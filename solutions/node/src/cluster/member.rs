@@ -1,9 +1,9 @@
 //! One member of the cluster, as this node knows it.
 
 use bus::{Bitmap, node_flag};
-use core_types::{Epoch, Millis, NodeId, Offset, SlotSet};
+use core_types::{Epoch, Millis, NodeId, Offset, Slot, SlotSet};
 
-use super::LinkId;
+use super::{LinkId, bitmaps};
 use crate::layers::fix_the_bug::address::{Entry, is_watched};
 use crate::layers::gossip::reports::Reports;
 use crate::layers::safeguards::history::ShardId;
@@ -123,6 +123,15 @@ impl Member {
     pub(super) fn slots_mut(&mut self) -> &mut SlotSet {
         self.cached_bitmap = None;
         &mut self.slots
+    }
+
+    /// Like extending [`slots_mut`](Member::slots_mut), but encodes only the new slots, because the target of
+    /// a resharding gains thousands of slots one by one.
+    pub(super) fn add_slots(&mut self, slots: &[Slot]) {
+        self.slots.extend(slots.iter().copied());
+        if let Some(bitmap) = self.cached_bitmap.as_deref_mut() {
+            *bitmap = bitmaps::union(bitmap, &to_wire(&slots.iter().copied().collect()));
+        }
     }
 
     /// The slots in wire format. The bitmap is cached, because every heartbeat is compared with it.

@@ -19,6 +19,7 @@
 //! - An unknown flag in `nodes.conf` ends the process with an exit code; Redis aborts.
 
 mod arguments;
+mod bitmaps;
 mod bus;
 mod candidate;
 mod health;

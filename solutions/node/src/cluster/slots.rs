@@ -53,14 +53,12 @@ pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Er
         }
     }
     let me = cluster.me();
-    for slot in chosen.iter() {
-        if delete {
-            cluster.unassign(slot);
-        } else {
-            // A slot that we own is no longer being imported.
-            cluster.importing.remove(&slot);
-            cluster.assign(slot, me);
-        }
+    if delete {
+        chosen.iter().for_each(|slot| _ = cluster.unassign(slot));
+    } else {
+        // A slot that we own is no longer being imported.
+        cluster.importing.retain(|slot, _| !chosen.contains(*slot));
+        cluster.assign_all(&chosen.iter().collect::<Vec<_>>(), me);
     }
     cluster.todo.update_health = true;
     cluster.must_save();

@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, VecDeque};
 use bus::{Bitmap, KINDS};
 use core_types::{Broken, Epoch, Millis, NodeId, Slot, SlotSet};
 
+use super::bitmaps;
 use super::bus::Bus;
 use super::candidate::Election;
 use super::machine::Output;
@@ -25,6 +26,7 @@ use super::owners::Owners;
 use super::upstream::Upstream;
 use crate::layers::gossip::health::Serving;
 use crate::layers::safeguards::history::ShardId;
+use crate::layers::sharding::from_wire;
 
 /// The cluster as this node sees it.
 #[derive(Debug)]
@@ -248,7 +250,7 @@ impl Cluster {
         slots.iter().for_each(|slot| _ = self.orphaned.remove(*slot));
         let member = self.members.get_mut(&id).expect("an owner is a member");
         let is_first = member.slots().is_empty() && !slots.is_empty();
-        member.slots_mut().extend(slots.iter().copied());
+        member.add_slots(slots);
         self.owners.set(slots, Some(id));
         // A master with its first slot becomes a replica migration target, if other masters have replicas.
         if is_first && self.members.values().any(|other| !other.is_master() && other.master.is_some()) {
@@ -261,15 +263,12 @@ impl Cluster {
     /// `UPDATE` messages omit the slot. (`owner_not_claiming_slot`)
     pub(crate) fn note_listed(&mut self, id: &NodeId, listed: &Bitmap) {
         let Some(member) = self.members.get_mut(id) else { return };
-        // The common case: nothing has changed.
-        if *member.bitmap() == *listed && self.orphaned.is_empty() {
-            return;
+        if !self.orphaned.is_empty() {
+            self.orphaned = self.orphaned.iter().filter(|slot| !member.slots().contains(*slot)).collect();
         }
-        for slot in member.slots().iter() {
-            match listed[slot.index() / 8] >> (slot.index() % 8) & 1 {
-                0 => self.orphaned.insert(slot),
-                _ => self.orphaned.remove(slot),
-            };
+        let unlisted = bitmaps::difference(member.bitmap(), listed);
+        if unlisted != bitmaps::EMPTY {
+            self.orphaned.extend(from_wire(&unlisted).iter());
         }
     }
 

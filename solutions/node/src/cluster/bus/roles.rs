@@ -3,6 +3,7 @@
 use bus::{Bitmap, Header};
 use core_types::{Epoch, LogLevel, NodeId, Slot, SlotSet};
 
+use crate::cluster::bitmaps::{count, difference};
 use crate::cluster::{Cluster, Context, Flag, Output};
 use crate::layers::election::claims::{Loss, behind, follows, won};
 use crate::layers::election::epochs::yields;
@@ -78,10 +79,7 @@ impl Context<'_> {
         let Some(known) = self.cluster.member_mut(&head).map(|head| head.bitmap()) else { return };
         // The slots are almost always unchanged. Otherwise only newly claimed slots matter.
         if *known != *header.slots {
-            let mut fresh = *header.slots;
-            if is_master {
-                fresh.iter_mut().zip(known).for_each(|(claimed, known)| *claimed &= !known);
-            }
+            let fresh = if is_master { difference(header.slots, known) } else { *header.slots };
             let claimed = from_wire(&fresh);
             if is_master {
                 self.take_claim(sender, header.config_epoch, &claimed, count(header.slots));
@@ -177,10 +175,6 @@ impl Context<'_> {
         let text = format!("WARNING: configEpoch collision with node {sender}. configEpoch set to {fresh}");
         self.log(LogLevel::Verbose, text);
     }
-}
-
-fn count(slots: &Bitmap) -> usize {
-    slots.iter().map(|byte| byte.count_ones() as usize).sum()
 }
 
 impl Cluster {
