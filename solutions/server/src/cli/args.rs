@@ -37,7 +37,7 @@ pub(super) struct Login {
 /// The `--until` option, shared by the client and `--cluster`.
 #[derive(Args, Clone, Debug)]
 pub(super) struct Wait {
-    /// Repeat the command silently until its output contains this text; fail after a minute
+    /// Repeat the command until its output contains this text; fail after a minute
     #[arg(long, value_name = "text", allow_hyphen_values = true, global = true)]
     pub(super) until: Option<String>,
 }

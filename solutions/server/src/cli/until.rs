@@ -5,7 +5,7 @@
 //! an attempt that hangs on a paused server can be ended.
 
 use std::ffi::OsString;
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
 use std::process::{Child, Command, Stdio};
 use std::sync::Once;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
@@ -25,6 +25,9 @@ const REPLY_MARK: u8 = 0;
 
 const NO_REPLY: &str = "The server has not replied";
 
+/// How many characters of a reply a notice shows.
+const EXCERPT_WIDTH: usize = 80;
+
 /// The time limits of a wait.
 #[derive(Clone, Copy)]
 struct Limits {
@@ -34,6 +37,9 @@ struct Limits {
     /// After this long without a reply, the user is told, because the port is probably wrong or the server
     /// has not started.
     silence: Duration,
+    /// After this long, the user is shown the last reply, because the command or the text may be mistyped.
+    /// `None` unless standard error is a terminal.
+    mismatch: Option<Duration>,
 }
 
 const LIMITS: Limits = Limits {
@@ -41,13 +47,18 @@ const LIMITS: Limits = Limits {
     total: Duration::from_secs(60),
     attempt: Duration::from_secs(2),
     silence: Duration::from_secs(5),
+    mismatch: Some(Duration::from_secs(3)),
 };
 
 /// Waits for `text`. `args` is the whole command line, without the program name. An attempt that
 /// `changes_cluster` is ended only at the deadline, because it could leave a slot half migrated.
 pub(super) fn run(text: &str, args: &[OsString], changes_cluster: bool) -> bool {
     let args = without_option(args);
-    let limits = if changes_cluster { Limits { attempt: LIMITS.total, ..LIMITS } } else { LIMITS };
+    let limits = Limits {
+        attempt: if changes_cluster { LIMITS.total } else { LIMITS.attempt },
+        mismatch: LIMITS.mismatch.filter(|_| io::stderr().is_terminal()),
+        ..LIMITS
+    };
     let waited = std::env::current_exe().context("cannot find this program").and_then(|program| {
         // The text is looked for in the output that a terminal would get.
         Wait::new(text, limits, &mut io::stderr()).run(Command::new(program).arg("--no-raw").args(args))
@@ -83,8 +94,10 @@ struct Wait<'a> {
     /// When the wait began, or the last attempt with a reply ended.
     silent_since: Instant,
     last_error: String,
-    /// Where to explain a long silence. `None` once that is done.
-    notices: Option<&'a mut dyn Write>,
+    has_explained_silence: bool,
+    /// When to show the last reply. `None` once that is done, or if it is not wanted.
+    show_reply_at: Option<Instant>,
+    notices: &'a mut dyn Write,
 }
 
 /// What an attempt has done so far.
@@ -104,7 +117,16 @@ enum Event {
 
 impl<'a> Wait<'a> {
     fn new(text: &'a str, limits: Limits, notices: &'a mut dyn Write) -> Wait<'a> {
-        Wait { text, limits, silent_since: instant(), last_error: NO_REPLY.into(), notices: Some(notices) }
+        let now = instant();
+        Wait {
+            text,
+            limits,
+            silent_since: now,
+            last_error: NO_REPLY.into(),
+            has_explained_silence: false,
+            show_reply_at: limits.mismatch.map(|delay| now + delay),
+            notices,
+        }
     }
 
     fn run(&mut self, command: &mut Command) -> Result<()> {
@@ -124,6 +146,9 @@ impl<'a> Wait<'a> {
                     return Ok(());
                 }
                 last = format!("The last attempt printed:\n{output}{errors}");
+                if has_reply {
+                    self.explain_mismatch(instant(), if output.is_empty() { &errors } else { &output });
+                }
             } else if end < deadline {
                 last =
                     if has_reply { "The command has not finished.".into() } else { format!("{NO_REPLY}.") };
@@ -160,12 +185,34 @@ impl<'a> Wait<'a> {
 
     /// Says once what we are waiting for, if there has been no reply for too long.
     fn explain_silence(&mut self, now: Instant) {
-        if let Some(notices) = self.notices.take_if(|_| now >= self.silent_since + self.limits.silence) {
-            let error = self.last_error.trim_end_matches('.');
-            let line = format!("Still waiting for {:?}. {error}. Ctrl-C stops the wait.\n", self.text);
-            let _ = notices.write_all(line.as_bytes());
+        if !self.has_explained_silence && now >= self.silent_since + self.limits.silence {
+            self.has_explained_silence = true;
+            self.notify(&format!("{}. Ctrl-C stops the wait.", self.last_error.trim_end_matches('.')));
         }
     }
+
+    /// Shows once what the server replies instead of the text, if the wait has lasted long enough.
+    fn explain_mismatch(&mut self, now: Instant, reply: &str) {
+        if self.show_reply_at.take_if(|at| now >= *at).is_some() {
+            self.notify(&format!("Last reply: {}", excerpt(reply, self.text)));
+        }
+    }
+
+    fn notify(&mut self, reason: &str) {
+        let line = format!("Still waiting for {:?}. {reason}\n", self.text);
+        let _ = self.notices.write_all(line.as_bytes());
+    }
+}
+
+/// Shortens a reply to one line. If `text` is a `field:value`, as in `INFO`, that is the line with the field.
+fn excerpt(reply: &str, text: &str) -> String {
+    let field = text.rfind([':', '=']).map(|separator| &text[..=separator]);
+    let line = field.and_then(|field| reply.lines().find(|line| line.contains(field)));
+    let mut excerpt = line.unwrap_or(reply).split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some((end, _)) = excerpt.char_indices().nth(EXCERPT_WIDTH) {
+        excerpt.replace_range(end.., "…");
+    }
+    excerpt
 }
 
 /// Reads an attempt's pipes on other threads. The channel is disconnected when both have closed.
@@ -248,6 +295,31 @@ mod tests {
         };
         assert_eq!(notice_after(4), "");
         assert_eq!(notice_after(5), "Still waiting for \"up\". Connection refused. Ctrl-C stops the wait.\n");
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn the_last_reply_is_shown_once_and_only_on_a_terminal() {
+        // The third attempt succeeds, so the test depends on no deadline.
+        let script = r#"printf '\0' >&2; printf x >>"$0"
+            if grep -q xxx "$0"; then rm "$0"; echo up; else echo ERR unknown command; fi"#;
+        let counter = std::env::temp_dir().join(format!("ha-cli-last-reply-{}", std::process::id()));
+        let notice = "Still waiting for \"up\". Last reply: ERR unknown command\n";
+        for (mismatch, expected) in [(Some(Duration::ZERO), notice), (Some(LIMITS.total), ""), (None, "")] {
+            let mut notices = Vec::new();
+            let mut wait =
+                Wait::new("up", Limits { mismatch, silence: LIMITS.total, ..LIMITS }, &mut notices);
+            wait.run(Command::new("sh").args(["-c", script]).arg(&counter)).unwrap();
+            assert_eq!(String::from_utf8(notices).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn an_excerpt_is_the_awaited_field_or_the_start_of_the_reply() {
+        let info = "role:slave\r\nmaster_link_status:down\r\n";
+        assert_eq!(excerpt(info, "status:up"), "master_link_status:down");
+        assert_eq!(excerpt(info, "state:ok"), "role:slave master_link_status:down");
+        assert_eq!(excerpt(&"é".repeat(200), "up"), "é".repeat(EXCERPT_WIDTH) + "…");
     }
 
     #[test]
