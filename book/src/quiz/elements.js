@@ -71,6 +71,10 @@ if (!customElements.get("ha-quiz")) {
             if (this.isMixed) this.body.append(...this.invitation(t("Start")));
             storage.watch(() => {
                 count.textContent = this.tally();
+                // An answer in another tab can add a chapter.
+                this.querySelectorAll(".quiz-chapters input").forEach((box, index) => {
+                    box.checked = storage.isRead(this.earlier[index]);
+                });
             });
         }
 
@@ -99,7 +103,7 @@ if (!customElements.get("ha-quiz")) {
         start() {
             const earlier = this.earlier.filter(storage.isRead).flatMap(chapter => chapter.questions);
             this.round = haQuiz.round([...this.own, ...earlier], this.own, storage.record, now());
-            // A quiz that was interrupted goes on with the questions that are left. The mixed one always has ten.
+            // A quiz that was interrupted goes on with the questions that are left. The mixed one is always a full round.
             const left = this.round.filter(question => haQuiz.priority(storage.record(question), now()) !== haQuiz.RECENT);
             if (!this.isMixed && left.length > 0) this.round = left;
             this.rightAnswers = 0;

@@ -38,7 +38,7 @@ window.haQuiz ??= (() => {
         return number < 2 ** 32 ? number : null;
     }
 
-    /** The most urgent of `questions`. Half of the places are reserved for those that are also in `preferred`. */
+    /** The most urgent of `questions`. Those that are also in `preferred` come first, and get at least half of the places. */
     function round(questions, preferred, recordOf, now) {
         const sorted = questions
             .map(question => ({ question, rank: priority(recordOf(question), now) + Math.random() }))
@@ -46,9 +46,8 @@ window.haQuiz ??= (() => {
             .map(({ question }) => question);
         const own = sorted.filter(question => preferred.includes(question));
         const others = sorted.filter(question => !preferred.includes(question));
-        const half = bank.round / 2;
-        const chosen = [...own.slice(0, half), ...others, ...own.slice(half)].slice(0, bank.round);
-        return sorted.filter(question => chosen.includes(question));
+        const ownCount = Math.max(bank.round / 2, bank.round - others.length);
+        return [...own.slice(0, ownCount), ...others].slice(0, bank.round);
     }
 
     return { bank, RECENT, priority, answered, missingAnswers, parseNumber, round };

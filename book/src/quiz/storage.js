@@ -46,8 +46,8 @@ haQuiz.storage ??= (() => {
         isAttempted,
         isRight: question => record(question).streak > 0,
         missingAnswers: questions => haQuiz.missingAnswers(questions.map(record)),
-        /** Unless the reader says otherwise, an earlier chapter counts as read. A detour counts after its first answer. */
-        isRead: chapter => read(`read/${chapter.number}`) ?? (!chapter.detour || isAttempted(chapter.questions)),
+        /** Unless the reader says otherwise, a chapter counts as read after its first answer. */
+        isRead: chapter => read(`read/${chapter.number}`) ?? isAttempted(chapter.questions),
         setRead: (chapter, isRead) => write(`read/${chapter.number}`, isRead),
         isRefused: () => unsaved.size > 0,
         /** Calls `listener` now, and after each change in any tab. */

@@ -122,7 +122,7 @@ impl BookData {
         let contents = Contents::collect(book, src);
         let mut quiz = Quiz::default();
         for page in &contents.pages {
-            if let Err(what) = quiz.read(&root(src), page, &contents, &catalog, language) {
+            if let Err(what) = quiz.read(&root(src), page, &contents, language) {
                 done.problems.push(Problem::new(src.join(&page.path), 0, what));
             }
         }

@@ -13,7 +13,6 @@ use lessons::review::{INTERVALS, MIN_RIGHT_ANSWERS, ROUND};
 use regex::Regex;
 use serde::Serialize;
 
-use crate::catalog::Catalog;
 use crate::contents::{Contents, Page, Section};
 use crate::expand::PAGE_NAME;
 use crate::figure::escape;
@@ -47,7 +46,6 @@ pub(crate) struct Quiz {
 struct Chapter {
     number: u32,
     name: String,
-    detour: bool,
     questions: Vec<Entry>,
     #[serde(skip)]
     path: String,
@@ -83,7 +81,6 @@ impl Quiz {
         root: &Path,
         page: &Page,
         contents: &Contents,
-        catalog: &Catalog,
         language: &dyn Language,
     ) -> Result<()> {
         let Some(number) = page.number else { return Ok(()) };
@@ -112,10 +109,9 @@ impl Quiz {
         let questions: Vec<_> =
             questions::load(root, number)?.into_iter().map(entry).collect::<Result<_>>()?;
         if !questions.is_empty() {
-            let (name, path, detour) =
-                (language.text(&page.name, PAGE_NAME), page.path.clone(), catalog.detours.contains(&number));
+            let (name, path) = (language.text(&page.name, PAGE_NAME), page.path.clone());
             let promises = promises::load(root, number)?;
-            self.chapters.push(Chapter { number, name, detour, questions, path, promises });
+            self.chapters.push(Chapter { number, name, questions, path, promises });
         }
         Ok(())
     }
@@ -149,7 +145,7 @@ impl Quiz {
             }
             let _ = writeln!(out, "{line}");
             if is_heading(line) {
-                out += &chapter.element("Ten questions", "data-mixed", language);
+                out += &chapter.element("Up to ten questions", "data-mixed", language);
             }
         }
         *text = out + &scripts(&self.chapters[..=index]);

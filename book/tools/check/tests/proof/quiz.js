@@ -43,6 +43,14 @@ void Object.assign(window, {
         }
         return round;
     },
+    /** @type {(round: { exercise: string }[]) => string} The chapter of each question, in order. */
+    chaptersOf: round => round.map(question => question.exercise[0]).join(""),
+    /** @type {(chapter: number, record: object) => void} Stores an old answer, as another tab would. */
+    attempt(chapter, record) {
+        const { id } = questions().find(question => question.exercise.startsWith(`${chapter}.`));
+        localStorage.setItem(`ha-quiz/question/${id}`, JSON.stringify({ streak: 0, misses: 0, at: 1, ...record }));
+        dispatchEvent(new Event("storage"));
+    },
     anHourPasses() {
         const later = Date.now() + 3_600_000;
         Date.now = () => later;

@@ -44,6 +44,7 @@ fn the_quiz_works_in_a_browser() {
     the_review_rules_match_the_terminal_quiz(reader);
     a_score_appears_only_after_an_attempt(reader);
     trying_every_choice_earns_nothing(reader);
+    a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader);
     a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader);
     the_overview_counts_promises(reader);
     storage_is_damaged_or_refused(reader);
@@ -147,20 +148,29 @@ fn trying_every_choice_earns_nothing(reader: &mut Reader) {
     reader.holds("part('.quiz-count').textContent.endsWith('Repeat 4 on a later day.')");
 }
 
+fn a_mixed_round_begins_with_its_chapter_and_repeats_only_attempted_ones(reader: &mut Reader) {
+    reader.value("localStorage.clear(); select('[data-mixed]')");
+    assert_eq!(reader.value("chaptersOf(play(true))"), "5555555555");
+    reader.value("attempt(2, { misses: 1 })");
+    reader.holds("part(':checked').parentElement.textContent.startsWith('2. ')");
+    assert_eq!(reader.value("chaptersOf(play(true))"), "5555522222");
+    // The reader's own selection overrides the default in both directions.
+    reader.value("[2, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
+    assert_eq!(reader.value("chaptersOf(play(true))"), "5555544444");
+}
+
 fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) {
     begin(reader, 800);
-    reader.value(
-        "select('[data-mixed]'); var chaptersOf = round => round.map(one => one.exercise[0]).sort().join('')",
-    );
+    reader.value("select('[data-mixed]'); [1, 2, 3, 4].forEach(chapter => attempt(chapter, { streak: 1 }))");
     reader.holds(
-        "var missed = play(false); new Set(missed).size === 10 && /^[1234]{5}5{5}$/.test(chaptersOf(missed))",
+        "var missed = play(false); new Set(missed).size === 10 && /^5{5}[1234]{5}$/.test(chaptersOf(missed))",
     );
     reader.holds("play(true).every(question => !missed.includes(question))");
     reader.holds("anHourPasses(); play(true).every(question => missed.includes(question))");
     reader.value("part('.quiz-chapters summary').click()");
     assert_eq!(reader.value("part('label').innerText"), "0. The wire");
     reader.value("[1, 2, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
-    assert_eq!(reader.value("chaptersOf(play(true))"), "3333355555");
+    assert_eq!(reader.value("chaptersOf(play(true))"), "5555533333");
 }
 
 fn the_overview_counts_promises(reader: &mut Reader) {
