@@ -16,6 +16,7 @@
 {
     const SCRIPTS = ["pasted", "terms", "rank", "results"];
     const ADDRESS_DELAY_MS = 400;
+    const INPUT_METHOD_KEY_CODE = 229;
 
     const mdbook = Reflect.get(globalThis, "search");
     const { prototype } = Reflect.get(globalThis, "elasticlunr").Index;
@@ -51,9 +52,13 @@
     bar.addEventListener("input", event => Reflect.get(event, "isComposing") || searchNow());
     // An input method inserts words without a key event, and uses Enter, Escape and the arrows itself.
     bar.addEventListener("compositionend", searchNow);
-    for (const type of ["keydown", "keyup"]) {
-        addEventListener(type, event => Reflect.get(event, "isComposing") && event.stopPropagation(), { capture: true });
-    }
+    // This hides its keys from every handler on the page. Safari ends the composition before it reports the
+    // last key, so only the key code identifies that one (WebKit bug 165004).
+    const hideInputMethodKey = (/** @type {KeyboardEvent} */ event) => {
+        if (event.isComposing || event.keyCode === INPUT_METHOD_KEY_CODE) event.stopPropagation();
+    };
+    addEventListener("keydown", hideInputMethodKey, { capture: true });
+    addEventListener("keyup", hideInputMethodKey, { capture: true });
 
     // mdBook writes the query into the address after each key. Browsers limit how often a page may do that:
     // Safari throws an error after 100 changes in 30 seconds. So the address follows with a short delay.

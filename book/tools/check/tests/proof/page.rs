@@ -89,6 +89,12 @@ fn the_search_loads_on_demand_and_understands_questions_and_other_names() {
         );
         assert_ne!(reader.value("firstHit('backlog \"><img src=x>')"), "nothing");
         reader.holds("!document.querySelector('#mdbook-searchresults-outer img')");
+        // The keys of an input method, as most browsers report them, and as Safari reports the last one.
+        for key in ["Enter", "Escape", "ArrowDown"] {
+            reader.holds(&format!("!actsOn({{ key: '{key}', isComposing: true }})"));
+            reader.holds(&format!("!actsOn({{ key: '{key}', keyCode: 229 }})"));
+        }
+        reader.holds("firstHit('zxqv').then(() => actsOn({ key: 'Enter', keyCode: 13 }))");
         reader.assert_no_errors();
     }
 }

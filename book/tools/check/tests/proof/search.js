@@ -114,5 +114,12 @@
         return wrong;
     };
 
-    Object.assign(window, { firstHit, pasted, misses, subjectMisses });
+    /** @type {(key: KeyboardEventInit) => boolean} Presses a key in the search bar. True if the search acts on it. */
+    const actsOn = key => {
+        const bar = document.getElementById("mdbook-searchbar");
+        bar.focus();
+        return !bar.dispatchEvent(new KeyboardEvent("keydown", { ...key, bubbles: true, cancelable: true }));
+    };
+
+    Object.assign(window, { firstHit, pasted, misses, subjectMisses, actsOn });
 }
