@@ -1,5 +1,7 @@
 //! Renders figures: a trace as a sequence diagram, numbers as a plot, and SVG files.
 
+mod description;
+
 use std::sync::LazyLock;
 
 use anyhow::{Result, anyhow};
@@ -58,7 +60,11 @@ pub fn figure(name: &str, trace: &Trace, caption: &str, language: &dyn Language)
     }
     let wide = trace.to_svg_with(&options);
     (options.width, options.names_every) = PHONE;
-    framed("run sequence", name, &(wide + &trace.to_svg_with(&options)), caption, "")
+    let layouts = wide + &trace.to_svg_with(&options);
+    // Unlike a `<desc>` element, an attribute stays out of the search index, which already has the labels.
+    let description = escape(&description::of(trace, language));
+    let described = format!(" role=\"img\" aria-description=\"{description}\"");
+    framed("run sequence", name, &layouts.replace(" role=\"img\"", &described), caption, "")
 }
 
 /// Renders an SVG file with its caption. Its texts are translated, except for those with the class `code`.

@@ -110,6 +110,23 @@ fn the_labels_of_an_svg_file_are_translated_except_for_code() {
 }
 
 #[test]
+fn both_layouts_of_a_run_have_a_translated_description_that_is_not_indexed() {
+    let sends = ("{sender} sends “{message}” to {receiver}.", "{sender} 向 {receiver} 发送“{message}”。");
+    let book = Book::new(&[sends, (MOMENT, "{host} 现在是主节点。")]);
+    let page = book.build();
+    assert_eq!(
+        page.matches("aria-description=\"a 向 b 发送“PING”。 b 现在是主节点。\"").count(),
+        2,
+        "{page}"
+    );
+    has_all(&book.read("book/a.html"), &["a sends “PING” to b. b is a master now."]);
+    let mut files = fs::read_dir(book.workspace.book.join("book")).unwrap().flatten();
+    let index = files.find(|file| file.file_name().to_string_lossy().starts_with("searchindex")).unwrap();
+    let index = fs::read_to_string(index.path()).unwrap();
+    assert!(index.contains("PING") && !index.contains("sends"), "{index}");
+}
+
+#[test]
 fn an_excerpt_shares_the_translation_of_its_page_and_links_to_it() {
     let book = Book::new(&CHINESE);
     // As in the real book; otherwise mdBook expands the include itself.
