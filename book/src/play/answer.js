@@ -28,7 +28,7 @@ export class Answer {
         if (isAnswered) this.question.answer(...this.comparison());
         else if (key) reply.replaceChildren(make("p", {}, key), button(t("Back to the question"), () => player.restart()));
         else reply.replaceChildren();
-        if (key && at >= player.length) reveal(reply, player.element);
+        if (isAnswered || key && at >= player.length) reveal([player.view.log, reply], player.element);
     }
 
     /** Why the question has no answer yet, if the reader needs to know. */

@@ -43,10 +43,10 @@ export function bringIntoView(...parts) {
     document.dispatchEvent(new Event("scroll"));
 }
 
-/** Scrolls `part` into view, unless the reader has left `whole` to read something else. */
-export function reveal(part, whole) {
+/** Scrolls one part or a list of parts into view, unless the reader has left `whole` to read something else. */
+export function reveal(parts, whole) {
     const { top, bottom } = whole.getBoundingClientRect();
-    if (top < innerHeight * 0.75 && bottom > innerHeight * 0.25) bringIntoView(part);
+    if (top < innerHeight * 0.75 && bottom > innerHeight * 0.25) bringIntoView(...[parts].flat());
 }
 
 /** Changes the end of the page's address, without scrolling and without a new entry in the history. */

@@ -14,8 +14,10 @@ export class Hands {
         const { hosts, names } = player.run;
         const changed = () => player.view.show();
         const options = names => names.map(name => make("option", {}, name));
-        this.who = make("select", { "aria-label": t("Host"), onchange: changed }, options(names));
+        this.who = make("select", { "aria-label": t("Host"), onchange: () => player.view.choose(this.host) }, options(names));
         this.who.value = (hosts.find(host => host.kind === "node") ?? hosts[0]).name;
+        /** The host that the reader has picked, if any. The picture does not mark the default. */
+        this.picked = null;
         this.whom = make("select", { onchange: changed }, options([EVERYBODY, ...names]));
         [this.simple, this.links, this.others] = [0, 1, 2].map(() => make("span", { class: "play-row" }));
         /** The host and the most common actions. */

@@ -26,8 +26,9 @@ const CLIENTS = {
 const OPINIONS = { sdown: "down?", pfail: "fail?", odown: "down", fail: "fail" };
 
 export class Picture {
-    /** `choose` is called with the name of a host that is clicked. */
-    constructor(choose, showsBacklog) {
+    /** `choose` is called with the name of a host that is clicked. A simple picture has no offsets and no failure flags. */
+    constructor(choose, showsBacklog, isSimple) {
+        this.isSimple = isSimple;
         this.showsBacklog = showsBacklog;
         // While time runs the boxes are drawn again and again, and a click on a box that is replaced under the finger would be lost.
         const onpointerup = ({ target }) => {
@@ -107,12 +108,14 @@ export class Picture {
                 const left = t("{seconds} s left", { seconds: Math.ceil((lock.expires - at) / 1000) });
                 return { name, classes: lock.holders > 1 ? "holder conflict" : "holder", lines: [t("holds the lock"), left] };
             }
+            const typed = run.typedCommand(name, at);
+            if (typed) return { name, classes: "client", lines: [typed.command, typed.reply] };
             const write = run.lastWrite(name, at);
             const outcome = { acknowledged: "OK", refused: t("refused"), unanswered: t("no answer" /* In the box of a host: at most 6 Chinese signs. */) };
             const told = write && write.answered !== null && write.answered <= at ? outcome[write.outcome] : "…";
             return { name, classes: "client", lines: write ? [`SET ${write.key}`, told] : [t("client" /* A role. */)] };
         }
-        const flagged = Object.entries(state.sees ?? {}).filter(([, opinion]) => OPINIONS[opinion]);
+        const flagged = this.isSimple ? [] : Object.entries(state.sees ?? {}).filter(([, opinion]) => OPINIONS[opinion]);
         // There is one line, and it must not count a suspicion as an agreement.
         const agreed = flagged.filter(([, opinion]) => ["odown", "fail"].includes(opinion));
         const opinions = agreed.length ? agreed : flagged;
@@ -133,7 +136,7 @@ export class Picture {
         const link = state.role === "replica" && state.link === "down" ? t("link down" /* In the box of a host: at most 6 Chinese signs. */) : null;
         const transfer = run.transfers?.findLast(transfer => transfer.replica === name && transfer.at <= at);
         const sync = transfer?.outcome === null ? t("full sync…" /* In the box of a host: at most 6 Chinese signs. */) : null;
-        const has = state.slots ? t("slots {slots}", state) : state.offset === undefined ? "" : t("offset {offset}", { offset: state.offset ?? 0 });
+        const has = state.slots ? t("slots {slots}", state) : this.isSimple || state.offset === undefined ? "" : t("offset {offset}", { offset: state.offset ?? 0 });
         const role = state.role === "replica" && state.of ? t("follows {host}", { host: state.of }) : ROLES[state.role] ?? "";
         return { name, classes, lines: [role, opinion ?? sync ?? link ?? has] };
     }

@@ -148,7 +148,7 @@ export class Player {
                 this.refuse(answer.error);
                 continue;
             }
-            this.run = new Run(answer, plan);
+            this.run = new Run(answer, plan, this.block.simple);
             this.lines = this.story();
             this.settled = settlement(this.run, this.block);
             this.view?.show();

@@ -18,12 +18,12 @@ function until(items, at) {
 const PATIENCE = 1000;
 
 export class Run {
-    /** `plan` is the plan that the engine was asked to play. */
-    constructor(answer, plan) {
+    /** `plan` is the plan that the engine was asked to play. A simple scene highlights no messages. */
+    constructor(answer, plan, isSimple) {
         this.plan = plan;
         const { until: end, hosts, messages, states, links, writes, keys, transfers, answers, moments } = answer;
         Object.assign(this, { end, hosts, messages, links, writes, keys, transfers, answers, moments });
-        this.highlights = highlights(answer);
+        this.highlights = isSimple ? [] : highlights(answer);
         // A highlighted message travels with its words, so it needs a dot only for a late arrival.
         const highlighted = new Set(this.highlights.flatMap(highlight => highlight.messages));
         this.legs = legs(messages).filter(leg => !leg.departs || !highlighted.has(leg.message));
@@ -82,6 +82,18 @@ export class Run {
     /** The last write of a client that has begun. */
     lastWrite(client, at) {
         return this.writes.slice(0, until(this.writes, at)).findLast(write => write.client === client);
+    }
+
+    /** The command that the reader has sent through a client since its last write, if any, and the reply once it has arrived. */
+    typedCommand(client, at) {
+        const since = this.lastWrite(client, at)?.at ?? 0;
+        const index = this.plan.acts.findLastIndex(act => act.do === "ask" && act.host === client && act.at > since && act.at <= at);
+        return index < 0 ? null : { command: this.plan.acts[index].command, reply: this.reply(index, at) };
+    }
+
+    /** The reply to the act with this index, or an ellipsis until it arrives. */
+    reply(index, at) {
+        return this.answers.find(answer => answer.act === index && answer.at <= at)?.text ?? "…";
     }
 
     /** The node that a client writes to. Until a redirected write is answered, that need not be the node that will answer. */

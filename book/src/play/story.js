@@ -1,4 +1,4 @@
-// The log below the picture: what the reader did, and what happened then. One line for each.
+// The log of a scene: what the reader did, and what happened then. One line for each.
 
 import { words } from "./acts.js";
 
@@ -36,7 +36,7 @@ export function story(run, block) {
     lines.push(...run.highlights.map(({ at, text }) => ({ at, kind: "message", text })));
     // In the same millisecond, the reader's action comes before its effects.
     const order = { act: 0, moment: 1, message: 2 };
-    return lines.sort((one, other) => one.at - other.at || order[one.kind] - order[other.kind]);
+    return lines.filter(line => line.text).sort((one, other) => one.at - other.at || order[one.kind] - order[other.kind]);
 }
 
 /** A moment of a run as a reader sees it: `0:07.4`. */

@@ -39,19 +39,22 @@ export class View {
         this.step = button("", () => this.doStep(), "play-first");
         // A scene draws the buffer whose size the reader can choose.
         const offers = setting => scene.settings?.some(({ name }) => name === setting);
-        this.picture = new Picture(host => this.choose(host), offers("repl-backlog-size"));
+        this.picture = new Picture(host => this.choose(host), offers("repl-backlog-size"), block.simple);
         this.gauges = offers("client-output-buffer-limit") ? new Gauges() : null;
         this.log = make("div", { class: "play-log", role: "log", tabindex: 0, "aria-label": t("What happens") });
+        // The answer takes space from the log, whose newest line must stay in view.
+        new ResizeObserver(([{ target }]) => { target.scrollTop = target.scrollHeight; }).observe(this.log);
         this.tally = make("p", { class: "play-tally" });
         this.hands = new Hands(player);
         const others = [this.hands.root, this.terminal(), this.more(), this.share()];
         // A recorded run can be watched, but not changed.
         this.messages = new SpaceTime(() => this.show());
-        this.later = make("div", { class: "play-later" }, this.time(), scene.isRecorded ? [] : others.shift(), this.messages.root, scene.isRecorded ? [] : others);
+        this.later = make("div", { class: "play-later" }, scene.isRecorded ? [] : others.shift(), this.messages.root, scene.isRecorded ? [] : others);
         this.reply = block.question ? new Answer(player) : null;
         const head = this.reply?.root ?? (scene.isRecorded || block.scene ? make("p", { class: "play-question" }, withCode(scene.about)) : this.chooser());
         this.steps = make("div", { class: block.steps?.length > 1 ? "play-steps" : null }, this.step);
-        const stage = make("div", { class: this.reply ? "play-stage" : "play-stage free" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.picture.legend, this.gauges?.root, this.tally, this.log));
+        const hosts = make("div", { class: "play-hosts" }, this.picture.svg, this.picture.legend, this.gauges?.root, this.tally);
+        const stage = make("div", { class: "play-stage" }, make("div", {}, head, this.steps), hosts, this.log, this.time());
         this.root.replaceChildren(stage, this.status, this.later);
         this.width = 0;
         this.resize();
@@ -189,7 +192,7 @@ export class View {
     }
 
     choose(host) {
-        this.hands.who.value = host;
+        this.hands.who.value = this.hands.picked = host;
         this.player.started = true;
         this.show();
     }
@@ -236,7 +239,7 @@ export class View {
         put(this.status, player.problem);
         this.root.classList.toggle("started", started);
         this.offer(nextStep(player));
-        this.picture.show(run, at, started && !player.scene.isRecorded ? this.hands.host : null);
+        this.picture.show(run, at, player.scene.isRecorded ? null : this.hands.picked);
         this.tell();
         if (!started) return;
         this.gauges?.show(run.transfers ?? [], at);
@@ -292,8 +295,7 @@ export class View {
     /** What the terminal shows: all commands until now with their answers. */
     answer() {
         const { run, at } = this.player;
-        const reply = index => run.answers.find(answer => answer.act === index && answer.at <= at)?.text ?? "…";
-        const text = run.plan.acts.flatMap((act, index) => act.do === "ask" && act.at <= at ? `${act.host}> ${act.command}\n${reply(index)}` : []).join("\n");
+        const text = run.plan.acts.flatMap((act, index) => act.do === "ask" && act.at <= at ? `${act.host}> ${act.command}\n${run.reply(index, at)}` : []).join("\n");
         if (this.screen.textContent === text) return;
         put(this.screen, text);
         this.screen.scrollTop = this.screen.scrollHeight;

@@ -57,9 +57,12 @@ pub struct Scene {
     /// The steps. The player gets them grouped into buttons.
     #[serde(default, serialize_with = "buttons")]
     pub steps: Vec<Step>,
-    /// Texts that replace the engine's sentences, by the name of the moment.
+    /// Texts that replace the engine's sentences, by the name of the moment. An empty text omits it.
     #[serde(default)]
     pub words: BTreeMap<String, String>,
+    /// Whether the picture omits offsets, failure flags and votes, for readers who do not know them yet.
+    #[serde(default)]
+    simple: bool,
     /// Settings that override the scene's defaults.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
@@ -190,7 +193,8 @@ impl Scene {
         self.english = playable::translate_guesses(&mut self.guesses, language);
         translate(&mut self.because, "Why the right guess is right.");
         self.steps.iter_mut().flat_map(|step| &mut step.say).for_each(|text| translate(text, "A button."));
-        self.words.values_mut().for_each(|text| translate(text, "A line in the log of a scene."));
+        let words = self.words.values_mut().filter(|text| !text.is_empty());
+        words.for_each(|text| translate(text, "A line in the log of a scene."));
         let results = self.again.iter_mut().flat_map(|again| &mut again.results);
         results.for_each(|text| translate(text, "The result of a scene with one value of a setting."));
         self

@@ -11,7 +11,7 @@ use super::chromium::Chromium;
 pub const PICTURE: &str = "book/scene.png";
 
 /// A script that plays the scene until its second step is offered, and returns the area above the scene's
-/// log.
+/// controls.
 const PLAY: &str = r#"(async () => {
     const scene = document.querySelector("ha-play");
     scene.scrollIntoView();

@@ -78,6 +78,10 @@ fn acts(scene: &Scene) -> anyhow::Result<Vec<Value>> {
     let mut steps = scene.steps.clone();
     for step in &mut steps {
         step.delay += if step.on.is_some() { REACTION_TIME } else { 0 };
+        // The player sends a command as it is, so the interpreter must not take a hash tag for a value.
+        if let Some(Value::String(command)) = step.act.get_mut("command") {
+            *command = command.replace('{', "{{").replace('}', "}}");
+        }
         if let Some(Value::Array(from)) = step.act.get("from").cloned() {
             let others = hosts.iter().map(|host| json!(host)).filter(|host| !from.contains(host));
             step.act.entry("to").or_insert_with(|| others.collect());

@@ -12,6 +12,7 @@ fn every_scene_can_be_played_until_its_question_is_answered() {
     a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(&mut reader);
     an_action_starts_the_run_and_a_deviating_run_is_reported(&mut reader);
     the_picture_matches_the_answer(&mut reader);
+    a_scene_fits_a_laptop(&mut reader);
     print_hides_the_controls(&mut reader);
 }
 
@@ -29,6 +30,9 @@ fn every_answer_is_fully_visible_and_the_run_can_continue(reader: &mut Reader) {
         reader.holds("answer().startsWith(player().block.answer === 1 ? 'You guessed right' : 'Not quite')");
         reader.holds("isWhole(part('.play-answer'))");
         reader.holds("hiddenLines() === 0");
+        if scene.0 == "introduction.html" {
+            reader.holds("!/offset|[SO]DOWN|vote/.test(shown())");
+        }
         reader.holds("!part('.play').closest('.scene').nextElementSibling.matches('.outcome:not([open])')");
 
         // A frame's timestamp can be earlier than the click. Force that case.
@@ -56,6 +60,7 @@ fn a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(reader: &mut Reade
     open(reader, "ch05-failing-over");
     reader.holds("part('label:last-child [type=radio]').checked");
     reader.value("stepUntil(answer)");
+    reader.holds("part('.ring') === null");
     reader.click("part('[data-host=s1]')");
     reader.holds("part('[data-host=s1] .ring') !== null");
     reader.press(&["ArrowLeft"]);
@@ -90,10 +95,14 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
     reader.value("until(() => answer() && highlighted() === 'My vote,My vote')");
 
     open(reader, "ch08-redirection");
-    reader.value("stepUntil(() => highlighted() === 'ASK')");
-    reader.holds("player().run.target('client', player().at) === 'A'");
-    reader.holds("part('[data-host=B]').textContent.includes('arrives0 keys')");
     reader.value("stepUntil(answer)");
+    reader.holds("highlighted() === 'ASK'");
+    reader.holds("player().run.target('client', player().at) === 'A'");
+    // The client asks for a key that B has, while A owns the slot.
+    reader.shows("part('[data-host=client]').textContent", "GET {book}:4");
+    reader.shows("part('[data-host=B]').textContent", "arrives2 keys{book}:4");
+    reader.shows("part('[data-host=A]').textContent", "slot 1337 leaves");
+    reader.value("stepUntil(() => highlighted() === 'MOVED')");
     reader.holds("part('[data-host=B]').textContent.includes('slots 1337')");
 
     // s1 also suspects the other two sentinels, but only the master is objectively down.
@@ -104,6 +113,26 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
     open(reader, "ch10-running-it");
     reader.value("stepUntil(answer)");
     reader.holds("['A', 'B'].every(host => part(`[data-host=${host}]`).textContent.includes('CLUSTERDOWN'))");
+}
+
+fn a_scene_fits_a_laptop(reader: &mut Reader) {
+    const FITS: &str = "['.play-picture', '.play-log p:last-child', '.play-toggle'].map(part).every(isWhole)";
+    let mut scenes = elements("ha-play");
+    scenes
+        .retain(|(page, _)| page == "introduction.html" || proof::is_all_wanted() && page != "sandbox.html");
+    for (page, index) in scenes {
+        reader.open(&page, 1366);
+        let metrics = json!({ "width": 1366, "height": 660, "deviceScaleFactor": 1, "mobile": false });
+        reader.call("Emulation.setDeviceMetricsOverride", metrics);
+        reader.value(&format!("scene({index})"));
+        for condition in ["() => lines().length > 1", "answer"] {
+            reader.value(&format!("stepUntil({condition})"));
+            // The log scrolls to its newest line in the frame that changes its height.
+            reader.value("new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame))");
+            reader.holds(FITS);
+        }
+        reader.holds("isWhole(part('.play-answer'))");
+    }
 }
 
 fn print_hides_the_controls(reader: &mut Reader) {

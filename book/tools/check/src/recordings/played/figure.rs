@@ -46,6 +46,7 @@ pub(super) fn of(scene: &Scene, run: &Value, acts: &[Value], settling: Option<&V
     add_faults(&mut trace, run);
     trace.events.retain(|event| (START..=end).contains(&event.at.0));
     add_writes(&mut trace, run, &sent, end);
+    add_migrated_keys(&mut trace, run, end);
     add_demotions(&mut trace, run, end);
     add_moments(&mut trace, scene, run, settling, end);
     add_lanes(&mut trace, run);
@@ -67,10 +68,10 @@ fn add_faults(trace: &mut Trace, run: &Value) {
 }
 
 /// Adds the commands that the reader has `sent` through a client, the first write with each kind of reply,
-/// and the first write after each fault in the trace and after `ASK`. Unanswered writes are left out.
+/// and the first write after each fault in the trace. Unanswered writes are left out.
 fn add_writes(trace: &mut Trace, run: &Value, sent: &[&Value], end: u64) {
     let ask = list(run, "moments").find(|moment| moment["name"] == "ask");
-    let changes = Vec::from_iter(trace.events.iter().map(|fault| fault.at.0).chain(ask.map(time)));
+    let changes = Vec::from_iter(trace.events.iter().map(|fault| fault.at.0));
     let (mut outcomes, mut last_shown) = (BTreeSet::new(), START);
     for request in list(run, "events").filter(|event| (START..end).contains(&time(event))) {
         let command = text(request, "label");
@@ -93,6 +94,15 @@ fn add_writes(trace: &mut Trace, run: &Value, sent: &[&Value], end: u64) {
             let label = if is_typed { command.into() } else { first_words(command, 2) };
             add_message(trace, run, request, &label);
             add_message(trace, run, reply, text(reply, "label"));
+        }
+    }
+}
+
+fn add_migrated_keys(trace: &mut Trace, run: &Value, end: u64) {
+    for message in list(run, "events").filter(|event| time(event) <= end) {
+        let label = text(message, "label");
+        if label.starts_with("RESTORE-ASKING ") {
+            add_message(trace, run, message, &first_words(label, 2));
         }
     }
 }
@@ -148,7 +158,7 @@ fn add_moments(trace: &mut Trace, scene: &Scene, run: &Value, settling: Option<&
         let sentence = words.map_or(text(moment, "text"), String::as_str);
         match BOXES.iter().find(|(boxed, _)| *boxed == name && words.is_none()) {
             Some((_, label)) => trace.state(at, text(moment, "host"), *label),
-            None if !settles => trace.note(at, None, sentence),
+            None if !settles && !sentence.is_empty() => trace.note(at, None, sentence),
             // The mark goes to the previous row, which is the moment's cause.
             None => {}
         }
