@@ -10,8 +10,7 @@ use super::chromium::Chromium;
 /// The path of the picture, relative to the repository.
 pub const PICTURE: &str = "book/scene.png";
 
-/// A script that plays the scene until its second step is offered, and returns the area above the scene's
-/// controls.
+/// A script that plays the scene until its second step is offered, and returns the area of its stage.
 const PLAY: &str = r#"(async () => {
     const scene = document.querySelector("ha-play");
     scene.scrollIntoView();
@@ -20,8 +19,8 @@ const PLAY: &str = r#"(async () => {
     step.click();
     do await scene.player.next(); while (!step.checkVisibility() && scene.player.at < scene.player.length);
     const { x, y, width } = scene.getBoundingClientRect();
-    const { bottom } = scene.querySelector(".play-tally").getBoundingClientRect();
-    return { x: x + scrollX - 12, y: y + scrollY - 8, width: width + 24, height: bottom - y + 8, scale: 1 };
+    const { bottom } = scene.querySelector(".play-stage").getBoundingClientRect();
+    return { x: x + scrollX - 12, y: y + scrollY - 8, width: width + 24, height: bottom - y + 16, scale: 1 };
 })()"#;
 
 /// Returns the picture as PNG. `root` is the folder of the built pages.
