@@ -103,7 +103,7 @@ fn layout(picture: &Picture, footer: &str, columns: Option<usize>, rows: Option<
     }
     let compact = picture.compact_lines(columns);
     let mut lines = Vec::from_iter(compact.iter().map(String::as_str).chain(footer.lines()).filter(has_text));
-    lines.push("  All details: cargo workbook cluster status | more");
+    lines.push("  All details: cargo workbook cluster status | cat");
     while !fits(&lines) && lines.len() > picture.rows.len() + 1 {
         lines.remove(lines.len() - 2);
     }
