@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::reader::{Reader, elements};
+use crate::reader::{Reader, Scene, elements};
 
 #[test]
 fn every_scene_can_be_played_until_its_question_is_answered() {
@@ -13,6 +13,7 @@ fn every_scene_can_be_played_until_its_question_is_answered() {
     an_action_starts_the_run_and_a_deviating_run_is_reported(&mut reader);
     the_picture_matches_the_answer(&mut reader);
     a_scene_fits_a_laptop(&mut reader);
+    the_first_scene_fits_a_phone_while_it_runs(&mut reader);
     print_hides_the_controls(&mut reader);
 }
 
@@ -99,11 +100,16 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
     reader.holds("highlighted() === 'ASK'");
     reader.holds("player().run.target('client', player().at) === 'A'");
     // The client asks for a key that B has, while A owns the slot.
-    reader.shows("part('[data-host=client]').textContent", "GET {book}:4");
-    reader.shows("part('[data-host=B]').textContent", "arrives2 keys {book}:4");
+    reader.shows("part('[data-host=client]').textContent", "GET {book}:cart");
+    reader.shows("part('[data-host=B]').textContent", "arrives2 keys {book}:cart");
     reader.shows("part('[data-host=A]').textContent", "slot 1337 leaves");
     reader.value("stepUntil(() => highlighted() === 'MOVED')");
     reader.holds("part('[data-host=B]').textContent.includes('slots 1337')");
+    // That key also moves first if the reader lets the client write more before the first step.
+    open(reader, "ch08-redirection");
+    reader.click("part('[data-host=A]')");
+    reader.value("player().jump(9000).then(() => stepUntil(answer))");
+    reader.holds("highlighted() === 'ASK'");
 
     // s1 also suspects the other two sentinels, but only the master is objectively down.
     open(reader, "ch05-failing-over");
@@ -116,23 +122,35 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
 }
 
 fn a_scene_fits_a_laptop(reader: &mut Reader) {
-    const FITS: &str = "['.play-picture', '.play-log p:last-child', '.play-toggle'].map(part).every(isWhole)";
     let mut scenes = elements("ha-play");
     scenes
         .retain(|(page, _)| page == "introduction.html" || proof::is_all_wanted() && page != "sandbox.html");
-    for (page, index) in scenes {
-        reader.open(&page, 1366);
-        let metrics = json!({ "width": 1366, "height": 660, "deviceScaleFactor": 1, "mobile": false });
-        reader.call("Emulation.setDeviceMetricsOverride", metrics);
-        reader.value(&format!("scene({index})"));
-        for condition in ["() => lines().length > 1", "answer"] {
-            reader.value(&format!("stepUntil({condition})"));
-            // The log scrolls to its newest line in the frame that changes its height.
-            reader.value("new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame))");
-            reader.holds(FITS);
-        }
+    for scene in &scenes {
+        open_in_window(reader, scene, 1366, 660);
+        assert_fits_at(reader, "() => lines().length > 1");
+        assert_fits_at(reader, "answer");
         reader.holds("isWhole(part('.play-answer'))");
     }
+}
+
+fn the_first_scene_fits_a_phone_while_it_runs(reader: &mut Reader) {
+    open_in_window(reader, &("introduction.html".into(), 0), 390, 750);
+    assert_fits_at(reader, "() => lines().length > 1");
+}
+
+fn open_in_window(reader: &mut Reader, (page, index): &Scene, width: u32, height: u32) {
+    reader.open(page, width);
+    let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+    reader.call("Emulation.setDeviceMetricsOverride", metrics);
+    reader.value(&format!("scene({index})"));
+}
+
+/// Plays until `condition` holds. The picture, the newest line and Pause must then be in the window.
+fn assert_fits_at(reader: &mut Reader, condition: &str) {
+    reader.value(&format!("stepUntil({condition})"));
+    // The log scrolls to its newest line in the frame that changes its height.
+    reader.value("new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame))");
+    reader.holds("['.play-picture', '.play-log p:last-child', '.play-toggle'].map(part).every(isWhole)");
 }
 
 fn print_hides_the_controls(reader: &mut Reader) {
