@@ -99,6 +99,20 @@ fn the_search_loads_on_demand_and_understands_questions_and_other_names() {
     }
 }
 
+#[test]
+fn a_search_result_or_a_link_opens_the_fold_around_its_section() {
+    const IS_SHOWN: &str = "document.getElementById(location.hash.slice(1)).closest('details').open";
+    let Some(mut reader) = Reader::new() else { return };
+    reader.open("glossary.html?search=Planning%20a%20reshard", 1440);
+    let result = "document.querySelector('#mdbook-searchresults a[href$=\"#which-slots-move\"]')";
+    let address = reader.value(&format!("until(() => {result}?.getAttribute('href'))"));
+    reader.open(address.as_str().expect("a text"), 1440);
+    reader.holds(IS_SHOWN);
+    reader.holds("!document.getElementById('running-an-atomic-migration').checkVisibility()");
+    reader.value(&format!("location.hash = 'running-an-atomic-migration', until(() => {IS_SHOWN})"));
+    reader.assert_no_errors();
+}
+
 /// Chromium warns after 200 changes of the address in ten seconds.
 #[test]
 fn fast_typing_in_the_search_stays_below_the_browsers_limit_on_address_changes() {
