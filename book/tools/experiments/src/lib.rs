@@ -1,5 +1,5 @@
 //! Plays the experiment of each promise twice, with the promise and without it, and records both runs for the
-//! page. `book/PAGES.md` describes how to write an experiment.
+//! page. This crate's `README.md` describes how to write an experiment.
 //!
 //! - [`Interpreter`] takes steps on a [`Stage`]. The scripts of figures and `play` blocks use it, too.
 //! - [`pattern`] matches journal lines, and [`Values`] puts the captured values into sentences and

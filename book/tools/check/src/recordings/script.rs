@@ -1,6 +1,6 @@
 //! Scripts: runs that are written as data, with a scene, steps, and a view that selects what the page shows.
 //!
-//! The scripts are in `book/tools/check/runs`, and `book/PAGES.md` describes their fields. They do not use
+//! The scripts are in `book/tools/check/runs`, whose `README.md` describes their fields. They do not use
 //! the page's engine, because its network has random delays, whereas every message in a figure takes one
 //! millisecond.
 

@@ -139,7 +139,7 @@ fn commands() -> BTreeMap<String, PathBuf> {
             .into_iter()
             .chain(["ARCHITECTURE.md", "labs/README.md", "solutions/README.md", "tests/README.md"])
             .chain(["solutions/sim/README.md", "labs/clients/README.md"])
-            .chain(["tests/storm/README.md", "tests/peers/README.md"])
+            .chain(["tests/storm/README.md", "tests/peers/README.md", "book/tools/experiments/README.md"])
             .map(|page| root.join(page))
             .collect();
     let matching = |pattern: &str| {
