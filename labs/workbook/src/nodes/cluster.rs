@@ -415,10 +415,11 @@ fn kill_in_scratch(servers: &[Server], name: &str) -> Result<()> {
 
 /// The nodes and their replication topology.
 pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
-    probe(&plan.nodes(), |node| running(repo, node))
+    probe(&plan.nodes(), |node| discovery::process_of(repo, node))
 }
 
 /// Draws cluster members, other data nodes and sentinels. `running` returns a node's process ID.
+/// A node without a process is not asked, because a reply on its port would be another server's.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
     let (members, others): (Vec<_>, Vec<_>) = nodes.iter().cloned().partition(|node| node.in_cluster);
     let (watchers, data) = watchers_and_data(&others);
@@ -443,7 +444,7 @@ fn port_conflicts(repo: &Repo, nodes: &[Node], facts: &Facts) -> Picture {
         |node: &&Node| facts.get(&(node.name.clone(), Aspect::Process)).is_some_and(|state| state == DOWN);
     for node in nodes.iter().filter(is_down) {
         // A suspended node does not answer either, but its own socket still accepts connections.
-        if ports::accepts(node.port) && running(repo, node).is_none() {
+        if ports::accepts(node.port) && discovery::process_of(repo, node).is_none() {
             let conflict = other_listener(node);
             picture.notes.push(format!("{} is down, but {conflict}. {STRAY_CONNECTIONS}", node.name));
             picture.facts.insert((node.name.clone(), Aspect::ProcessOnPort), conflict);
@@ -457,7 +458,7 @@ pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
     picture.extend(port_conflicts(repo, &nodes, &picture.facts));
-    picture.extend(credit::probe(&nodes));
+    picture.extend(credit::probe(&nodes, |node| running(repo, node)));
     if plan.without.is_some() {
         picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
     }

@@ -16,8 +16,8 @@ use crate::repo::Repo;
 const HEADING: &str = "Your code has run in:";
 
 /// One line for each node that has run the learner's code, with the number of calls per exercise.
-pub(super) fn probe(nodes: &[Node]) -> Picture {
-    let with_layers = nodes.iter().filter(|node| !node.mine.is_empty());
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
+    let with_layers = nodes.iter().filter(|node| !node.mine.is_empty() && running(node).is_some());
     let answers = with_layers.map(|node| (node, talk::ask(node.port, "INFO exercises").unwrap_or_default()));
     draw(answers, nodes.iter().map(|node| node.name.len()).max().unwrap_or(0))
 }

@@ -89,6 +89,17 @@ pub(super) fn servers(_: &Repo) -> Vec<Server> {
     Vec::new()
 }
 
+/// The process of a plan's node, or that of a server in a scratch folder that has taken over its port.
+pub(super) fn process_of(repo: &Repo, node: &Node) -> Option<u32> {
+    // Searching all processes is slow, so first check that anything listens.
+    let replacement = || ports::accepts(node.port).then(|| pid_on(&servers(repo), node.port))?;
+    cluster::running(repo, node).or_else(replacement)
+}
+
+fn pid_on(servers: &[Server], port: u16) -> Option<u32> {
+    servers.iter().find(|server| server.ports.contains(&port)).map(|server| server.pid)
+}
+
 pub(super) fn names(servers: &[Server]) -> String {
     Vec::from_iter(servers.iter().map(Server::name)).join(", ")
 }
@@ -107,8 +118,8 @@ pub(super) fn picture(servers: &[Server]) -> Picture {
             Err(reason) => notes.push(format!("{} (process {}) {reason}.", server.name(), server.pid)),
         }
     }
-    let pid = |port| servers.iter().find(|server| server.ports.contains(&port)).map(|server| server.pid);
-    // If another program has taken over a port, its replies must not be drawn as our server's.
+    let pid = |port| pid_on(servers, port);
+    // A port that another program has taken over must not be reported as down.
     let exited =
         logged_ports(servers).into_iter().filter(|&port| pid(port).is_none() && !ports::accepts(port));
     let in_cluster = nodes.iter().any(|node| node.in_cluster);

@@ -46,7 +46,10 @@ impl Probe<'_> {
 
 /// Queries all nodes in parallel, so that a hung node does not delay the others.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
-    let ask = |node| Probe { node, pid: running(node), view: View::of(node.port) };
+    let ask = |node| {
+        let pid = running(node);
+        Probe { node, pid, view: pid.and_then(|_| View::of(node.port)) }
+    };
     let mut probes: Vec<Probe<'_>> = std::thread::scope(|scope| {
         let asked: Vec<_> = nodes.iter().map(|node| scope.spawn(|| ask(node))).collect();
         asked.into_iter().filter_map(|answer| answer.join().ok()).collect()

@@ -57,21 +57,23 @@ pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
 pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let mut picture = Picture::default();
     for node in sentinels {
-        let answer = talk::ask(node.port, "INFO sentinel").and_then(|info| {
+        let pid = running(node);
+        let answer = pid.and_then(|pid| {
+            let info = talk::ask(node.port, "INFO sentinel").ok()?;
             let name = first_master(&info).map_or(WATCHED, |(name, _)| name);
-            talk::ask_list(node.port, &format!("SENTINEL MASTER {name}"))
+            Some((pid, talk::ask_list(node.port, &format!("SENTINEL MASTER {name}")).ok()?))
         });
         let mut fact = |aspect: Aspect, text: &str| {
             picture.facts.insert((node.name.clone(), aspect), text.to_owned());
         };
-        fact(Aspect::Process, if answer.is_ok() { "runs" } else { DOWN });
+        fact(Aspect::Process, if answer.is_some() { "runs" } else { DOWN });
         let text = match answer {
-            Ok(fields) => {
+            Some((pid, fields)) => {
                 let (line, facts) = describe(&fields, epoch(node), data);
                 facts.into_iter().for_each(|(aspect, text)| fact(aspect, &text));
-                format!("{line}  ({})", status::describe_process(running(node)))
+                format!("{line}  (process {pid})")
             }
-            Err(_) => status::describe_silent(running(node)),
+            None => status::describe_silent(pid),
         };
         picture.rows.push(status::row("", node, text));
     }

@@ -40,7 +40,10 @@ impl Probe<'_> {
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let info =
         |node: &Node| Some(talk::ask_all(node.port, ["INFO replication", "INFO stats"]).ok()?.concat());
-    let probe = |node| Probe { node, pid: running(node), info: info(node) };
+    let probe = |node| {
+        let pid = running(node);
+        Probe { node, pid, info: pid.and_then(|_| info(node)) }
+    };
     let mut probes: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
     refresh_masters(&mut probes, |one| (one.node.port, one.info.as_deref()), |one| probe(one.node));
     Picture { rows: tree(&probes), notes: Vec::new(), facts: facts(&probes) }
@@ -160,10 +163,6 @@ pub(super) fn describe_silent(pid: Option<u32>) -> String {
     pid.map_or("down".into(), |pid| format!("does not answer (process {pid})")).red().to_string()
 }
 
-pub(super) fn describe_process(pid: Option<u32>) -> String {
-    pid.map_or("not started by `cluster up`".yellow().to_string(), |pid| format!("process {pid}"))
-}
-
 /// How a replica's offset relates to its master's.
 pub(super) fn compare_offsets(replica: u64, master: u64) -> String {
     match replica.cmp(&master) {
@@ -174,8 +173,8 @@ pub(super) fn compare_offsets(replica: u64, master: u64) -> String {
 }
 
 fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> String {
-    let Some(offset) = one.offset() else { return describe_silent(one.pid) };
-    let process = describe_process(one.pid);
+    let Some((pid, offset)) = one.pid.zip(one.offset()) else { return describe_silent(one.pid) };
+    let process = format!("process {pid}");
     if one.field("role") == Some("master") {
         let replicas = match one.field("connected_slaves").unwrap_or("?") {
             "1" => "1 replica".to_string(),

@@ -46,6 +46,19 @@ fn a_server_outside_the_scratch_folders_is_neither_shown_nor_stopped() {
 
 #[test]
 #[ignore = "uses the book's ports"]
+fn a_server_on_the_port_of_a_crashed_node_is_drawn_only_if_it_runs_in_a_scratch_folder() {
+    let script = r#"
+        cargo workbook cluster up; cargo workbook cluster kill replica
+        ha-server --port 7001 > log & await PONG ha-cli -p 7001 PING
+        cargo workbook cluster status > screen; grep ':7001 .* down$' screen && echo hidden; cat screen
+        kill $!; wait; mkdir -p target/scratch-1; cd target/scratch-1
+        ha-server --port 7001 > 7001.log & await PONG ha-cli -p 7001 PING
+        cargo workbook cluster status | grep ":7001 .* master.*(process $!)" && echo drawn"#;
+    Workbook::new().expect(script, &["hidden", "replica is down, but another program", "drawn"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
 fn the_clean_up_of_a_drill_or_a_test_leaves_the_servers_running() {
     let script = r#"
         eval "$(cargo workbook scratch)"; ha-server --port 7100 > 7100.log & await PONG ha-cli -p 7100 PING
