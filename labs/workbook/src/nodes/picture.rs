@@ -69,20 +69,18 @@ impl Picture {
 
     /// The lines for a terminal of this width. In a pipe (`None`), each node has one line, for `grep`.
     pub(super) fn lines(&self, columns: Option<usize>) -> Vec<String> {
-        let label = |row: &Row| format!("{}{}", row.branch, row.name);
-        let widest = self.rows.iter().map(|row| terminal::width(&label(row))).max().unwrap_or(0);
-        let head = |row: &Row| format!("  {}  {}", padded(&label(row), widest), row.summary);
-        let widest_head = self.rows.iter().map(|row| terminal::width(&head(row))).max().unwrap_or(0);
-        let whole = |row: &Row| {
-            format!("{}  {}", padded(&head(row), widest_head), row.details.join("  ")).trim_end().to_string()
+        let heads = self.heads();
+        let indent = widest(&heads);
+        let whole = |(row, head): (&Row, &String)| {
+            format!("{}{}", padded(head, indent), row.details.join("  ")).trim_end().to_string()
         };
-        let mut lines: Vec<String> = self.rows.iter().map(whole).collect();
+        let mut lines: Vec<String> = self.rows.iter().zip(&heads).map(whole).collect();
         if let Some(columns) =
             columns.filter(|columns| lines.iter().any(|line| terminal::width(line) > *columns))
         {
             lines.clear();
-            for (index, row) in self.rows.iter().enumerate() {
-                lines.push(head(row).trim_end().to_string());
+            for (index, head) in heads.iter().enumerate() {
+                lines.push(head.trim_end().to_string());
                 lines.extend(self.details(index, columns));
             }
         }
@@ -94,13 +92,22 @@ impl Picture {
     pub(super) fn compact_lines(&self, columns: usize) -> Vec<String> {
         let lines = self.lines(None);
         let (rows, notes) = lines.split_at(self.rows.len());
-        let shorten = |row: &String| {
-            terminal::break_line(row, columns / 2, columns)[0].trim_end_matches(',').to_string()
-        };
+        // With this indent, a first detail that is too long is split instead of dropped. It has the role.
+        let indent = widest(&self.heads());
+        let shorten =
+            |row: &String| terminal::break_line(row, indent, columns)[0].trim_end_matches(',').to_string();
         rows.iter()
             .map(shorten)
             .chain(terminal::fit(&notes.join("\n"), Some(columns)).lines().map(str::to_string))
             .collect()
+    }
+
+    /// The part of each row that precedes its details.
+    fn heads(&self) -> Vec<String> {
+        let labels = Vec::from_iter(self.rows.iter().map(|row| format!("{}{}", row.branch, row.name)));
+        let width = widest(&labels);
+        let head = |(row, label): (&Row, &String)| format!("  {}  {}  ", padded(label, width), row.summary);
+        self.rows.iter().zip(&labels).map(head).collect()
     }
 
     /// The detail lines below a node's name, with the tree's vertical lines continued on their left.
@@ -117,6 +124,10 @@ impl Picture {
         let lines = terminal::break_line(&cells.join("  "), 0, columns.saturating_sub(indent + 2));
         lines.iter().map(|line| format!("  {branches:indent$}{line}")).collect()
     }
+}
+
+fn widest(texts: &[String]) -> usize {
+    texts.iter().map(|text| terminal::width(text)).max().unwrap_or(0)
 }
 
 /// Pads the text to `columns`. Unlike `format!`, this ignores colour codes.

@@ -188,6 +188,21 @@ mod tests {
         assert_eq!((count(20, "node-"), count(20, "change")), (6, MAX_CHANGES));
     }
 
+    #[test]
+    fn a_shortened_row_keeps_its_role_beside_a_long_program_name() {
+        for program in ["ha-server", "ha-server, your lab 5", "ha-server, your labs 1, 2, 4, 5"] {
+            let row = |number| Row {
+                name: format!("replica-{number}"),
+                summary: format!("127.0.0.1:7101  {program}"),
+                details: vec!["master, 1 replica, offset 23027  (process 21539)".into()],
+                ..Row::default()
+            };
+            let picture = Picture { rows: (0..6).map(row).collect(), ..Picture::default() };
+            let lines = screen_lines(&picture, &vec!["change".to_string(); 20], Some(80), Some(24));
+            assert!(lines[..6].iter().all(|line| line.contains("  master")), "{lines:#?}");
+        }
+    }
+
     fn sees(name: &str) -> Aspect {
         Aspect::Sees(name.into())
     }
