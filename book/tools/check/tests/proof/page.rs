@@ -105,7 +105,7 @@ fn a_search_result_or_a_link_opens_the_fold_around_its_section() {
     let Some(mut reader) = Reader::new() else { return };
     reader.open("glossary.html?search=Planning%20a%20reshard", 1440);
     let result = "document.querySelector('#mdbook-searchresults a[href$=\"#which-slots-move\"]')";
-    let address = reader.value(&format!("until(() => {result}?.getAttribute('href'))"));
+    let address = reader.value(&format!("until(() => {result}?.href.split('/').pop())"));
     reader.open(address.as_str().expect("a text"), 1440);
     reader.holds(IS_SHOWN);
     reader.holds("!document.getElementById('running-an-atomic-migration').checkVisibility()");
