@@ -100,8 +100,8 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
     reader.holds("highlighted() === 'ASK'");
     reader.holds("player().run.target('client', player().at) === 'A'");
     // The client asks for a key that B has, while A owns the slot.
-    reader.shows("part('[data-host=client]').textContent", "GET {book}:0");
-    reader.shows("part('[data-host=B]').textContent", "arrives2 keys {book}:0");
+    reader.shows("part('[data-host=client]').textContent", "GET {book}:99");
+    reader.shows("part('[data-host=B]').textContent", "arrives2 keys {book}:5, 99");
     reader.shows("part('[data-host=A]').textContent", "slot 1337 leaves");
     reader.value("stepUntil(() => highlighted() === 'MOVED')");
     reader.holds("part('[data-host=B]').textContent.includes('slots 1337')");
