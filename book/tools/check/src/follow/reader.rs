@@ -102,7 +102,9 @@ impl<'a> Reader<'a> {
             }
             Destination::Nowhere => {
                 interrupt(&mut self.second, is_typed)?;
-                self.second.lines()
+                // The block shows only its own command, but `scratch --keep` was pasted together with it.
+                let is_from_scratch = |line: &String| line.trim_start().starts_with("Logs and PID files: ");
+                self.second.lines().into_iter().skip_while(is_from_scratch).collect()
             }
         };
         expected.check(&output, masks)?;
