@@ -10,11 +10,20 @@ fn three() -> Topology {
     Topology { shards: vec![shard(7000, 0, 5461), shard(7001, 5462, 10922), shard(7002, 10923, 16383)] }
 }
 
+/// Omits the usual host, to keep the rows short.
+fn show_node(node: &Endpoint) -> String {
+    if *node == endpoint(node.port) { format!(":{}", node.port) } else { node.to_string() }
+}
+
+fn show_nodes(nodes: &[Endpoint]) -> String {
+    nodes.iter().map(show_node).collect::<Vec<_>>().join(" ")
+}
+
 fn show_answer(answer: &Answer) -> String {
     match answer {
         Answer::Reply => "a reply".into(),
-        Answer::Moved(slot, to) => format!("MOVED {slot} :{}", to.port),
-        Answer::Ask(slot, to) => format!("ASK {slot} :{}", to.port),
+        Answer::Moved(slot, to) => format!("MOVED {slot} {}", show_node(to)),
+        Answer::Ask(slot, to) => format!("ASK {slot} {}", show_node(to)),
         Answer::TryAgain => "TRYAGAIN".into(),
         Answer::Down => "CLUSTERDOWN".into(),
         Answer::Broken => "the connection broke".into(),
@@ -22,16 +31,28 @@ fn show_answer(answer: &Answer) -> String {
 }
 
 fn show_request(request: &InFlightRequest) -> String {
-    format!("{}:{}", if request.asking { "ASKING and to " } else { "to " }, request.to.port)
+    format!("{}{}", if request.asking { "ASKING and to " } else { "to " }, show_node(&request.to))
 }
 
 fn show_master(cache: &Cache, slot: Slot) -> String {
-    let master = cache.master(slot).map_or("unknown".to_string(), |endpoint| format!(":{}", endpoint.port));
+    let master = cache.master(slot).map_or("unknown".to_string(), show_node);
     format!("slot {slot} at {master}{}", if cache.stale { ", table stale" } else { "" })
 }
 
-fn answer(trace: &mut Trace, cache: &mut Cache, request: &mut InFlightRequest, answer: &Answer) -> Next {
+/// Records how the client handles one answer to a command whose keys are in slot `number`.
+fn answer(
+    trace: &mut Trace,
+    cache: &mut Cache,
+    number: u16,
+    request: &mut InFlightRequest,
+    answer: &Answer,
+) -> Next {
     let input = format!("{}: {}", show_request(request), show_answer(answer));
+    // Comparing the whole table would be slow, so watch the adjacent slots and one slot of each master.
+    let watched = [number + 1, number + Slot::COUNT - 1, 3000, 8000, 13_000]
+        .map(|other| slot(other % Slot::COUNT))
+        .map(|other| (other, cache.master(other).cloned()));
+    let nodes = cache.places.clone();
     let next = score::with_input(&input, || cache.answered(request, answer));
     let doing = match next {
         Next::Done => "done".to_string(),
@@ -39,8 +60,16 @@ fn answer(trace: &mut Trace, cache: &mut Cache, request: &mut InFlightRequest, a
         Next::Wait => format!("pause; again, {}", show_request(request)),
         Next::GiveUp => "give up".to_string(),
     };
-    let known = request.slot.map_or(String::new(), |slot| format!("  ({})", show_master(cache, slot)));
-    trace.call(input, format!("{doing}{known}"));
+    let mut known = show_master(cache, slot(number));
+    if let Some((other, _)) = watched.iter().find(|(other, master)| cache.master(*other) != master.as_ref()) {
+        known += &format!(", slot {other} changed");
+    }
+    match cache.places.strip_prefix(&nodes[..]) {
+        Some([]) => {}
+        Some(added) => known += &format!(", new node {}", show_nodes(added)),
+        None => known += &format!(", nodes now {}", show_nodes(&cache.places)),
+    }
+    trace.call(input, format!("{doing}  ({known})"));
     next
 }
 
@@ -48,6 +77,12 @@ fn start_request(trace: &mut Trace, cache: &Cache, number: u16) -> Result<InFlig
     let request = cache.send(Some(slot(number)));
     trace.note(Millis::ZERO, None, format!("a command for {}", show_master(cache, slot(number))));
     request.ok_or_else(|| Broken::new("A client that knows a node can send a command.", "send found no node"))
+}
+
+/// Starts a request as `ha-cli -c` does before its first redirection, when it does not compute slots yet.
+fn start_without_slot(trace: &mut Trace, to: Endpoint) -> InFlightRequest {
+    trace.note(Millis::ZERO, None, "a command whose slot the client has not computed: `slot` is None");
+    InFlightRequest { slot: None, to, asking: false, again: 0 }
 }
 
 fn requests(trace: &mut Trace) -> Result<(), Broken> {
@@ -69,7 +104,7 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
     for (number, answers) in runs {
         let mut request = start_request(trace, &cache, number)?;
         for one in &answers {
-            answer(trace, &mut cache, &mut request, one);
+            answer(trace, &mut cache, number, &mut request, one);
         }
     }
     for (number, answers) in [
@@ -83,15 +118,17 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
         cache.learn(&three());
         let mut request = start_request(trace, &cache, number)?;
         for one in &answers {
-            answer(trace, &mut cache, &mut request, one);
+            answer(trace, &mut cache, number, &mut request, one);
         }
     }
+    let mut request = start_without_slot(trace, at(7000));
+    answer(trace, &mut Cache::new([at(7000)]), 9252, &mut request, &Answer::Moved(s, at(7001)));
     trace.note(Millis::ZERO, None, "two nodes that each consider the other one the owner");
     let mut cache = Cache::new([at(7000)]);
     let mut request = start_request(trace, &cache, 9252)?;
     for turn in 0..MAX_ATTEMPTS + 2 {
         let to = at(if turn % 2 == 0 { 7001 } else { 7000 });
-        if answer(trace, &mut cache, &mut request, &Answer::Moved(s, to)) == Next::GiveUp {
+        if answer(trace, &mut cache, 9252, &mut request, &Answer::Moved(s, to)) == Next::GiveUp {
             return Ok(());
         }
     }
@@ -101,33 +138,60 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
     ))
 }
 
+/// One of six nodes. Some share a host, and some share a port.
+fn any_node(rng: &mut Rng) -> Endpoint {
+    Endpoint::new(one_of(rng, &["10.0.0.1", "db2"]), one_of(rng, &[7000, 7001, 7002]))
+}
+
+/// Loads a table with one to three masters, which may have replicas. Some slots may have no master.
+fn load_table(trace: &mut Trace, cache: &mut Cache, rng: &mut Rng) {
+    let mut topology = three();
+    topology.shards.rotate_left(rng.below(3) as usize);
+    topology.shards.truncate(one_of(rng, &[1, 2, 3, 3]));
+    for shard in &mut topology.shards {
+        if rng.chance(40) {
+            shard.replicas.push(Endpoint::new("db2", shard.master.port));
+        }
+    }
+    cache.learn(&topology);
+    trace.note(Millis::ZERO, None, format!("a new table, with the nodes {}", show_nodes(&cache.places)));
+}
+
 fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a smart client");
     let mut rng = Rng::new(seed);
-    let mut cache = Cache::new([endpoint(7000), endpoint(7001)]);
-    if rng.chance(70) {
-        cache.learn(&three());
-    }
-    for _ in 0..6 {
-        let number = *rng.pick(&[0, 5461, 9252, 16383]).unwrap_or(&0);
-        let mut request = start_request(trace, &cache, number)?;
-        for _ in 0..MAX_ATTEMPTS + 2 {
-            let to = endpoint(7000 + rng.below(5) as u16);
-            let one = match rng.below(10) {
-                0..=2 => Answer::Moved(slot(number), to),
-                3..=5 => Answer::Ask(slot(number), to),
-                6 => Answer::TryAgain,
-                7 => Answer::Down,
-                8 => Answer::Broken,
-                _ if rng.chance(50) => Answer::Reply,
-                _ => Answer::TryAgain,
-            };
-            if matches!(answer(trace, &mut cache, &mut request, &one), Next::Done | Next::GiveUp) {
-                break;
-            }
+    let mut cache = Cache::new([any_node(&mut rng)]);
+    for _ in 0..4 {
+        if rng.chance(50) {
+            load_table(trace, &mut cache, &mut rng);
         }
-        if rng.chance(20) {
-            cache.learn(&three());
+        let number = one_of(&mut rng, &[0, 5461, 9252, 16383]);
+        let mut request = match rng.below(10) {
+            0..=2 => start_without_slot(trace, any_node(&mut rng)),
+            // The simulator's client takes the first argument for the key, which is wrong for `ZUNION`.
+            3 => start_request(trace, &cache, 8000)?,
+            _ => start_request(trace, &cache, number)?,
+        };
+        // Many commands reach the retry limit, where the last attempt may succeed or fail.
+        let failures = one_of(&mut rng, &[0, 1, 2, 5, MAX_ATTEMPTS, MAX_ATTEMPTS + 1, MAX_ATTEMPTS + 1]);
+        for attempt in 0..=failures {
+            let one = match rng.below(7) {
+                _ if attempt == failures => Answer::Reply,
+                0 | 1 => Answer::Moved(slot(number), any_node(&mut rng)),
+                2 | 3 => Answer::Ask(slot(number), any_node(&mut rng)),
+                4 => Answer::TryAgain,
+                5 => Answer::Down,
+                _ => {
+                    trace.note(Millis::ZERO, None, format!("the client knows {}", show_nodes(&cache.places)));
+                    Answer::Broken
+                }
+            };
+            match answer(trace, &mut cache, number, &mut request, &one) {
+                Next::Done | Next::GiveUp => break,
+                // A client may use the pause to reload its table.
+                Next::Wait if cache.stale && rng.chance(25) => load_table(trace, &mut cache, &mut rng),
+                Next::Wait | Next::Send => {}
+            }
         }
     }
     Ok(())

@@ -33,7 +33,12 @@ fn show_shares(shares: &[Share<char>]) -> String {
         let weight = if share.weight == 1.0 { String::new() } else { format!(" (weight {})", share.weight) };
         format!("{} {}{weight}", share.node, share.slots.len())
     };
-    shares.iter().map(show).collect::<Vec<_>>().join(", ")
+    let show_run = |run: &[Share<char>]| match run {
+        [first, .., last] if run.len() > 6 => format!("{} to {} each", first.node, show(last)),
+        _ => run.iter().map(show).collect::<Vec<_>>().join(", "),
+    };
+    let runs = shares.chunk_by(|a, b| (a.slots.len(), a.weight) == (b.slots.len(), b.weight));
+    runs.map(show_run).collect::<Vec<_>>().join(", ")
 }
 
 fn plan_reshard(trace: &mut Trace, shares: &[Share<char>], count: usize) -> Result<(), Broken> {
@@ -48,7 +53,7 @@ fn plan_reshard(trace: &mut Trace, shares: &[Share<char>], count: usize) -> Resu
         parts.iter().map(|(node, slots)| format!("{node} {}: {}", slots.len(), show_slots(slots))).collect();
     let shown = if parts.is_empty() { "nothing".to_string() } else { parts.join("; ") };
     trace.call(format!("{count} of {}", show_shares(shares)), shown);
-    let mut seen = BTreeSet::new();
+    let mut seen = SlotSet::new();
     for pick in &picks {
         let has = shares.iter().any(|share| share.node == pick.from && share.slots.contains(pick.slot));
         if !has || !seen.insert(pick.slot) {
@@ -70,7 +75,7 @@ fn reshards(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a reshard plan");
     for (counts, count) in [
         (&[5462, 5461, 5461][..], 4096),
-        (&[5462, 5461, 5461], 0),
+        (&[5462, 5461, 5461], 16384),
         (&[5461, 5462, 5461], 1),
         (&[5461, 5462, 5461], 2),
         (&[5461, 5462, 5461], 3),
@@ -83,6 +88,8 @@ fn reshards(trace: &mut Trace) -> Result<(), Broken> {
         (&[3, 2], 5),
         (&[3, 2], 9),
         (&[1, 2, 4, 8], 10),
+        // In a list this long, an unstable sort reorders ties.
+        (&[[629; 7].as_slice(), &[631; 12], &[629; 7]].concat(), 1),
     ] {
         plan_reshard(trace, &shares(counts), count)?;
     }
@@ -94,14 +101,26 @@ fn reshards(trace: &mut Trace) -> Result<(), Broken> {
 fn reshard_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a reshard plan");
     let mut rng = Rng::new(seed);
-    let nodes = rng.between(1, 6);
-    let mut shares: Vec<Share<char>> =
-        ('A'..).take(nodes as usize).map(|name| Share::new(name, SlotSet::new())).collect();
-    for number in 0..rng.between(10, 2000) as u16 {
-        let node = rng.below(nodes) * rng.below(nodes) / nodes;
-        shares[node as usize].slots.insert(slot(number));
+    let nodes = rng.between(1, 5);
+    let mut shares = shares(&vec![0; nodes as usize]);
+    // Five ranges go to random sources. Many are equally long, which causes ties.
+    let longest = if rng.chance(5) { 3000 } else { one_of(&mut rng, &[3, 40, 300]) };
+    for first in [0, 3000, 6000, 9000, 12_000] {
+        let length = if rng.chance(60) { longest } else { rng.between(1, longest) } as u16;
+        shares[rng.below(nodes) as usize].slots.extend((first..first + length).map(slot));
     }
-    plan_reshard(trace, &shares, rng.below(1000) as usize)
+    let owners = shares.iter().filter(|share| !share.slots.is_empty());
+    let show = |share: &Share<char>| {
+        format!("{} has {}", share.node, show_slots(&Vec::from_iter(share.slots.iter())))
+    };
+    trace.note(Millis::ZERO, None, owners.map(show).collect::<Vec<_>>().join("; "));
+    let total: u64 = shares.iter().map(|share| share.slots.len() as u64).sum();
+    let count = match rng.below(10) {
+        0 => total,
+        1 => rng.between(total, Slot::COUNT.into()),
+        _ => rng.between(1, total),
+    };
+    plan_reshard(trace, &shares, count as usize)
 }
 
 fn plan_rebalance(trace: &mut Trace, shares: &[Share<char>], threshold: f32) -> Result<(), Broken> {
@@ -154,41 +173,61 @@ fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
         // redis-cli 7.0.15 makes the same plan here, and for the same nodes with equal weights above.
         (&[6000, 5000, 3000, 2384], &[0.0, 1.0, 1.0, 4.0], 2.0),
         (&[16384], &even, 2.0),
-        (&[], &even, 2.0),
-        (&[8192, 8192], &[0.0, 0.0], 2.0),
-        // Without a check of the total weight, every slot counts as left over and goes to the empty node.
-        (&[16384, 0], &[0.0, 0.0], 2.0),
+        (&[5462, 5461, 5461], &[0.5, 1.0, 1.0], 2.0),
+        (&[8192, 8192], &[0.125, 0.375], 2.0),
     ] {
         plan_rebalance(trace, &weighted(counts, weights), threshold)?;
     }
     Ok(())
 }
 
-/// Whether the shares round to the same values for any order of multiplication and division.
-fn has_stable_rounding(weights: &[f32]) -> bool {
-    let total: f32 = weights.iter().sum();
-    weights.iter().all(|&weight| {
-        let part = 16384.0 * f64::from(weight) / f64::from(total);
-        part.fract() == 0.0 && (total as u32).is_power_of_two() || (0.01..0.99).contains(&part.fract())
-    })
+/// Draws weights with a positive total, and returns them with their shares. The shares round to the same
+/// values in `f32` and `f64`, and for any order of multiplication and division.
+fn any_weights(rng: &mut Rng) -> (Vec<f32>, Vec<u16>) {
+    loop {
+        let nodes = rng.between(2, 6);
+        let mut weights = vec![1.0_f32; nodes as usize];
+        // Larger clusters get only one weight, so that the row fits into a verdict.
+        for _ in 0..if nodes > 4 { 1 } else { nodes } {
+            weights[rng.below(nodes) as usize] =
+                one_of(rng, &[0.0, 0.0, 0.004, 0.25, 0.5, 0.7, 1.0, 1.5, 2.0, 3.0, 512.0]);
+        }
+        let total: f64 = weights.iter().copied().map(f64::from).sum();
+        let parts = weights.iter().map(|&weight| 16384.0 * f64::from(weight) / total);
+        let is_exact = [0.5, 1.0, 2.0, 4.0, 8.0].contains(&total);
+        let is_stable = |part: f64| is_exact || part == 0.0 || (0.01..0.99).contains(&part.fract());
+        if total > 0.0 && parts.clone().all(is_stable) {
+            let parts = parts.map(|part| part as u16).collect();
+            return (weights, parts);
+        }
+    }
 }
 
 fn rebalance_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a rebalance plan");
     let mut rng = Rng::new(seed);
-    let nodes = rng.between(1, 6) as usize;
-    let mut counts = vec![0_u16; nodes];
-    let mut left = Slot::COUNT;
-    for count in &mut counts[1..] {
-        *count = if rng.chance(20) { 0 } else { rng.below(u64::from(left) / 2 + 1) as u16 };
-        left -= *count;
+    let (weights, parts) = any_weights(&mut rng);
+    // Disturb a balanced cluster, often only a little, so that the threshold decides.
+    let nodes = parts.len() as u64;
+    let mut counts = parts.clone();
+    counts[rng.below(nodes) as usize] += Slot::COUNT - parts.iter().sum::<u16>();
+    let limit = one_of(&mut rng, &[3, 100, 500, 5000, 16384]);
+    for _ in 0..rng.between(1, 2 * nodes) {
+        let from = rng.below(nodes) as usize;
+        let moved = counts[from].min(rng.between(1, limit) as u16);
+        counts[from] -= moved;
+        counts[rng.below(nodes) as usize] += moved;
     }
-    counts[0] = left;
-    let weights: Vec<f32> =
-        (0..nodes).map(|_| *rng.pick(&[1.0, 1.0, 1.0, 2.0, 3.0, 0.0]).unwrap_or(&1.0)).collect();
-    if has_stable_rounding(&weights) {
-        let threshold = *rng.pick(&[2.0, 2.0, 10.0, 0.5]).unwrap_or(&2.0);
-        plan_rebalance(trace, &weighted(&counts, &weights), threshold)?;
+    let shares = weighted(&counts, &weights);
+    for threshold in [2.0, 0.0, 0.01, 0.5, 2.5, 10.0, 40.0, 150.0] {
+        // Skip a threshold that is so close to a node's deviation that rounding errors would decide.
+        let is_borderline = |(&part, &count): (&u16, &u16)| {
+            let deviation = 100.0 * f32::from(part.abs_diff(count)) / f32::from(count);
+            (deviation - threshold).abs() < 0.001
+        };
+        if !parts.iter().zip(&counts).any(is_borderline) {
+            plan_rebalance(trace, &shares, threshold)?;
+        }
     }
     Ok(())
 }

@@ -4,6 +4,20 @@ fn finding(node: char) -> Finding<char> {
     Finding { node, owns: false, migrating: None, importing: None, keys: 0 }
 }
 
+fn has_flag(finding: &Finding<char>) -> bool {
+    finding.migrating.is_some() || finding.importing.is_some()
+}
+
+/// Whether several nodes claim the slot or have keys in it.
+fn is_split(findings: &[Finding<char>]) -> bool {
+    findings.iter().filter(|finding| finding.owns || finding.keys > 0).count() > 1
+}
+
+/// The first node that takes the slot with a new epoch. `ha-cli` merges a split slot only if there is one.
+fn new_claimant(repairs: &[Repair<char>]) -> Option<char> {
+    repairs.iter().find_map(|repair| if let Repair::Own { at } = repair { Some(*at) } else { None })
+}
+
 fn show_finding(finding: &Finding<char>) -> String {
     let mut parts = Vec::new();
     if finding.owns {
@@ -43,7 +57,7 @@ fn show_repairs(repairs: &[Repair<char>]) -> String {
 }
 
 /// Applies a repair to the findings. Returns `None` if a step would fail: only an owner can transfer the
-/// slot, and only a node that owns or has flagged the slot can migrate its keys.
+/// slot, keys move only between nodes that own or import it, and an owner with keys refuses `SETSLOT NODE`.
 fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<Finding<char>>> {
     let mut nodes = findings.to_vec();
     let index_of = |name| findings.iter().position(|finding| finding.node == name);
@@ -53,7 +67,11 @@ fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<
                 let node = &mut nodes[index_of(at)?];
                 (node.migrating, node.importing) = (None, None);
             }
-            Repair::Own { at } => nodes[index_of(at)?].owns = true,
+            Repair::Own { at } => {
+                let node = &mut nodes[index_of(at)?];
+                (node.owns, node.importing) = (true, None);
+            }
+            Repair::Yield { at: from, to } | Repair::Transfer { from, to } if from == to => return None,
             Repair::Yield { at, to } => {
                 let node = &mut nodes[index_of(at)?];
                 (node.owns, node.importing) = (false, Some(to));
@@ -69,13 +87,19 @@ fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<
             }
             Repair::MoveKeys { from, to } => {
                 let (from, to) = (index_of(from)?, index_of(to)?);
-                let sender = &mut nodes[from];
-                if !sender.owns && sender.migrating.is_none() && sender.importing.is_none() {
+                let serves = |index: usize| nodes[index].owns || nodes[index].importing.is_some();
+                if nodes[from].keys > 0 && (from == to || !serves(from) || !serves(to)) {
                     return None;
                 }
                 nodes[to].keys += std::mem::take(&mut nodes[from].keys);
             }
-            Repair::Tell { .. } => {}
+            Repair::Tell { at, owner } => {
+                let node = &mut nodes[index_of(at)?];
+                if node.owns && at != owner && node.keys > 0 {
+                    return None;
+                }
+                node.owns &= at == owner;
+            }
         }
     }
     Some(nodes)
@@ -89,26 +113,44 @@ fn owner_of_all(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Result<
     let owners: Vec<&Finding<char>> = after.iter().filter(|finding| finding.owns).collect();
     let elsewhere = after.iter().any(|finding| !finding.owns && finding.keys > 0);
     match owners[..] {
-        [owner] if !elsewhere => Ok(owner.node),
+        [owner] if !elsewhere => claim_prevails(findings, repairs, owner.node).map(|()| owner.node),
         _ => Err(Broken::new(
             "In the end one node owns the slot and has all its keys.",
-            format!("after {}: {}", show_repairs(repairs), show_findings(&after)),
+            format!("{}, after {}", show_findings(&after), show_repairs(repairs)),
         )),
     }
+}
+
+/// Checks that the owner's claim is the newest one, and that no node is left believing in another owner.
+fn claim_prevails(findings: &[Finding<char>], repairs: &[Repair<char>], owner: char) -> Result<(), Broken> {
+    if is_split(findings) && new_claimant(repairs) != Some(owner) {
+        return Err(Broken::new(
+            "If several nodes have the slot or its keys, the chosen owner takes it with a new epoch.",
+            format!("{owner} has not taken the slot with `Own`, after {}", show_repairs(repairs)),
+        ));
+    }
+    for Finding { node, .. } in findings.iter().filter(|finding| finding.node != owner) {
+        let last_told = repairs.iter().rev().find_map(|repair| match *repair {
+            Repair::Yield { at, to } | Repair::Tell { at, owner: to } if at == *node => Some(to),
+            Repair::Transfer { to, .. } => Some(to),
+            _ => None,
+        });
+        if let Some(other) = last_told.filter(|other| *other != owner) {
+            let detail = format!("{node} considers {other} the owner, after {}", show_repairs(repairs));
+            return Err(Broken::new("In the end, the nodes agree on the owner.", detail));
+        }
+    }
+    Ok(())
 }
 
 const NO_FLAGS: &str =
     "After a repair, no node keeps a mark MIGRATING or IMPORTING that could still take effect.";
 
-/// Checks that the repair leaves no active flag, and that all nodes are notified if keys were moved.
+/// Checks that the repair leaves no flag, and that all nodes are notified if keys were moved.
 fn is_closed(findings: &[Finding<char>], repairs: &[Repair<char>], owner: char) -> Result<(), Broken> {
     let after = repaired(findings, repairs).unwrap_or_default();
-    // An `IMPORTING` flag on an owner has no effect, and no command sets it.
-    let owned = |name: char| findings.iter().any(|before| before.node == name && before.owns);
-    let arrives = |node: &Finding<char>| node.importing.is_some() && node.node != owner && !owned(node.node);
-    let is_open = |node: &&Finding<char>| node.migrating.is_some() || arrives(node);
-    if let Some(open) = after.iter().find(is_open) {
-        let detail = format!("after {}: {}", show_repairs(repairs), show_finding(open));
+    if let Some(open) = after.iter().find(|node| has_flag(node)) {
+        let detail = format!("{}, after {}", show_finding(open), show_repairs(repairs));
         return Err(Broken::new(NO_FLAGS, detail));
     }
     let moved = repairs.iter().any(|repair| matches!(repair, Repair::MoveKeys { .. }));
@@ -117,7 +159,7 @@ fn is_closed(findings: &[Finding<char>], repairs: &[Repair<char>], owner: char) 
     match left_out.filter(|_| moved) {
         None => Ok(()),
         Some(name) => {
-            let detail = format!("after {}: nobody has told {name}", show_repairs(repairs));
+            let detail = format!("nobody has told {name}, after {}", show_repairs(repairs));
             Err(Broken::new(
                 "After a repair that moved keys, every other node is told who owns the slot.",
                 detail,
@@ -139,20 +181,26 @@ fn close(trace: &mut Trace, findings: &[Finding<char>]) -> Result<(), Broken> {
     is_closed(findings, &repairs, owner?)
 }
 
-fn cover(trace: &mut Trace, findings: &[Finding<char>]) -> Result<(), Broken> {
-    let repairs = lab::cover(findings, 'C');
+fn cover(trace: &mut Trace, findings: &[Finding<char>], spare: char) -> Result<(), Broken> {
+    let repairs = lab::cover(findings, spare);
+    let input = format!("{}; spare: {spare}", show_findings(findings));
+    if findings.iter().any(|finding| finding.owns) {
+        // For a disputed slot, `ha-cli` uses only the choice of owner.
+        trace.call(
+            input,
+            new_claimant(&repairs).map_or("nobody takes it".into(), |at| format!("{at} takes it")),
+        );
+        return Ok(());
+    }
     let owner = owner_of_all(findings, &repairs);
-    let shown = owner.as_ref().map_or("(broken)".into(), |owner| format!("{owner} owns it"));
-    trace.call(format!("{}; spare: C", show_findings(findings)), shown);
+    trace.call(input, owner.as_ref().map_or("(broken)".into(), |owner| format!("{owner} owns it")));
     owner?;
-    // If several nodes held keys, none of them may keep a flag.
+    // No node may gain a flag. `ha-cli` itself clears those that were already set.
     let after = repaired(findings, &repairs).unwrap_or_default();
-    let holders: Vec<_> = findings.iter().zip(&after).filter(|(before, _)| before.keys > 0).collect();
-    let is_marked = |node: &Finding<char>| node.migrating.is_some() || node.importing.is_some();
-    match holders.iter().find(|(_, after)| holders.len() > 1 && is_marked(after)) {
+    match findings.iter().zip(&after).find(|(before, after)| !has_flag(before) && has_flag(after)) {
         None => Ok(()),
         Some((_, open)) => {
-            let detail = format!("after {}: {}", show_repairs(&repairs), show_finding(open));
+            let detail = format!("{}, after {}", show_finding(open), show_repairs(&repairs));
             Err(Broken::new(NO_FLAGS, detail))
         }
     }
@@ -184,9 +232,9 @@ fn repairs(trace: &mut Trace) -> Result<(), Broken> {
         vec![leaves(a), Finding { owns: true, keys: 3, ..b }, c],
         vec![a, arrives(keys(b, 2)), c],
         vec![a, arrives(b), c],
-        vec![full, Finding { owns: true, keys: 1, ..b }, c],
+        vec![leaves(full), Finding { owns: true, keys: 1, ..b }, c],
         vec![leaves(full), Finding { owns: true, ..leaves(b) }, c],
-        vec![leaves(a), arrives(b), Finding { owns: true, importing: Some('A'), ..c }],
+        vec![leaves(a), arrives(b), Finding { owns: true, ..c }],
         vec![leaves(a), Finding { owns: true, ..leaves(b) }, c],
     ] {
         close(trace, &findings)?;
@@ -196,29 +244,54 @@ fn repairs(trace: &mut Trace) -> Result<(), Broken> {
         vec![a, b, c],
         vec![keys(a, 2), b, c],
         vec![keys(a, 2), keys(b, 5), c],
-        vec![keys(a, 2), keys(b, 2), arrives(keys(c, 1))],
+        vec![keys(a, 2), keys(b, 2), keys(c, 1)],
         vec![a, b, keys(c, 1)],
     ] {
-        cover(trace, &findings)?;
+        cover(trace, &findings, 'C')?;
     }
     Ok(())
 }
 
+/// Draws the states of one to five masters. A flag may name any master, even one that is unreachable.
+fn any_findings(rng: &mut Rng) -> Vec<Finding<char>> {
+    let masters = one_of(rng, &[1, 2, 3, 3, 3, 4, 4, 5]);
+    let names: Vec<char> = ('A'..).take(masters + 1).collect();
+    let owner = one_of(rng, &names);
+    let holders_percent = one_of(rng, &[0, 30, 70]);
+    let key_counts = one_of(rng, &[[1, 2, 3], [1, 2, 3], [300, 9000, 70_000]]);
+    let draw = |&node: &char| {
+        let owns = node == owner || rng.chance(8);
+        let migrating = rng.chance(if owns { 60 } else { 20 }).then(|| one_of(rng, &names));
+        // Taking a slot clears `IMPORTING`.
+        let importing = (!owns && rng.chance(45)).then(|| one_of(rng, &names));
+        let keys =
+            if rng.chance(if owns { 60 } else { holders_percent }) { one_of(rng, &key_counts) } else { 0 };
+        Finding { node, owns, migrating, importing, keys }
+    };
+    names[..masters].iter().map(draw).collect()
+}
+
+/// Calls `close` and `cover` in the states in which `ha-cli --cluster fix` calls them.
 fn repair_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    /// A verdict would cut a longer input.
+    const MAX_WIDTH: usize = 115;
+
     *trace = Trace::table("an open slot");
     let mut rng = Rng::new(seed);
-    let nobody = rng.chance(20);
-    let owner = rng.below(3);
-    let mut findings = Vec::new();
-    for (index, node) in ['A', 'B', 'C'].into_iter().enumerate() {
-        let others = ['B', 'C', 'A', 'D'];
-        findings.push(Finding {
-            node,
-            owns: !nobody && (index as u64 == owner || rng.chance(8)),
-            migrating: if rng.chance(30) { rng.pick(&others).copied() } else { None },
-            importing: if rng.chance(40) { rng.pick(&others).copied() } else { None },
-            keys: if rng.chance(40) { rng.below(4) as usize } else { 0 },
-        });
+    let mut findings = any_findings(&mut rng);
+    while show_findings(&findings).len() > MAX_WIDTH {
+        findings = any_findings(&mut rng);
     }
-    if nobody { cover(trace, &findings) } else { close(trace, &findings) }
+    if findings.iter().any(has_flag) && rng.chance(75) {
+        return close(trace, &findings);
+    }
+    // A slot with flags reaches `cover` only if it has no keys.
+    if findings.iter().any(|finding| finding.keys > 0) {
+        findings.iter_mut().for_each(|finding| (finding.migrating, finding.importing) = (None, None));
+    }
+    match findings.iter().find(|finding| finding.owns) {
+        None => cover(trace, &findings, one_of(&mut rng, &findings).node),
+        Some(claimant) if is_split(&findings) => cover(trace, &findings, claimant.node),
+        Some(_) => Ok(()),
+    }
 }

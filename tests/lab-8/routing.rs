@@ -88,39 +88,48 @@ fn refusals(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn any_asked(rng: &mut Rng) -> Asked {
-    let several = rng.chance(40);
-    let migrate = rng.chance(10);
-    Asked {
-        slot: Some(slot(9252)),
-        crosses: several && rng.chance(30),
-        several,
-        write: migrate || rng.chance(50),
-        migrate,
-        asking: rng.chance(30),
-        read_only: rng.chance(30),
+/// Every kind of command that has keys.
+fn all_commands() -> Vec<Asked> {
+    let mut commands = Vec::new();
+    for kind in [read(), write(), Asked { migrate: true, ..write() }] {
+        for (several, crosses) in [(false, false), (true, false), (true, true)] {
+            for (asking, read_only) in [(false, false), (true, false), (false, true), (true, true)] {
+                commands.push(Asked { several, crosses, asking, read_only, ..kind });
+            }
+        }
     }
+    commands
 }
 
-fn any_view(rng: &mut Rng) -> View<char> {
-    View {
-        me: 'A',
-        my_master: if rng.chance(30) { Some(*rng.pick(&['B', 'C']).unwrap_or(&'B')) } else { None },
-        owner: rng.pick(&[None, Some('A'), Some('A'), Some('B'), Some('B'), Some('C')]).copied().flatten(),
-        moving: Moving {
-            to: if rng.chance(40) { perhaps(rng, &['B', 'C']) } else { None },
-            from: if rng.chance(40) { perhaps(rng, &['B', 'C']) } else { None },
-        },
-        serving: *rng
-            .pick(&[Serving::All, Serving::All, Serving::Reads, Serving::Nothing])
-            .unwrap_or(&Serving::All),
+/// Every view that node A can have. As a replica, it has neither slots nor migration flags.
+fn all_views() -> Vec<View<char>> {
+    let masters = master_states().into_iter().map(|(owner, moving)| View { owner, moving, ..view() });
+    let replicas = [Some('B'), Some('C'), None].map(|owner| View { owner, my_master: Some('B'), ..view() });
+    let states = [Serving::All, Serving::Reads, Serving::Nothing];
+    masters.chain(replicas).flat_map(|view| states.map(|serving| View { serving, ..view })).collect()
+}
+
+/// The seeds enumerate the views.
+fn view_from_seed(seed: u64) -> View<char> {
+    let views = all_views();
+    views[seed as usize % views.len()]
+}
+
+/// The commands that get past `refused`.
+fn admitted_commands(view: &View<char>) -> Vec<Asked> {
+    if view.owner.is_none() || view.serving == Serving::Nothing {
+        return Vec::new();
     }
+    let is_up = view.serving == Serving::All;
+    all_commands().into_iter().filter(|asked| !asked.crosses && (is_up || !asked.write)).collect()
 }
 
 fn refusal_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("may this node answer at all?");
-    let mut rng = Rng::new(seed);
-    refuse(trace, &any_asked(&mut rng), &any_view(&mut rng));
+    let view = view_from_seed(seed);
+    for asked in all_commands() {
+        refuse(trace, &asked, &view);
+    }
     Ok(())
 }
 
@@ -149,6 +158,8 @@ fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
         (open(read()), theirs),
         (open(write()), mine),
         (Asked { asking: true, ..read() }, theirs),
+        (write(), View { moving: Moving { to: Some('B'), from: None }, ..mine }),
+        (read(), View { moving: Moving { to: None, from: Some('B') }, ..theirs }),
     ] {
         rest(trace, &asked, &view);
     }
@@ -157,11 +168,13 @@ fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
 
 fn at_rest_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("who serves a slot that is at rest?");
-    let mut rng = Rng::new(seed);
-    let asked = Asked { migrate: false, crosses: false, ..any_asked(&mut rng) };
-    let view = View { moving: Moving::STABLE, serving: Serving::All, ..any_view(&mut rng) };
-    if view.owner.is_some() {
-        rest(trace, &asked, &view);
+    let view = view_from_seed(seed);
+    for asked in admitted_commands(&view) {
+        // `on_the_move` has already routed these commands.
+        let is_routed = view.moving.from.is_some() && (asked.asking || asked.migrate);
+        if !is_routed {
+            rest(trace, &asked, &view);
+        }
     }
     Ok(())
 }
@@ -177,7 +190,9 @@ fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: KeyCoun
     // For the owner, `None` leads to `Serve` in `at_rest`, so both results are accepted.
     let mine = view.owner == Some(view.me);
     let serves = route == Some(lab::Route::Serve) || (route.is_none() && mine);
-    let shown = match route {
+    // For any other master, `None` leads to `MOVED`.
+    let fallback = view.owner.filter(|_| !mine && view.my_master.is_none()).map(lab::Route::Moved);
+    let shown = match route.filter(|_| route != fallback) {
         _ if serves => "serve".to_string(),
         None => "as if the slot did not move".to_string(),
         Some(route) => route.to_string(),
@@ -203,7 +218,7 @@ fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
     let arriving = View { moving: Moving { to: None, from: Some('B') }, owner: Some('B'), ..view() };
     let asking = |asked: Asked| Asked { asking: true, ..asked };
     let pair = Asked { several: true, ..read() };
-    let migrate = Asked { migrate: true, ..write() };
+    let migrate = Asked { migrate: true, several: true, ..write() };
     for (asked, view, held) in [
         (read(), view(), gone),
         (read(), leaving, here),
@@ -235,17 +250,16 @@ fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
 
 fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a slot on the move");
-    let mut rng = Rng::new(seed);
-    let asked = Asked { crosses: false, ..any_asked(&mut rng) };
-    let mut view = View { serving: Serving::All, ..any_view(&mut rng) };
-    // A former owner may have a stale `MIGRATING` flag, but an owner is never `IMPORTING`.
-    if view.owner == Some('A') {
-        view.moving.from = None;
+    let view = view_from_seed(seed);
+    for asked in admitted_commands(&view) {
+        let counts: &[(usize, usize)] = match asked.several {
+            true => &[(2, 0), (1, 1), (0, 2), (300, 0), (256, 1), (1, 256), (0, 300)],
+            // A command may name its only key twice.
+            false => &[(1, 0), (0, 1), (2, 0), (0, 2)],
+        };
+        for &(present, missing) in counts {
+            ask_moving(trace, &asked, &view, KeyCounts { present, missing })?;
+        }
     }
-    if view.owner.is_none() {
-        view.owner = Some('B');
-    }
-    let keys = if asked.several { rng.between(2, 4) } else { 1 } as usize;
-    let missing = rng.below(keys as u64 + 1) as usize;
-    ask_moving(trace, &asked, &view, KeyCounts { present: keys - missing, missing })
+    Ok(())
 }

@@ -91,30 +91,24 @@ fn set_slots(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         set(trace, &mut state.clone(), command)?;
     }
+    trace.note(Millis::ZERO, None, "gossip has given the slot to B before the command arrives");
+    set(trace, &mut SlotState { owner: Some('B'), ..empty }, SetSlot::Node('B'))?;
     trace.note(Millis::ZERO, None, "twice: the second time nothing is left to do");
     let mut state = filled;
     set(trace, &mut state, SetSlot::Node('A'))?;
     set(trace, &mut state, SetSlot::Node('A'))
 }
 
+/// Tries every command in one state. The seeds enumerate the states.
 fn set_slot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("CLUSTER SETSLOT at node A");
-    let mut rng = Rng::new(seed);
-    let owner = rng.pick(&[None, Some('A'), Some('A'), Some('B')]).copied().flatten();
-    let mut state = SlotState { me: 'A', owner, moving: Moving::STABLE, keys: 0 };
-    for _ in 0..12 {
-        if rng.chance(40) {
-            state.keys = rng.below(3) as usize;
+    let states = master_states();
+    let (owner, moving) = states[seed as usize % states.len()];
+    let naming = |node| [SetSlot::Migrating(node), SetSlot::Importing(node), SetSlot::Node(node)];
+    for keys in [0, 1, 65_536] {
+        for command in ['B', 'C', 'A'].into_iter().flat_map(naming).chain([SetSlot::Stable]) {
+            set(trace, &mut SlotState { me: 'A', owner, moving, keys }, command)?;
         }
-        let node = *rng.pick(&['B', 'C']).unwrap_or(&'B');
-        let command = match rng.below(5) {
-            0 => SetSlot::Migrating(node),
-            1 => SetSlot::Importing(node),
-            2 if rng.chance(40) => SetSlot::Stable,
-            3 => SetSlot::Node('A'),
-            _ => SetSlot::Node(node),
-        };
-        set(trace, &mut state, command)?;
     }
     Ok(())
 }

@@ -1,7 +1,10 @@
 // 8.7: migrating one slot.
 
 fn names(keys: &[Bytes]) -> String {
-    let names: Vec<_> = keys.iter().map(|key| String::from_utf8_lossy(key)).collect();
+    let show = |key: &Bytes| if key.is_empty() { "\"\"".into() } else { key.escape_ascii().to_string() };
+    let mut names: Vec<String> = keys.iter().map(show).collect();
+    // The order within one `MIGRATE` does not matter.
+    names.sort_unstable();
     names.join(" ")
 }
 
@@ -136,7 +139,58 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
+/// Every reply that a stage's command can get. A failover can turn any node into a replica.
+fn possible_replies(stage: &Stage, batches: &[Vec<Bytes>]) -> Vec<Told> {
+    let mut replies = match stage {
+        Stage::Importing => vec![Told::Ok, Told::NotAMaster, Told::AlreadyTheOwner],
+        Stage::List => batches.iter().cloned().chain([Vec::new()]).map(Told::Keys).collect(),
+        Stage::Send { replace: false, .. } => vec![Told::Ok, Told::BusyKey],
+        Stage::Send { replace: true, .. } => vec![Told::Ok],
+        _ => vec![Told::Ok, Told::NotAMaster],
+    };
+    replies.extend([Told::Error, Told::Lost]);
+    replies
+}
+
+/// Tries every reply in every stage, with this number of other masters.
+fn all_steps(trace: &mut Trace, others: usize) {
+    *trace = Trace::table("one step of a transfer from S to T");
+    let start = Transfer::new(slot(0), 'S', 'T', ('O'..).take(others).collect());
+    // A key may be empty or binary, and `--cluster-pipeline` allows more than ten keys at a time.
+    let batches = [
+        vec![Bytes::new()],
+        vec![Bytes::from_static(b"K\r\n"), Bytes::from_static(b"\xff\0")],
+        (b'a'..=b'l').map(|name| Bytes::from(vec![name])).collect(),
+    ];
+    let mut cases = vec![(Stage::Importing, 0), (Stage::Migrating, 0)];
+    for moved in [0, 1000] {
+        let send =
+            |keys: &Vec<Bytes>| [false, true].map(|replace| Stage::Send { keys: keys.clone(), replace });
+        let stages = [Stage::List, Stage::HandOver, Stage::Release]
+            .into_iter()
+            .chain(batches.iter().flat_map(send))
+            .chain((0..others).map(Stage::Announce));
+        cases.extend(stages.map(|stage| (stage, moved)));
+    }
+    for (stage, moved) in cases {
+        for reply in possible_replies(&stage, &batches) {
+            let heading = format!("a transfer with {moved} keys moved; other masters: {:?}", start.others);
+            trace.note(Millis::ZERO, None, heading);
+            let mut transfer = Transfer { stage: stage.clone(), moved, ..start.clone() };
+            if advance(trace, &mut transfer, reply) == Progress::GoOn {
+                trace.call("the next command", show_order(transfer.order().as_ref()));
+            }
+            trace.call("keys moved", transfer.moved.to_string());
+        }
+    }
+}
+
+/// The first seeds enumerate single steps, and the others simulate a whole transfer.
 fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    if let others @ 0..=4 = seed {
+        all_steps(trace, others as usize);
+        return Ok(());
+    }
     *trace = Trace::table("slot 9252 from S to T, with a client at work");
     let mut world = World::new(seed);
     let begin = || Transfer::new(slot(9252), 'S', 'T', vec!['O']);

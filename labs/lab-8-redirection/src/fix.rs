@@ -65,20 +65,21 @@ pub enum Repair<N> {
     },
 }
 
-/// No node owns the slot or has keys in it. Call [`cover`] first.
+/// The slot has no single owner, and no node has keys in it. Call [`cover`] first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unclear;
 
 /// The earlier name of [`Repair`].
 pub type Mend<N> = Repair<N>;
 
-/// Returns the steps that close an open slot. Steps for several nodes keep the order of `findings`.
+/// Returns the steps that close an open slot. At least one node has a flag.
 ///
 /// 1. **Find the owner.** *Candidates* are all nodes that own the slot or have keys of it.
 ///    - If the only candidate owns the slot, it stays the owner.
 ///    - Otherwise the first node with the most keys becomes the owner. If no node has keys, the result is
 ///      [`Unclear`]. Steps: `Stable` and `Own` at the new owner, then `Yield` at each other candidate. The
-///      new owner now has no flags, and each node that has yielded is importing.
+///      new owner now has no flags, and each node that has yielded is importing. `Own` is needed even if
+///      the node already claims the slot, because another claim may have a greater epoch.
 /// 2. **Clear stale flags.** `Stable` at each other node that is flagged `MIGRATING` and has not just
 ///    yielded, because only an owner can migrate a slot. Such a node no longer counts as importing.
 /// 3. **Move the keys.** Consider the nodes that are now importing, except the owner.
@@ -92,12 +93,13 @@ pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Un
     // </exercise>
 }
 
-/// Returns the steps that assign an owner to a slot that has none.
+/// Returns the steps that assign an owner to a slot that has none. The caller also uses it to choose the
+/// owner of a disputed slot, so `owns` may be set, but only the keys count.
 ///
 /// - No node has keys of it: `Own` at `spare`.
 /// - One node has keys: `Own` at that node.
 /// - Several nodes have keys: `Own` and `Stable` at the first node with the most keys. Then for each other
-///   node with keys, in the order of `findings`: `Yield`, `MoveKeys`, `Stable`.
+///   node with keys: `Yield`, `MoveKeys`, `Stable`.
 pub fn cover<N: Copy + Eq>(findings: &[Finding<N>], spare: N) -> Vec<Repair<N>> {
     // <exercise 8.10 cover>
     todo!("lab 8.10: Closing what was left open")

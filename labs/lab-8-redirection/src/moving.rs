@@ -109,7 +109,8 @@ impl fmt::Display for SetSlotError {
 }
 
 impl<N: Copy + Eq> SlotState<N> {
-    /// Executes the command, or refuses it and changes nothing.
+    /// Executes the command, or refuses it and changes nothing. The command may name any master, including
+    /// this node.
     ///
     /// - `MIGRATING`: only for the owner. Sets the flag, or changes its target.
     /// - `IMPORTING`: only for a node that is not the owner. Sets the flag, or changes its source.
@@ -119,7 +120,8 @@ impl<N: Copy + Eq> SlotState<N> {
     /// `NODE` has further effects:
     ///
     /// - If this node gives the slot away, the effect is `lost`.
-    /// - If this node has no keys in the slot, `MIGRATING` is cleared.
+    /// - If this node has no keys in the slot, `MIGRATING` is cleared, even if gossip has already taken the
+    ///   slot away.
     /// - If this node becomes the owner and was importing the slot, `IMPORTING` is cleared, and the effects
     ///   are `bump_epoch` and `tell_all`. In all other cases that flag stays, and there is no new epoch.
     pub fn set_slot(&mut self, command: SetSlot<N>) -> Result<Effects, SetSlotError> {

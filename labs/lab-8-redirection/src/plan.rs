@@ -65,17 +65,16 @@ pub fn reshard<N: Copy>(sources: &[Share<N>], count: usize) -> Vec<Pick<N>> {
 
 /// Plans how many slots move between which nodes, so that each node's share matches its weight.
 ///
-/// 1. A node's **share** is 16384 × its weight / the total weight, rounded down. If the total weight is 0,
-///    nothing moves.
+/// 1. A node's **share** is 16384 × its weight / the total weight, rounded down. A weight may be a fraction,
+///    such as 0.5. The total weight is greater than 0, and every slot has an owner.
 /// 2. The **threshold** decides whether anything moves. A node is unbalanced if `|100 - 100 × share / slots|`
 ///    is greater than `threshold`, or, if it has no slots, if its share is greater than 1. Nothing moves if
 ///    no node is unbalanced, or if the threshold is 0.
 /// 3. A node's **balance** is its slots minus its share. Because shares are rounded down, the balances may
 ///    sum to more than 0. In that case, cycle through `shares` in order, and subtract one from each balance
 ///    that is 0 or less, until the sum is 0.
-/// 4. **Sort** the nodes by balance; ties keep their order. The first node takes from the last one as many
-///    slots as both balances allow. A node is finished when its balance is 0. Repeat until no balance is
-///    negative.
+/// 4. Nodes with a positive balance **give** slots to nodes with a negative one, until every balance is 0.
+///    You may pair them in any way.
 pub fn rebalance<N: Copy>(shares: &[Share<N>], threshold: f32) -> Vec<Portion<N>> {
     // <exercise 8.9>
     todo!("lab 8.9: A rebalance plan")

@@ -25,7 +25,7 @@ pub struct Cache {
 /// A command that has been sent and has no final reply yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InFlightRequest {
-    /// The slot of its keys, if it has keys.
+    /// The slot of its keys, if it has keys and the client has computed their slot.
     pub slot: Option<Slot>,
     /// The node that the command is sent to.
     pub to: Endpoint,
@@ -123,6 +123,7 @@ impl Cache {
     ///
     /// - After [`Next::Send`] and [`Next::Wait`], the request holds the next node to try, and whether to send
     ///   `ASKING` first.
+    /// - A redirection applies to the slot that it names. The request's `slot` may be `None`, or even wrong.
     /// - A redirection may name an unknown node. That node is added to `places` only if it becomes the master
     ///   of a slot in the table; see [`Cache::place`].
     /// - When a connection breaks, the client tries the next node in `places`. It tries the first one after

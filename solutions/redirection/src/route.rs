@@ -189,6 +189,8 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
 /// the rule, before exercise 8.2.
 ///
 /// This node may be a master or a replica of any master. [`refused`] runs first, so the slot has an owner.
+/// Commands that [`on_the_move`] leaves undecided arrive here too, so migration flags may be set. They do not
+/// change the result.
 pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // <exercise 8.2>
     let Some(owner) = view.owner else { return Route::Unbound };
@@ -203,7 +205,7 @@ pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
 ///
 /// - `view.moving.to` counts only if this node owns the slot. Otherwise it is left from an earlier migration.
 /// - The source and the target always serve `MIGRATE`.
-/// - Where the client must get `MOVED`, return `None`, because only [`at_rest`] gives that reply.
+/// - Where the migration does not affect the reply, as with `MOVED`, leave it to [`at_rest`].
 /// - `held` looks up the keys, which is slow. Never call it for a slot that is not being migrated. It can be
 ///   called only once, so keep its result.
 pub fn on_the_move<N: Copy + Eq>(
