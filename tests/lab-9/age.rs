@@ -5,12 +5,14 @@ fn show_age(trace: &mut Trace, link: MasterLink, validity: &Validity) {
 }
 
 fn show_age_at(trace: &mut Trace, now: Millis, link: MasterLink, validity: &Validity) {
-    let shown = match link {
+    let mut shown = match link {
         MasterLink::Up { heard } => format!("link up, last byte {} ago", now.since(heard)),
         MasterLink::Down { since } => format!("link down for {}", now.since(since)),
-        MasterLink::Never if now < NOW => format!("never had a link, the clock began {now} ago"),
         MasterLink::Never => "never had a link".into(),
     };
+    if now < NOW {
+        shown += &format!(", the clock began {now} ago");
+    }
     let old = too_old(now, link, validity);
     trace.call(
         format!(
@@ -40,8 +42,8 @@ fn ages(trace: &mut Trace) -> Result<(), Broken> {
     // A replica that never had a link is too old, even if the clock has only just started.
     show_age_at(trace, Millis(3000), MasterLink::Never, &validity(10));
     // The strictest settings.
-    let strict = Validity { node_timeout: Millis(500), ping_period: Millis(0), factor: 1 };
-    for silent in [500, 501, 1000, 1001] {
+    let strict = Validity { node_timeout: Millis(500), ping_period: Millis(1000), factor: 1 };
+    for silent in [500, 501, 2000, 2001] {
         show_age(trace, down(silent), &strict);
     }
     Ok(())
@@ -51,17 +53,21 @@ fn age_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the age of a replica's data");
     let mut rng = Rng::new(seed);
     let validity = Validity {
-        node_timeout: Millis(rng.between(1, 2000)),
-        ping_period: Millis(rng.below(3000)),
-        factor: rng.below(4),
+        node_timeout: Millis(random_node_timeout(&mut rng)),
+        ping_period: Millis::from_secs(one_of(&mut rng, &[1, 2, 10, 60, 3600])),
+        factor: one_of(&mut rng, &[0, 1, 2, 3, 10, 1000, 100_000]),
     };
     let allowed = validity.ping_period.0 + validity.node_timeout.0 * (validity.factor + 1);
-    let at = ago(near(&mut rng, allowed).min(NOW.0));
+    let bound = if rng.chance(80) { allowed } else { validity.node_timeout.0 };
+    let silent = Millis(near(&mut rng, bound));
+    // The simulator's clock starts at 0.
+    let now = one_of(&mut rng, &[NOW, NOW, NOW, silent]);
+    let at = now - silent;
     let link = match rng.below(7) {
         0 => MasterLink::Never,
         1..=3 => MasterLink::Up { heard: at },
         _ => MasterLink::Down { since: at },
     };
-    show_age(trace, link, &validity);
+    show_age_at(trace, now, link, &validity);
     Ok(())
 }

@@ -35,6 +35,7 @@ fn show_view(view: &View) -> String {
         ByHand::Begun => parts.push("by hand".into()),
         ByHand::Ready => parts.push("by hand, ready".into()),
     }
+    parts.extend((view.node_timeout != NODE_TIMEOUT).then(|| format!("node timeout {}", view.node_timeout)));
     parts.join(", ")
 }
 
@@ -42,6 +43,7 @@ fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View)
     let (now, input) = (Millis(now), show_view(view));
     // Count the votes first, because a win resets the candidate.
     let votes = candidate.votes.len();
+    let at_before = candidate.at;
     let act = score::with_input(format_args!("`step` at {now}: {input}"), || candidate.step(now, view));
     let mut text = format!("{input}: {}", show_act(now, act));
     if matches!(act, Some(Act::Win(_) | Act::Wait(lab::candidate::Reason::Votes))) {
@@ -50,6 +52,15 @@ fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View)
     // Old votes would otherwise first show in a line of `hear_vote`, which is not at fault.
     if matches!(act, Some(Act::Ask { .. })) && !candidate.votes.is_empty() {
         text += ", but still has old votes";
+    }
+    // The node sets its timer from `at`.
+    let announced = match act {
+        Some(Act::Schedule { at, .. }) => Some(at),
+        Some(Act::Postpone { by, .. }) => at_before.map(|at| at + by),
+        _ => None,
+    };
+    if announced.is_some() && candidate.at != announced {
+        text += &format!(", but `at` is {:?}", candidate.at);
     }
     trace.note(now, None, text);
     act
@@ -142,9 +153,8 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
 
     trace.note(Millis(80_000), None, "8. a short node timeout: an election still lasts at least two seconds");
     let mut c = Candidate::default();
-    let short = View { node_timeout: Millis(300), ..view };
-    for at in [80_000, 80_700, 82_700, 82_701, 84_700, 84_701] {
-        run_step(trace, &mut c, at, &short);
+    for (at, current) in [(80_000, 7), (80_700, 7), (82_700, 8), (82_701, 8), (84_700, 8), (84_701, 8)] {
+        run_step(trace, &mut c, at, &View { node_timeout: Millis(300), ..epoch(current) });
     }
     five_voters(trace, &view);
     Ok(())
@@ -214,7 +224,6 @@ fn with_an_operator(trace: &mut Trace, view: &View) {
     let mut c = Candidate::default();
     let alive = View { master_failed: false, abstains: true, too_old: true, rank: 2, ..*view };
     run_step(trace, &mut c, 60_000, &View { by_hand: ByHand::Begun, ..alive });
-    run_step(trace, &mut c, 60_100, &View { by_hand: ByHand::Ready, has_cause: false, ..alive });
     let ready = View { by_hand: ByHand::Ready, ..alive };
     for at in [60_200, 60_200] {
         run_step(trace, &mut c, at, &ready);
@@ -238,29 +247,45 @@ fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     }
     trace.title = "a replica stands for election".into();
     let mut rng = Rng::new(seed);
-    let node_timeout = Millis(rng.between(200, 3000));
-    let voters = rng.between(1, 6) as usize;
-    trace.note(Millis(0), None, format!("{voters} voters, node timeout {node_timeout}"));
+    let mut node_timeout = Millis(random_node_timeout(&mut rng));
+    let mut voters: usize = one_of(&mut rng, &[1, 2, 3, 3, 4, 5, 6, 9, 20]);
     let (mut candidate, mut asks_at) = (Candidate::default(), None);
-    let (mut now, mut epoch, mut rank) = (0, 5, rng.below(3) as usize);
-    let mut by_hand = ByHand::No;
-    for _ in 0..50 {
+    let mut now = start_time(seed);
+    let (mut epoch, mut rank) = (counter_base(seed), rng.below(3) as usize);
+    let mut by_hand = one_of(&mut rng, &[ByHand::No, ByHand::No, ByHand::Begun]);
+    // In some runs, the reasons not to stand come and go often, and so they coincide.
+    let obstacle_percent = if (200..350).contains(&seed) { 25 } else { 3 };
+    trace.note(Millis(now), None, format!("1. {voters} voters at first, node timeout {node_timeout}"));
+    for _ in 0..60 {
         now += match rng.below(10) {
             0 => rng.below(2 * node_timeout.0),
-            1 => auth_bound(asks_at, now, node_timeout),
+            1 | 2 => auth_bound(asks_at, now, node_timeout),
+            3 => 0,
             _ => 100,
         };
         if rng.chance(15) {
-            rank = rng.below(4) as usize;
+            rank = one_of(&mut rng, &[0, 0, 1, 1, 2, 3, 12]);
         }
         if rng.chance(5) {
-            by_hand = [ByHand::No, ByHand::Begun, ByHand::Ready][rng.below(3) as usize];
+            by_hand = match by_hand {
+                ByHand::No => one_of(&mut rng, &[ByHand::Begun, ByHand::Ready]),
+                ByHand::Begun => one_of(&mut rng, &[ByHand::No, ByHand::Ready]),
+                ByHand::Ready => ByHand::No,
+            };
+        }
+        // An operator may change the timeout, and masters may gain or lose slots, during an election.
+        if rng.chance(2) {
+            node_timeout = Millis(random_node_timeout(&mut rng));
+        }
+        if rng.chance(5) {
+            voters = one_of(&mut rng, &[voters.saturating_sub(1), voters + 1]).min(20);
         }
         let view = View {
-            has_cause: rng.chance(97),
-            master_failed: rng.chance(90),
-            abstains: rng.chance(3),
-            too_old: rng.chance(3),
+            // The node allows a manual failover even in a shard without slots.
+            has_cause: by_hand == ByHand::Ready || voters > 0 && !rng.chance(obstacle_percent),
+            master_failed: !rng.chance(obstacle_percent + 7),
+            abstains: rng.chance(obstacle_percent),
+            too_old: rng.chance(obstacle_percent),
             by_hand,
             rank,
             delay: Millis(500 + rng.below(500) + 1000 * rank as u64),
@@ -271,16 +296,26 @@ fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         match run_step(trace, &mut candidate, now, &view) {
             Some(Act::Schedule { at, .. }) => asks_at = Some(at),
             Some(Act::Postpone { by, .. }) => asks_at = asks_at.map(|at| at + by),
-            Some(Act::Ask { epoch: asked, .. }) => epoch = asked.0,
-            Some(Act::Win(_)) => (candidate, asks_at) = (Candidate::default(), None),
+            Some(Act::Ask { epoch: asked, .. }) => {
+                epoch = asked.0;
+                // A verdict keeps the last change of state, however many lines follow it.
+                trace.note(Millis(now), None, format!("⇨ its last request was in epoch {asked}"));
+            }
+            Some(Act::Win(_)) => (by_hand, asks_at) = (ByHand::No, None),
             _ => {}
         }
-        if rng.chance(40) {
-            let voter = ['a', 'b', 'c', 'd', 'e', 'f'][rng.below(6) as usize];
-            vote(trace, &mut candidate, now, voter, rng.chance(85), epoch - rng.below(2));
-        }
         if rng.chance(5) {
-            epoch += 1;
+            epoch += one_of(&mut rng, &[1, 1, 2, 30]);
+        }
+        for voter in ('a'..='z').take(voters) {
+            if rng.chance(15) {
+                let age = one_of(&mut rng, &[0, 0, 0, 1, 3]);
+                vote(trace, &mut candidate, now, voter, true, epoch.saturating_sub(age));
+            }
+        }
+        if rng.chance(8) {
+            // This node may have been a voter, or may become one.
+            vote(trace, &mut candidate, now, char::from(b'a' + voters as u8), false, epoch);
         }
     }
     Ok(())

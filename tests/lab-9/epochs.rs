@@ -24,18 +24,18 @@ fn collisions(trace: &mut Trace) -> Result<(), Broken> {
         ('a', 5, 'b', 6),
         ('a', 6, 'b', 5),
         ('a', 0, 'b', 0),
-        ('a', 5, 'a', 5),
+        ('b', 0, 'a', 0),
     ] {
         show_yields(trace, me, mine, other, its);
     }
     for (mine, current, others) in [
-        (3, 8, vec![1, 2]),
-        (8, 8, vec![1, 2]),
-        (8, 8, vec![8]),
+        (3, 8, vec![1, 2, 3]),
+        (8, 8, vec![1, 2, 8]),
+        (8, 8, vec![8, 8]),
         (0, 0, vec![0, 0]),
-        (5, 5, vec![7]),
-        (7, 7, vec![]),
-        (0, 4, vec![]),
+        (5, 7, vec![7, 5]),
+        (7, 7, vec![7]),
+        (0, 4, vec![0]),
     ] {
         show_fresh(trace, mine, current, &others);
     }
@@ -46,11 +46,15 @@ fn collisions(trace: &mut Trace) -> Result<(), Broken> {
 fn collision_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("epochs");
     let mut rng = Rng::new(seed);
-    let name = |rng: &mut Rng| ['a', 'b', 'c', 'd'][rng.below(4) as usize];
-    let (me, other) = (name(&mut rng), name(&mut rng));
-    show_yields(trace, me, rng.below(3), other, rng.below(3));
-    let others: Vec<u64> = (0..rng.below(4)).map(|_| rng.below(6)).collect();
-    show_fresh(trace, rng.below(6), rng.below(6), &others);
+    let (me, other) = one_of(&mut rng, &[('a', 'b'), ('b', 'a'), ('9', 'c'), ('c', '9')]);
+    let base = counter_base(seed);
+    show_yields(trace, me, base + rng.below(3), other, base + rng.below(3));
+    // The known nodes include this one, and none of their epochs exceeds the current epoch.
+    let latest = rng.below(6);
+    let others: Vec<u64> = (0..rng.between(1, 6)).map(|_| base + rng.between(0, latest)).collect();
+    // A replica has no epoch of its own, and passes 0.
+    let mine = if rng.chance(15) { 0 } else { one_of(&mut rng, &others) };
+    show_fresh(trace, mine, base + latest, &others);
     settle(&mut rng)
 }
 

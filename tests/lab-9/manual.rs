@@ -33,7 +33,7 @@ fn show_pause(trace: &mut Trace, at: u64, sender: char, is_my_replica: bool) {
         None => "is ignored".to_string(),
         Some(pause) => format!(
             "pauses for {}: gives up after {}, refuses writes for {} at most",
-            initial(&pause.replica),
+            short_id(&pause.replica),
             pause.until.since(Millis(at)),
             pause.writes_until.since(Millis(at))
         ),
@@ -52,19 +52,25 @@ fn show_state(manual: &Manual) -> &'static str {
 fn applied(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
     let input = format!("has applied {offset}");
     let now_ready = score::with_input(&input, || manual.catch_up(Offset(offset)));
-    let text = if now_ready { "now ready" } else { show_state(manual) };
+    let text = match (now_ready, manual.ready) {
+        (true, true) => "now ready",
+        (true, false) => "now ready, but `ready` is not set",
+        (false, _) => show_state(manual),
+    };
     trace.note(Millis(at), None, format!("{input}: {text}"));
 }
 
 fn hear_pause(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
     let input = format!("master paused at {offset}");
     let first = manual.target.unwrap_or(Offset(offset));
+    let was_ready = manual.ready;
     let counts = score::with_input(&input, || manual.hear_pause(Offset(offset)));
     let mut text = format!("{input}: {}", if counts { "that is the target" } else { "already known" });
     // A wrong target would otherwise first show in a line of `catch_up`, which is not at fault.
     match manual.target {
         None => text += ", but `target` is not set",
         Some(target) if target != first => text += &format!("; `target` is now {target}"),
+        Some(_) if manual.ready != was_ready => text += &format!("; `ready` is now {}", manual.ready),
         Some(_) => {}
     }
     trace.note(Millis(at), None, text);
@@ -112,6 +118,7 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
 
     trace.note(Millis(20_000), None, "3. a master that has paused at offset 0");
     let mut manual = Manual::new(Millis(20_000), Way::Plain);
+    applied(trace, 20_005, &mut manual, 0);
     hear_pause(trace, 20_010, &mut manual, 0);
     hear_pause(trace, 20_020, &mut manual, 30);
     applied(trace, 20_030, &mut manual, 0);
@@ -145,21 +152,26 @@ fn by_hand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         1 => Master::Unknown,
         other => Master::Known { reachable: other > 3 },
     };
-    show_begin(trace, 0, way, master);
-    show_pause(trace, 0, ['r', 's'][rng.below(2) as usize], rng.chance(60));
-    let mut manual = Manual::new(Millis(0), way);
-    let (mut at, mut offset) = (0, 100);
+    let start = start_time(seed) + rng.below(1000);
+    show_begin(trace, start, way, master);
+    show_pause(trace, start, one_of(&mut rng, &['r', 's']), rng.chance(60));
+    // A takeover is immediate, so it has no state.
+    let way = one_of(&mut rng, &[Way::Plain, Way::Plain, Way::Plain, Way::Force]);
+    trace.note(Millis(start), None, format!("1. {} is accepted", command_text(way)));
+    let mut manual = Manual::new(Millis(start), way);
+    let (mut at, mut offset) = (start, counter_base(seed));
     for _ in 0..12 {
         at += rng.below(900);
         match rng.below(4) {
-            0 => hear_pause(trace, at, &mut manual, offset + rng.below(3)),
+            0 => hear_pause(trace, at, &mut manual, (offset + rng.below(4)).saturating_sub(1)),
             1 => over(trace, at, &manual),
             _ => {
-                offset += rng.below(2);
+                // A full synchronisation can lower the offset.
+                offset = if rng.chance(10) { offset.saturating_sub(1) } else { offset + rng.below(2) };
                 applied(trace, at, &mut manual, offset);
             }
         }
     }
-    over(trace, near(&mut rng, 5000).max(at), &manual);
+    over(trace, (start + near(&mut rng, 5000)).max(at), &manual);
     Ok(())
 }

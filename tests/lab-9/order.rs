@@ -27,7 +27,7 @@ fn outcome(steps: &[Step], mut current: Epoch) -> String {
 fn show_steps(trace: &mut Trace, current: u64, heard: u64, verdict: Answer) -> Vec<Step> {
     let decision = match verdict {
         Answer::Grant(epoch) => format!("yes, for {epoch}"),
-        Answer::Refuse(_) => "no".into(),
+        Answer::Refuse(refusal) => format!("no ({})", show_refusal(refusal)),
     };
     let input = format!("current epoch {current}, a request of epoch {heard}, the answer is {decision}");
     let result = score::with_input(&input, || steps(Epoch(current), Epoch(heard), verdict));
@@ -42,6 +42,21 @@ fn orders(trace: &mut Trace) -> Result<(), Broken> {
     show_steps(trace, 7, 8, Answer::Refuse(Refusal::MasterIsUp));
     show_steps(trace, 8, 8, Answer::Refuse(Refusal::AlreadyVoted(Epoch(8))));
     show_steps(trace, 8, 7, Answer::Refuse(Refusal::OldEpoch { asked: Epoch(7), current: Epoch(8) }));
+    show_steps(trace, 0, 1, Answer::Grant(Epoch(1)));
+    // The voter has missed several elections.
+    show_steps(trace, 7, 20, Answer::Grant(Epoch(20)));
+    for refusal in [
+        Refusal::NoVoice,
+        Refusal::IsMaster,
+        Refusal::MasterUnknown,
+        Refusal::MasterIsUp,
+        Refusal::TooSoon { wait: Millis(500) },
+        Refusal::OldSlots { slot: slot(1), held: Epoch(4), asked: Epoch(3) },
+    ] {
+        for heard in [5, 7, 20] {
+            show_steps(trace, 7, heard, Answer::Refuse(refusal));
+        }
+    }
     Ok(())
 }
 
@@ -62,7 +77,7 @@ fn order_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut given: BTreeMap<Epoch, char> = BTreeMap::new();
     for _ in 0..rng.between(2, 8) {
         let candidate = ['a', 'b', 'c'][rng.below(3) as usize];
-        let heard = Epoch(memory.current.0 + rng.below(2));
+        let heard = Epoch(memory.current.0 + one_of(&mut rng, &[0, 0, 0, 1, 1, 9]));
         let current = memory.current.max(heard);
         let verdict = if memory.voted < current {
             Answer::Grant(current)

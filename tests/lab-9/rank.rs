@@ -21,6 +21,7 @@ fn ranks(trace: &mut Trace) -> Result<(), Broken> {
     show_rank(trace, 100, &[(100, false), (100, false)]);
     show_rank(trace, 100, &[(110, true), (120, false)]);
     show_rank(trace, 0, &[(0, false), (1, false), (2, true)]);
+    show_rank(trace, 100, &Vec::from_iter((101..=120).map(|offset| (offset, false))));
     for (rank, random) in [(0, 0), (0, 499), (1, 0), (1, 250), (2, 499), (5, 7)] {
         show_delay(trace, rank, random);
     }
@@ -30,8 +31,11 @@ fn ranks(trace: &mut Trace) -> Result<(), Broken> {
 fn rank_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("ranks and delays");
     let mut rng = Rng::new(seed);
-    let siblings: Vec<(u64, bool)> = (0..rng.below(6)).map(|_| (rng.below(8), rng.chance(25))).collect();
-    show_rank(trace, rng.below(8), &siblings);
-    show_delay(trace, rng.below(6) as usize, rng.below(500));
+    let base = counter_base(seed);
+    // A replica that has no data yet reports offset 0.
+    let offset = |rng: &mut Rng| if rng.chance(10) { 0 } else { base + rng.below(8) };
+    let siblings: Vec<(u64, bool)> = (0..rng.below(6)).map(|_| (offset(&mut rng), rng.chance(25))).collect();
+    show_rank(trace, offset(&mut rng), &siblings);
+    show_delay(trace, rng.between(0, 20) as usize, rng.below(500));
     Ok(())
 }

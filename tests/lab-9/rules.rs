@@ -102,7 +102,7 @@ macro_rules! rules {
                 }
 
                 fn hear_vote(&mut self, voter: NodeId, epoch: Epoch) -> bool {
-                    let name = super::initial(&voter);
+                    let name = super::short_id(&voter);
                     let hear_vote = || self.0.hear_vote(voter, true, epoch);
                     score::with_input(format_args!("a vote of {name}, epoch {epoch}"), hear_vote)
                 }

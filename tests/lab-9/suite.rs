@@ -3,6 +3,7 @@
 // any others from the reference (9.3 to 9.5), so one wrong answer fails only one exercise.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use core_types::{Broken, Epoch, Millis, NodeId, Offset, Rng, Slot, SlotSet};
 use lab::age::{MasterLink, Validity, too_old};
@@ -46,13 +47,16 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A node ID that repeats one character, so that traces can show the node as that character.
+/// A node ID that traces show as one character. The character is in the middle, because real IDs may begin
+/// and end alike.
 fn id(ch: char) -> NodeId {
-    NodeId::parse(ch.to_string().repeat(NodeId::LEN).as_bytes()).expect("forty characters")
+    let mut bytes = [b'0'; NodeId::LEN];
+    bytes[NodeId::LEN / 2] = ch as u8;
+    NodeId::parse(&bytes).expect("forty characters")
 }
 
-fn initial(id: &NodeId) -> char {
-    id.as_str().chars().next().unwrap_or('?')
+fn short_id(id: &NodeId) -> char {
+    char::from(id.as_str().as_bytes()[NodeId::LEN / 2])
 }
 
 fn slot(number: u16) -> Slot {
@@ -68,8 +72,65 @@ fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     if items.is_empty() { "none".into() } else { items.join(" ") }
 }
 
-/// The current time in the scenarios. It is large, so that subtracting an age never underflows.
-const NOW: Millis = Millis(1_000_000);
+/// Records a call whose input has parts separated by semicolons. A verdict truncates long lines, so the parts
+/// that do not fit go into a note above the row.
+fn wrapped_call(trace: &mut Trace, input: &str, result: String) {
+    const WIDTH: usize = 115;
+    let end = input.get(..WIDTH).and_then(|start| start.rfind("; ")).unwrap_or(input.len());
+    let (row, rest) = input.split_at(end);
+    if let Some(rest) = rest.strip_prefix("; ") {
+        trace.note(Millis::ZERO, None, format!("the next row also has: {rest}"));
+    }
+    trace.call(row, result);
+}
+
+/// Formats sorted slot numbers. A long run is shown as a range.
+fn show_slots(numbers: impl IntoIterator<Item = u16>) -> String {
+    let numbers: Vec<u16> = numbers.into_iter().collect();
+    list(numbers.chunk_by(|a, b| a + 1 == *b).map(|run| match run {
+        [first, .., last] if run.len() > 4 => format!("{first}-{last}"),
+        _ => list(run),
+    }))
+}
+
+fn show_range(range: &RangeInclusive<u16>) -> String {
+    let (first, last) = (range.start(), range.end());
+    if first == last { first.to_string() } else { format!("{first}-{last}") }
+}
+
+/// Returns ascending ranges of slots, some adjacent and some with a gap between them.
+fn random_ranges(rng: &mut Rng, count: u64) -> Vec<RangeInclusive<u16>> {
+    let mut next = 0;
+    let range = |_| {
+        let first = next + one_of(rng, &[0, 0, 1, 60]);
+        next = first + one_of(rng, &[1, 1, 1, 5, 20]);
+        first..=next - 1
+    };
+    (0..count).map(range).collect()
+}
+
+fn one_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    *rng.pick(choices).expect("at least one choice")
+}
+
+/// A value from which offsets or epochs count up. Only later seeds cross the limit of 32 bits, so that most
+/// verdicts show short numbers.
+fn counter_base(seed: u64) -> u64 {
+    if (150..200).contains(&seed) { u64::from(u32::MAX) - 2 } else { 0 }
+}
+
+/// The time at which a run starts. The simulator's clock starts at 0, and a real node's does not.
+fn start_time(seed: u64) -> u64 {
+    if seed < 350 { 0 } else { NOW.0 }
+}
+
+fn random_node_timeout(rng: &mut Rng) -> u64 {
+    let limit = one_of(rng, &[1000, 3000, 3000, 15_000, 120_000]);
+    rng.between(1, limit)
+}
+
+/// The current time in the scenarios. Like a real node's clock, it counts from 1970.
+const NOW: Millis = Millis(1_800_000_000_123);
 
 fn ago(millis: u64) -> Millis {
     Millis(NOW.0 - millis)

@@ -11,7 +11,11 @@ struct Winner {
 impl Winner {
     fn show(&self) -> String {
         let role = if self.is_master { "a master" } else { "a replica" };
-        format!("{role} of epoch {} with slots {}", self.epoch, list(self.slots.iter()))
+        format!(
+            "{role} of epoch {} with slots {}",
+            self.epoch,
+            show_slots(self.slots.iter().map(Slot::number))
+        )
     }
 }
 
@@ -31,7 +35,13 @@ fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
         }
     }
     let sent = if sent.is_empty() { format!("tells nobody: {}", winner.show()) } else { sent.join("; ") };
-    trace.call(format!("my epoch {mine}, elected in {elected}, slots {}", list(slots.iter())), sent);
+    trace.call(
+        format!(
+            "my epoch {mine}, elected in {elected}, slots {}",
+            show_slots(slots.iter().map(Slot::number))
+        ),
+        sent,
+    );
 }
 
 fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
@@ -40,14 +50,17 @@ fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
     show_takeover(trace, 8, 8, &slot_set([1]));
     show_takeover(trace, 9, 8, &slot_set([1, 2]));
     show_takeover(trace, 0, 1, &slot_set([5]));
+    show_takeover(trace, 3, 8, &SlotSet::full());
+    // A shard without slots can fail over, too.
+    show_takeover(trace, 3, 8, &SlotSet::new());
     Ok(())
 }
 
 fn takeover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the winner");
     let mut rng = Rng::new(seed);
-    let count = rng.between(1, 5);
-    let slots = slot_set((0..count).map(|_| rng.below(16_384) as u16));
-    show_takeover(trace, rng.below(9), rng.between(1, 9), &slots);
+    let (count, base) = (rng.below(4), counter_base(seed));
+    let slots = slot_set(random_ranges(&mut rng, count).into_iter().flatten());
+    show_takeover(trace, base + rng.below(9), base + rng.between(1, 9), &slots);
     Ok(())
 }

@@ -2,23 +2,27 @@
 
 /// A vote request, and all the voter's state that affects the decision.
 #[derive(Clone, Copy)]
-struct Case {
+struct Case<'a> {
+    now: Millis,
     has_voice: bool,
     asked: u64,
     current: u64,
     voted: u64,
     asker: Asker,
     forced: bool,
-    /// The configuration epoch in the request, which claims slots 1 and 2.
+    /// The configuration epoch in the request.
     config: u64,
-    /// The epochs of the owners of slots 1 and 2 in the voter's table. All other slots have epoch 99.
-    owners: [Option<u64>; 2],
+    /// The requested slots.
+    ranges: &'a [RangeInclusive<u16>],
+    /// The epoch of each range's owner in the voter's table. All other slots have the current epoch.
+    owners: &'a [Option<u64>],
     timeout: u64,
 }
 
 const REPLICA: Asker = Asker::Replica { master_failed: true, voted_at: None };
 
-const GOOD: Case = Case {
+const GOOD: Case<'_> = Case {
+    now: NOW,
     has_voice: true,
     asked: 8,
     current: 8,
@@ -26,7 +30,8 @@ const GOOD: Case = Case {
     asker: REPLICA,
     forced: false,
     config: 3,
-    owners: [Some(3), Some(3)],
+    ranges: &[1..=1, 2..=2],
+    owners: &[Some(3), Some(3)],
     timeout: 15_000,
 };
 
@@ -45,19 +50,20 @@ fn show_refusal(refusal: Refusal) -> String {
     }
 }
 
-/// Returns every refusal that applies to this case. An answer may give any of them.
-fn true_refusals(case: &Case) -> Vec<Refusal> {
+/// Returns every refusal that applies to this case. An answer may give any of them. The first slot of a
+/// range represents the whole range.
+fn true_refusals(case: &Case<'_>) -> Vec<Refusal> {
     let [asked, current, voted, config] = [case.asked, case.current, case.voted, case.config].map(Epoch);
     let (is_up, wait) = match case.asker {
         Asker::Replica { master_failed, voted_at } => {
-            (!master_failed, voted_at.map(|at| (at + Millis(2 * case.timeout)).since(NOW)))
+            (!master_failed, voted_at.map(|at| (at + Millis(2 * case.timeout)).since(case.now)))
         }
         _ => (false, None),
     };
-    let newer_owner = |number: u16| {
-        let held = Epoch(case.owners[usize::from(number) - 1]?);
-        (held > config).then_some(Refusal::OldSlots { slot: slot(number), held, asked: config })
-    };
+    let newer_owners = case.ranges.iter().zip(case.owners).map(|(range, owner)| {
+        let held = Epoch((*owner)?);
+        (held > config).then_some(Refusal::OldSlots { slot: slot(*range.start()), held, asked: config })
+    });
     let refusals = [
         (!case.has_voice).then_some(Refusal::NoVoice),
         (asked < current).then_some(Refusal::OldEpoch { asked, current }),
@@ -66,14 +72,12 @@ fn true_refusals(case: &Case) -> Vec<Refusal> {
         (case.asker == Asker::OfUnknown).then_some(Refusal::MasterUnknown),
         (is_up && !case.forced).then_some(Refusal::MasterIsUp),
         wait.filter(|wait| *wait > Millis::ZERO).map(|wait| Refusal::TooSoon { wait }),
-        newer_owner(1),
-        newer_owner(2),
     ];
-    refusals.into_iter().flatten().collect()
+    refusals.into_iter().chain(newer_owners).flatten().collect()
 }
 
-fn ask_for_vote(trace: &mut Trace, case: &Case) {
-    let wanted = slot_set([1, 2]);
+fn ask_for_vote(trace: &mut Trace, case: &Case<'_>) {
+    let wanted = slot_set(case.ranges.iter().cloned().flatten());
     let request = Request {
         epoch: Epoch(case.asked),
         config_epoch: Epoch(case.config),
@@ -86,20 +90,30 @@ fn ask_for_vote(trace: &mut Trace, case: &Case) {
         last_vote_epoch: Epoch(case.voted),
         node_timeout: Millis(case.timeout),
     };
-    let owner = |slot: Slot| match slot.number() {
-        1 => case.owners[0].map(Epoch),
-        2 => case.owners[1].map(Epoch),
-        _ => Some(Epoch(99)),
-    };
+    let range_of = |slot: Slot| case.ranges.iter().position(|range| range.contains(&slot.number()));
+    let owner = |slot| range_of(slot).map_or(Some(case.current), |index| case.owners[index]).map(Epoch);
     let refusals = true_refusals(case);
-    let verdict = match answer(NOW, &voter, case.asker, &request, owner) {
+    let applies = |mut refusal| {
+        if let Refusal::OldSlots { slot: named, .. } = &mut refusal
+            && let Some(index) = range_of(*named)
+        {
+            *named = slot(*case.ranges[index].start());
+        }
+        refusals.contains(&refusal)
+    };
+    let input = show_request(case);
+    let verdict = match score::with_input(&input, || answer(case.now, &voter, case.asker, &request, owner)) {
         Answer::Grant(epoch) => format!("the vote of epoch {epoch}"),
         // All correct answers produce the same trace line.
-        Answer::Refuse(refusal) if refusals.contains(&refusal) => {
+        Answer::Refuse(refusal) if applies(refusal) => {
             format!("no: {}", refusals.into_iter().map(show_refusal).collect::<Vec<_>>().join(", or "))
         }
         Answer::Refuse(refusal) => format!("no: {}", show_refusal(refusal)),
     };
+    wrapped_call(trace, &input, verdict);
+}
+
+fn show_request(case: &Case<'_>) -> String {
     let mut text = match case.asker {
         Asker::Master => "a master asks".to_string(),
         Asker::OfUnknown => "a replica of an unknown master asks".into(),
@@ -107,21 +121,24 @@ fn ask_for_vote(trace: &mut Trace, case: &Case) {
         Asker::Replica { .. } => "its master is up".into(),
     };
     if let Asker::Replica { voted_at: Some(at), .. } = case.asker {
-        text += &format!(", voted about it {} ago", NOW.since(at));
+        text += &format!(", voted about it {} ago", case.now.since(at));
     }
     if case.forced {
         text += ", forced";
     }
     text += &format!("; epoch {}, current {}, voted in {}", case.asked, case.current, case.voted);
-    if case.owners != [Some(case.config); 2] {
-        let epoch = |owner: Option<u64>| owner.map_or("-".into(), |epoch| format!("@{epoch}"));
-        let [one, two] = case.owners.map(epoch);
-        text += &format!("; slots {one} {two}, asked @{}", case.config);
+    let epochs = case.owners.iter().map(|owner| owner.map_or("unowned".into(), |epoch| format!("@{epoch}")));
+    if case.ranges != GOOD.ranges {
+        let slots =
+            case.ranges.iter().zip(epochs).map(|(range, epoch)| format!("{}:{epoch}", show_range(range)));
+        text += &format!("; slots {}, asked @{}", list(slots), case.config);
+    } else if case.owners != [Some(case.config); 2] {
+        text += &format!("; slots {}, asked @{}", list(epochs), case.config);
     }
     if !case.has_voice {
         text += "; I have no slots";
     }
-    trace.call(text, verdict);
+    text
 }
 
 fn votes(trace: &mut Trace) -> Result<(), Broken> {
@@ -129,7 +146,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(
         Millis::ZERO,
         None,
-        "node timeout 15000ms; the request is for slots 1 and 2; @3 means a configuration of epoch 3",
+        "node timeout 15000ms; slots 1 and 2, unless a row names others; @3 means a configuration of epoch 3",
     );
     let voted = |millis| Asker::Replica { master_failed: true, voted_at: Some(ago(millis)) };
     let up = Asker::Replica { master_failed: false, voted_at: None };
@@ -150,19 +167,28 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
         Case { asker: voted(30_000), ..GOOD },
         Case { asker: voted(15_001), ..GOOD },
         Case { asker: voted(1), forced: true, ..GOOD },
-        Case { owners: [Some(4), Some(3)], ..GOOD },
-        Case { owners: [Some(3), Some(4)], ..GOOD },
-        Case { owners: [Some(5), Some(4)], ..GOOD },
-        Case { owners: [None, Some(2)], ..GOOD },
-        Case { owners: [None, None], config: 0, ..GOOD },
+        Case { owners: &[Some(4), Some(3)], ..GOOD },
+        Case { owners: &[Some(3), Some(4)], ..GOOD },
+        Case { owners: &[Some(5), Some(4)], ..GOOD },
+        Case { owners: &[None, Some(2)], ..GOOD },
+        Case { owners: &[None, None], config: 0, ..GOOD },
+        Case { owners: &[None, Some(4)], ..GOOD },
+        Case { owners: &[Some(4), None], ..GOOD },
+        // A shard without slots also holds elections.
+        Case { ranges: &[], owners: &[], ..GOOD },
+        Case { ranges: &[], owners: &[], asker: up, forced: true, ..GOOD },
+        // A single migrated slot can be anywhere among thousands.
+        Case { ranges: &[1..=16_382, 16_383..=16_383], owners: &[Some(3), Some(4)], ..GOOD },
+        Case { ranges: &[0..=776, 777..=777, 778..=5460], owners: &[Some(3), Some(4), Some(3)], ..GOOD },
+        Case { ranges: &[0..=776, 778..=5460], ..GOOD },
         Case { voted: 3, ..GOOD },
-        Case { owners: [Some(5), Some(5)], forced: true, ..GOOD },
+        Case { owners: &[Some(5), Some(5)], forced: true, ..GOOD },
         // Several reasons apply, and any of them is accepted.
         Case { has_voice: false, asked: 7, voted: 8, ..GOOD },
         Case { asked: 7, voted: 8, asker: up, ..GOOD },
         Case { voted: 8, asker: up, ..GOOD },
-        Case { asker: Asker::Master, owners: [Some(9), Some(9)], ..GOOD },
-        Case { asker: voted(10), owners: [Some(9), Some(9)], ..GOOD },
+        Case { asker: Asker::Master, owners: &[Some(6), Some(6)], ..GOOD },
+        Case { asker: voted(10), owners: &[Some(6), Some(6)], ..GOOD },
     ];
     for case in &cases {
         ask_for_vote(trace, case);
@@ -170,41 +196,49 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Tests one random request or, for every fourth seed, simulates a whole election.
+/// Tests random requests or, for every fourth seed, simulates a whole election.
 fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     if seed % 4 == 3 {
         return run_world(seed, trace, UnderTest::Votes);
     }
     *trace = Trace::table("the vote rule");
     let mut rng = Rng::new(seed);
-    let timeout = rng.between(500, 15_000);
-    let current = rng.between(2, 6);
-    let config = rng.below(5);
-    let epoch = |rng: &mut Rng| match rng.below(8) {
+    let timeout = random_node_timeout(&mut rng);
+    // The simulator's clock starts at 0.
+    let now = if rng.chance(75) { NOW } else { Millis(rng.below(3 * timeout)) };
+    trace.note(Millis::ZERO, None, format!("1. node timeout {timeout}ms; the time is {now}"));
+    for _ in 0..4 {
+        random_request(trace, &mut rng, now, timeout, counter_base(seed));
+    }
+    Ok(())
+}
+
+fn random_request(trace: &mut Trace, rng: &mut Rng, now: Millis, timeout: u64, base: u64) {
+    // A replica asks in a later epoch than its master's, and no epoch exceeds the voter's current one.
+    let config = base + rng.below(5);
+    let asked = config + one_of(rng, &[1, 1, 2, 5, 300]);
+    let current = if rng.chance(85) { asked } else { asked + one_of(rng, &[1, 2, 50]) };
+    let voted = if rng.chance(85) { rng.between(base, current - 1) } else { current };
+    let count = rng.below(4);
+    let ranges = random_ranges(rng, count);
+    let owner = |_| match rng.below(8) {
         0 => None,
-        1 => Some(config + 1),
-        _ => Some(rng.below(config + 1)),
+        1 => Some(rng.between(config + 1, current)),
+        2..=4 => Some(config),
+        _ => Some(rng.between(base, config)),
     };
+    let owners: Vec<Option<u64>> = (0..count).map(owner).collect();
+    let elapsed = if rng.chance(10) { 0 } else { near(rng, 2 * timeout) };
     let asker = match rng.below(12) {
         0 => Asker::Master,
         1 => Asker::OfUnknown,
         _ => Asker::Replica {
             master_failed: rng.chance(80),
-            voted_at: rng.chance(40).then(|| ago(near(&mut rng, 2 * timeout))),
+            voted_at: (voted > 0 && rng.chance(40)).then(|| now - Millis(elapsed)),
         },
     };
-    trace.note(Millis::ZERO, None, format!("node timeout {timeout}ms"));
-    let case = Case {
-        has_voice: rng.chance(93),
-        asked: if rng.chance(85) { current } else { current - 1 },
-        current,
-        voted: if rng.chance(85) { rng.below(current) } else { current },
-        asker,
-        forced: rng.chance(20),
-        config,
-        owners: [epoch(&mut rng), epoch(&mut rng)],
-        timeout,
-    };
+    let (has_voice, forced) = (rng.chance(93), rng.chance(30));
+    let (ranges, owners) = (&ranges, &owners);
+    let case = Case { now, has_voice, asked, current, voted, asker, forced, config, ranges, owners, timeout };
     ask_for_vote(trace, &case);
-    Ok(())
 }

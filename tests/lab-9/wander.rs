@@ -25,7 +25,7 @@ fn shard(spec: &str) -> Shard {
 }
 
 fn show_shard(shard: &Shard) -> String {
-    let mut text = initial(&shard.master).to_string();
+    let mut text = short_id(&shard.master).to_string();
     let mut parts = Vec::new();
     parts.extend(shard.failed.then_some("failed".to_string()));
     parts.extend((!shard.has_slots).then_some("no slots".to_string()));
@@ -42,7 +42,7 @@ fn show_shard(shard: &Shard) -> String {
         } else {
             ""
         };
-        format!("{}{sign}", initial(&replica.id))
+        format!("{}{sign}", short_id(&replica.id))
     });
     format!("{text}: {}", list(replicas))
 }
@@ -52,8 +52,7 @@ fn show_orphan(trace: &mut Trace, shard: &Shard) {
 }
 
 fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
-    let place = destination(NOW, migrant, shards);
-    let mut text = format!("{} of {}", initial(&migrant.me), initial(&migrant.master));
+    let mut text = format!("{} of {}", short_id(&migrant.me), short_id(&migrant.master));
     if migrant.barrier != 1 {
         text += &format!(", barrier {}", migrant.barrier);
     }
@@ -64,16 +63,20 @@ fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Sha
         text += ", cluster down";
     }
     let shown: Vec<String> = shards.iter().map(show_shard).collect();
-    trace.call(
-        format!("{text}; {}", shown.join("; ")),
-        place.map_or("stays".into(), |master| format!("moves to {}", initial(&master))),
+    let input = format!("{text}; {}", shown.join("; "));
+    let target = score::with_input(&input, || destination(NOW, migrant, shards));
+    wrapped_call(
+        trace,
+        &input,
+        target.map_or("stays".into(), |master| format!("moves to {}", short_id(&master))),
     );
-    place
+    target
 }
 
 fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
-    for spec in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:"] {
+    for spec in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:", "P~9000:a", "P!~9000:"]
+    {
         show_orphan(trace, &shard(spec));
     }
     let migrant = |me, master| MigrationCandidate {
@@ -89,7 +92,7 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
         (a, vec!["A:ab", orphaned, "Q:c"]),
         (migrant('b', 'A'), vec!["A:ab", orphaned, "Q:c"]),
         (a, vec!["A:ab", "P~5000:", "Q:c"]),
-        (a, vec!["A:ab", "P:", "Q:c"]),
+        (a, vec!["A:ab", "P~0:", "Q:c"]),
         (a, vec!["A:a", orphaned, "Q:c"]),
         (MigrationCandidate { barrier: 2, ..a }, vec!["A:ab", orphaned]),
         (MigrationCandidate { barrier: 2, ..a }, vec!["A:abc", orphaned]),
@@ -106,11 +109,19 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
         (MigrationCandidate { allowed: false, ..a }, vec!["A:ab", orphaned]),
         (MigrationCandidate { serving: false, ..a }, vec!["A:ab", orphaned]),
         (a, vec!["A!:ab", orphaned]),
-        (a, vec!["A:ab", "R~9000:", orphaned]),
+        (a, vec!["A:ab", orphaned, "R~9000:"]),
         (a, vec!["A:ab", "P~100:", "R~9000:"]),
         (a, vec!["A:ab", "P-~9000:", "R~6000:"]),
-        (a, vec!["A:ab", "P1~9000:"]),
-        (a, vec!["A:ab", "P!~9000:"]),
+        (a, vec!["A:ab", "P1:"]),
+        (a, vec!["A:ab", "P!:"]),
+        (a, vec!["A:ab", orphaned, "Q!:cde"]),
+        (migrant('b', 'A'), vec!["A:bc", orphaned, "Q:ad"]),
+        (migrant('a', 'Q'), vec!["A:bc", orphaned, "Q:ad"]),
+        (migrant('b', 'A'), vec!["A:bc", orphaned, "Q:a!de"]),
+        (migrant('b', 'A'), vec!["A:bc", orphaned, "Q-:ad"]),
+        (a, vec!["A-:ab", orphaned]),
+        (a, vec!["A:ab", "P~86400000:"]),
+        // This replica's master has just become a replica itself.
         (migrant('x', 'X'), vec!["A:ab", orphaned]),
     ];
     for (migrant, spec) in cases {
@@ -120,44 +131,69 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
+/// Returns shards sorted by ID, as the node lists them. A replica's ID is unrelated to its master's.
+fn random_shards(rng: &mut Rng) -> Vec<Shard> {
+    let mut names: Vec<char> = ('a'..='z').collect();
+    let (masters, usual_count) =
+        (one_of(rng, &["A", "AP", "ABP", "ABP", "ABPQ", "ABPQ"]), one_of(rng, &[2, 2, 3, 5]));
+    let shard = |master| {
+        let count = one_of(rng, &[0, 0, 1, usual_count, usual_count, usual_count + 1]);
+        let replica = |_| {
+            let name = names.remove(rng.below(names.len() as u64) as usize);
+            // `FAIL` replaces `PFAIL`.
+            let failed = rng.chance(20);
+            Replica { id: id(name), failed, suspected: !failed && rng.chance(12) }
+        };
+        let mut replicas: Vec<Replica> = (0..count).map(replica).collect();
+        replicas.sort_by_key(|replica| replica.id);
+        let (failed, had_replicas) = (rng.chance(8), count > 0 || rng.chance(90));
+        let orphan = !failed && had_replicas && replicas.iter().all(|replica| replica.failed);
+        let age = if rng.chance(40) { near(rng, 5000) } else { rng.between(5001, 99_000) };
+        let orphan_since = orphan.then(|| ago(age));
+        Shard { master: id(master), failed, has_slots: rng.chance(88), had_replicas, orphan_since, replicas }
+    };
+    masters.chars().map(shard).collect()
+}
+
+/// Shows the small cluster with this index, if there is one. Each has an orphan that is due, so only the
+/// replicas and the barrier decide.
+fn small_cluster(trace: &mut Trace, index: usize) {
+    const MINE: [&str; 12] =
+        ["c", "cd", "cd?", "cd!", "b?c", "b!c", "b!cd", "cde", "cd?e", "cd?e?", "cd!e", "cdef"];
+    const OTHER: [&str; 14] = [
+        "Q:a", "Q:ax", "Q:xy", "Q:a?x", "Q:a!x", "Q:a!xy", "Q:axy", "Q:xyz", "Q:xyz?", "Q:xyz!", "Q!:ax",
+        "Q!:xyz", "Q-:ax", "Q-:xyz",
+    ];
+    let Some(other) = OTHER.get(index / MINE.len()) else { return };
+    let shards = [&format!("A:{}", MINE[index % MINE.len()]), "P~5001:", other].map(shard);
+    for barrier in 0..4 {
+        let migrant =
+            MigrationCandidate { me: id('c'), master: id('A'), allowed: true, barrier, serving: true };
+        show_migration(trace, &migrant, &shards);
+    }
+}
+
 /// Tests random clusters in which all replicas have the same view. At most one replica may migrate.
 fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     let mut rng = Rng::new(seed);
-    let mut names = "abcdefghij".chars();
-    let mut shards: Vec<Shard> = Vec::new();
-    for master in ['A', 'B', 'P', 'Q'] {
-        let replicas = names.by_ref().take(rng.below(4) as usize);
-        let replicas: Vec<Replica> = replicas
-            .map(|name| Replica { id: id(name), failed: rng.chance(20), suspected: rng.chance(10) })
-            .collect();
-        let orphan = replicas.iter().all(|replica| replica.failed);
-        shards.push(Shard {
-            master: id(master),
-            failed: rng.chance(8),
-            has_slots: rng.chance(90),
-            had_replicas: rng.chance(90),
-            orphan_since: orphan.then(|| ago(near(&mut rng, 5000))),
-            replicas,
-        });
-    }
-    let barrier = rng.below(3) as usize;
+    let shards = random_shards(&mut rng);
+    let barrier = one_of(&mut rng, &[0, 1, 1, 1, 2, 3, 4]);
     let (allowed, serving) = (rng.chance(95), rng.chance(95));
     // `destination` calls `is_orphan`, so a mistake in that function must show first.
     for shard in &shards {
-        show_orphan(trace, shard);
+        // The node updates `orphan_since` only after this call, so it may be out of date.
+        let was_orphan = rng.chance(50);
+        show_orphan(trace, &Shard { orphan_since: was_orphan.then(|| ago(9000)), ..shard.clone() });
     }
+    small_cluster(trace, seed as usize);
     let mut moved: Vec<char> = Vec::new();
-    for place in 0..shards.len() {
-        for replica in shards[place].replicas.clone() {
-            let migrant = MigrationCandidate {
-                me: replica.id,
-                master: shards[place].master,
-                allowed,
-                barrier,
-                serving,
-            };
-            moved.extend(show_migration(trace, &migrant, &shards).map(|_| initial(&replica.id)));
+    for shard in &shards {
+        // A node never flags itself.
+        for replica in shard.replicas.iter().filter(|replica| !replica.failed && !replica.suspected) {
+            let migrant =
+                MigrationCandidate { me: replica.id, master: shard.master, allowed, barrier, serving };
+            moved.extend(show_migration(trace, &migrant, &shards).map(|_| short_id(&replica.id)));
         }
     }
     if moved.len() > 1 {

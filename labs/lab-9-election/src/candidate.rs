@@ -147,6 +147,7 @@ impl Candidate {
     ///   attempt that expired before the replica could request votes can still be postponed.
     /// - The replica may request votes at exactly `at`. [`auth_timeout`] and [`retry_time`] are exceeded only
     ///   when *more* than that time has passed. `now.since(at)` is zero while `at` is in the future.
+    /// - After [`Act::Schedule`] or [`Act::Postpone`], the node sets its timer from the field `at`.
     /// - After [`Act::Win`], the candidate is reset to its initial state.
     ///
     /// During a manual failover (`Begun` or `Ready`), a new attempt has no delay and rank 0, no attempt is

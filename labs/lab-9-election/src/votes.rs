@@ -130,7 +130,8 @@ impl fmt::Display for Refusal {
 /// 9.3. If several apply, return any one.
 ///
 /// `owner_epoch` returns the configuration epoch of a slot's owner in the voter's table, or `None` if the
-/// slot has no owner (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`).
+/// slot has no owner (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`). Such a slot is no reason to
+/// refuse, but the other slots must still be checked. A request may also have no slots at all.
 ///
 /// `now.since(earlier)` is the elapsed time.
 pub fn answer(

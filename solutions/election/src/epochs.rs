@@ -18,8 +18,9 @@ pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> b
 /// here, for `CLUSTER BUMPEPOCH`, and for `CLUSTER FAILOVER TAKEOVER`.
 ///
 /// `mine` is this node's configuration epoch, `current` is the greatest epoch that it has seen, and `others`
-/// are the configuration epochs of all known nodes. The new epoch is `current` plus one. Returns `None` if
-/// neither `current` nor any of `others` is greater than `mine`, unless `mine` is 0, the initial epoch.
+/// are the configuration epochs of all known nodes, including this one. The new epoch is `current` plus one.
+/// Returns `None` if neither `current` nor any of `others` is greater than `mine`, unless `mine` is 0, the
+/// initial epoch.
 ///
 /// Two nodes that do this at the same time get the same epoch; see [`yields`].
 /// (`clusterBumpConfigEpochWithoutConsensus` in Redis's `cluster.c`)

@@ -59,6 +59,7 @@ pub struct MigrationCandidate {
 pub type Wanderer = MigrationCandidate;
 
 /// Whether this master is an orphan: it has not failed, but all its former replicas have failed or left.
+/// The node updates `orphan_since` from the result, so that field may still be out of date.
 pub fn is_orphan(shard: &Shard) -> bool {
     // <exercise 9.10 is_orphan>
     !shard.failed && shard.had_replicas && shard.replicas.iter().all(|replica| replica.failed)
@@ -71,9 +72,12 @@ pub fn is_orphan(shard: &Shard) -> bool {
 /// - Its master has not failed, and has more good replicas than the barrier. Good means neither failed nor
 ///   suspected; this replica counts, too.
 /// - Its master has at least two replicas that have not failed, and no living master has more.
-/// - It has the smallest ID among the replicas, failed or not, of all masters with that same count.
+/// - It has the smallest ID among the replicas, failed or not, of all living masters with that same count.
+///   The replicas of a failed master are skipped, because they must hold an election.
 /// - A master with slots has been an orphan for more than [`ORPHAN_DELAY`]. If there are several, the replica
 ///   migrates to the one with the smallest ID.
+///
+/// If its master has just become a replica, that master is missing from `shards`, and this replica stays.
 pub fn destination(now: Millis, wanderer: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
     // <exercise 9.10 destination>
     let living = |shard: &&Shard| !shard.failed;

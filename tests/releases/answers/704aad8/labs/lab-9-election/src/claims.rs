@@ -1,0 +1,70 @@
+//! Resolves conflicts when two masters claim the same slot.
+//!
+//! A master's *claim* is the slots and the configuration epoch in its heartbeat. For each slot, the greater
+//! epoch wins. A master that missed a failover returns with an old epoch, so it cannot take its slots back. A
+//! node that knows the newer owner sends the old master an `UPDATE`.
+
+use core_types::{Epoch, NodeId, Slot, SlotSet};
+
+/// Returns the claimed slots that change owner in this node's table, each once, in any order. `by` is the
+/// claimant, and `epoch` its configuration epoch. The chapter gives the rules, before and in exercise 9.7.
+///
+/// `owner` returns a slot's owner, which may be the claimant, with its configuration epoch. It returns `None`
+/// if the slot has no owner, or if its owner no longer claims it.
+///
+/// No claim wins a slot that this node is `importing`: `CLUSTER SETSLOT` will assign it after the migration.
+pub fn won(
+    claimed: &SlotSet,
+    by: NodeId,
+    epoch: Epoch,
+    owner: impl Fn(Slot) -> Option<(NodeId, Epoch)>,
+    importing: impl Fn(Slot) -> bool,
+) -> Vec<Slot> {
+    // <exercise 9.7 won>
+    claimed
+        .iter()
+        .filter(|&slot| match owner(slot) {
+            _ if importing(slot) => false,
+            None => true,
+            Some((owner, _)) if owner == by => false,
+            Some((_, theirs)) => theirs < epoch,
+        })
+        .collect()
+    // </exercise>
+}
+
+/// If the claim is out of date, returns the newer owner, so that the claimant can be sent an `UPDATE`. The
+/// newer owner is never the claimant itself. The arguments are those of [`won`].
+///
+/// If there are several newer owners, return any one. An `UPDATE` lists all slots of that owner, and the next
+/// heartbeat reveals any other outdated slots.
+pub fn behind(
+    claimed: &SlotSet,
+    by: NodeId,
+    epoch: Epoch,
+    owner: impl Fn(Slot) -> Option<(NodeId, Epoch)>,
+) -> Option<NodeId> {
+    // <exercise 9.7 behind>
+    claimed.iter().filter_map(owner).find(|&(id, theirs)| id != by && theirs > epoch).map(|(id, _)| id)
+    // </exercise>
+}
+
+/// The slots that a claim has taken from this node or, if this node is a replica, from its master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Loss {
+    /// How many slots the claimant has taken.
+    pub lost: usize,
+    /// How many slots are left.
+    pub left: usize,
+    /// How many slots the claimant claims in total.
+    pub claimed: usize,
+}
+
+/// Whether this node becomes a replica of the claimant. `may_migrate` is `cluster-allow-replica-migration`.
+///
+/// The node calls this after every claim, even if it has lost nothing or has no slots.
+pub fn follows(loss: &Loss, may_migrate: bool) -> bool {
+    // <exercise 9.7 follows>
+    loss.lost > 0 && loss.left == 0 && (may_migrate || loss.claimed <= loss.lost)
+    // </exercise>
+}
