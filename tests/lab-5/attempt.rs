@@ -19,13 +19,18 @@ fn start(trace: &mut Trace, down: bool, busy: bool, last: Option<Millis>, timing
     trace.call(text, if may { "try" } else { "wait" });
 }
 
-fn over(trace: &mut Trace, since: u64, timing: &Timing) {
-    let over = lab::election_is_over(NOW, Attempt { at: Some(ago(since)) }, timing);
-    let text = format!("standing for election for {since}ms, failover-timeout {}", timing.failover_timeout);
+fn over(trace: &mut Trace, at: Millis, timing: &Timing) {
+    let over = lab::election_is_over(NOW, Attempt { at: Some(at) }, timing);
+    let age = if at > NOW {
+        format!("(the attempt begins in {})", at.since(NOW))
+    } else {
+        format!("for {}", NOW.since(at))
+    };
+    let text = format!("standing for election {age}, failover-timeout {}", timing.failover_timeout);
     trace.call(text, if over { "give up" } else { "go on" });
 }
 
-/// Checks that the random delays of several attempts are below the bound, and not all equal.
+/// Checks that the random delays of several attempts are below the bound, and spread out.
 fn delays(seed: u64) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut delays = Vec::new();
@@ -53,6 +58,14 @@ fn delays(seed: u64) -> Result<(), Broken> {
             format!("twenty attempts in a row all got the same delay: {}", delays[0]),
         ));
     }
+    // A sentinel acts every 100 ms, so only delays that end in different ticks separate two attempts.
+    let ticks: std::collections::BTreeSet<u64> = delays.iter().map(|delay| delay.0 / 100).collect();
+    if ticks.len() < 3 {
+        return Err(Broken::new(
+            "An attempt counts from its beginning plus a random part of a second.",
+            format!("the delays of twenty attempts are not spread over that second: {delays:?}"),
+        ));
+    }
     Ok(())
 }
 
@@ -61,35 +74,35 @@ fn attempts(trace: &mut Trace) -> Result<(), Broken> {
     let usual = timing(180_000);
     start(trace, true, false, None, &usual);
     start(trace, false, false, None, &usual);
-    start(trace, true, true, None, &usual);
+    start(trace, true, true, Some(ago(400_000)), &usual);
     start(trace, true, false, Some(ago(359_999)), &usual);
     start(trace, true, false, Some(ago(360_000)), &usual);
     start(trace, true, false, Some(ago(180_001)), &usual);
     start(trace, true, false, Some(NOW + Millis(400)), &usual);
     start(trace, true, false, Some(NOW + Millis(400)), &timing(1));
     for since in [9999, 10_000, 10_001] {
-        over(trace, since, &usual);
+        over(trace, ago(since), &usual);
     }
     for since in [3000, 3001] {
-        over(trace, since, &timing(3000));
+        over(trace, ago(since), &timing(3000));
     }
+    over(trace, NOW + Millis(400), &usual);
+    over(trace, NOW + Millis(400), &timing(100));
     delays(1)
 }
 
 fn attempt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("attempts");
     let mut rng = Rng::new(seed);
-    let mut timing = timing(rng.between(100, 60_000));
-    timing.periods.election_timeout = Millis(rng.between(100, 60_000));
-    let last = match rng.below(4) {
-        0 => None,
-        1 => Some(NOW + Millis(rng.below(1000))),
-        _ => Some(ago(near(&mut rng, timing.failover_timeout.0 * 2))),
-    };
-    start(trace, rng.chance(80), rng.chance(20), last, &timing);
-    let limit = timing.failover_timeout.min(timing.periods.election_timeout);
-    let since = near(&mut rng, limit.0);
+    let timing = Timing { failover_timeout: random_period(&mut rng), periods: random_periods(&mut rng) };
     trace.note(Millis::ZERO, None, format!("election timeout {}", timing.periods.election_timeout));
-    over(trace, since, &timing);
+    let began = |rng: &mut Rng, limit: Millis| {
+        if rng.chance(20) { NOW + Millis(rng.below(1000)) } else { random_time(rng, limit) }
+    };
+    for limit in [timing.failover_timeout, timing.periods.election_timeout] {
+        let last = rng.chance(85).then(|| began(&mut rng, timing.failover_timeout * 2));
+        start(trace, rng.chance(80), last.is_some() && rng.chance(20), last, &timing);
+        over(trace, began(&mut rng, limit), &timing);
+    }
     delays(seed)
 }

@@ -1,10 +1,32 @@
 // 5.1: one vote per epoch, saved before the reply.
 
+fn show_last_vote(leader: Option<RunId>, epoch: Epoch) -> String {
+    let candidate = match leader {
+        Some(leader) => letter(&leader).to_string(),
+        None if epoch == Epoch(0) => "nobody".into(),
+        None => "an unknown candidate".into(),
+    };
+    format!("voted for {candidate} in epoch {epoch}")
+}
+
+/// A sentinel's configuration file has both epochs, but not the candidate.
+fn restart(trace: &mut Trace, ballot: &mut Ballot) {
+    ballot.leader = None;
+    trace.call(
+        "the sentinel restarts",
+        format!("`leader` is None, `leader_epoch` is {}", ballot.leader_epoch),
+    );
+}
+
+fn announce_epoch(trace: &mut Trace, ballot: &mut Ballot, epoch: u64) {
+    ballot.current = ballot.current.max(Epoch(epoch));
+    trace.call(format!("a hello announces epoch {epoch}"), format!("current epoch {}", ballot.current));
+}
+
 fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: char) {
     let before = ballot.current;
     let answer = ballot.request(Vote { epoch: Epoch(epoch), candidate: id(candidate) });
-    let vote = answer.leader.map_or("nobody".to_string(), |leader| letter(&leader).to_string());
-    let mut text = format!("voted for {vote} in epoch {}", answer.leader_epoch);
+    let mut text = show_last_vote(answer.leader, answer.leader_epoch);
     if answer.voted {
         text += ", just now";
     }
@@ -27,28 +49,45 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     {
         ask_for_vote(trace, &mut ballot, epoch, candidate);
     }
-    ballot.current = Epoch(12);
-    trace.call("a hello announces epoch 12", "current epoch 12");
+    announce_epoch(trace, &mut ballot, 12);
     ask_for_vote(trace, &mut ballot, 12, 'b');
+
+    trace.note(Millis::ZERO, None, "a new sentinel");
+    let mut ballot = Ballot::default();
+    ask_for_vote(trace, &mut ballot, 0, 'a');
+
+    trace.note(Millis::ZERO, None, "a restart between two requests");
+    ask_for_vote(trace, &mut ballot, 7, 'a');
+    restart(trace, &mut ballot);
+    for epoch in [7, 6, 8] {
+        ask_for_vote(trace, &mut ballot, epoch, 'b');
+    }
     Ok(())
 }
 
 fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    // Start with a ballot as loaded from disk.
-    let leader_epoch = rng.below(5);
+    let base = random_base_epoch(&mut rng);
+    let leader_epoch = if rng.chance(25) { 0 } else { base + rng.below(3) };
     let mut ballot = Ballot {
         current: Epoch(leader_epoch + rng.below(3)),
-        leader: (leader_epoch > 0).then(|| id('a')),
+        leader: (leader_epoch > 0 && rng.chance(60)).then(|| id('a')),
         leader_epoch: Epoch(leader_epoch),
     };
-    let vote = ballot.leader.map_or("no vote".into(), |_| format!("voted for a in epoch {leader_epoch}"));
+    let vote = show_last_vote(ballot.leader, ballot.leader_epoch);
     *trace = Trace::table(format!("votes (at first: current epoch {}, {vote})", ballot.current));
     let mut given: Vec<(Epoch, RunId)> =
         ballot.leader.map(|leader| (ballot.leader_epoch, leader)).into_iter().collect();
-    for _ in 0..rng.between(1, 12) {
-        let epoch = Epoch(rng.below(9));
-        let candidate = ['a', 'b', 'c'][rng.below(3) as usize];
+    for round in 0..rng.between(1, 12) {
+        let lowest = base + round / 2;
+        if rng.chance(15) {
+            announce_epoch(trace, &mut ballot, lowest + rng.below(6));
+        }
+        if rng.chance(15) {
+            restart(trace, &mut ballot);
+        }
+        let epoch = Epoch(if rng.chance(10) { rng.below(3) } else { lowest + rng.below(5) });
+        let candidate = one_of(&mut rng, &['a', 'b', 'c']);
         let before = ballot;
         ask_for_vote(trace, &mut ballot, epoch.0, candidate);
         if ballot.current < before.current || ballot.leader_epoch < before.leader_epoch {

@@ -7,7 +7,7 @@ fn good(letter: char) -> Candidate {
         connected: true,
         alive_at: NOW,
         info_at: Some(NOW),
-        without_master: Millis(5000),
+        without_master: Millis::ZERO,
         priority: 100,
         offset: Offset(1000),
     }
@@ -23,9 +23,10 @@ fn show_candidate(candidate: &Candidate) -> String {
     };
     add(candidate.down, "down".into());
     add(!candidate.connected, "not connected".into());
-    add(candidate.alive_at != NOW, format!("last valid reply {} ago", NOW.since(candidate.alive_at)));
+    add(candidate.alive_at != NOW, format!("last valid reply {}", show_time(candidate.alive_at)));
     match candidate.info_at {
         None => add(true, "no INFO".into()),
+        Some(at) if at > NOW => add(true, format!("INFO dated {}", show_time(at))),
         Some(at) => add(at != NOW, format!("INFO {} old", NOW.since(at))),
     }
     add(
@@ -38,9 +39,8 @@ fn show_candidate(candidate: &Candidate) -> String {
 }
 
 fn pick(trace: &mut Trace, situation: &Situation, candidates: &[Candidate], periods: &Periods) {
+    let shown = list_replicas(trace, candidates, show_candidate);
     let chosen = lab::choose(NOW, situation, candidates, periods);
-    let shown: Vec<String> = candidates.iter().map(show_candidate).collect();
-    let shown = if shown.is_empty() { "no replica".to_string() } else { shown.join("; ") };
     trace.call(shown, chosen.map_or("nobody".into(), |index| format!("number {index}")));
 }
 
@@ -81,51 +81,55 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("which replica?");
-    let mut rng = Rng::new(seed);
-    let periods = Periods {
-        ping: Millis(rng.between(100, 2000)),
-        info: Millis(rng.between(1000, 10_000)),
-        ..Periods::default()
-    };
-    let situation = Situation {
-        master_down_since: rng.chance(80).then(|| ago(rng.below(20_000))),
-        down_after: Millis(rng.between(100, 5000)),
-    };
-    let down_for = situation.master_down_since.map_or(0, |at| NOW.since(at).0);
-    let info = if situation.master_down_since.is_some() { periods.ping.0 * 5 } else { periods.info.0 * 3 };
-    let mut candidates = Vec::new();
-    for letter in ['d', 'b', 'c', 'a'] {
-        candidates.push(Candidate {
-            id: rng.chance(90).then(|| id(letter)),
-            down: rng.chance(15),
-            connected: rng.chance(90),
-            alive_at: if rng.chance(20) { ago(near(&mut rng, periods.ping.0 * 5)) } else { NOW },
-            info_at: if rng.chance(20) {
-                Some(ago(near(&mut rng, info)))
-            } else {
-                rng.chance(95).then_some(NOW)
-            },
-            without_master: match rng.below(4) {
-                0 => Millis(near(&mut rng, down_for + situation.down_after.0 * 10)),
-                _ => Millis::ZERO,
-            },
-            priority: [0, 10, 100, 100, 100][rng.below(5) as usize],
-            offset: Offset(rng.between(1, 3) * 100),
-        });
+/// Changes one of the fields that decide whether a replica is suitable, often to a value near its limit.
+fn vary_health(rng: &mut Rng, candidate: &mut Candidate, situation: &Situation, periods: &Periods) {
+    let down_for = situation.master_down_since.map_or(Millis::ZERO, |at| NOW.since(at));
+    let age_limit = one_of(rng, &[periods.ping * 5, periods.info * 3]);
+    match rng.below(12) {
+        0 => candidate.down = true,
+        1 => candidate.connected = false,
+        2 => candidate.priority = 0,
+        3 => candidate.info_at = None,
+        4..=6 => candidate.info_at = Some(random_time(rng, age_limit)),
+        7..=8 => candidate.alive_at = random_time(rng, age_limit),
+        _ => candidate.without_master = Millis(near(rng, (down_for + situation.down_after * 10).0)),
     }
-    trace.note(
-        Millis::ZERO,
-        None,
-        format!(
-            "master down for {down_for}ms ({}), down-after {}, PING every {}, INFO every {}",
-            if situation.master_down_since.is_some() { "it is down" } else { "it is up" },
-            situation.down_after,
-            periods.ping,
-            periods.info
-        ),
+}
+
+fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    let mut rng = Rng::new(seed);
+    let periods = random_periods(&mut rng);
+    let outage = random_period(&mut rng);
+    let situation = Situation {
+        master_down_since: rng.chance(65).then(|| random_time(&mut rng, outage)),
+        down_after: random_period(&mut rng),
+    };
+    // Each scenario has only two priorities and a few offsets, so that ties are common.
+    let priorities =
+        [(); 2].map(|()| one_of(&mut rng, &[1, 9, 10, 100, 100, 101, 256, 65_536, 2_147_483_647]));
+    let offset = one_of(&mut rng, &[0, 999, (1 << 31) - 1, (1 << 32) - 1, 1 << 44]);
+    // Only one replica lacks a run ID, because the contract does not order two of them.
+    let mut ids = Vec::from_iter("abcdef".chars().map(|letter| Some(id(letter))).chain([None]));
+    let mut candidates = Vec::new();
+    for _ in 0..rng.between(1, 5) {
+        let mut candidate = Candidate {
+            id: ids.swap_remove(rng.below(ids.len() as u64) as usize),
+            priority: one_of(&mut rng, &priorities),
+            offset: Offset(one_of(&mut rng, &[0, offset, offset, offset + 1, offset + 1])),
+            ..good('a')
+        };
+        for _ in 0..rng.below(3) {
+            vary_health(&mut rng, &mut candidate, &situation, &periods);
+        }
+        candidates.push(candidate);
+    }
+    let master =
+        situation.master_down_since.map_or("is up".into(), |at| format!("went down {}", show_time(at)));
+    let settings = format!(
+        "down-after {}, PING every {}, INFO every {}",
+        situation.down_after, periods.ping, periods.info
     );
-    pick(trace, &situation, &candidates, &periods);
+    *trace = Trace::table(format!("master {master}, {settings}"));
+    pick(trace, &situation, fit_verdict(&candidates, show_candidate), &periods);
     Ok(())
 }

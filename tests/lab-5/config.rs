@@ -1,5 +1,21 @@
 // 5.7 and 5.8: configuration epochs, and reconfiguring instances with the wrong role or master.
 
+/// One of a few addresses, so that two of them often share the host, the port or both.
+fn random_endpoint(rng: &mut Rng) -> Endpoint {
+    Endpoint::new(one_of(rng, &["10.0.0.1", "10.0.0.11", "redis-1"]), one_of(rng, &[6379, 7001]))
+}
+
+fn compare_configs(trace: &mut Trace, ours: &AdvertisedConfig, theirs: &AdvertisedConfig) {
+    let answer = lab::newer(ours, theirs);
+    trace.call(
+        format!(
+            "ours: {} in epoch {}; theirs: {} in epoch {}",
+            ours.master, ours.epoch, theirs.master, theirs.epoch
+        ),
+        if answer { "take theirs" } else { "keep ours" },
+    );
+}
+
 fn claims(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is theirs newer?");
     let config =
@@ -12,15 +28,20 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
         (config("old", 0), config("new", 0)),
         (config("old", 9), config("new", 10)),
     ] {
-        let answer = lab::newer(&ours, &theirs);
-        trace.call(
-            format!(
-                "ours: {} in epoch {}; theirs: {} in epoch {}",
-                ours.master, ours.epoch, theirs.master, theirs.epoch
-            ),
-            if answer { "take theirs" } else { "keep ours" },
-        );
+        compare_configs(trace, &ours, &theirs);
     }
+    Ok(())
+}
+
+fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    *trace = Trace::table("is theirs newer?");
+    let mut rng = Rng::new(seed);
+    let base = random_base_epoch(&mut rng);
+    let [ours, theirs] = [(); 2].map(|()| AdvertisedConfig {
+        master: random_endpoint(&mut rng),
+        epoch: Epoch(if rng.chance(20) { 0 } else { base + rng.below(5) }),
+    });
+    compare_configs(trace, &ours, &theirs);
     Ok(())
 }
 
@@ -36,9 +57,12 @@ fn standing() -> Standing {
 }
 
 fn judge(trace: &mut Trace, reported: &Reported, standing: &Standing) {
+    let age = |since: Millis| {
+        if since > NOW { format!("dated {}", show_time(since)) } else { format!("for {}", NOW.since(since)) }
+    };
     let mut text = match reported {
-        Reported::Master { since } => format!("\"I am a master\" for {}", NOW.since(*since)),
-        Reported::ReplicaOf { master, since } => format!("\"I follow {master}\" for {}", NOW.since(*since)),
+        Reported::Master { since } => format!("\"I am a master\" {}", age(*since)),
+        Reported::ReplicaOf { master, since } => format!("\"I follow {master}\" {}", age(*since)),
     };
     if !standing.master_is_sane {
         text += ", our master is not healthy";
@@ -47,7 +71,7 @@ fn judge(trace: &mut Trace, reported: &Reported, standing: &Standing) {
         text += ", we are promoting it";
     }
     if let Some(at) = standing.went_down_at {
-        text += &format!(", went down {} ago", NOW.since(at));
+        text += &format!(", went down {}", show_time(at));
     }
     let answer = match lab::correction(NOW, reported, standing) {
         Correction::Leave => "leave it",
@@ -89,28 +113,30 @@ fn corrections(trace: &mut Trace) -> Result<(), Broken> {
 fn correction_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("which instances need a correction?");
     let mut rng = Rng::new(seed);
-    let mut standing = Standing {
-        master_is_sane: rng.chance(85),
-        promoted: rng.chance(15),
-        failover_timeout: Millis(rng.between(100, 30_000)),
-        hello_period: Millis(rng.between(100, 3000)),
-        ..standing()
+    let (failover_timeout, hello_period) = (random_period(&mut rng), random_period(&mut rng));
+    let master = random_endpoint(&mut rng);
+    let settings = format!("hello every {hello_period}, failover-timeout {failover_timeout}");
+    trace.note(Millis::ZERO, None, format!("our master is {master}, {settings}"));
+    let time = |rng: &mut Rng| {
+        let grace_period = one_of(rng, &[hello_period * 4, failover_timeout]);
+        random_time(rng, grace_period)
     };
-    let claims_master = rng.chance(50);
-    let bound = if claims_master { standing.hello_period.0 * 4 } else { standing.failover_timeout.0 };
-    standing.went_down_at = rng.chance(40).then(|| ago(near(&mut rng, bound)));
-    let since = ago(near(&mut rng, bound));
-    let reported = if claims_master {
-        Reported::Master { since }
-    } else {
-        let host = if rng.chance(30) { "master" } else { "other" };
-        Reported::ReplicaOf { master: Endpoint::new(host, 6379), since }
-    };
-    trace.note(
-        Millis::ZERO,
-        None,
-        format!("hello every {}, failover-timeout {}", standing.hello_period, standing.failover_timeout),
-    );
-    judge(trace, &reported, &standing);
+    for _ in 0..5 {
+        let standing = Standing {
+            master: master.clone(),
+            master_is_sane: rng.chance(85),
+            promoted: rng.chance(15),
+            went_down_at: rng.chance(50).then(|| time(&mut rng)),
+            failover_timeout,
+            hello_period,
+        };
+        let since = time(&mut rng);
+        let reported = if rng.chance(40) {
+            Reported::Master { since }
+        } else {
+            Reported::ReplicaOf { master: random_endpoint(&mut rng), since }
+        };
+        judge(trace, &reported, &standing);
+    }
     Ok(())
 }

@@ -3,10 +3,18 @@
 fn show_reconfiguration(state: Reconfiguration) -> String {
     match state {
         Reconfiguration::Waiting => "waiting".into(),
-        Reconfiguration::Sent(at) => format!("sent {} ago", NOW.since(at)),
+        Reconfiguration::Sent(at) => format!("sent {}", show_time(at)),
         Reconfiguration::InProgress => "in progress".into(),
         Reconfiguration::Done => "done".into(),
     }
+}
+
+fn show_connected(&(state, connected): &(Reconfiguration, bool)) -> String {
+    show_reconfiguration(state) + if connected { "" } else { " (not connected)" }
+}
+
+fn show_down(&(state, down): &(Reconfiguration, bool)) -> String {
+    show_reconfiguration(state) + if down { " (down)" } else { "" }
 }
 
 fn on_info(trace: &mut Trace, state: Reconfiguration, follows_new: bool, link_up: bool) {
@@ -21,25 +29,15 @@ fn on_info(trace: &mut Trace, state: Reconfiguration, follows_new: bool, link_up
 }
 
 fn reconfigure(trace: &mut Trace, parallel: usize, replicas: &[(Reconfiguration, bool)], periods: &Periods) {
+    let shown = list_replicas(trace, replicas, show_connected);
     let next = lab::next_to_rewire(NOW, parallel, replicas, periods);
-    let shown: Vec<String> = replicas
-        .iter()
-        .map(|(state, connected)| {
-            format!("{}{}", show_reconfiguration(*state), if *connected { "" } else { " (not connected)" })
-        })
-        .collect();
-    trace.call(format!("parallel-syncs {parallel}: {}", shown.join("; ")), format!("tell {next:?}"));
+    trace.call(format!("parallel-syncs {parallel}: {shown}"), format!("tell {next:?}"));
 }
 
 fn finished(trace: &mut Trace, replicas: &[(Reconfiguration, bool)]) {
+    let shown = list_replicas(trace, replicas, show_down);
     let over = lab::rewire_is_over(replicas);
-    let shown: Vec<String> = replicas
-        .iter()
-        .map(|(state, down)| {
-            format!("{}{}", show_reconfiguration(*state), if *down { " (down)" } else { "" })
-        })
-        .collect();
-    trace.call(format!("over? {}", shown.join("; ")), if over { "yes" } else { "no" });
+    trace.call(format!("over? {shown}"), if over { "yes" } else { "no" });
 }
 
 fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
@@ -70,6 +68,10 @@ fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
         (2, vec![(Reconfiguration::Waiting, false), waiting, waiting]),
         (1, vec![(Reconfiguration::InProgress, true), (Reconfiguration::InProgress, true), waiting]),
         (1, vec![(Reconfiguration::Done, true)]),
+        (1, vec![waiting, (sent(10_001), true)]),
+        (1, vec![(Reconfiguration::InProgress, false), waiting]),
+        (1, vec![(sent(10_001), false), waiting]),
+        (0, vec![waiting]),
     ] {
         reconfigure(trace, parallel, &replicas, &periods);
     }
@@ -88,21 +90,28 @@ fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
 fn reconfiguration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the other replicas");
     let mut rng = Rng::new(seed);
-    let periods = Periods { reconf_timeout: Millis(rng.between(100, 20_000)), ..Periods::default() };
-    let state = |rng: &mut Rng| match rng.below(5) {
+    let periods = random_periods(&mut rng);
+    let state = |rng: &mut Rng| match rng.below(6) {
         0 | 1 => Reconfiguration::Waiting,
-        2 => Reconfiguration::Sent(ago(near(rng, periods.reconf_timeout.0))),
-        3 => Reconfiguration::InProgress,
+        2 | 3 => Reconfiguration::Sent(random_time(rng, periods.reconf_timeout)),
+        4 => Reconfiguration::InProgress,
         _ => Reconfiguration::Done,
     };
-    let first = state(&mut rng);
-    on_info(trace, first, rng.chance(60), rng.chance(60));
-    let replicas: Vec<(Reconfiguration, bool)> =
-        (0..rng.below(6)).map(|_| (state(&mut rng), rng.chance(80))).collect();
-    trace.note(Millis::ZERO, None, format!("told again after {}", periods.reconf_timeout));
-    reconfigure(trace, rng.between(1, 3) as usize, &replicas, &periods);
-    let downs: Vec<(Reconfiguration, bool)> =
-        replicas.iter().map(|(state, connected)| (*state, !connected)).collect();
-    finished(trace, &downs);
+    let count = rng.below(11);
+    match seed % 5 {
+        0 => on_info(trace, state(&mut rng), rng.chance(50), rng.chance(50)),
+        1 => {
+            // Most replicas are done, so that the result often depends on a single one.
+            let replica =
+                |_| (if rng.chance(65) { Reconfiguration::Done } else { state(&mut rng) }, rng.chance(40));
+            finished(trace, fit_verdict(&Vec::from_iter((0..count).map(replica)), show_down));
+        }
+        _ => {
+            let replicas = Vec::from_iter((0..count).map(|_| (state(&mut rng), rng.chance(80))));
+            let parallel = one_of(&mut rng, &[0, 1, 1, 2, 2, 3, 4, 5, 8, 256]);
+            trace.title += &format!(" (reconf_timeout is {})", periods.reconf_timeout);
+            reconfigure(trace, parallel, fit_verdict(&replicas, show_connected), &periods);
+        }
+    }
     Ok(())
 }

@@ -32,36 +32,63 @@ fn show_facts(facts: &Facts, forced: bool) -> String {
     if set.is_empty() { "no facts".into() } else { set.join(", ") }
 }
 
-/// A failover under test. The trace takes its inputs from here, because the answer can change `failover`.
+/// A failover under test.
 struct FailoverRun {
     failover: Failover,
-    stage_began: u64,
-    forced: bool,
+    /// What the fields should hold. The trace takes its inputs from here, because the answer can change
+    /// `failover`.
+    expected: Failover,
 }
 
-/// Runs one step. Returns false if the failover is over.
-fn step(trace: &mut Trace, run: &mut FailoverRun, now: u64, facts: Facts, timing: &Timing) -> bool {
-    let before = run.failover.stage;
-    let mut elapsed = Millis(now - run.stage_began).to_string();
+impl FailoverRun {
+    fn new(failover: Failover) -> FailoverRun {
+        FailoverRun { expected: failover.clone(), failover }
+    }
+
+    /// Describes a field that the sentinel will read, if the answer has left it wrong.
+    fn wrong_field(&self) -> Option<String> {
+        let Failover { epoch, stage, since, forced } = self.failover;
+        let is_timed = !matches!(stage, Stage::WaitElection | Stage::SwitchOver);
+        if is_timed && since != self.expected.since {
+            Some("`since` is not the stage's start".into())
+        } else if epoch != self.expected.epoch {
+            Some(format!("`epoch` has changed to {epoch}"))
+        } else {
+            (forced != self.expected.forced).then(|| format!("`forced` has changed to {forced}"))
+        }
+    }
+}
+
+/// Runs one step, `at` milliseconds into the scenario.
+fn step(trace: &mut Trace, run: &mut FailoverRun, at: u64, facts: Facts, timing: &Timing) {
+    let now = NOW + Millis(at);
+    let Failover { stage: before, since, forced, .. } = run.expected;
+    let mut elapsed =
+        if since > now { format!("clock set back, -{}", since - now) } else { (now - since).to_string() };
     if matches!(before, Stage::SendNoOne | Stage::WaitPromotion | Stage::Rewire) {
         elapsed += &format!(" of {}", timing.failover_timeout);
     }
-    let input = format!("{}; {elapsed} in {before:?}", show_facts(&facts, run.forced));
-    let act = score::with_input(format_args!("{now}ms # {input}"), || {
-        run.failover.step(Millis(now), &facts, timing)
-    });
+    let input = format!("{}; {elapsed} in {before:?}", show_facts(&facts, forced));
+    let act = score::with_input(format_args!("{at}ms # {input}"), || run.failover.step(now, &facts, timing));
     let mut text = act.map_or("nothing".to_string(), show_act);
+    // The sentinel discards an aborted failover, so its fields no longer matter.
+    let is_aborted = matches!(act, Some(Act::NotElected | Act::NoReplica | Act::ReplicaTimeout));
     if run.failover.stage != before {
-        run.stage_began = now;
+        (run.expected.stage, run.expected.since) = (run.failover.stage, now);
         text += &format!(" ⇨ {:?}", run.failover.stage);
     }
-    trace.note(Millis(now), None, format!("{input}: {text}"));
-    !matches!(act, Some(Act::NotElected | Act::NoReplica | Act::ReplicaTimeout | Act::SwitchOver))
+    if !is_aborted
+        && act != Some(Act::SwitchOver)
+        && let Some(field) = run.wrong_field()
+    {
+        text += &format!(", but {field}");
+    }
+    trace.note(Millis(at), None, format!("{input}: {text}"));
 }
 
 fn begin(trace: &mut Trace, title: &str, at: u64, forced: bool) -> FailoverRun {
     trace.note(Millis(at), None, title.to_string());
-    FailoverRun { failover: Failover::new(Millis(at), Epoch(7), forced), stage_began: at, forced }
+    FailoverRun::new(Failover::new(NOW + Millis(at), Epoch(7), forced))
 }
 
 fn failovers(trace: &mut Trace) -> Result<(), Broken> {
@@ -71,19 +98,19 @@ fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     let elected = Facts { elected: true, ..none };
     let chosen = Facts { choice: Some(1), ..none };
     let connected = Facts { promoted_connected: true, ..none };
-    let master = Facts { promoted_connected: true, promoted_is_master: true, ..none };
+    let master = Facts { promoted_is_master: true, ..none };
 
     let mut f = begin(trace, "1. all goes well", 0, false);
     for (at, facts) in [
         (100, none),
         (200, elected),
-        (300, Facts { elected: true, ..chosen }),
+        (300, chosen),
         (400, none),
         (500, connected),
         (600, connected),
         (700, master),
-        (800, master),
-        (900, Facts { rewired: true, ..master }),
+        (800, connected),
+        (900, Facts { rewired: true, ..connected }),
     ] {
         step(trace, &mut f, at, facts, &timing);
     }
@@ -92,7 +119,7 @@ fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     step(trace, &mut f, 12_301, Facts { election_over: true, ..none }, &timing);
     let mut f = begin(trace, "3. there is no replica", 20_000, false);
     step(trace, &mut f, 20_100, elected, &timing);
-    step(trace, &mut f, 20_200, elected, &timing);
+    step(trace, &mut f, 20_200, none, &timing);
     let mut f = begin(trace, "4. the chosen replica cannot be reached", 30_000, false);
     step(trace, &mut f, 30_100, elected, &timing);
     step(trace, &mut f, 30_200, chosen, &timing);
@@ -116,10 +143,10 @@ fn failovers(trace: &mut Trace) -> Result<(), Broken> {
         (50_200, chosen),
         (50_300, connected),
         (50_400, master),
-        (55_400, master),
-        (55_401, Facts { promoted_down: true, ..master }),
-        (56_000, master),
-        (56_100, master),
+        (55_400, connected),
+        (55_401, Facts { promoted_down: true, ..connected }),
+        (56_000, connected),
+        (56_100, connected),
     ] {
         step(trace, &mut f, at, facts, &timing);
     }
@@ -133,26 +160,46 @@ fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn failover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let mut rng = Rng::new(seed);
-    let timing = timing(rng.between(500, 5000));
-    trace.title = format!("a failover, step by step (failover_timeout is {})", timing.failover_timeout);
-    let mut run = begin(trace, "a failover", 0, rng.chance(15));
-    let mut now = 0;
-    for _ in 0..60 {
-        now += if rng.chance(10) { rng.below(timing.failover_timeout.0 * 2) } else { 100 };
-        let facts = Facts {
-            elected: rng.chance(30),
-            election_over: rng.chance(5),
-            choice: rng.chance(80).then(|| rng.below(3) as usize),
-            promoted_connected: rng.chance(60),
-            promoted_is_master: rng.chance(30),
-            promoted_down: rng.chance(20),
-            rewired: rng.chance(15),
-        };
-        if !step(trace, &mut run, now, facts, &timing) {
-            break;
+/// Each combination of facts that a sentinel can pass in a stage.
+fn possible_facts(stage: Stage) -> Vec<Facts> {
+    let none = Facts::default();
+    let after_choice = (0..8).map(|bits| Facts {
+        promoted_connected: bits & 1 != 0,
+        promoted_down: bits & 2 != 0,
+        rewired: bits & 4 != 0,
+        ..none
+    });
+    match stage {
+        Stage::WaitElection => (0..4)
+            .map(|bits| Facts { elected: bits & 1 != 0, election_over: bits & 2 != 0, ..none })
+            .collect(),
+        Stage::ChooseReplica => {
+            [None, Some(0), Some(1), Some(12)].map(|choice| Facts { choice, ..none }).into()
         }
+        Stage::WaitPromotion => after_choice.chain([Facts { promoted_is_master: true, ..none }]).collect(),
+        Stage::SendNoOne | Stage::Rewire | Stage::SwitchOver => after_choice.collect(),
+    }
+}
+
+/// Tries each possible step from one stage. The seeds cycle through the stages, with and without `forced`.
+fn steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    use Stage::{ChooseReplica, Rewire, SendNoOne, SwitchOver, WaitElection, WaitPromotion};
+    let stage =
+        [WaitElection, ChooseReplica, SendNoOne, WaitPromotion, Rewire, SwitchOver][(seed % 6) as usize];
+    let forced = seed / 6 % 2 == 1;
+    let timeout = [5000, 180_000, 1, 750, 3_600_000][(seed / 12 % 5) as usize];
+    let timing = timing(timeout);
+    trace.title = format!("single steps (failover_timeout is {})", timing.failover_timeout);
+    let starts = [NOW, ago(timeout), ago(timeout + 1), ago(timeout * 20), NOW + Millis(60_000)];
+    let cases = possible_facts(stage).into_iter().flat_map(|facts| starts.map(|since| (facts, since)));
+    let epoch = Epoch(seed % 7 + 1);
+    for (number, (facts, since)) in (1..).zip(cases) {
+        trace.note(
+            Millis::ZERO,
+            None,
+            format!("{number}. a failover in epoch {epoch}, failover_timeout {timeout}ms"),
+        );
+        step(trace, &mut FailoverRun::new(Failover { epoch, stage, since, forced }), 0, facts, &timing);
     }
     Ok(())
 }

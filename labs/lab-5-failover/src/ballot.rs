@@ -46,9 +46,9 @@ impl VoteAnswer {
 impl Ballot {
     /// Handles a vote request and updates the ballot. The chapter's section on voting gives the rule.
     ///
-    /// The request may be for an old, the current or a new epoch. For a repeated request, `voted` is false,
-    /// because nothing has changed. A request for epoch 0 never gets the vote, because attempts are numbered
-    /// from 1, and a `leader_epoch` of 0 means that the sentinel has not voted yet.
+    /// The request may be for any epoch. If it is repeated, `voted` is false. Epoch 0 never gets the vote,
+    /// because a `leader_epoch` of 0 means that the sentinel has not voted yet. Only the epochs are saved, so
+    /// after a restart `leader` is `None` until the next vote, but the vote in `leader_epoch` still counts.
     pub fn request(&mut self, vote: Vote) -> VoteAnswer {
         // <exercise 5.1>
         todo!("lab 5.1: One vote an epoch")

@@ -74,12 +74,14 @@ pub struct Standing {
 /// Our own configuration may be stale: another sentinel may have just promoted the instance, and its hello
 /// may not have arrived yet. So an instance is corrected only if all of these hold:
 ///
-/// - The mismatch has lasted long enough: more than four `hello_period`s if the instance reports being a
-///   master, and more than `failover_timeout` if it follows another master. (That may be the new master of a
-///   failover in progress.)
-/// - The instance has not gone down during that time.
+/// - The mismatch has lasted longer than a grace period: four `hello_period`s if the instance reports being a
+///   master, and `failover_timeout` if it follows another master. (That may be the new master of a failover
+///   in progress.)
+/// - The instance has never gone down, or last went down more than that grace period ago.
 /// - Our own master is healthy (`master_is_sane`). Otherwise the instance would have no master to follow.
 /// - This sentinel is not promoting the instance itself.
+///
+/// If the clock has been set back, a recorded time may be in the future. Its age is then zero.
 pub fn correction(now: Millis, reported: &Reported, standing: &Standing) -> Correction {
     // <exercise 5.8>
     todo!("lab 5.8: Who does not live up to it")

@@ -41,12 +41,15 @@ pub fn rewired(state: Reconfiguration, info: ReconfigurationStep) -> Reconfigura
     // </exercise>
 }
 
-/// Returns the replicas to send `REPLICAOF` to now, as ascending indexes into `replicas`. Each entry of
-/// `replicas` has the replica's state, and whether this sentinel is connected to it.
+/// Returns the replicas to send `REPLICAOF` to now, as indexes into `replicas`. Each entry of `replicas`
+/// has the replica's state, and whether this sentinel is connected to it.
 ///
 /// A replica is eligible if it is `Waiting` and connected. At most `parallel` replicas may be `Sent` or
 /// `InProgress` at a time. A replica that has been `Sent` for longer than [`Periods::reconf_timeout`] counts
 /// as `Waiting` again, because the command may have been lost (`-slave-reconf-sent-timeout`).
+///
+/// If too many replicas are eligible, take those with the lowest indexes. `parallel` may be 0, or less than
+/// the number of busy replicas. The time in `Sent` may be in the future, if the clock has been set back.
 pub fn next_to_rewire(
     now: Millis,
     parallel: usize,

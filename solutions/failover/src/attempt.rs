@@ -29,8 +29,8 @@ impl Attempt {
     /// Records that this sentinel has started an attempt, or has voted in another sentinel's attempt. Either
     /// event delays this sentinel's next attempt.
     ///
-    /// The recorded time is `now` plus a random delay below [`MAX_DESYNC`]. `rng.below(n)` returns a number
-    /// below `n`.
+    /// The recorded time is `now` plus a random delay from the whole range below [`MAX_DESYNC`].
+    /// `rng.below(n)` returns a number below `n`.
     pub fn begins(now: Millis, rng: &mut Rng) -> Attempt {
         // <exercise 5.3 begins>
         Attempt { at: Some(now + Millis(rng.below(MAX_DESYNC.0))) }
@@ -57,7 +57,8 @@ pub fn may_start(
 }
 
 /// Returns whether the election has timed out: more than [`Periods::election_timeout`] has passed since
-/// `attempt`, or more than `failover-timeout` if that is shorter.
+/// `attempt`, or more than `failover-timeout` if that is shorter. `attempt.at` is always set, but its random
+/// delay may put it in the future.
 ///
 /// A failover that an operator has forced needs no election, so this limit does not apply to it.
 pub fn election_is_over(now: Millis, attempt: Attempt, timing: &Timing) -> bool {

@@ -50,8 +50,8 @@ pub struct Situation {
 /// Among the suitable replicas, the lowest priority wins. On a tie, the greatest offset wins, and on another
 /// tie the smallest run ID. A replica without a run ID comes last.
 ///
-/// Times can be added, subtracted and compared. `now - info_at` is an age, and zero if `info_at` is in the
-/// future. Five ping periods are `5 * periods.ping`.
+/// Times can be added, subtracted and compared. Any recorded time may be in the future, because the clock can
+/// be set back; an age such as `now - info_at` is then zero. Five ping periods are `5 * periods.ping`.
 pub fn choose(
     now: Millis,
     situation: &Situation,

@@ -104,13 +104,15 @@ impl Failover {
     /// chapter's section on the failover state machine gives the stages. A forced failover counts as elected.
     ///
     /// - Keep `stage` and `since` up to date. Both [`Act::SwitchOver`] and [`Act::RewireAll`] lead to
-    ///   [`Stage::SwitchOver`]. An abort leaves the stage unchanged.
+    ///   [`Stage::SwitchOver`]. Leave `epoch` and `forced` unchanged.
     /// - `SendNoOne`, `WaitPromotion` and `Rewire` each time out after *more* than `timing.failover_timeout`.
     ///   `WaitElection` times out only when `facts.election_over` is true, and the other two stages never
     ///   wait. If a stage's condition is met, it succeeds even after its timeout.
     /// - Only [`Stage::Rewire`] depends on `facts.promoted_down`. While that is true, the result is `None`,
     ///   even if the other replicas are done or the stage has timed out.
-    /// - `facts` may have any combination of values, including those that concern other stages.
+    /// - Do not rely on facts that concern other stages. For example, `promoted_is_master` is set only
+    ///   for the step that handles that `INFO`, and `promoted_connected` is false in that step.
+    /// - If the clock has been set back, `since` may be in the future. The stage has not timed out then.
     /// - After an abort or [`Act::SwitchOver`], the failover is over, and `step` is not called again.
     pub fn step(&mut self, now: Millis, facts: &Facts, timing: &Timing) -> Option<Act> {
         // <exercise 5.5>
