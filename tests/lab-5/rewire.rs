@@ -30,7 +30,8 @@ fn on_info(trace: &mut Trace, state: Reconfiguration, follows_new: bool, link_up
 
 fn reconfigure(trace: &mut Trace, parallel: usize, replicas: &[(Reconfiguration, bool)], periods: &Periods) {
     let shown = list_replicas(trace, replicas, show_connected);
-    let next = lab::next_to_rewire(NOW, parallel, replicas, periods);
+    let mut next = lab::next_to_rewire(NOW, parallel, replicas, periods);
+    next.sort_unstable();
     trace.call(format!("parallel-syncs {parallel}: {shown}"), format!("tell {next:?}"));
 }
 

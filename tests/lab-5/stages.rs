@@ -73,7 +73,7 @@ fn step(trace: &mut Trace, run: &mut FailoverRun, at: u64, facts: Facts, timing:
     let mut text = act.map_or("nothing".to_string(), show_act);
     // The sentinel discards an aborted failover, so its fields no longer matter.
     let is_aborted = matches!(act, Some(Act::NotElected | Act::NoReplica | Act::ReplicaTimeout));
-    if run.failover.stage != before {
+    if !is_aborted && run.failover.stage != before {
         (run.expected.stage, run.expected.since) = (run.failover.stage, now);
         text += &format!(" ⇨ {:?}", run.failover.stage);
     }
