@@ -1,12 +1,11 @@
 // 4.2: which replies show that an instance is alive.
 
 fn show_contact(now: Millis, contact: &Contact) -> String {
-    let ago = |at: Millis| now.since(at);
     let waits = match contact.unanswered_since {
         None => "nothing unanswered".to_string(),
-        Some(at) => format!("unanswered for {}", ago(at)),
+        Some(at) => format!("unanswered for {}", now.since(at)),
     };
-    format!("{waits}; last reply {} ago, valid {} ago", ago(contact.heard_at), ago(contact.alive_at))
+    format!("{waits}; last reply {}, valid {}", when(now, contact.heard_at), when(now, contact.alive_at))
 }
 
 /// Records `answer` as a reply, or records a sent `PING` if `answer` is `None`.
@@ -18,6 +17,7 @@ fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Fr
         Some(Frame::Error(text)) => format!("-{text}"),
         Some(other) => format!("{other:?}"),
     };
+    let before = contact.clone();
     score::with_input(format_args!("{now} # {text}"), || match &answer {
         None => contact.pinged(now),
         Some(frame) => contact.answered(now, frame),
@@ -29,12 +29,23 @@ fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Fr
         let detail = format!("a PING was sent at {now}, but `pinged_at` is {}", contact.pinged_at);
         return Err(Broken::new("A sentinel records when it sent the last PING.", detail));
     }
+    let unrelated = [
+        ("connected_at", contact.connected_at != before.connected_at),
+        ("info_at", contact.info_at != before.info_at),
+        ("hello_at", contact.hello_at != before.hello_at),
+        ("pinged_at", answer.is_some() && contact.pinged_at != before.pinged_at),
+    ];
+    if let Some((field, _)) = unrelated.iter().find(|(_, has_changed)| *has_changed) {
+        let detail = format!("{text} changed `{field}`");
+        return Err(Broken::new("Each time in a contact records only its own kind of event.", detail));
+    }
     Ok(())
 }
 
 fn answers(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PING and its replies".into();
     let mut contact = Contact::new(Millis::ZERO);
+    contact.connected(Millis(100));
     let error = |text: &str| Some(Frame::Error(text.into()));
     let simple = |text: &str| Some(Frame::Simple(text.into()));
     let steps = [
@@ -63,21 +74,58 @@ fn answers(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
+/// A reply from Redis, from Valkey, or from another program that has taken over the address.
+fn random_reply(rng: &mut Rng) -> Frame {
+    let errors = [
+        "LOADING Redis is loading the dataset in memory",
+        "LOADING Valkey is loading the dataset in memory",
+        "LOADING",
+        "MASTERDOWN Link with MASTER is down and data are stale",
+        "NOAUTH Authentication required.",
+        "MISCONF Errors writing to the AOF file",
+        "ERR unknown command 'PING'",
+        "ERR upstream is LOADING or MASTERDOWN",
+        "PONG",
+        "",
+    ];
+    let bulk = Frame::Bulk("PONG".into());
+    match rng.below(8) {
+        0 | 1 => Frame::Simple("PONG".into()),
+        2 => Frame::Simple(one_of(rng, &["pong", "LOADING", ""]).into()),
+        3 => one_of(rng, &[Frame::Null, Frame::Array(Vec::new()), Frame::Bulk(vec![0xff].into()), bulk]),
+        _ => Frame::Error(one_of(rng, &errors).into()),
+    }
+}
+
 fn answers_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PING and its replies".into();
-    let mut rng = Rng::new(seed);
+    let rng = &mut Rng::new(seed);
     let mut contact = Contact::new(Millis::ZERO);
-    let mut now = 0;
-    for _ in 0..rng.between(1, 12) {
-        now += rng.between(1, 900);
-        let answer = match rng.below(8) {
-            0..=3 => None,
-            4 => Some(Frame::Simple("PONG".into())),
-            5 => Some(Frame::Error("LOADING Redis is loading the dataset in memory".into())),
-            6 => Some(Frame::Error("MASTERDOWN Link with MASTER is down".into())),
-            _ => Some(Frame::Error("NOAUTH Authentication required.".into())),
-        };
-        exchange(trace, &mut contact, now, answer)?;
+    let (mut now, mut in_flight) = (0, 0);
+    for _ in 0..rng.between(2, 14) {
+        now += if rng.chance(20) { 0 } else { random_period(rng).0 / 3 };
+        if contact.unanswered_since.is_none() && rng.chance(20) {
+            now /= 2;
+            trace.note(Millis(now), None, "the clock has been set back");
+        }
+        if in_flight > 0 && rng.chance(60) {
+            in_flight -= 1;
+            exchange(trace, &mut contact, now, Some(random_reply(rng)))?;
+            contact.informed(Millis(now));
+            continue;
+        }
+        if rng.chance(15) {
+            contact.disconnected();
+            in_flight = 0;
+            trace.note(Millis(now), None, "not connected; an attempt to connect counts as a PING");
+        } else {
+            if contact.connected_at.is_none() {
+                contact.connected(Millis(now));
+                trace.note(Millis(now), None, "connected");
+            }
+            in_flight += 1;
+        }
+        exchange(trace, &mut contact, now, None)?;
     }
     Ok(())
 }

@@ -49,6 +49,7 @@ fn sightings(trace: &mut Trace) -> Result<(), Broken> {
     meet(trace, &two, id('b'), &at(1));
     let other_port = Endpoint::new("10.0.0.1", 26_380);
     meet(trace, &two, id('c'), &other_port);
+    meet(trace, &two, id('a'), &other_port);
     let without_id = [Peer { id: None, at: at(1) }, peer('b', 2)];
     note_known(trace, &without_id);
     meet(trace, &without_id, id('a'), &at(1));
@@ -58,16 +59,21 @@ fn sightings(trace: &mut Trace) -> Result<(), Broken> {
 
 fn sighting_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("who says hello");
-    let mut rng = Rng::new(seed);
+    let rng = &mut Rng::new(seed);
+    let address = |rng: &mut Rng| {
+        Endpoint::new(one_of(rng, &["10.0.0.1", "10.0.0.11", "::1"]), one_of(rng, &[26_379, 26_380]))
+    };
+    // The list is in order of discovery. A copied configuration file can put this sentinel, m, on it.
+    let letters = ['a', 'b', 'c', 'd', 'm', 'x', 'y'];
+    let mut unused = letters.to_vec();
     let mut known = Vec::new();
-    for letter in ['a', 'b', 'c', 'd'] {
-        if rng.chance(70) {
-            let at = at(rng.between(1, 4));
-            known.push(Peer { id: rng.chance(90).then(|| id(letter)), at });
-        }
+    for _ in 0..rng.below(6) {
+        let letter = unused.remove(rng.below(unused.len() as u64) as usize);
+        known.push(Peer { id: rng.chance(90).then(|| id(letter)), at: address(rng) });
     }
     note_known(trace, &known);
-    let sender = id(['a', 'b', 'c', 'd', 'e', 'm'][rng.below(6) as usize]);
-    meet(trace, &known, sender, &at(rng.between(1, 4)));
+    for letter in letters {
+        meet(trace, &known, id(letter), &address(rng));
+    }
     Ok(())
 }

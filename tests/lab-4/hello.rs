@@ -13,7 +13,16 @@ fn read_hello(trace: &mut Trace, text: &str) {
         ),
         Err(error) => format!("refused: {error}"),
     };
-    trace.call(text.replace(&"a".repeat(40), "<40 × a>"), answer);
+    trace.call(abbreviated(text), answer);
+}
+
+/// Reads a message to which several errors apply, so any of them is right.
+fn read_garbled(trace: &mut Trace, text: &str) {
+    trace.call(abbreviated(text), if Hello::parse(text).is_ok() { "accepted" } else { "refused" });
+}
+
+fn abbreviated(text: &str) -> String {
+    text.replace(&"a".repeat(40), "<40 × a>").replace(&"a".repeat(38), "<38 × a>")
 }
 
 fn hellos(trace: &mut Trace) -> Result<(), Broken> {
@@ -24,7 +33,7 @@ fn hellos(trace: &mut Trace) -> Result<(), Broken> {
         format!("sentinel-1.example,26379,{a},0,my master,db.example,6379,0"),
         format!("10.0.0.1,26379,{a},7,mymaster,10.0.0.9,6379"),
         format!("10.0.0.1,26379,{a},7,mymaster,10.0.0.9,6379,5,more"),
-        String::new(),
+        format!("10.0.0.1,26379,{a},7,mymaster,10.0.0.9,6379,5,"),
         format!("10.0.0.1,0,{a},7,mymaster,10.0.0.9,6379,5"),
         format!("10.0.0.1,65536,{a},7,mymaster,10.0.0.9,6379,5"),
         format!("10.0.0.1,-1,{a},7,mymaster,10.0.0.9,6379,5"),
@@ -36,50 +45,54 @@ fn hellos(trace: &mut Trace) -> Result<(), Broken> {
         format!("10.0.0.1,26379,{a},7,mymaster,10.0.0.9,6379,"),
         format!("10.0.0.1,26379,{a},18446744073709551615,mymaster,10.0.0.9,6379,5"),
         format!("10.0.0.1,26379,{a},18446744073709551616,mymaster,10.0.0.9,6379,5"),
-        // Several fields are wrong, and the leftmost one is reported.
-        format!("10.0.0.1,0,{a}a,seven,mymaster,10.0.0.9,0,5"),
-        format!("10.0.0.1,26379,{a}a,seven,mymaster,10.0.0.9,0,5"),
-        format!("10.0.0.1,26379,{a},seven,mymaster,10.0.0.9,0,5"),
-        format!("10.0.0.1,26379,{a},7,mymaster,10.0.0.9,0,five"),
+        format!("::1,1,{a},7,mymaster,fd00::9,65535,5"),
+        format!("10.0.0.1,26379,{},7,mymaster,10.0.0.9,6379,5", id('Z')),
+        // This ID has 40 bytes, but only 39 characters.
+        format!("10.0.0.1,26379,{}é,7,mymaster,10.0.0.9,6379,5", &a[2..]),
     ] {
         read_hello(trace, &text);
+    }
+    for text in ["", "hello", ",,,,,,,", &format!("10.0.0.1,0,{a}a,seven,mymaster,10.0.0.9,0,5")] {
+        read_garbled(trace, text);
     }
     Ok(())
 }
 
 fn hello_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("hellos");
-    let mut rng = Rng::new(seed);
-    let endpoint =
-        |rng: &mut Rng| Endpoint::new(format!("10.0.0.{}", rng.below(256)), rng.between(1, 65_535) as u16);
+    let rng = &mut Rng::new(seed);
+    let [from, master] = [(); 2].map(|()| {
+        Endpoint::new(one_of(rng, &["10.0.0.1", "::1", "DB-1", ""]), rng.between(1, 65_535) as u16)
+    });
+    // Only one epoch is long, so that the row fits into a verdict.
+    let mut epochs = [rng.next_u64() >> one_of(rng, &[0, 30, 60]), rng.below(10)];
+    epochs.rotate_left(rng.below(2) as usize);
     let hello = Hello {
-        from: endpoint(&mut rng),
+        from,
         id: id('a'),
-        current_epoch: Epoch(rng.next_u64() >> rng.below(64)),
-        master_name: "mymaster".into(),
-        master: endpoint(&mut rng),
-        config_epoch: Epoch(rng.next_u64() >> rng.below(64)),
+        current_epoch: Epoch(epochs[0]),
+        master_name: one_of(rng, &["shop", "EU:1", "café", " a ", ""]).into(),
+        master,
+        config_epoch: Epoch(epochs[1]),
     };
     let text = hello.to_string();
     read_hello(trace, &text);
     match Hello::parse(&text) {
         Ok(read) if read == hello => {}
-        other => {
+        _ => {
             return Err(Broken::new(
                 "A sentinel can read every hello that another one writes.",
-                format!("{text} was read as {other:?}"),
+                format!("{} was not read as it was written", abbreviated(&text)),
             ));
         }
     }
-    // Corrupt one field.
-    let mut fields: Vec<String> = text.split(',').map(String::from).collect();
-    let field = rng.below(8) as usize;
-    let corrupt = ["", "x", "-1", "65536", "1,2"][rng.below(5) as usize];
-    if field != 0 && field != 4 && field != 5 {
-        fields[field] = corrupt.into();
-        if !(matches!(field, 3 | 7) && corrupt == "65536") {
-            read_hello(trace, &fields.join(","));
-        }
-    }
+    let fields: Vec<&str> = text.split(',').collect();
+    let mut changed = fields.clone();
+    changed[one_of(rng, &[1, 2, 3, 6, 7])] =
+        one_of(rng, &["", "x", "-1", "0", "7x", "1.5", "65536", "70000"]);
+    read_hello(trace, &changed.join(","));
+    let (head, tail) = fields.split_at(rng.below(8) as usize);
+    read_garbled(trace, &head.join(","));
+    read_garbled(trace, &[head, &[one_of(rng, &["", "1"])], tail].concat().join(","));
     Ok(())
 }

@@ -5,12 +5,38 @@ fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, periods: &Periods) {
     trace.note(Millis(now), None, format!("others that say down: {others} (ask period {})", periods.ask));
 }
 
-fn hear(trace: &mut Trace, now: u64, opinions: &mut Opinions, who: char, down: bool) {
+const PEERS: [char; 6] = ['a', 'b', 'c', 'd', 'e', 'f'];
+
+/// Records an opinion and counts. Also checks what is stored, which decides when each peer is asked again.
+fn hear(
+    trace: &mut Trace,
+    now: u64,
+    opinions: &mut Opinions,
+    (who, down): (char, bool),
+    periods: &Periods,
+) -> Result<(), Broken> {
+    let before = opinions.clone();
     let text = format!("{who} says {}", if down { "down" } else { "up" });
     trace.note(Millis(now), None, &text);
     score::with_input(format_args!("`heard` at {now}ms: {text}"), || {
         opinions.heard(Millis(now), id(who), down);
     });
+    agree(trace, now, opinions, periods);
+    for peer in PEERS {
+        let peer_id = id(peer);
+        let entry = |all: &Opinions| all.heard_at(&peer_id).map(|at| (at, all.says_down(&peer_id)));
+        let expected = if peer == who { Some((Millis(now), down)) } else { entry(&before) };
+        if entry(opinions) != expected {
+            let stored = entry(opinions)
+                .map_or("no opinion".into(), |(at, down)| format!("\"{}\" at {at}", show_sdown(down)));
+            let detail = format!("{text} at {now}ms, but `heard` leaves {stored} for {peer}");
+            return Err(Broken::new(
+                "A sentinel stores each other sentinel's latest opinion and its time.",
+                detail,
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn agreement(trace: &mut Trace) -> Result<(), Broken> {
@@ -28,17 +54,7 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
         (2400, 'b', true),
     ];
     for (at, who, down) in steps {
-        let before = opinions.clone();
-        hear(trace, at, &mut opinions, who, down);
-        // Otherwise this mistake would first show in a count, and look like a mistake in `down`.
-        if down && opinions == before {
-            let detail = format!("{who} said down at {at}ms, but `heard` changed nothing");
-            return Err(Broken::new(
-                "A sentinel stores each other sentinel's latest opinion and its time.",
-                detail,
-            ));
-        }
-        agree(trace, at, &opinions, &periods);
+        hear(trace, at, &mut opinions, (who, down), &periods)?;
     }
     for at in [6000, 6001, 7400, 7401] {
         agree(trace, at, &opinions, &periods);
@@ -73,64 +89,60 @@ fn check_odown(trace: &mut Trace, kind: Kind, own: bool, others: usize, quorum: 
 
 fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "how many others say down?".into();
-    let mut rng = Rng::new(seed);
-    let periods = Periods { ask: Millis(rng.between(100, 2000)), ..Periods::default() };
+    let rng = &mut Rng::new(seed);
+    let periods = Periods { ask: random_period(rng), ..Periods::default() };
     let mut opinions = Opinions::new();
-    let mut now = 0;
-    let quorum = rng.between(1, 5) as usize;
+    let mut now = one_of(rng, &[0, 0, NOW.0]);
     for _ in 0..rng.between(1, 15) {
-        now +=
-            if rng.chance(20) { periods.ask.0 * 5 + rng.below(3) - 1 } else { rng.below(periods.ask.0 * 2) };
-        let who = ['a', 'b', 'c', 'd'][rng.below(4) as usize];
+        now = match rng.below(10) {
+            0 | 1 => now + near(rng, periods.ask * 5),
+            2 | 3 => now,
+            4 if now > 0 => {
+                let earlier = Millis(now) - random_period(rng);
+                trace.note(earlier, None, "the clock has been set back");
+                earlier.0
+            }
+            _ => now + rng.below(periods.ask.0),
+        };
         if rng.chance(70) {
-            hear(trace, now, &mut opinions, who, rng.chance(70));
+            hear(trace, now, &mut opinions, (one_of(rng, &PEERS), rng.chance(70)), &periods)?;
+        } else {
+            agree(trace, now, &opinions, &periods);
         }
-        agree(trace, now, &opinions, &periods);
     }
-    let kind = [Kind::Master, Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(4) as usize];
-    check_odown(trace, kind, rng.chance(70), rng.below(5) as usize, quorum);
+    for kind in [Kind::Master, one_of(rng, &KINDS)] {
+        check_odown(trace, kind, rng.chance(70), rng.below(8) as usize, rng.between(1, 8) as usize);
+    }
     Ok(())
 }
 
 /// Traces the state of the other sentinels for the following rows.
-fn note_others(trace: &mut Trace, others: &[(bool, Option<u64>)]) {
-    let shown: Vec<String> = others
-        .iter()
-        .map(|(connected, answered)| {
-            let link = if *connected { "connected" } else { "not connected" };
-            answered.map_or(format!("{link}, never answered"), |at| format!("{link}, answered {at} ms ago"))
-        })
-        .collect();
-    let shown = if shown.is_empty() { "none".to_string() } else { shown.join("; ") };
-    trace.note(Millis::ZERO, None, format!("the others: {shown}"));
+fn note_others(trace: &mut Trace, now: Millis, others: &[Question]) {
+    let show =
+        |other: &Question| when(now, other.answered_at) + if other.connected { "" } else { " (no link)" };
+    let shown = Vec::from_iter(others.iter().map(show)).join(", ");
+    trace.note(Millis::ZERO, None, format!("last answers: [{shown}]"));
 }
 
-fn ask(trace: &mut Trace, own: bool, at_once: bool, others: &[(bool, Option<u64>)], periods: &Periods) {
-    let list: Vec<Question> = others
-        .iter()
-        .map(|(connected, answered)| Question { connected: *connected, answered_at: answered.map(ago) })
-        .collect();
-    let mut asked = lab::whom_to_ask(NOW, own, at_once, &list, periods);
+fn ask(trace: &mut Trace, now: Millis, own: bool, at_once: bool, others: &[Question], periods: &Periods) {
+    let mut asked = lab::whom_to_ask(now, own, at_once, others, periods);
     asked.sort_unstable();
-    let text = format!(
-        "the master is {}{}",
-        if own { "down" } else { "up" },
-        if at_once { ", ask at once" } else { "" },
-    );
+    let text = format!("the master is {}{}", show_sdown(own), if at_once { ", ask at once" } else { "" });
     trace.call(text, if asked.is_empty() { "ask nobody".into() } else { format!("ask {asked:?}") });
 }
 
 fn questions(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("whom to ask, and what to answer");
     let periods = Periods::default();
-    let others = [(true, None), (true, Some(999)), (true, Some(1000)), (false, Some(5000))];
-    note_others(trace, &others);
-    ask(trace, true, false, &others, &periods);
-    ask(trace, true, true, &others, &periods);
-    ask(trace, false, false, &others, &periods);
-    ask(trace, false, true, &others, &periods);
-    note_others(trace, &[]);
-    ask(trace, true, false, &[], &periods);
+    let others = [(true, None), (true, Some(999)), (true, Some(1000)), (false, Some(5000))]
+        .map(|(connected, age)| Question { connected, answered_at: age.map(ago) });
+    note_others(trace, NOW, &others);
+    ask(trace, NOW, true, false, &others, &periods);
+    ask(trace, NOW, true, true, &others, &periods);
+    ask(trace, NOW, false, false, &others, &periods);
+    ask(trace, NOW, false, true, &others, &periods);
+    note_others(trace, NOW, &[]);
+    ask(trace, NOW, true, false, &[], &periods);
     for (text, kind, own, tilt) in [
         ("asked about a master that is down here", Some(Kind::Master), true, false),
         ("asked about a master that is up here", Some(Kind::Master), false, false),
@@ -145,15 +157,18 @@ fn questions(trace: &mut Trace) -> Result<(), Broken> {
 
 fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let periods = Periods { ask: Millis(rng.between(100, 2000)), ..Periods::default() };
+    let periods = Periods { ask: random_period(&mut rng), ..Periods::default() };
     *trace = Trace::table(format!("whom to ask, and what to answer (ask period {})", periods.ask));
     let mut others = Vec::new();
     for _ in 0..rng.below(6) {
-        let answered = rng.chance(80).then(|| near(&mut rng, periods.ask.0));
-        others.push((rng.chance(80), answered));
+        let answered_at = rng.chance(80).then(|| ago(near(&mut rng, periods.ask)));
+        others.push(Question { connected: rng.chance(80), answered_at });
     }
-    note_others(trace, &others);
-    ask(trace, rng.chance(80), rng.chance(30), &others, &periods);
+    let now = random_now(&mut rng);
+    note_others(trace, now, &others);
+    for at_once in [false, true] {
+        ask(trace, now, rng.chance(80), at_once, &others, &periods);
+    }
     let kind = [None, Some(Kind::Master), Some(Kind::Replica), Some(Kind::Sentinel)][rng.below(4) as usize];
     let (own, tilt) = (kind.is_some() && rng.chance(70), rng.chance(30));
     trace.call(

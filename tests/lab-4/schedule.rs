@@ -1,15 +1,6 @@
 // 4.1: when INFO, PING and hello are due.
 
-fn ask_due(
-    trace: &mut Trace,
-    text: String,
-    kind: Kind,
-    contact: &Contact,
-    in_trouble: bool,
-    down_after: u64,
-    periods: &Periods,
-) {
-    let mut probes = lab::due(NOW, kind, contact, in_trouble, Millis(down_after), periods);
+fn show_probes(mut probes: Vec<Probe>) -> String {
     // The order in which the probes are sent does not matter.
     probes.sort_unstable();
     let words: Vec<&str> = probes
@@ -20,12 +11,12 @@ fn ask_due(
             Probe::Hello => "hello",
         })
         .collect();
-    trace.call(text, if words.is_empty() { "nothing".into() } else { words.join(", ") });
+    if words.is_empty() { "nothing".into() } else { words.join(", ") }
 }
 
 /// Sets the last valid reply to `heard` ms ago, and the last `PING` to `pinged` ms ago.
 fn pinged_ago(contact: &mut Contact, heard: u64, pinged: u64) {
-    (contact.heard_at, contact.alive_at, contact.pinged_at) = (ago(heard), ago(heard), ago(pinged));
+    *contact = silent((pinged < heard).then_some(pinged), heard);
 }
 
 fn probes(trace: &mut Trace) -> Result<(), Broken> {
@@ -101,7 +92,7 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
         (
             "a reply just now, a valid one a minute ago; last PING 501 ms ago",
             Kind::Master,
-            with(|c| (c.alive_at, c.pinged_at) = (ago(60_000), ago(501))),
+            Contact { heard_at: NOW, ..silent(Some(501), 60_000) },
             false,
             30_000,
         ),
@@ -156,49 +147,37 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
             30_000,
         ),
     ];
-    for (text, kind, contact, in_trouble, down_after) in rows {
-        ask_due(trace, text.into(), kind, &contact, in_trouble, down_after, &periods);
+    for (text, kind, mut contact, in_trouble, down_after) in rows {
+        contact.info_at.take_if(|_| kind == Kind::Sentinel);
+        trace
+            .call(text, show_probes(lab::due(NOW, kind, &contact, in_trouble, Millis(down_after), &periods)));
     }
     Ok(())
 }
 
-/// A random time, usually about `period` ago.
-fn around(rng: &mut Rng, period: Millis) -> Millis {
-    let near = rng.between(0, 4) + period.0.saturating_sub(2);
-    ago(if rng.chance(70) { near } else { rng.below(40_000) })
-}
-
 fn probes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what is due");
-    let mut rng = Rng::new(seed);
-    let periods = Periods {
-        ping: Millis(rng.between(100, 2000)),
-        info: Millis(rng.between(2000, 20_000)),
-        hello: Millis(rng.between(100, 3000)),
-        ..Periods::default()
-    };
-    let down_after = if rng.chance(50) { 30_000 } else { rng.between(50, 1500) };
-    let ping = periods.ping.min(Millis(down_after));
-    let info = if rng.chance(50) { periods.info } else { Millis(1000) };
+    let rng = &mut Rng::new(seed);
+    let [ping, info, hello, down_after] = [(); 4].map(|()| random_period(rng));
+    let periods = Periods { ping, info, hello, ..Periods::default() };
+    let (now, kind, in_trouble) = (random_now(rng), one_of(rng, &KINDS), rng.chance(50));
+    let (ping_limit, info_limit) = (ping.min(down_after), one_of(rng, &[info, Millis(1000)]));
     let contact = Contact {
-        info_at: rng.chance(90).then(|| around(&mut rng, info)),
-        heard_at: around(&mut rng, ping),
-        pinged_at: around(&mut rng, Millis(ping.0 / 2)),
-        hello_at: around(&mut rng, periods.hello),
-        ..good()
+        info_at: (kind != Kind::Sentinel && rng.chance(90)).then(|| ago(near(rng, info_limit))),
+        hello_at: ago(near(rng, hello)),
+        ..random_contact(rng, &[ping_limit, ping_limit / 2, ping_limit * 2])
     };
-    let kind = [Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(3) as usize];
-    let in_trouble = rng.chance(50);
+    note_contact(trace, now, &contact);
     let text = format!(
-        "{kind:?}, in trouble: {in_trouble}, down-after {down_after}, periods ping {} info {} hello {}; {} ago: {}",
-        periods.ping,
-        periods.info,
-        periods.hello,
-        "INFO reply, last reply, last PING, hello",
-        [contact.info_at.unwrap_or_default(), contact.heard_at, contact.pinged_at, contact.hello_at]
-            .map(|at| NOW.since(at).to_string())
-            .join(", "),
+        "{kind:?}{}, down-after {}, PING every {}, INFO every {} ({}), hello every {} ({})",
+        if in_trouble { " in trouble" } else { "" },
+        down_after.0,
+        ping.0,
+        info.0,
+        when(now, contact.info_at),
+        hello.0,
+        when(now, contact.hello_at),
     );
-    ask_due(trace, text, kind, &contact, in_trouble, down_after, &periods);
+    trace.call(text, show_probes(lab::due(now, kind, &contact, in_trouble, down_after, &periods)));
     Ok(())
 }

@@ -1,36 +1,17 @@
 // 4.5 and 4.6: subjectively down, and dead connections.
 
-fn judge(
-    trace: &mut Trace,
-    text: String,
-    kind: Kind,
-    contact: &Contact,
-    claims: Option<u64>,
-    down_after: u64,
-    periods: &Periods,
-) {
-    let down = lab::subjectively_down(NOW, kind, contact, claims.map(ago), Millis(down_after), periods);
-    trace.call(text, if down { "down" } else { "up" });
+fn show_sdown(is_down: bool) -> &'static str {
+    if is_down { "down" } else { "up" }
 }
 
 fn silences(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("subjectively down? (down-after is 5000 ms)");
     let periods = Periods::default();
-    let unanswered = |millis: u64, alive: u64| Contact {
-        unanswered_since: Some(ago(millis)),
-        alive_at: ago(alive),
-        ..good()
-    };
-    let cut_off =
-        |alive: u64| Contact { connected_at: None, heard_at: ago(alive), alive_at: ago(alive), ..good() };
-    for (text, kind, contact, claims) in [
+    let unanswered = |millis: u64, alive: u64| silent(Some(millis), alive);
+    let cut_off = |alive: u64| Contact { connected_at: None, ..silent(None, alive) };
+    for (text, kind, mut contact, claims) in [
         ("a master that has answered everything", Kind::Master, good(), None),
-        (
-            "nothing unanswered, last valid reply 9000 ms ago",
-            Kind::Master,
-            Contact { alive_at: ago(9000), ..good() },
-            None,
-        ),
+        ("nothing unanswered, last valid reply 9000 ms ago", Kind::Master, silent(None, 9000), None),
         ("a PING unanswered for 5000 ms", Kind::Master, unanswered(5000, 6000), None),
         ("a PING unanswered for 5001 ms", Kind::Master, unanswered(5001, 6000), None),
         ("the same, for a replica", Kind::Replica, unanswered(5001, 6000), None),
@@ -76,49 +57,39 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
             None,
         ),
     ] {
-        judge(trace, text.into(), kind, &contact, claims, 5000, &periods);
+        contact.info_at.take_if(|_| kind == Kind::Sentinel);
+        let is_down = lab::subjectively_down(NOW, kind, &contact, claims.map(ago), Millis(5000), &periods);
+        trace.call(text, show_sdown(is_down));
     }
     Ok(())
 }
 
-fn near(rng: &mut Rng, bound: u64) -> u64 {
-    if rng.chance(60) { (bound + rng.between(0, 4)).saturating_sub(2) } else { rng.below(60_000) }
-}
-
 fn silence_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("subjectively down?");
-    let mut rng = Rng::new(seed);
-    let down_after = rng.between(100, 30_000);
-    let periods = Periods { info: Millis(rng.between(100, 10_000)), ..Periods::default() };
-    let unanswered = rng.chance(60).then(|| near(&mut rng, down_after));
-    let alive = near(&mut rng, down_after);
-    let connected = rng.chance(50);
-    let claims = rng.chance(40).then(|| near(&mut rng, down_after + 2 * periods.info.0));
-    let contact = Contact {
-        connected_at: connected.then_some(ago(100_000)),
-        unanswered_since: unanswered.map(ago),
-        alive_at: ago(alive),
-        ..good()
-    };
-    let kind = [Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(3) as usize];
-    let text = format!(
-        "{kind:?}, down-after {down_after}, INFO every {}: connected {connected}, unanswered for {unanswered:?}, \
-         last valid reply {alive} ago, in the role of a replica for {claims:?}",
-        periods.info
+    let rng = &mut Rng::new(seed);
+    let (down_after, info) = (random_period(rng), random_period(rng));
+    let periods = Periods { info, ..Periods::default() };
+    let (now, kind) = (random_now(rng), one_of(rng, &KINDS));
+    let mut contact = random_contact(rng, &[down_after, down_after, down_after / 2]);
+    contact.connected_at.take_if(|_| rng.chance(40));
+    contact.info_at.take_if(|_| kind == Kind::Sentinel);
+    // A role is learned from a reply to INFO.
+    let claims = (contact.info_at.is_some() && rng.chance(70)).then(|| ago(near(rng, down_after + info * 2)));
+    contact.info_at = contact.info_at.max(claims);
+    note_contact(trace, now, &contact);
+    let role = claims.map_or(String::new(), |at| format!(", first reported as a replica {}", when(now, at)));
+    trace.call(
+        format!(
+            "{kind:?}, down-after {down_after}, INFO every {info} (last {}){role}",
+            when(now, contact.info_at)
+        ),
+        show_sdown(lab::subjectively_down(now, kind, &contact, claims, down_after, &periods)),
     );
-    judge(trace, text, kind, &contact, claims, down_after, &periods);
     Ok(())
 }
 
-fn inspect(trace: &mut Trace, text: String, contact: &Contact, down_after: u64, periods: &Periods) {
-    let dead = lab::command_link_is_dead(NOW, contact, Millis(down_after), periods);
-    trace.call(text, if dead { "replace it" } else { "keep it" });
-}
-
-fn listen(trace: &mut Trace, age: u64, silent: u64, periods: &Periods) {
-    let dead = lab::hello_link_is_dead(NOW, ago(age), ago(silent), periods);
-    let text = format!("for hellos: {age} ms old, silent for {silent} ms");
-    trace.call(text, if dead { "replace it" } else { "keep it" });
+fn show_link(is_dead: bool) -> &'static str {
+    if is_dead { "replace it" } else { "keep it" }
 }
 
 fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
@@ -135,48 +106,46 @@ fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
         (None, Some(9000), 9000),
         (Some(60_000), Some(30_000), 30_000),
     ] {
-        let contact = Contact {
-            connected_at: age.map(ago),
-            unanswered_since: unanswered.map(ago),
-            heard_at: ago(heard),
-            ..good()
-        };
+        let alive = heard.max(unanswered.unwrap_or(0));
+        let contact =
+            Contact { connected_at: age.map(ago), heard_at: ago(heard), ..silent(unanswered, alive) };
         let age = age.map_or("no connection".to_string(), |age| format!("{age} ms old"));
         let unanswered = unanswered
             .map_or("nothing unanswered".into(), |since| format!("a PING unanswered for {since} ms"));
-        inspect(trace, format!("{age}, {unanswered}, last reply {heard} ms ago"), &contact, 10_000, &periods);
+        let is_dead = lab::command_link_is_dead(NOW, &contact, Millis(10_000), &periods);
+        trace.call(format!("{age}, {unanswered}, last reply {heard} ms ago"), show_link(is_dead));
     }
     for (age, silent) in [(60_000, 6000), (60_000, 6001), (15_000, 9000), (15_001, 9000)] {
-        listen(trace, age, silent, &periods);
+        let is_dead = lab::hello_link_is_dead(NOW, ago(age), ago(silent), &periods);
+        trace.call(format!("for hellos: {age} ms old, silent for {silent} ms"), show_link(is_dead));
     }
     Ok(())
 }
 
 fn dead_link_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let mut rng = Rng::new(seed);
-    let periods = Periods {
-        link_min_age: Millis(rng.between(100, 20_000)),
-        hello: Millis(rng.between(100, 5000)),
-        ..Periods::default()
-    };
-    *trace = Trace::table(format!("is the connection the cause? (hello period {})", periods.hello));
-    let down_after = rng.between(100, 30_000);
-    let half = down_after / 2;
-    let age = rng.chance(90).then(|| near(&mut rng, periods.link_min_age.0));
-    let unanswered = rng.chance(90).then(|| near(&mut rng, half));
-    let heard = near(&mut rng, half);
-    let contact = Contact {
-        connected_at: age.map(ago),
-        unanswered_since: unanswered.map(ago),
-        heard_at: ago(heard),
-        ..good()
-    };
-    let text = format!(
-        "down-after {down_after}, least age {}: age {age:?}, unanswered for {unanswered:?}, last reply {heard} ago",
-        periods.link_min_age
+    *trace = Trace::table("is the connection the cause?");
+    let rng = &mut Rng::new(seed);
+    let [link_min_age, hello, down_after] = [(); 3].map(|()| random_period(rng));
+    let periods = Periods { link_min_age, hello, ..Periods::default() };
+    let now = random_now(rng);
+
+    // The silence of a new connection counts from when it was opened.
+    let heard_at = ago(near(rng, hello * 3));
+    let connected_at = ago(near(rng, link_min_age)).min(heard_at);
+    let [connected, heard] = [connected_at, heard_at].map(|at| when(now, at));
+    trace.call(
+        format!(
+            "for hellos: period {hello}, minimum age {link_min_age}, connected {connected}, heard {heard}"
+        ),
+        show_link(lab::hello_link_is_dead(now, connected_at, heard_at, &periods)),
     );
-    inspect(trace, text, &contact, down_after, &periods);
-    let (age, silent) = (near(&mut rng, periods.link_min_age.0), near(&mut rng, periods.hello.0 * 3));
-    listen(trace, age, silent, &periods);
+
+    let mut contact = random_contact(rng, &[down_after / 2, down_after / 2, down_after, link_min_age]);
+    contact.connected_at = Some(ago(near(rng, link_min_age)).min(contact.pinged_at));
+    note_contact(trace, now, &contact);
+    trace.call(
+        format!("for commands: down-after {down_after}, minimum age {link_min_age}"),
+        show_link(lab::command_link_is_dead(now, &contact, down_after, &periods)),
+    );
     Ok(())
 }

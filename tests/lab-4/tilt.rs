@@ -29,23 +29,28 @@ fn tilts(trace: &mut Trace) -> Result<(), Broken> {
 fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let periods = Periods {
-        tilt_trigger: Millis(rng.between(100, 3000)),
-        tilt: Millis(rng.between(500, 10_000)),
+        tilt_trigger: random_period(&mut rng),
+        tilt: random_period(&mut rng),
         ..Periods::default()
     };
-    let mut now = 50_000;
+    let mut now = one_of(&mut rng, &[0, 50_000, NOW.0]);
     let Periods { tilt_trigger, tilt, .. } = periods;
     *trace = Trace::table(format!("a timer from {now} ms (tilt_trigger {tilt_trigger}, tilt {tilt})"));
     let mut tilt = Tilt::new(Millis(now));
     for _ in 0..rng.between(3, 25) {
         now = match rng.below(10) {
-            0 => now - rng.between(1, 2000),
+            0 => now.saturating_sub(random_period(&mut rng).0),
             1 => now + periods.tilt_trigger.0 + rng.below(3) - 1,
             2 => now + periods.tilt_trigger.0 * 3,
             3 => tilt.since().map_or(now + 1, |since| (since.0 + periods.tilt.0).max(now)),
+            4 => (now + rng.below(3)).saturating_sub(1),
             _ => now + rng.below(periods.tilt_trigger.0),
         };
         tick(trace, &mut tilt, now, &periods);
+        // `INFO` reports this time.
+        if let Some(since) = tilt.since() {
+            trace.call("in TILT since", format!("{} ms", since.0));
+        }
     }
     Ok(())
 }

@@ -1,4 +1,6 @@
 //! What a sentinel remembers about one instance, and which replies show that the instance is alive.
+//!
+//! The clock can be set back, so the last event does not always have the greatest time.
 
 use core_types::{Frame, Millis};
 
@@ -46,7 +48,8 @@ impl Contact {
         self.connected_at = None;
     }
 
-    /// Records a `PING` sent at `now`. Earlier ones may still be waiting for a valid reply.
+    /// Records a `PING` sent at `now`. Earlier ones may still be waiting for a valid reply. An attempt to
+    /// connect counts as a `PING`, too.
     pub fn pinged(&mut self, now: Millis) {
         // <exercise 4.2 pinged>
         todo!("lab 4.2: What proves life")

@@ -1,4 +1,7 @@
 //! The three periodic messages of a sentinel: `INFO`, `PING` and hello.
+//!
+//! If the clock is set back, a stored time can be later than `now`. Its age is then zero, as with
+//! [`Millis::since`].
 
 use core_types::{Millis, Periods};
 
@@ -31,7 +34,7 @@ pub enum Probe {
 /// its own link to the master is down (`sentinelSendPeriodicCommands` in Redis's `sentinel.c`).
 pub const INFO_PERIOD_IN_TROUBLE: Millis = Millis(1000);
 
-/// Returns the probes that are due for a connected instance, in the order `Info`, `Ping`, `Hello`.
+/// Returns the probes that are due for a connected instance, in any order.
 ///
 /// A probe is due only when *more* than its period has passed.
 ///

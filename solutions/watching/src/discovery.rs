@@ -33,7 +33,7 @@ pub enum Sighting {
 ///
 /// The run ID decides, not the address. A sentinel that has moved replaces no peer, even one known at its new
 /// address. A *new* sentinel replaces the first peer in the list that has its address, with or without a run
-/// ID.
+/// ID. An address is a host and a port. `known` is not sorted, and a hello with our own ID is always ours.
 pub fn sighting(me: &RunId, known: &[Peer], id: &RunId, from: &Endpoint) -> Sighting {
     // <exercise 4.4>
     if id == me {

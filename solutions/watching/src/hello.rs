@@ -76,8 +76,7 @@ impl Hello {
     /// Hosts and the master's name are taken as they are.
     ///
     /// # Errors
-    /// [`HelloError::Fields`] if there are not eight fields. Otherwise the error of the first wrong field
-    /// from the left.
+    /// The [`HelloError`] that describes what is wrong. If several apply, any of them.
     pub fn parse(text: &str) -> Result<Hello, HelloError> {
         // <exercise 4.3>
         let fields: Vec<&str> = text.split(',').collect();

@@ -1,4 +1,7 @@
 //! Objectively down (ODOWN): collecting the other sentinels' opinions.
+//!
+//! If the clock is set back, a stored time can be later than `now`. Its age is then zero, as with
+//! [`Millis::since`].
 
 use std::collections::BTreeMap;
 
@@ -30,6 +33,7 @@ impl Opinions {
     }
 
     /// Records whether the sentinel `who` considers the master down. `who` may have answered before.
+    /// [`Opinions::heard_at`] must then return `now`, whatever the opinion is.
     pub fn heard(&mut self, now: Millis, who: RunId, down: bool) {
         // <exercise 4.7 heard>
         self.by.insert(who, Opinion { down, at: now });
@@ -82,7 +86,7 @@ pub struct Question {
 }
 // ANCHOR_END: question
 
-/// Returns the sentinels to ask now, as ascending indexes into `others`.
+/// Returns the sentinels to ask now, as indexes into `others`, in any order.
 ///
 /// - Ask nobody unless this sentinel itself considers the master down (`own`).
 /// - Ask only sentinels that are connected.

@@ -1,4 +1,7 @@
 //! Subjectively down (SDOWN), and detecting dead connections.
+//!
+//! If the clock is set back, a stored time can be later than `now`. Its age is then zero, as with
+//! [`Millis::since`].
 
 use core_types::{Millis, Periods};
 
