@@ -14,6 +14,7 @@ fn restarts(trace: &mut Trace) -> Result<(), Broken> {
             ("the bug report", &|trace| restart(trace, &mut Rng::new(1), true, 1)),
             ("A restarts with its files", &|trace| restart(trace, &mut Rng::new(1), false, 1)),
             ("three silent entries", &silent_entries),
+            ("a replica crashes", &crashed_replica),
         ],
     )
 }
@@ -88,4 +89,14 @@ fn silent_entries(trace: &mut Trace) -> Result<(), Broken> {
         return Ok(());
     }
     broken(trace, FLAGS_THE_SILENT, format!("B flagged {flagged}. The silent members are C and D"))
+}
+
+fn crashed_replica(trace: &mut Trace) -> Result<(), Broken> {
+    trace.state(Millis::ZERO, "B", "lists R, a replica that has crashed and still has its address");
+    if !watches(Entry { is_master: false, in_handshake: false, no_address: false }) {
+        trace.state(Millis(60_000), "B", "lists R as healthy");
+        return broken(trace, FLAGS_THE_SILENT, "B had not flagged the silent replica R");
+    }
+    trace.state(NODE_TIMEOUT, "B", "flags R PFAIL");
+    Ok(())
 }

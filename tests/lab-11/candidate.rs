@@ -1,4 +1,4 @@
-// Exercise 11.1: A, the master of shard 1, fails. The first of its replicas to ask for votes wins.
+// Exercise 11.1: A, the master of a shard, fails. The first of its replicas to ask for votes wins.
 
 use lab::candidate::{Replica, election_offset, may_stand};
 
@@ -30,20 +30,33 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
             ("a replica must not fail over", &|trace| election(trace, 10, &[barred, sibling(1, 700)])),
             ("a cache with validity factor 0", &|trace| election(trace, 0, &[moved])),
             ("validity factor 0, and a late replica", &|trace| election(trace, 0, &[moved, late])),
+            ("A's machine loses power", &|trace| {
+                election(trace, 10, &[(Replica { link_is_up: true, ..good.0 }, 0)])
+            }),
+            ("a replica has loaded foreign files", &|trace| {
+                election(trace, 10, &[(Replica { synced_in: None, ..moved.0 }, 0), good])
+            }),
         ],
     )
 }
 
 fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let (factor, count) = (10 * rng.below(2), rng.between(1, 4));
+    let (factor, count) = (one_of(&mut rng, &[0, 0, 0, 1, 10, 100]), rng.between(1, 4));
+    let (shard, base) = (rng.between(1, 3), one_of(&mut rng, &[0, 0, 5000, (1 << 32) - 2]));
     let draw = |_| {
-        let (mut replica, _) = sibling(rng.between(1, 2), 100 * rng.between(1, 99));
-        replica.no_failover = rng.chance(15);
-        // Exercise 9.2 bars a replica that has never synchronised, unless the factor is 0.
-        if factor == 0 && rng.chance(20) {
-            (replica.synced_in, replica.offset) = (None, Offset(0));
-        }
+        let any_shard = rng.between(1, 4);
+        // A replica has an offset but no shard if it has loaded foreign files, or has halted.
+        let synced_in = one_of(&mut rng, &[Some(shard), Some(shard), Some(any_shard), Some(any_shard), None]);
+        let replica = Replica {
+            shard,
+            synced_in,
+            offset: Offset(base + one_of(&mut rng, &[0, 1, 2, 700, 9000])),
+            // If the master's machine loses power, the link stays up until `repl-timeout`.
+            link_is_up: synced_in == Some(shard) && rng.chance(30),
+            no_failover: rng.chance(15),
+            validity_factor: factor,
+        };
         (replica, 0)
     };
     trace.note(Millis::ZERO, None, format!("The validity factor is {factor}"));
@@ -54,19 +67,23 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
     let replicas =
         Vec::from_iter(siblings.iter().map(|(replica, _)| Replica { validity_factor, ..*replica }));
     let (all, name) = (0..replicas.len(), |index: usize| format!("R{}", index + 1));
-    let has_data = |index: &usize| replicas[*index].synced_in == Some(1);
+    let shard = replicas[0].shard;
+    let has_data = |index: &usize| replicas[*index].synced_in == Some(shard);
     let is_allowed = |index: &usize| !replicas[*index].no_failover;
-    for (index, Replica { synced_in, offset, no_failover, .. }) in replicas.iter().enumerate() {
+    for (index, Replica { synced_in, offset, no_failover, link_is_up, .. }) in replicas.iter().enumerate() {
         let past = match synced_in {
-            Some(1) => format!("in sync with A, at offset {offset}"),
-            Some(_) => format!("just moved from shard 2, at offset {offset}; waits for A's snapshot"),
-            None => "new; waits for A's snapshot".into(),
+            Some(_) if has_data(&index) => format!("in sync with A, at offset {offset}"),
+            Some(other) => {
+                format!("just moved from shard {other}, at offset {offset}; waits for A's snapshot")
+            }
+            None => format!("has no complete copy of any shard, at offset {offset}"),
         };
         let setting = if *no_failover { "; cluster-replica-no-failover" } else { "" };
+        let link = if *link_is_up { "; its link will stay up" } else { "" };
         let lag = if siblings[index].1 > 0 { "; will hear of a failure late" } else { "" };
-        trace.state(Millis::ZERO, &name(index), past + setting + lag);
+        trace.state(Millis::ZERO, &name(index), past + setting + link + lag);
     }
-    trace.fault(Millis::ZERO, "A, the master of shard 1, crashes and is flagged FAIL");
+    trace.fault(Millis::ZERO, format!("A, the master of shard {shard}, crashes and is flagged FAIL"));
     let mut offsets = Vec::new();
     for index in all.clone() {
         let replica = &replicas[index];
@@ -90,7 +107,7 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
     let best = all.clone().filter(has_data).filter(is_allowed).max_by_key(|index| replicas[*index].offset);
     let any_will_do = validity_factor == 0 && !all.clone().any(|index| has_data(&index));
     let Some((at, winner)) = requests.into_iter().min() else {
-        trace.note(Millis(60_000), None, "shard 1 still has no master");
+        trace.note(Millis(60_000), None, format!("shard {shard} still has no master"));
         let Some(fit) = best.or(all.clone().find(is_allowed).filter(|_| any_will_do)) else { return Ok(()) };
         let reason = match best {
             Some(_) => format!("it has the data, at offset {}", replicas[fit].offset),
@@ -100,12 +117,18 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
         return broken(trace, BEST_TAKES_OVER, detail);
     };
     let (name, offset) = (name(winner), replicas[winner].offset);
-    trace.state(Millis(at), &name, "wins the election; the other nodes of shard 1 will copy it");
+    trace.state(
+        Millis(at),
+        &name,
+        format!("wins the election; the other nodes of shard {shard} will copy it"),
+    );
     match best.map(|best| (replicas[best].offset, siblings[best].1 + 500)) {
         _ if !is_allowed(&winner) => broken(trace, NO_FAILOVER, format!("{name} became master")),
         _ if !has_data(&winner) && !any_will_do => {
-            let detail =
-                format!("{name} won with offset {}, but without a single key of shard 1", offsets[winner]);
+            let detail = format!(
+                "{name} won with offset {}, but without a single key of shard {shard}",
+                offsets[winner]
+            );
             broken(trace, KEEP_THE_DATA, detail)
         }
         Some((best, _)) if offset < best => {

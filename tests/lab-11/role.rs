@@ -1,4 +1,4 @@
-// Exercise 11.4: R, a replica of A (epoch 3), wins the election of epoch 7. B receives R's heartbeats.
+// Exercise 11.4: R, a replica of A, wins an election. B receives R's heartbeats.
 
 use lab::role::{Epochs, Known, applies};
 
@@ -7,7 +7,9 @@ const NO_STEP_BACK: &str =
 const APPLIES_THE_LATEST: &str = "Accept real changes: the latest heartbeat is applied, after at most a node timeout if its configuration epoch is smaller.";
 
 /// The heartbeats that R can send, oldest first: its role, its current epoch and its configuration epoch.
-const HEARTBEATS: [(&str, u64, u64); 5] = [
+type Heartbeats = [(&'static str, u64, u64); 5];
+
+const HEARTBEATS: Heartbeats = [
     ("replica of A", 6, 3),
     ("replica of A", 7, 3),
     ("master", 7, 7),
@@ -20,10 +22,11 @@ const PROMOTED: usize = 2;
 const DEMOTED: usize = 3;
 const MOVED: usize = 4;
 
-/// The time at which a heartbeat arrives, its connection, and its index in [`HEARTBEATS`].
+/// The time at which a heartbeat arrives, its connection, and its index in [`Heartbeats`].
 type Arrival = (u64, usize, usize);
 
 fn heartbeats(trace: &mut Trace) -> Result<(), Broken> {
+    let receive = |trace: &mut Trace, others: &[Arrival]| deliver(trace, NODE_TIMEOUT, &HEARTBEATS, others);
     let moved = [(3000, 1, DEMOTED), (5000, 3, MOVED), (13_000, 3, MOVED), (21_000, 3, MOVED)];
     play_cases(
         trace,
@@ -40,26 +43,51 @@ fn heartbeats(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn heartbeats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let mut rng = Rng::new(seed);
-    let mut at = rng.below(NODE_TIMEOUT.0);
-    let mut arrivals = vec![(at, 2, if rng.chance(50) { BEFORE } else { CANDIDATE })];
-    for heartbeat in [PROMOTED, DEMOTED, MOVED, MOVED, MOVED] {
-        at += rng.between(1, 10_000);
-        arrivals.push((at, rng.between(1, 3) as usize, heartbeat));
-    }
-    receive(trace, &arrivals)
+    let rng = &mut Rng::new(seed);
+    let timeout = random_timeout(rng, trace);
+    let [old, other] = one_of(rng, &[[0, 1], [1, 0], [3, 2], [2, 40], [900, 5]]);
+    let won = old.max(other) + rng.between(1, 3);
+    // Elections in other shards raise the current epoch, too.
+    let after_win = won + rng.below(2);
+    let replaced = after_win + rng.between(1, 3);
+    let latest = replaced + rng.below(2);
+    let heartbeats = [
+        ("replica of A", rng.between(old, won - 1), old),
+        ("replica of A", won, old),
+        ("master", after_win, won),
+        ("replica of A", latest, replaced),
+        ("replica of C", latest, other),
+    ];
+    // One heartbeat is delayed, on an old connection or as the first packet of a new one.
+    let (slow_link, soon) = (rng.between(2, 3) as usize, rng.below(timeout.0));
+    let mut at = one_of(rng, &[soon, soon + timeout.0, soon + timeout.0 * 3]);
+    let mut arrivals = match rng.below(3) {
+        0 => vec![(at, slow_link, BEFORE), (at, slow_link, PROMOTED), (at + 100, 1, DEMOTED)],
+        1 => vec![(soon, slow_link, CANDIDATE), (at, 1, PROMOTED), (at + 100, slow_link, DEMOTED)],
+        _ => vec![(100, 1, DEMOTED), (at + 100, slow_link, one_of(rng, &[BEFORE, CANDIDATE, PROMOTED]))],
+    };
+    let link = one_of(rng, &[1, slow_link, 4]);
+    at += 101 + one_of(rng, &[0, soon]);
+    arrivals.extend([0, timeout.0 + 1, timeout.0 + 500].map(|delay| (at + delay, link, MOVED)));
+    deliver(trace, timeout, &heartbeats, &arrivals)
 }
 
-/// R's promotion arrives at time 0 on connection 1, followed by the other heartbeats.
-fn receive(trace: &mut Trace, others: &[Arrival]) -> Result<(), Broken> {
-    let (mut applied, mut since, mut on_link) =
-        (BEFORE, Millis::ZERO, [Epoch(0), Epoch(3), Epoch(3), Epoch(0)]);
-    trace.state(Millis::ZERO, "R", "was a replica of A, and has won the election of epoch 7");
+/// R's promotion arrives at time 0 on connection 1, followed by the other heartbeats. Connections 3 and 4 are
+/// new.
+fn deliver(
+    trace: &mut Trace,
+    node_timeout: Millis,
+    heartbeats: &Heartbeats,
+    others: &[Arrival],
+) -> Result<(), Broken> {
+    let (old, won) = (heartbeats[BEFORE].2, heartbeats[PROMOTED].2);
+    let (mut applied, mut since, mut on_link) = (BEFORE, Millis::ZERO, [0, old, old, 0, 0].map(Epoch));
+    trace.state(Millis::ZERO, "R", format!("was a replica of A, and has won the election of epoch {won}"));
     for &(at, link, index) in [(0, 1, PROMOTED)].iter().chain(others) {
-        let (at, (role, current, config)) = (Millis(at), HEARTBEATS[index]);
+        let (at, (role, current, config)) = (Millis(at), heartbeats[index]);
         let packet = Epochs { current: Epoch(current), config: Epoch(config) };
         let known =
-            Known { epoch: Epoch(HEARTBEATS[applied].2), age: at.since(since), on_this_link: on_link[link] };
+            Known { epoch: Epoch(heartbeats[applied].2), age: at.since(since), on_this_link: on_link[link] };
         on_link[link] = on_link[link].max(packet.config);
         trace.message(
             at,
@@ -67,10 +95,15 @@ fn receive(trace: &mut Trace, others: &[Arrival]) -> Result<(), Broken> {
             "B",
             format!("connection {link}: {role}, current epoch {current}, config epoch {config}"),
         );
-        if with_input(format_args!("{packet:?}, {known:?}"), || applies(packet, known, NODE_TIMEOUT)) {
+        if with_input(format_args!("{packet:?}, {known:?}"), || applies(packet, known, node_timeout)) {
             trace.state(at, "B", format!("lists R as {role}"));
             if index < applied {
-                let detail = format!("B went back to \"{role}\". R's slots have no owner");
+                let effect = if applied == PROMOTED {
+                    "R's slots have no owner"
+                } else {
+                    "That heartbeat is out of date"
+                };
+                let detail = format!("B went back to \"{role}\". {effect}");
                 return broken(trace, NO_STEP_BACK, detail);
             }
             since = if index == applied { since } else { at };
@@ -78,7 +111,7 @@ fn receive(trace: &mut Trace, others: &[Arrival]) -> Result<(), Broken> {
         } else {
             trace.state(at, "B", "ignores it");
             let first = others.iter().find(|other| other.2 == index).map_or(at, |other| Millis(other.0));
-            if index >= applied && (packet.config >= known.epoch || at.since(first) > NODE_TIMEOUT) {
+            if index >= applied && (packet.config >= known.epoch || at.since(first) > node_timeout) {
                 return broken(trace, APPLIES_THE_LATEST, format!("B ignored R's latest heartbeat: {role}"));
             }
         }

@@ -22,6 +22,17 @@ pub(crate) fn suite() -> Vec<Check> {
 /// The default of `cluster-node-timeout`.
 const NODE_TIMEOUT: Millis = Millis(15_000);
 
+fn one_of<T: Copy>(rng: &mut Rng, items: &[T]) -> T {
+    *rng.pick(items).expect("the list is not empty")
+}
+
+/// Draws a node timeout, and traces it as the scenario's heading.
+fn random_timeout(rng: &mut Rng, trace: &mut Trace) -> Millis {
+    let timeout = one_of(rng, &[1000, 5000, NODE_TIMEOUT.0, 60_000]);
+    trace.note(Millis::ZERO, None, format!("The node timeout is {timeout} ms"));
+    Millis(timeout)
+}
+
 type Case<'a> = (&'a str, &'a dyn Fn(&mut Trace) -> Result<(), Broken>);
 
 /// Plays each case from time 0. The trace ends up with the case that fails, or else with all of them.

@@ -31,30 +31,50 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
                 vote(trace, (TAKEOVER_TIME.0, News::Lost), 1000, false)
             }),
             ("A fails after a minute, and R1 wins", &|trace| {
-                vote_at(trace, Millis(60_000), (65_000, News::Won(None)), 60_100, false)
+                vote_at(trace, NODE_TIMEOUT, Millis(60_000), (65_000, News::Won(None)), 60_100, false)
+            }),
+            ("R1 wins, and is silent for over a node timeout (15000 ms)", &|trace| {
+                vote(trace, (20_000, News::Won(None)), 17_000, false)
+            }),
+            ("the operator asks just after the vote", &|trace| vote(trace, (7000, News::Lost), 100, true)),
+            ("B's clock is set back after the vote", &|trace| {
+                vote_at(trace, NODE_TIMEOUT, Millis(60_000), (61_000, News::Won(Some(59_020))), 59_500, false)
             }),
         ],
     )
 }
 
 fn vote_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let mut rng = Rng::new(seed);
-    let at = rng.between(TAKEOVER_TIME.0 + 1, NODE_TIMEOUT.0);
-    let (news, forced) = match rng.below(3) {
-        0 => ((at, News::Won(Some(rng.below(TAKEOVER_TIME.0)))), false),
-        1 => ((at, News::Lost), rng.chance(30)),
-        _ => ((NODE_TIMEOUT.0 + 1, News::Crashed), rng.chance(30)),
+    let rng = &mut Rng::new(seed);
+    let timeout = random_timeout(rng, trace);
+    // A node passes Unix time, which does not fit into 32 bits.
+    let voted_at = one_of(rng, &[0, 100_000, 1_800_000_000_000]);
+    // B pings R1 after at most half a node timeout, and flags it a whole one later.
+    let max_silence = timeout.0 * 3 / 2;
+    let silence = rng.between(TAKEOVER_TIME.0, max_silence);
+    let crossing = one_of(rng, &[1, 100, TAKEOVER_TIME.0 - 1]);
+    let (news, delay, earliest) = match rng.below(4) {
+        0 => (News::Won(None), max_silence, 0),
+        1 => (News::Won(Some(voted_at + crossing)), silence, crossing),
+        2 => (News::Lost, one_of(rng, &[TAKEOVER_TIME.0, silence]), 0),
+        // Another master's FAIL message can arrive at any time.
+        _ => (News::Crashed, one_of(rng, &[crossing, silence]), 0),
     };
-    vote(trace, news, rng.between(TAKEOVER_TIME.0, 5000), forced)
+    let has_won = matches!(news, News::Won(_));
+    let before_news = rng.between(earliest, delay - 1);
+    let first = one_of(rng, &[earliest, before_news, delay - 1, delay, delay + timeout.0 * 2]);
+    let forced = !has_won && rng.chance(30);
+    vote_at(trace, timeout, Millis(voted_at), (voted_at + delay, news), voted_at + first, forced)
 }
 
 fn vote(trace: &mut Trace, news: (u64, News), first: u64, forced: bool) -> Result<(), Broken> {
-    vote_at(trace, Millis::ZERO, news, first, forced)
+    vote_at(trace, NODE_TIMEOUT, Millis::ZERO, news, first, forced)
 }
 
 /// R2 asks at `first`. In an automatic failover, it asks again every four seconds.
 fn vote_at(
     trace: &mut Trace,
+    node_timeout: Millis,
     voted_at: Millis,
     (learns_at, news): (u64, News),
     first: u64,
@@ -72,7 +92,7 @@ fn vote_at(
         last.candidate_heard = Some(Millis(at));
     }
     let mut pending = Some(Millis(learns_at));
-    for at in (first..120_000).step_by(4000).map(Millis) {
+    for at in (first..first.max(learns_at) + 120_000).step_by(4000).map(Millis) {
         if let Some(at) = pending.take_if(|learns_at| *learns_at <= at) {
             match news {
                 News::Won(_) => {
@@ -81,13 +101,14 @@ fn vote_at(
                 }
                 News::Lost => trace.message(at, "R1", "B", "PING: still a replica of A"),
                 News::HandedBack => trace.message(at, "R1", "B", "PONG: has handed the shard back to A"),
-                News::Crashed => trace.state(at, "B", "flags R1 PFAIL"),
+                News::Crashed if at.since(voted_at) > node_timeout => trace.state(at, "B", "flags R1 PFAIL"),
+                News::Crashed => trace.message(at, "C", "B", "FAIL: R1 has failed"),
             }
             last.candidate_heard = (news != News::Crashed).then_some(at);
         }
         let asked = Request { at, forced };
         let is_refused =
-            with_input(format_args!("{asked:?}, {last:?}"), || is_too_soon(asked, last, NODE_TIMEOUT));
+            with_input(format_args!("{asked:?}, {last:?}"), || is_too_soon(asked, last, node_timeout));
         trace.message(
             at,
             "R2",

@@ -12,11 +12,12 @@ use core_types::Offset;
 pub struct Replica {
     /// The shard of its master. A shard keeps its number across failovers.
     pub shard: u64,
-    /// The shard in which it last completed a synchronisation, if any.
+    /// The shard in which it last completed a synchronisation. `None`: it has no complete copy of any shard,
+    /// whatever its offset is.
     pub synced_in: Option<u64>,
     /// Its replication offset.
     pub offset: Offset,
-    /// Whether its replication link is up.
+    /// Whether its replication link is up. A link can stay up for a while after the master has failed.
     pub link_is_up: bool,
     /// `cluster-replica-no-failover`.
     pub no_failover: bool,

@@ -12,9 +12,10 @@ pub const TAKEOVER_TIME: Millis = Millis(250);
 /// The voter's last vote for a replica of some master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LastVote {
-    /// The time of the vote.
+    /// The time of the vote. If the clock is set back, later events can have earlier times.
     pub at: Millis,
     /// When that candidate's latest packet arrived. `None` if it is flagged as failing, or was removed.
+    /// Flagging a silent node can take about one and a half node timeouts.
     pub candidate_heard: Option<Millis>,
 }
 
