@@ -85,6 +85,11 @@ impl<'t> Master<'t> {
         self.trace.state(self.now, "master", format!("{input}: {count}"));
     }
 
+    fn set_clock_back(&mut self, by: Millis) {
+        self.now -= by;
+        self.trace.note(self.now, Some("master"), "the clock has been set back");
+    }
+
     fn pass(&mut self, millis: u64) {
         self.now += Millis(millis);
     }
@@ -162,19 +167,29 @@ fn acknowledged_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     const NAMES: [&str; 4] = ["alpha", "bravo", "charlie", "delta"];
     let mut rng = Rng::new(seed);
     let mut master = Master::new(trace);
+    master.now = any_time(&mut rng);
+    let base = any_offset(&mut rng);
     for _ in 0..30 {
         let name = any_of(&mut rng, &NAMES);
-        match rng.below(8) {
-            0 | 1 => master.attach(name),
+        let offset = if rng.chance(10) { 0 } else { base + rng.below(30) };
+        match rng.below(9) {
+            0 | 1 if master.acks.acked(name).is_none() => master.attach(name),
             2 if rng.chance(50) => master.detach(name),
             3 if master.waiting.is_none() => {
-                let timeout = any_of(&mut rng, &[0, 3, 40]);
-                master.wait(rng.below(4) as usize, rng.below(30), timeout, rng.chance(80));
+                let replicas = any_of(&mut rng, &[0, 1, 1, 2, 2, 3, 4, isize::MAX as usize]);
+                let timeout = any_of(&mut rng, &[0, 1, 3, 40, 5000, 1 << 62]);
+                master.wait(replicas, offset, timeout, rng.chance(80));
             }
             4 => master.recheck(),
-            _ => master.ack(name, rng.below(30)),
+            5 => master.count(offset),
+            _ => master.ack(name, offset),
         }
-        master.pass(rng.below(5));
+        match rng.below(40) {
+            0 => master.set_clock_back(secs(2)),
+            // An ACK counts for `WAIT` however old it is.
+            1 | 2 => master.pass(rng.below(100_000)),
+            _ => master.pass(rng.below(5)),
+        }
     }
     Ok(())
 }

@@ -98,18 +98,24 @@ fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
     let reader = backlog.start().plus(2 * BLOCK + 9);
     trim(trace, &mut backlog, end, Some(reader))?;
     trim(trace, &mut backlog, end, Some(end))?;
-    backlog.set_size(100);
+    backlog.set_size(BLOCK);
     trim(trace, &mut backlog, end, Some(end))?;
     backlog.set_size(4 * BLOCK);
     append(trace, &mut backlog, &mut end, BLOCK)?;
+    trim(trace, &mut backlog, end, None)?;
+    // One large value fills many blocks. They stay for a slow reader, and then one call must drop them.
+    append(trace, &mut backlog, &mut end, 300 * BLOCK)?;
+    let reader = backlog.start();
+    trim(trace, &mut backlog, end, Some(reader))?;
     trim(trace, &mut backlog, end, None)
 }
 
 fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
-    let sizes = [1, 100, BLOCK - 1, BLOCK, BLOCK + 1, 3 * BLOCK, 3 * BLOCK + 77];
-    let mut end = Offset(rng.below(1 << 40));
+    // The node raises `repl-backlog-size` to at least one block.
+    let sizes = [BLOCK, BLOCK, BLOCK + 1, 2 * BLOCK - 1, 3 * BLOCK, 3 * BLOCK + 77, isize::MAX as usize];
+    let mut end = Offset(any_offset(&mut rng));
     let mut backlog = Backlog::new(any_of(&mut rng, &sizes), end);
     for _ in 0..rng.between(3, 20) {
         let bytes = match rng.below(4) {
@@ -177,7 +183,7 @@ fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
         end.plus(1),
         Offset(start.0 - 1),
         Offset(0),
-        Offset(u64::MAX),
+        Offset::MAX,
     ] {
         read(trace, &backlog, at)?;
     }
@@ -192,12 +198,13 @@ fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
 fn backlog_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
-    let start = Offset(rng.below(1 << 40));
-    let whole = BLOCK * rng.below(4) as usize;
+    let start = Offset(any_offset(&mut rng));
+    let whole = BLOCK * if rng.chance(3) { 70 } else { rng.below(4) as usize };
     let anything = rng.below(BLOCK as u64) as usize;
     let rest = any_of(&mut rng, &[0, 1, BLOCK - 1, anything]);
-    let backlog = Backlog::holding(BLOCK, start, &stream(start, whole + rest));
-    trace.call("a backlog", extent(&backlog));
+    let size = any_of(&mut rng, &[BLOCK, 2 * BLOCK + 77, 64 * BLOCK]);
+    let backlog = Backlog::holding(size, start, &stream(start, whole + rest));
+    heading(trace, &format!("a backlog of size {size}: {}", extent(&backlog)));
     for _ in 0..3 {
         let around = start.plus(rng.below(backlog.len() as u64 + 20) as usize);
         read(trace, &backlog, Offset(around.0.saturating_sub(10)))?;

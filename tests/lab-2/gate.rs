@@ -1,40 +1,45 @@
 // 2.8: when a master refuses to write.
 
-const FIRST: &str = "alpha";
-const SECOND: &str = "bravo";
+const REPLICAS: [&str; 4] = ["alpha", "bravo", "charlie", "delta"];
 
-/// Traces whether the master may write, given the times of two replicas' last ACKs.
-fn try_write(trace: &mut Trace, now: Millis, heard: [Millis; 2], gate: &WriteGate) {
-    let mut acks = Acks::new();
-    acks.attach(heard[0], FIRST);
-    acks.attach(heard[1], SECOND);
+/// Traces whether the master may write, given the time of each replica's last ACK.
+fn try_write(trace: &mut Trace, now: Millis, heard: &[Millis], gate: &WriteGate) {
     let clock = |time: Millis| format!("{}.{:03}", time.as_secs(), time.0 % 1000);
-    let (first, second) = (clock(heard[0]), clock(heard[1]));
+    let list = |items: Vec<String>| if items.is_empty() { "none".into() } else { items.join(", ") };
+    let mut acks = Acks::new();
+    for (replica, &time) in REPLICAS.into_iter().zip(heard) {
+        acks.attach(time, replica);
+    }
     // Each function gets its own row before the next one uses its result.
-    let lags = [(FIRST, &first), (SECOND, &second)].map(|(replica, heard)| {
+    let mut lags = Vec::new();
+    for (replica, &time) in REPLICAS.into_iter().zip(heard) {
         let lag = acks.lag(now, replica).map_or("none".to_string(), |seconds| seconds.to_string());
-        trace.call(format!("lag of {replica} at {}, heard {heard}", clock(now)), &lag);
-        lag
-    });
-    let good = acks.good(now, gate.max_lag);
-    trace.call(format!("good replicas, with max-lag {} s", gate.max_lag.as_secs()), good.to_string());
+        trace.call(format!("lag of {replica} at {}, heard {}", clock(now), clock(time)), &lag);
+        lags.push(lag);
+    }
+    let max_lag = gate.max_lag.as_secs();
+    let input = format!("good replicas, with max-lag {max_lag} s");
+    let good = score::with_input(&input, || acks.good(now, gate.max_lag));
+    let mut state = format!("lag {}", list(lags));
+    // With a max-lag of 0 the gate is off, so the count has no effect.
+    if max_lag > 0 {
+        trace.call(input, good.to_string());
+        state += &format!("; {good} good");
+    }
     let answer = lab::may_write(gate, good).map_or("NOREPLICAS", |()| "writes");
+    let times = list(heard.iter().copied().map(clock).collect());
     trace.call(
-        format!(
-            "{}: heard {first}, {second}; {} within {} s",
-            clock(now),
-            gate.replicas,
-            gate.max_lag.as_secs()
-        ),
-        format!("lag {}; {good} good: {answer}", lags.join(", ")),
+        format!("{}: heard {times}; {} within {max_lag} s", clock(now), gate.replicas),
+        format!("{state}: {answer}"),
     );
 }
 
 fn gate(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "the write gate".into();
     trace.timeless = true;
-    let acks: Acks<&str> = Acks::new();
-    trace.call("lag of a replica that is not online", format!("{:?}", acks.lag(secs(1), FIRST)));
+    let mut acks = Acks::new();
+    acks.attach(Millis::ZERO, "bravo");
+    trace.call("lag of a replica that is not online", format!("{:?}", acks.lag(secs(1), "alpha")));
     let ten = secs(10);
     for (now, heard, replicas, max_lag) in [
         (20_000, [19_000, 19_500], 1, ten),
@@ -51,7 +56,7 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
         (20_000, [25_000, 5_000], 1, ten),
     ] {
         let gate = WriteGate { replicas, max_lag };
-        try_write(trace, Millis(now), heard.map(Millis), &gate);
+        try_write(trace, Millis(now), &heard.map(Millis), &gate);
     }
     Ok(())
 }
@@ -59,9 +64,10 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
 fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
-    let now = Millis(30_000 + rng.below(3_000));
-    let gate = WriteGate { replicas: rng.below(4) as usize, max_lag: secs(rng.below(4)) };
-    let heard = [(); 2].map(|()| Millis(now.0 - rng.below(5_000)));
-    try_write(trace, now, heard, &gate);
+    let now = any_time(&mut rng);
+    let max_lag = secs(any_of(&mut rng, &[0, 1, 2, 10, 300]));
+    let gate = WriteGate { replicas: rng.below(5) as usize, max_lag };
+    let heard: Vec<_> = (0..rng.below(5)).map(|_| recorded_time(&mut rng, now, max_lag)).collect();
+    try_write(trace, now, &heard, &gate);
     Ok(())
 }

@@ -2,6 +2,18 @@
 
 const TIMERS: Timers = Timers { ping_period: Millis::from_secs(10), timeout: Millis::from_secs(60) };
 
+/// The two settings are whole seconds, at least 1, and either may be the greater.
+fn any_timers(rng: &mut Rng) -> Timers {
+    Timers {
+        ping_period: secs(any_of(rng, &[1, 3, 10, 100])),
+        timeout: secs(any_of(rng, &[1, 2, 5, 60, 90])),
+    }
+}
+
+fn show_timers(timers: &Timers) -> String {
+    format!("ping period {}, timeout {}", timers.ping_period, timers.timeout)
+}
+
 /// Calls `master_beat` at `at`, and traces the resulting actions.
 fn beat(
     trace: &mut Trace,
@@ -88,7 +100,44 @@ fn master_beats(trace: &mut Trace) -> Result<(), Broken> {
             }
         }
     }
+    let short = Timers { ping_period: secs(2), timeout: secs(5) };
+    let online = |heard| [peer("alpha", PeerState::Online, secs(heard))];
+    single_master_beat(trace, secs(140), &short, secs(138), true, &online(134));
+    // The clock has been set back.
+    single_master_beat(trace, secs(150), &TIMERS, secs(300), true, &online(300));
     Ok(())
+}
+
+/// Calls `master_beat` once. The `PING` and each replica get a row, with the inputs that decide it.
+fn single_master_beat(
+    trace: &mut Trace,
+    now: Millis,
+    timers: &Timers,
+    mut pinged_at: Millis,
+    may_ping: bool,
+    peers: &[Peer<&'static str>],
+) {
+    trace.note(now, None, format!("{}, may_ping {may_ping}", show_timers(timers)));
+    let last_ping = format!("last PING {}", show_age(now, pinged_at));
+    let show = |peer: &Peer<&str>| format!("{:?}, heard {}", peer.state, show_age(now, peer.heard));
+    let states: Vec<_> = peers.iter().map(show).collect();
+    let mut out = Vec::new();
+    score::with_input(format_args!("{last_ping}; {}", states.join("; ")), || {
+        lab::master_beat(now, timers, &mut pinged_at, may_ping, peers, &mut out);
+    });
+    let actions = |target: Option<&str>| {
+        let action = |beat: &MasterBeat<&str>| match *beat {
+            MasterBeat::Ping => target.is_none().then_some("PING"),
+            MasterBeat::Newline(replica) => (target == Some(replica)).then_some("an empty line"),
+            MasterBeat::TimedOut(replica) => (target == Some(replica)).then_some("disconnected"),
+        };
+        let actions: Vec<_> = out.iter().filter_map(action).collect();
+        if actions.is_empty() { "nothing".into() } else { actions.join(", ") }
+    };
+    for (peer, state) in peers.iter().zip(states) {
+        trace.call(format!("{}: {state}", peer.replica), actions(Some(peer.replica)));
+    }
+    trace.call(last_ping, format!("{}; pinged_at is {}", actions(None), show_age(now, pinged_at)));
 }
 
 fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -96,33 +145,13 @@ fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     const STATES: [PeerState; 4] =
         [PeerState::Waiting, PeerState::Sending, PeerState::Online, PeerState::Mute];
     let mut rng = Rng::new(seed);
-    trace.host("master");
-    let mut now = secs(1000);
-    let mut pinged_at = Millis(now.0 - rng.below(15_000));
-    let mut peers = Vec::new();
-    for _ in 0..40 {
-        // A busy node's timer is sometimes late.
-        now += secs(1) + Millis(if rng.chance(20) { rng.below(4000) } else { 0 });
-        if rng.chance(15) {
-            let name = any_of(&mut rng, &NAMES);
-            peers.retain(|peer: &Peer<&str>| peer.replica != name);
-            if rng.chance(80) {
-                let heard = Millis(now.0 - any_of(&mut rng, &[0, 59_000, 60_000, 60_001, 62_000]));
-                peers.push(peer(name, any_of(&mut rng, &STATES), heard));
-                trace.note(now, None, format!("{name}: {:?}, heard {heard}", peers[peers.len() - 1].state));
-            }
-        }
-        for peer in &mut peers {
-            if rng.chance(5) {
-                peer.heard = now;
-            }
-        }
-        for done in beat(trace, now, &mut pinged_at, rng.chance(80), &peers) {
-            if let MasterBeat::TimedOut(gone) = done {
-                peers.retain(|peer| peer.replica != gone);
-            }
-        }
-    }
+    let (now, timers) = (any_time(&mut rng), any_timers(&mut rng));
+    let pinged_at = recorded_time(&mut rng, now, timers.ping_period);
+    let peers: Vec<_> = NAMES[..rng.between(1, 4) as usize]
+        .iter()
+        .map(|name| peer(name, any_of(&mut rng, &STATES), recorded_time(&mut rng, now, timers.timeout)))
+        .collect();
+    single_master_beat(trace, now, &timers, pinged_at, rng.chance(75), &peers);
     Ok(())
 }
 
@@ -130,6 +159,7 @@ fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 struct Replica<'t> {
     trace: &'t mut Trace,
     keepalive: Keepalive,
+    timers: Timers,
     now: Millis,
 }
 
@@ -146,7 +176,7 @@ impl Replica<'_> {
                 self.silent(Millis(due.0 - 1))?;
             }
             self.now = due;
-            match replica_beat(&self.keepalive, due) {
+            match replica_beat(&self.keepalive, &self.timers, due) {
                 Some(ReplicaBeat::Ack) => {
                     self.trace.message(due, "replica", "master", "REPLCONF ACK");
                     self.keepalive.acked(due);
@@ -157,7 +187,7 @@ impl Replica<'_> {
                 }
                 None => {
                     let when = match due.since(self.keepalive.last_heard()) {
-                        silence if silence >= TIMERS.timeout => {
+                        silence if silence >= self.timers.timeout => {
                             "when the timeout was reached, but not exceeded"
                         }
                         _ => "when an ACK was due",
@@ -174,7 +204,7 @@ impl Replica<'_> {
 
     /// Checks that an extra tick before the deadline does nothing.
     fn silent(&mut self, at: Millis) -> Result<(), Broken> {
-        match replica_beat(&self.keepalive, at.max(self.now)) {
+        match replica_beat(&self.keepalive, &self.timers, at.max(self.now)) {
             Some(beat) if self.next_deadline() > at.max(self.now) => Err(Broken::new(
                 "next_deadline returns the next time at which beat has something to do. A node that sleeps until then \
                  misses nothing.",
@@ -186,7 +216,9 @@ impl Replica<'_> {
 
     fn next_deadline(&self) -> Millis {
         let keepalive = &self.keepalive;
-        score::with_input(format_args!("next_deadline of {keepalive:?}"), || keepalive.next_deadline(&TIMERS))
+        score::with_input(format_args!("next_deadline of {keepalive:?}"), || {
+            keepalive.next_deadline(&self.timers)
+        })
     }
 
     fn hear(&mut self, what: &str) {
@@ -195,10 +227,15 @@ impl Replica<'_> {
     }
 }
 
-fn follow(trace: &mut Trace, events: &[(u64, &'static str)], end: Millis) -> Result<(), Broken> {
+fn follow(
+    trace: &mut Trace,
+    timers: Timers,
+    events: &[(u64, &'static str)],
+    end: Millis,
+) -> Result<(), Broken> {
     let begin = later(trace).max(secs(trace.now().as_secs() + 1));
-    trace.note(begin, None, "the link comes online");
-    let mut replica = Replica { trace, keepalive: Keepalive::new(begin), now: begin };
+    trace.note(begin, None, format!("the link comes online; {}", show_timers(&timers)));
+    let mut replica = Replica { trace, keepalive: Keepalive::new(begin), timers, now: begin };
     for &(at, what) in events {
         let at = begin + Millis(at);
         if !replica.run(at)? {
@@ -215,16 +252,41 @@ fn follow(trace: &mut Trace, events: &[(u64, &'static str)], end: Millis) -> Res
     Ok(())
 }
 
-fn replica_beat(keepalive: &Keepalive, now: Millis) -> Option<ReplicaBeat> {
-    score::with_input(format_args!("beat at {now} of {keepalive:?}"), || keepalive.beat(now, &TIMERS))
+fn replica_beat(keepalive: &Keepalive, timers: &Timers, now: Millis) -> Option<ReplicaBeat> {
+    score::with_input(format_args!("beat at {now} of {keepalive:?}"), || keepalive.beat(now, timers))
+}
+
+fn keepalive(heard: Millis, acked: Option<Millis>) -> Keepalive {
+    let mut keepalive = Keepalive::new(heard);
+    if let Some(acked) = acked {
+        keepalive.acked(acked);
+    }
+    keepalive
+}
+
+/// Calls `beat` once, and traces its inputs and its result.
+fn single_beat(
+    trace: &mut Trace,
+    timers: &Timers,
+    now: Millis,
+    heard: Millis,
+    acked: Option<Millis>,
+) -> Option<ReplicaBeat> {
+    let beat = replica_beat(&keepalive(heard, acked), timers, now);
+    let action = match beat {
+        Some(ReplicaBeat::Ack) => "REPLCONF ACK",
+        Some(ReplicaBeat::TimedOut) => "closes the link",
+        None => "nothing to do",
+    };
+    let ack = acked.map_or("no ACK yet".to_string(), |acked| format!("last ACK at {acked}"));
+    trace.state(now, "replica", format!("heard at {heard}, {ack}: {action}"));
+    beat
 }
 
 /// Traces calls of `beat` alone, and returns whether all results are correct.
 fn single_beats(trace: &mut Trace) -> bool {
     use ReplicaBeat::{Ack, TimedOut};
-    heading(trace, "single calls of beat, with a timeout of 60 s");
-    let mut is_correct = true;
-    for (now, heard, acked, expected) in [
+    let default = [
         (1000, 1000, None, Some(Ack)),
         (2000, 1000, None, Some(Ack)),
         (2999, 1000, Some(2000), None),
@@ -234,20 +296,21 @@ fn single_beats(trace: &mut Trace) -> bool {
         (64_001, 4000, Some(63_500), Some(TimedOut)),
         (64_500, 4000, Some(63_500), Some(TimedOut)),
         (124_000, 4000, Some(63_500), Some(TimedOut)),
-    ] {
-        let mut keepalive = Keepalive::new(Millis(heard));
-        if let Some(acked) = acked {
-            keepalive.acked(Millis(acked));
+    ];
+    let short = [
+        (124_100, 119_100, Some(124_000), None),
+        (124_101, 119_100, Some(124_000), Some(TimedOut)),
+        // The clock has been set back.
+        (124_200, 200_000, Some(200_000), None),
+    ];
+    let mut is_correct = true;
+    for (timeout, cases) in [(60, &default[..]), (5, &short)] {
+        heading(trace, &format!("single calls of beat, with a timeout of {timeout} s"));
+        let timers = Timers { timeout: secs(timeout), ..TIMERS };
+        for &(now, heard, acked, expected) in cases {
+            is_correct &=
+                single_beat(trace, &timers, Millis(now), Millis(heard), acked.map(Millis)) == expected;
         }
-        let beat = replica_beat(&keepalive, Millis(now));
-        is_correct &= beat == expected;
-        let action = match beat {
-            Some(Ack) => "REPLCONF ACK",
-            Some(TimedOut) => "closes the link",
-            None => "nothing to do",
-        };
-        let ack = acked.map_or("no ACK yet".to_string(), |acked| format!("last ACK at {acked}ms"));
-        trace.state(Millis(now), "replica", format!("heard at {heard}ms, {ack}: {action}"));
     }
     is_correct
 }
@@ -260,26 +323,42 @@ fn replica_beats(trace: &mut Trace) -> Result<(), Broken> {
     if !single_beats(trace) {
         return Ok(());
     }
-    follow(trace, &[(1500, "SET a 1"), (2700, "REPLCONF GETACK *"), (3100, "PING")], secs(6))?;
+    follow(trace, TIMERS, &[(1500, "SET a 1"), (2700, "REPLCONF GETACK *"), (3100, "PING")], secs(6))?;
     heading(trace, "silent for 59 seconds, and then a message");
     let begin = secs(trace.now().as_secs() + 1);
     let mut keepalive = Keepalive::new(begin);
     keepalive.acked(begin + Millis(59_000));
     keepalive.heard(begin + Millis(59_001));
-    let mut replica = Replica { trace, keepalive, now: begin + Millis(59_001) };
+    let mut replica = Replica { trace, keepalive, timers: TIMERS, now: begin + Millis(59_001) };
     replica.run(begin + Millis(61_500))?;
+    Ok(())
+}
+
+/// A replica whose process was paused, whose clock has jumped, or whose timeout has just been changed.
+fn replica_resumes(rng: &mut Rng, trace: &mut Trace, timers: Timers) -> Result<(), Broken> {
+    let now = any_time(rng);
+    let heard = recorded_time(rng, now, timers.timeout);
+    // The first ACK is due at once, so it precedes any jump of the clock.
+    let acked = (heard > now || rng.chance(80)).then(|| recorded_time(rng, now, secs(1)));
+    trace.note(now, None, show_timers(&timers));
+    single_beat(trace, &timers, now, heard, acked);
+    Replica { trace, keepalive: keepalive(heard, acked), timers, now }.run(now + secs(2))?;
     Ok(())
 }
 
 fn replica_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.host("replica");
+    let timers = any_timers(&mut rng);
+    if rng.chance(60) {
+        return replica_resumes(&mut rng, trace, timers);
+    }
     let mut events = Vec::new();
     let mut at = 0;
     for _ in 0..rng.below(6) {
         let anything = rng.below(9000);
-        at += any_of(&mut rng, &[1, 999, 1000, anything, 60_000, 60_001]);
+        at += any_of(&mut rng, &[1, 999, 1000, anything, timers.timeout.0, timers.timeout.0 + 1]);
         events.push((at, any_of(&mut rng, &["PING", "SET a 1", "REPLCONF GETACK *"])));
     }
-    follow(trace, &events, Millis(at + 62_000))
+    follow(trace, timers, &events, Millis(at) + timers.timeout + secs(2))
 }

@@ -8,17 +8,12 @@ fn show_history(history: &History) -> String {
 }
 
 fn step(trace: &mut Trace, text: String, now: Millis, ttl: Millis, holder: &Holder, history: &History) {
-    let mut made = 0;
-    let fresh = || {
-        made += 1;
-        id('f')
-    };
-    let outcome = match lab::backlog_life(now, ttl, holder, history, fresh) {
+    let outcome = match lab::backlog_life(now, ttl, holder, history, || id('f')) {
         Life::AsItIs => "as it is".to_string(),
         Life::Begin(history) => format!("begins one, with the ID {}", show_history(&history)),
         Life::Forget(history) => format!("drops it, and takes the ID {}", show_history(&history)),
     };
-    trace.call(text, if made > 1 { format!("{outcome}; {made} IDs made") } else { outcome });
+    trace.call(text, outcome);
 }
 
 fn lives(trace: &mut Trace) -> Result<(), Broken> {
@@ -53,14 +48,14 @@ fn lives_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let past = Position { id: id('e'), offset: Offset(rng.below(1000)) };
     let history = History { id: id('a'), earlier: rng.chance(50).then_some(past) };
-    let ttl = secs(rng.below(3) * 10);
-    let holder = Holder {
-        backlog: rng.chance(80),
-        follows: rng.chance(30),
-        replicas: rng.below(2) as usize,
-        alone_since: secs(100),
-    };
-    let now = Millis(100_000 + any_of(&mut rng, &[0, 9_999, 10_000, 10_001, 20_000, 20_001, 90_000]));
-    step(trace, format!("{holder:?}, ttl {ttl}, at {now}"), now, ttl, &holder, &history);
+    let (now, ttl) = (any_time(&mut rng), secs(any_of(&mut rng, &[0, 1, 10, 3600, 7200])));
+    let (backlog, follows) = (rng.chance(70), rng.chance(30));
+    // A master's first replica creates the backlog, so it never has two replicas without one.
+    let replicas = any_of(&mut rng, if backlog || follows { &[0, 0, 0, 1, 2, 5] } else { &[0, 1] });
+    let holder = Holder { backlog, follows, replicas, alone_since: recorded_time(&mut rng, now, ttl) };
+    heading(trace, &format!("at {now}, ttl {ttl}, replication ID {}", show_history(&history)));
+    let age = show_age(now, holder.alone_since);
+    let text = format!("backlog {backlog}, follows {follows}, {replicas} replicas, alone since {age}");
+    step(trace, text, now, ttl, &holder, &history);
     Ok(())
 }

@@ -18,17 +18,24 @@ fn why_in_words(why: Why) -> &'static str {
     }
 }
 
-fn decide(trace: &mut Trace, history: &History, window: Option<Window>, asked: &str, offset: i64) {
-    let verdict = lab::psync(history, window, asked.as_bytes(), offset);
-    trace.call(format!("PSYNC {} {offset}", short(asked)), show_verdict(verdict));
+fn decide(
+    trace: &mut Trace,
+    history: &History,
+    window: Option<Window>,
+    asked: impl AsRef<[u8]>,
+    offset: i64,
+) {
+    let verdict = lab::psync(history, window, asked.as_ref(), offset);
+    trace.call(format!("PSYNC {} {offset}", show_id(asked.as_ref())), show_verdict(verdict));
 }
 
-/// Abbreviates an ID for the transcript.
-fn short(asked: &str) -> String {
-    match asked.parse::<ReplId>() {
-        Ok(_) => format!("{}…", &asked[..4]),
-        Err(_) if asked.len() > 8 => format!("{}… ({} characters)", &asked[..4], asked.len()),
-        Err(_) => format!("{asked:?}"),
+/// Formats a requested ID. One that only repeats a byte is abbreviated.
+fn show_id(asked: &[u8]) -> String {
+    let repeats = asked.len() > 8 && asked.iter().all(|byte| *byte == asked[0]);
+    match asked.len() {
+        ReplId::LEN if repeats => format!("{}…", show_bytes(&asked[..4])),
+        length if repeats => format!("{}… ({length} characters)", show_bytes(&asked[..4])),
+        _ => format!("\"{}\"", show_bytes(asked)),
     }
 }
 
@@ -48,6 +55,10 @@ fn decisions(trace: &mut Trace) -> Result<(), Broken> {
         decide(trace, &plain, window, asked, 301);
     }
     decide(trace, &plain, window, "?", -1);
+    // Any client can send `PSYNC`, with any bytes.
+    for asked in [&b"\xff\xfe"[..], b"?\xff", &[0xff; ReplId::LEN]] {
+        decide(trace, &plain, window, asked, 301);
+    }
 
     trace.call("The same", "no backlog");
     for (asked, wanted) in [(&*present, 501), (&other, 501), ("?", -1)] {
@@ -77,29 +88,45 @@ fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
+/// An ID as a client may send it: mostly one of the master's, sometimes with one byte changed.
+fn requested_id(rng: &mut Rng) -> Vec<u8> {
+    let mut asked = vec![any_of(rng, b"aaaAeeE0"); ReplId::LEN];
+    let anywhere = rng.below(ReplId::LEN as u64) as usize;
+    let index = any_of(rng, &[0, anywhere, ReplId::LEN - 1]);
+    let byte = any_of(rng, b"AEb? \n\0\xff");
+    match rng.below(12) {
+        0 => asked = b"?".to_vec(),
+        1 => asked[index] = byte,
+        2 => asked.push(byte),
+        3 => asked.truncate(index),
+        _ => {}
+    }
+    asked
+}
+
 fn decisions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
-    let start = rng.below(20);
-    let end = start + rng.below(20);
+    let base = any_offset(&mut rng);
+    let start = base + rng.below(20);
+    let end = start + rng.below(20) + if rng.chance(10) { 5 << 30 } else { 0 };
     let window = rng.chance(90).then_some(Window { start: Offset(start), end: Offset(end) });
-    let past = Position { id: id('e'), offset: Offset(rng.below(end + 1)) };
+    let shared = rng.between(base, end);
+    let past = Position { id: id('e'), offset: Offset(shared) };
     let history = History { id: id('a'), earlier: rng.chance(60).then_some(past) };
     let past = history
         .earlier
         .map_or("no secondary ID".into(), |past| format!("secondary ID eeee… up to {}", past.offset));
     let kept =
         window.map_or("no backlog".into(), |window| format!("backlog after {start} up to {}", window.end));
-    trace.call(format!("A master aaaa…, {past}"), kept);
+    heading(trace, &format!("a master aaaa…, {past}, {kept}"));
     for _ in 0..12 {
-        let asked = match rng.below(8) {
-            0 => "?".to_string(),
-            1 => id('0').to_string(),
-            2 => id('A').to_string(),
-            3 | 4 => id('e').to_string(),
-            _ => id('a').to_string(),
+        let asked = requested_id(&mut rng);
+        let wanted = match rng.below(8) {
+            0 => any_of(&mut rng, &[i64::MIN, -(end as i64), -1, 0, 1, i64::MAX]),
+            1..4 => rng.between(base, end + 5) as i64,
+            _ => (any_of(&mut rng, &[start, shared, end]) + rng.below(3)) as i64,
         };
-        let wanted = rng.below(end + 5) as i64 - 1;
         decide(trace, &history, window, &asked, wanted);
     }
     Ok(())

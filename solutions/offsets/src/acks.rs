@@ -60,8 +60,8 @@ impl<K: Ord + Copy> Acks<K> {
 
     /// Records that `replica` has sent `REPLCONF ACK offset`.
     ///
-    /// The offset may be the same as in its last ACK, or even smaller. An ACK from a replica that is not
-    /// online changes nothing.
+    /// The offset may be the same as in its last ACK, or even smaller. The time is recorded even if the
+    /// clock has been set back. An ACK from a replica that is not online changes nothing.
     pub fn heard(&mut self, now: Millis, replica: K, offset: Offset) {
         // <exercise 2.7 heard>
         if let Some(ack) = self.replicas.get_mut(&replica) {

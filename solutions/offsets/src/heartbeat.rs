@@ -82,6 +82,8 @@ impl Default for Timers {
 /// - A `Waiting` replica gets an empty line on each call. It sends nothing, so it never times out.
 /// - A `Sending` or `Online` replica times out when it has been silent for *longer* than [`Timers::timeout`].
 /// - A replica that is receiving the snapshot gets nothing else: an empty line would corrupt the snapshot.
+///
+/// The clock can be set back, so a recorded time may be later than `now`. Then no time has passed.
 pub fn master_beat<K: Copy>(
     now: Millis,
     timers: &Timers,
@@ -168,6 +170,7 @@ impl Keepalive {
     /// - It sends an ACK as soon as the link is online, and then whenever the last one is [`ACK_PERIOD`] old.
     /// - It closes the connection when the master has been silent for *longer* than [`Timers::timeout`]. Then
     ///   it sends no ACK.
+    /// - The clock can be set back, so a recorded time may be later than `now`. Then no time has passed.
     pub fn beat(&self, now: Millis, timers: &Timers) -> Option<ReplicaBeat> {
         // <exercise 2.6 beat>
         if now.since(self.heard) > timers.timeout {

@@ -65,7 +65,8 @@ impl Why {
 /// `history` has the master's replication IDs. `window` is what its backlog holds, or `None` if it keeps
 /// none.
 ///
-/// - `id` is as the replica sent it, and may have any length. It is compared case-insensitively.
+/// - `id` is as the client sent it: it may have any length, and need not be UTF-8. It is compared
+///   case-insensitively.
 /// - `offset` is the number of the first byte that the replica wants. It may be any `i64`, zero and negative
 ///   ones included, and no value may make the arithmetic overflow.
 /// - A replica that is up to date can continue. It wants the byte that will be written next.
