@@ -1,6 +1,6 @@
 // 3.1 and 3.2: what the log must keep, and what each replica is sent next.
 
-/// Traces one row: what the log must keep now, and how far each of the three replicas is behind.
+/// Traces one row: what the log must keep now, and how far the replicas a, b and c are behind.
 fn show_cursors(trace: &mut Trace, event: String, fanout: &Fanout<char>, end: Offset) {
     let needed = fanout.needed().map_or("nothing".into(), |at| format!("all after {at}"));
     trace.call(format!("{event}; the log must keep"), needed);
@@ -36,18 +36,22 @@ fn cursors(trace: &mut Trace) -> Result<(), Broken> {
 fn cursors_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("cursors in one log");
     let mut rng = Rng::new(seed);
-    let (mut fanout, mut end) = (Fanout::new(), 0);
+    let (mut fanout, mut end) = (Fanout::new(), any_offset(&mut rng));
     for _ in 0..rng.between(3, 20) {
         end += rng.below(100);
-        let replica = *rng.pick(&['a', 'b', 'c']).expect("there are three");
+        let replica = any_of(&mut rng, &['a', 'b', 'c', 'd', 'e']);
         let event = if rng.chance(35) {
             fanout.detach(replica);
-            format!("{replica} is gone, the stream ends at {end}")
+            format!("{replica} is gone")
         } else {
-            let at = rng.below(end + 1);
+            let anywhere = rng.below(end + 1);
+            let at = any_of(&mut rng, &[0, anywhere, anywhere, end]);
             fanout.attach(replica, Offset(at));
-            format!("{replica} reads from {at}, the stream ends at {end}")
+            format!("{replica} reads from {at}")
         };
+        let cursor = |replica| Some(format!("{replica} at {}", fanout.at(replica)?));
+        let cursors: Vec<_> = ('a'..='e').filter_map(cursor).collect();
+        heading(trace, format!("cursors [{}], end {end}", cursors.join(", ")));
         show_cursors(trace, event, &fanout, Offset(end));
     }
     Ok(())
@@ -122,12 +126,20 @@ fn take(
 ) -> Result<(), Broken> {
     let before = Bytes::from_static(b"(already waiting)");
     let mut out = vec![before.clone()];
+    let skipped = fanout.at(replica).map_or(0, |at| at.since(log.start)) as usize;
     let count = fanout.take(replica, log, limit, &mut out);
     let at = fanout.at(replica).map_or("reads nothing".into(), |at| format!("stands at {at}"));
     let kept = out.first() == Some(&before);
     let pieces = out.get(1..).unwrap_or_default();
     let bytes = pieces.concat();
-    let mut shown = format!("{count}: \"{}\", {replica} {at}", show_bytes(&bytes));
+    let content = match bytes.len() {
+        0..=40 => format!("\"{}\"", show_bytes(&bytes)),
+        length if log.pieces.concat().get(skipped..skipped + length) == Some(&bytes) => {
+            format!("the next {length} bytes")
+        }
+        length => format!("{length} bytes, but not the next ones"),
+    };
+    let mut shown = format!("{count}: {content}, {replica} {at}");
     if !kept {
         shown.push_str("; what was already waiting is gone");
     }
@@ -164,32 +176,44 @@ fn pieces(trace: &mut Trace) -> Result<(), Broken> {
     given(trace, "that the log has dropped its first 10 bytes", "c reads from 3");
     take(trace, &mut fanout, 'c', &log, 100)?;
     take(trace, &mut fanout, 'a', &log, 100)?;
-    Ok(())
+
+    heading(trace, "a log of 80 blocks of 16384 bytes; a reads from 100");
+    let log = TestLog::new(0, &[16_384; 80]);
+    fanout.attach('a', Offset(100));
+    take(trace, &mut fanout, 'a', &log, 65_536)?;
+    take(trace, &mut fanout, 'a', &log, usize::MAX)?;
+
+    heading(trace, "a log of 1100 pieces of 1 byte; a reads from 0");
+    fanout.attach('a', Offset(0));
+    take(trace, &mut fanout, 'a', &TestLog::new(0, &[1; 1100]), usize::MAX)
 }
 
 fn pieces_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pieces of one log");
     let mut rng = Rng::new(seed);
-    let begin = rng.below(1000);
+    let begin = any_offset(&mut rng);
     let mut log = TestLog::new(begin, &[1 + rng.below(8) as usize]);
     let mut fanout = Fanout::new();
     for replica in ['a', 'b', 'c'] {
         let at = begin + rng.below(1 + log.end().since(Offset(begin)));
         fanout.attach(replica, Offset(at));
     }
+    let mut serve = |trace: &mut Trace, log: &TestLog, replica: char, limit: usize| {
+        let lengths: Vec<_> = log.pieces.iter().map(Bytes::len).collect();
+        let cursor = fanout.at(replica).map_or("is not attached".into(), |at| format!("reads from {at}"));
+        heading(trace, format!("pieces of {lengths:?} bytes after {begin}; {replica} {cursor}"));
+        take(trace, &mut fanout, replica, log, limit)
+    };
     for _ in 0..rng.between(4, 24) {
         if rng.chance(45) {
-            let length = rng.between(1, 9) as usize;
-            log.grow(length);
-            given(trace, "more bytes in the stream", length.to_string());
+            log.grow(rng.between(1, 9) as usize);
         } else {
-            let replica = *rng.pick(&['a', 'b', 'c']).expect("there are three");
-            take(trace, &mut fanout, replica, &log, rng.below(14) as usize)?;
+            serve(trace, &log, any_of(&mut rng, &['a', 'b', 'c']), rng.below(14) as usize)?;
         }
     }
     // With an unlimited budget, every replica must reach the end of the log.
     for replica in ['a', 'b', 'c'] {
-        take(trace, &mut fanout, replica, &log, usize::MAX)?;
+        serve(trace, &log, replica, usize::MAX)?;
     }
     Ok(())
 }

@@ -39,6 +39,14 @@ fn promotions(trace: &mut Trace) -> Result<(), Broken> {
     receive_continue(trace, b, 120, Some('C'));
     promote(trace, b, 100, 'C');
     promote(trace, a, 0, 'B');
+    receive_continue(trace, a, 0, Some('B'));
+    receive_continue(trace, b, 120, None);
+    // IDs are random, so a new one may sort before the old one. Offsets outgrow 32 bits.
+    let z = after('Z', at('Y', 100));
+    promote(trace, z, 5_000_000_000, 'C');
+    receive_continue(trace, z, 5_000_000_000, Some('C'));
+    // The master's ID counts, even if the replica knows it as its secondary ID.
+    receive_continue(trace, z, 100, Some('Y'));
     Ok(())
 }
 
@@ -167,7 +175,7 @@ fn offers(trace: &mut Trace) -> Result<(), Broken> {
 fn offer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a node can offer");
     let mut rng = Rng::new(seed);
-    let past = at('A', rng.between(1, 100));
+    let past = at(any_of(&mut rng, &['A', 'Z']), any_offset(&mut rng));
     let history = if rng.chance(50) { History::new(named('B')) } else { after('B', past) };
     let offset = past.offset.plus(rng.below(3) as usize);
     let case = match rng.below(4) {

@@ -4,13 +4,18 @@ fn show_limit(limit: &OutputLimit) -> String {
     format!("hard {}, soft {} for {}", limit.hard, limit.soft, limit.patience)
 }
 
-fn check_limit(trace: &mut Trace, over: &mut OverLimit, limit: &OutputLimit, now: u64, waiting: u64) {
-    let verdict = match over.check(Millis(now), waiting, limit) {
+/// Traces one check, and returns whether the reader stays connected.
+fn check_limit(trace: &mut Trace, over: &mut OverLimit, limit: &OutputLimit, now: u64, waiting: u64) -> bool {
+    let exceeded = over.check(Millis(now), waiting, limit);
+    let is_at_hard_limit = limit.hard > 0 && waiting >= limit.hard;
+    let verdict = match exceeded {
         None => "stays connected",
-        Some(Exceeded::Hard) => "disconnected: hard limit reached",
-        Some(Exceeded::Soft) => "disconnected: soft limit reached for too long",
+        Some(Exceeded::Soft) if !is_at_hard_limit => "disconnected: soft limit reached for too long",
+        // At the hard limit either reason is accepted, because the node treats them alike.
+        Some(_) => "disconnected: hard limit reached",
     };
     trace.call(format!("{now}ms: {waiting} bytes wait"), verdict);
+    exceeded.is_none()
 }
 
 fn cases(trace: &mut Trace, what: &str, limit: &OutputLimit, samples: &[(u64, u64)]) {
@@ -21,10 +26,27 @@ fn cases(trace: &mut Trace, what: &str, limit: &OutputLimit, samples: &[(u64, u6
     }
 }
 
+/// `CONFIG SET` or `SUBSCRIBE` gives a reader other limits while its timer runs.
+fn changed_limits(trace: &mut Trace, limit: &OutputLimit) {
+    for (changed, waiting) in [
+        (OutputLimit { soft: 0, ..*limit }, 0),
+        (OutputLimit { hard: 0, soft: 0, ..*limit }, 0),
+        (OutputLimit { soft: 600, ..*limit }, 500),
+        (OutputLimit { patience: Millis(1000), ..*limit }, 500),
+    ] {
+        heading(trace, format!("{}; only at 70ms: {}", show_limit(limit), show_limit(&changed)));
+        let mut over = OverLimit::default();
+        check_limit(trace, &mut over, limit, 0, 500);
+        check_limit(trace, &mut over, &changed, 70, waiting);
+        check_limit(trace, &mut over, limit, 100, 500);
+    }
+}
+
 fn limits(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("output-buffer limits");
     let limit = OutputLimit { hard: 1000, soft: 200, patience: Millis(60) };
-    cases(trace, "the hard limit", &limit, &[(0, 0), (1, 199), (2, 999), (3, 1000), (4, 1001)]);
+    cases(trace, "the hard limit", &limit, &[(0, 0), (1, 199), (2, 999), (3, 1000)]);
+    cases(trace, "one large reply", &limit, &[(0, 1001)]);
     cases(trace, "the soft limit", &limit, &[(100, 200), (130, 300), (160, 999), (161, 200)]);
     cases(
         trace,
@@ -49,6 +71,9 @@ fn limits(trace: &mut Trace) -> Result<(), Broken> {
     );
     cases(trace, "a clock that jumps back", &limit, &[(100, 200), (20, 200)]);
 
+    changed_limits(trace, &limit);
+
+    heading(trace, "adjusting the limits for a replica");
     given(trace, "a replica", "its master has a backlog of 1000");
     for (hard, soft) in [(4000, 300), (1000, 300), (400, 300), (0, 300), (0, 0)] {
         let limit = OutputLimit { hard, soft, patience: Millis(60) };
@@ -57,20 +82,34 @@ fn limits(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
+/// Limits in multiples of `unit` bytes. Either may be off, and the soft limit may be the greater.
+fn any_limit(rng: &mut Rng, unit: u64) -> OutputLimit {
+    let patience = Millis::from_secs(any_of(rng, &[0, 1, 2, 60, 120]));
+    let mut bound = |low, high| if rng.chance(20) { 0 } else { rng.between(low, high) * unit };
+    OutputLimit { hard: bound(5, 12), soft: bound(1, 7), patience }
+}
+
 fn limits_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("output-buffer limits");
     let mut rng = Rng::new(seed);
-    let mut bound = |chance: u64, low, high| if rng.chance(chance) { 0 } else { rng.between(low, high) };
-    let limit =
-        OutputLimit { hard: bound(20, 30, 60), soft: bound(20, 10, 40), patience: Millis(bound(10, 1, 30)) };
-    let backlog = rng.below(80);
+    let unit = any_of(&mut rng, &[100_000, 1_000_000_000]);
+    let mut limit = any_limit(&mut rng, unit);
+    let backlog = rng.between(1, 15) * unit;
     given(trace, "a replica", format!("its master has a backlog of {backlog}"));
     trace.call(show_limit(&limit), show_limit(&limit.for_replica(backlog)));
-    given(trace, "a reader", show_limit(&limit));
-    let (mut over, mut now) = (OverLimit::default(), 0);
-    for _ in 0..rng.between(5, 25) {
-        now += rng.below(15);
-        check_limit(trace, &mut over, &limit, now, rng.below(45));
+    heading(trace, format!("a reader: {}", show_limit(&limit)));
+    let (mut over, mut now) = (OverLimit::default(), any_of(&mut rng, &[0, 1_800_000_000_000]));
+    // Few checks, so that a verdict can show the one that started the timer.
+    for _ in 0..5 {
+        if !check_limit(trace, &mut over, &limit, now, rng.below(10) * unit) {
+            break;
+        }
+        let step = any_of(&mut rng, &[0, 1, 700, limit.patience.0, limit.patience.0 + 1]);
+        now = if rng.chance(10) { now.saturating_sub(step) } else { now + step };
+        if rng.chance(15) {
+            limit = any_limit(&mut rng, unit);
+            given(trace, "new limits", show_limit(&limit));
+        }
     }
     Ok(())
 }

@@ -1,5 +1,14 @@
 // 3.5: what a replica forwards to its own replicas.
 
+/// Formats a part of the stream. A long part is abbreviated.
+fn show_stream(bytes: &[u8]) -> String {
+    match bytes.len() {
+        0 => "(no bytes)".into(),
+        1..=60 => show_bytes(bytes),
+        length => format!("{}… ({length} bytes)", show_bytes(&bytes[..20])),
+    }
+}
+
 /// A replica with sub-replicas. The bytes it forwards (`passed`) must equal the bytes it has `applied`.
 struct Middle<'t> {
     trace: &'t mut Trace,
@@ -23,19 +32,20 @@ impl<'t> Middle<'t> {
         }
     }
 
-    fn receives(&mut self, bytes: &str, open: bool) {
+    fn receives(&mut self, bytes: impl AsRef<[u8]>, open: bool) {
+        let bytes = bytes.as_ref();
         let at = self.trace.now() + Millis(1);
-        let label = if open { format!("{bytes} (a MULTI is open)") } else { bytes.into() };
+        let label = show_stream(bytes) + if open { " (a MULTI is open)" } else { "" };
         self.trace.message(at, "master", "middle", label);
-        self.queued.extend_from_slice(bytes.as_bytes());
+        self.queued.extend_from_slice(bytes);
         if !open {
             self.applied.append(&mut self.queued);
         }
         let before = self.passed.len();
-        self.relay.applied(bytes.as_bytes(), open, &mut self.passed);
+        self.relay.applied(bytes, open, &mut self.passed);
         let more = self.passed.get(before..).unwrap_or_default();
         if !more.is_empty() {
-            self.trace.message(at, "middle", "below", show_bytes(more));
+            self.trace.message(at, "middle", "below", show_stream(more));
         }
         self.shows_held();
     }
@@ -46,6 +56,12 @@ impl<'t> Middle<'t> {
         self.queued.clear();
         self.relay.reset();
         self.shows_held();
+    }
+
+    /// The node empties its buffer into the backlog at the end of each turn.
+    fn flushes(&mut self) {
+        self.passed.clear();
+        self.applied.clear();
     }
 
     fn shows_held(&mut self) {
@@ -90,6 +106,23 @@ fn relays(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
+/// A command that neither opens nor ends a transaction, although its value may look as if it did.
+fn any_command(rng: &mut Rng, number: u64) -> Vec<u8> {
+    const UNUSUAL: [&[u8]; 6] = [
+        b"[SET k \xff\0]",
+        b"[SET k MULTI]",
+        b"[SET k EXEC]",
+        b"*1\r\n$4\r\nPING\r\n",
+        b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n",
+        b"*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n",
+    ];
+    match rng.below(600) {
+        0 => format!("[SET k {}]", "x".repeat(1 << 20)).into_bytes(),
+        1..150 => any_of(rng, &UNUSUAL).to_vec(),
+        _ => format!("[{number}]").into_bytes(),
+    }
+}
+
 fn relay_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut middle = Middle::new(trace);
@@ -100,22 +133,22 @@ fn relay_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             middle.loses_its_link();
             continue;
         }
-        let mut bytes = String::new();
-        for _ in 0..rng.between(1, 3) {
-            match (open, rng.chance(30)) {
-                (false, true) => {
-                    bytes.push_str("[MULTI]");
-                    open = true;
-                }
-                (true, true) => {
-                    bytes.push_str("[EXEC]");
-                    open = false;
-                }
-                _ => bytes.push_str(&format!("[{number}]")),
+        // If only a part of a command has arrived, the node passes no bytes.
+        let mut bytes = Vec::new();
+        for _ in 0..rng.below(4) {
+            if rng.chance(30) {
+                let spellings = if open { ["[EXEC]", "[exec]"] } else { ["[MULTI]", "[multi]"] };
+                bytes.extend_from_slice(any_of(&mut rng, &spellings).as_bytes());
+                open = !open;
+            } else {
+                bytes.extend_from_slice(&any_command(&mut rng, number));
             }
         }
         middle.receives(&bytes, open);
         middle.check()?;
+        if rng.chance(50) {
+            middle.flushes();
+        }
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ fn waits(replica: char, since: u64, eof: bool) -> Waiter<char> {
 
 fn show_waiters(waiting: &[Waiter<char>]) -> String {
     let show = |waiter: &Waiter<char>| {
-        let kind = if waiter.eof { "" } else { " (no EOF delimiter)" };
+        let kind = if waiter.eof { "" } else { " (no EOF)" };
         format!("{}{kind} since {}", waiter.replica, waiter.since)
     };
     if waiting.is_empty() { "nobody".into() } else { waiting.iter().map(show).collect::<Vec<_>>().join(", ") }
@@ -28,6 +28,8 @@ fn ask(trace: &mut Trace, policy: &SnapshotPolicy, busy: bool, now: u64, waiting
     let answer = match lab::start_snapshot(Millis(now), policy, busy, waiting) {
         Start::Nobody => "no replica waits for one".into(),
         Start::Busy => "one is already in progress".into(),
+        // After the clock has been set back, the delay may count from now or from the request.
+        Start::At(at) if at.0 > now && waiting.iter().all(|waiter| waiter.since.0 > now) => "not yet".into(),
         Start::At(at) => format!("not before {at}"),
         Start::Now { streamed, whole } => {
             format!("now: diskless for {}, disk-backed for {}", show_group(streamed), show_group(whole))
@@ -71,6 +73,14 @@ fn snapshots(trace: &mut Trace) -> Result<(), Broken> {
     ask(trace, &two, false, 4500, &[a, b]);
     ask(trace, &two, false, 4700, &[a, b, waits('c', 4600, true)]);
 
+    given(trace, "the same", "max-replicas 5");
+    let five = SnapshotPolicy { max_replicas: 5, ..STREAMED };
+    let many = ['e', 'b', 'd', 'a', 'c'].map(|replica| waits(replica, 10, true));
+    ask(trace, &five, false, 20, &many[..4]);
+    ask(trace, &five, false, 20, &many);
+    // A real node's clock counts from 1970.
+    ask(trace, &five, false, 1_800_000_004_999, &[waits('a', 1_800_000_000_000, true)]);
+
     given(trace, "the same", "no delay");
     ask(trace, &SnapshotPolicy { delay: Millis::ZERO, ..STREAMED }, false, 1000, &[a]);
 
@@ -93,27 +103,29 @@ fn snapshot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let policy = SnapshotPolicy {
         diskless: rng.chance(75),
-        delay: Millis(rng.below(4) * 100),
+        delay: Millis::from_secs(any_of(&mut rng, &[0, 1, 5, 30])),
         max_replicas: rng.below(4) as usize,
     };
-    given(trace, "a policy", format!("{policy:?}"));
+    heading(trace, format!("{policy:?}"));
     let all_modern = rng.chance(70);
     let mut waiting = Vec::new();
     for replica in ['a', 'b', 'c'] {
         if rng.chance(60) {
-            waiting.push(waits(replica, rng.below(10) * 50, all_modern || rng.chance(50)));
+            waiting.push(waits(replica, rng.below(10) * 333, all_modern || rng.chance(50)));
         }
     }
-    let latest = waiting.iter().map(|waiter| waiter.since.0).max().unwrap_or(0);
-    let now = latest + rng.below(10) * 50;
+    let times = waiting.iter().map(|waiter| waiter.since.0);
+    let (first, latest) = (times.clone().min().unwrap_or(0), times.max().unwrap_or(0));
+    let due = first + policy.delay.0;
+    let now = match rng.below(5) {
+        // The clock has been set back. With a delay of 0, both starting and waiting would be correct.
+        0 if policy.delay > Millis::ZERO => rng.below(latest + 1),
+        1 | 2 => (due + rng.below(3)).saturating_sub(1).max(latest),
+        _ => latest + rng.below(policy.delay.0 + 1000),
+    };
     ask(trace, &policy, rng.chance(15), now, &waiting);
-    join(
-        trace,
-        &Running {
-            offset: Offset(rng.between(5, 8)),
-            whole: rng.chance(60),
-            log_start: Offset(rng.between(4, 8)),
-        },
-    );
+    let offset = any_offset(&mut rng);
+    let log_start = any_of(&mut rng, &[0, offset / 2, offset.saturating_sub(1), offset, offset + 1]);
+    join(trace, &Running { offset: Offset(offset), whole: rng.chance(60), log_start: Offset(log_start) });
     Ok(())
 }

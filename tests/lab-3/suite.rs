@@ -24,7 +24,7 @@ pub(crate) fn suite() -> Vec<Check> {
         Check::seeded("3.1", cursors, cursors_from_seed, 200),
         Check::seeded("3.2", pieces, pieces_from_seed, 300),
         Check::seeded("3.3", snapshots, snapshot_from_seed, 1000),
-        Check::seeded("3.4", limits, limits_from_seed, 300),
+        Check::seeded("3.4", limits, limits_from_seed, 1000),
         Check::seeded("3.5", relays, relay_from_seed, 300),
         Check::seeded("3.6", promotions, promotions_from_seed, 300),
         Check::seeded("3.7", offers, offer_from_seed, 200),
@@ -60,4 +60,19 @@ fn show_history(history: History) -> String {
 
 fn replica() -> Role {
     Role::Replica { of: Endpoint::new("above", 7000) }
+}
+
+/// Traces a heading, which a verdict shows however many rows follow it.
+fn heading(trace: &mut Trace, text: impl Into<String>) {
+    trace.note(trace.now(), None, text);
+}
+
+fn any_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    *rng.pick(choices).expect("there is at least one choice")
+}
+
+/// An offset of a new stream, or of one that outgrows or has outgrown 32 bits.
+fn any_offset(rng: &mut Rng) -> u64 {
+    let (small, large) = (rng.below(1000), rng.below(1 << 40));
+    any_of(rng, &[0, small, (1 << 32) - 10, large])
 }

@@ -62,7 +62,9 @@ impl OverLimit {
     /// - A limit is reached if at least that many bytes are pending.
     /// - At the soft limit, the reader is disconnected if *more* than `patience` has passed since the first
     ///   call at which the limit was reached. A call below the limit resets that timer.
-    /// - If both limits call for a disconnect, the result is [`Exceeded::Hard`].
+    /// - `limit` can change between calls. A call with the soft limit switched off also resets the timer.
+    /// - The clock can be set back to before the timer's start. Then no time has passed.
+    /// - If both limits call for a disconnect, return either. A disconnected reader is not checked again.
     #[inline]
     pub fn check(&mut self, now: Millis, waiting: u64, limit: &OutputLimit) -> Option<Exceeded> {
         // <exercise 3.4 check>

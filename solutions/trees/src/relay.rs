@@ -43,7 +43,7 @@ impl Relay {
         Relay::default()
     }
 
-    /// Called when this node has processed `bytes` of its master's stream: one or more complete commands.
+    /// Called when this node has processed `bytes` of its master's stream: zero or more complete commands.
     /// Appends to `out` the bytes to forward now, to its replicas and its own backlog. The chapter's section
     /// on relaying the stream gives the rules.
     ///
