@@ -4,27 +4,32 @@ fn set(slots: &[u16]) -> SlotSet {
     slots.iter().filter_map(|&number| Slot::new(number)).collect()
 }
 
-/// Formats the non-zero bytes, or only their number if there are many.
+/// Formats the non-zero bytes. A run of equal bytes is shown once.
 fn bytes_shown(bytes: &[u8; lab::WIRE_LEN]) -> String {
-    let set: Vec<String> = bytes
-        .iter()
-        .enumerate()
-        .filter(|(_, byte)| **byte != 0)
-        .map(|(index, byte)| format!("{index}: {byte:08b}"))
-        .collect();
-    match set.len() {
-        0 => "all 0".into(),
-        1..=6 => set.join(", "),
-        many => format!("{many} bytes not 0, the first {}, the last {}", set[0], set[many - 1]),
+    let (mut runs, mut index) = (Vec::new(), 0);
+    for run in bytes.chunk_by(|a, b| a == b) {
+        match run {
+            [] | [0, ..] => {}
+            [byte] => runs.push(format!("{index}: {byte:08b}")),
+            [byte, rest @ ..] => runs.push(format!("{index} to {}: {byte:08b}", index + rest.len())),
+        }
+        index += run.len();
     }
+    if runs.is_empty() { "all 0".into() } else { abridged(&runs, ", ", 4) }
 }
 
 fn slots_shown(slots: &SlotSet) -> String {
-    let list: Vec<String> = slots.iter().map(|slot| slot.to_string()).collect();
-    match list.len() {
+    let numbers: Vec<u16> = slots.iter().map(Slot::number).collect();
+    match numbers.len() {
         0 => "no slot".into(),
-        1..=8 => list.join(" "),
-        many => format!("{many} slots, {} to {}", list[0], list[many - 1]),
+        1..=8 => numbers.iter().map(u16::to_string).collect::<Vec<_>>().join(" "),
+        many => {
+            let runs = numbers.chunk_by(|a, b| a + 1 == *b).map(|run| match run {
+                [first, .., last] => format!("{first} to {last}"),
+                _ => run[0].to_string(),
+            });
+            format!("{many} slots, {}", abridged(&runs.collect::<Vec<_>>(), ", ", 4))
+        }
     }
 }
 
@@ -38,7 +43,7 @@ fn read(trace: &mut Trace, bytes: &[u8; lab::WIRE_LEN]) {
 
 fn in_ranges(trace: &mut Trace, slots: &SlotSet) {
     let ranges: Vec<String> = lab::ranges(slots).iter().map(|range| range.to_string()).collect();
-    let answer = if ranges.is_empty() { "nothing".into() } else { ranges.join(" ") };
+    let answer = if ranges.is_empty() { "nothing".into() } else { abridged(&ranges, " ", 8) };
     trace.call(format!("ranges of {}", slots_shown(slots)), answer);
 }
 
@@ -65,6 +70,14 @@ fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
         in_ranges(trace, &set(slots));
     }
     in_ranges(trace, &SlotSet::full());
+    // Resharding can leave a master with any set of slots.
+    let every_other: SlotSet = (0..Slot::COUNT).step_by(2).filter_map(Slot::new).collect();
+    let all_but_one: SlotSet = (0..Slot::COUNT).filter(|&n| n != 5461).filter_map(Slot::new).collect();
+    for slots in [every_other, all_but_one] {
+        write(trace, &slots);
+        in_ranges(trace, &slots);
+    }
+    read(trace, &[0b0101_0101; lab::WIRE_LEN]);
     Ok(())
 }
 
@@ -72,9 +85,10 @@ fn bitmaps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("sets of slots");
     let mut rng = Rng::new(seed);
     let mut slots = SlotSet::new();
-    for _ in 0..rng.below(6) {
+    for _ in 0..rng.below(4) {
         let first = rng.below(u64::from(Slot::COUNT)) as u16;
-        let last = first.saturating_add(rng.below(20) as u16);
+        let length_limit = one_of(&mut rng, &[3, 20, 300]);
+        let last = first + rng.below(length_limit) as u16;
         slots.extend((first..=last).filter_map(Slot::new));
     }
     write(trace, &slots);
@@ -83,6 +97,14 @@ fn bitmaps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     for _ in 0..rng.below(4) {
         bytes[rng.below(lab::WIRE_LEN as u64) as usize] = rng.below(256) as u8;
     }
+    read(trace, &bytes);
+    // A range of slots: full bytes between two partial ones.
+    let first = rng.below(lab::WIRE_LEN as u64 - 30) as usize;
+    let last = first + rng.between(1, 30) as usize;
+    bytes.fill(0);
+    bytes[first..=last].fill(0xff);
+    bytes[first] <<= rng.below(8);
+    bytes[last] >>= rng.below(8);
     read(trace, &bytes);
     Ok(())
 }

@@ -29,6 +29,32 @@ fn restore_replies(trace: &mut Trace, batches: &[(usize, &[usize])], sent: &[usi
     trace.call(text, if restored.is_empty() { "nothing".into() } else { restored.join(" ") });
 }
 
+/// Splits a long pipeline whose commands go to the nodes of `pattern` in turn. Each batch gets its own row.
+fn divide_long(trace: &mut Trace, pattern: &[usize], times: usize) {
+    let mut batches = lab::batches(&pattern.repeat(times));
+    batches.sort_by_key(|batch| batch.node);
+    let input = format!("commands for nodes {pattern:?}, repeated {times} times");
+    let order = if batches.iter().all(|batch| batch.commands.is_sorted()) { "in" } else { "not in" };
+    trace.call(&input, format!("{} batches, commands {order} pipeline order", batches.len()));
+    for batch in batches {
+        let commands: Vec<String> = batch.commands.iter().map(usize::to_string).collect();
+        trace.call(&input, format!("node {} gets {}", batch.node, abridged(&commands, ", ", 12)));
+    }
+}
+
+/// Restores the replies of two nodes that got `each` commands in turn. A reply is its command's position.
+fn restore_long(trace: &mut Trace, each: usize, sent: [usize; 2]) {
+    let positions = |node: usize, count: usize| (node..).step_by(2).take(count).collect::<Vec<_>>();
+    let batches = [0, 1].map(|node| Batch { node, commands: positions(node, each) });
+    let restored = lab::restore(&batches, vec![positions(0, sent[0]), positions(1, sent[1])]);
+    let unknown = restored.iter().filter(|reply| reply.is_none()).count();
+    let right = restored.iter().enumerate().filter(|(index, reply)| **reply == Some(*index)).count();
+    trace.call(
+        format!("nodes 0 and 1 get {each} commands each, in turn; replies {sent:?}"),
+        format!("{} entries: {right} right, {unknown} unknown", restored.len()),
+    );
+}
+
 fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pipelines");
     for nodes in [&[][..], &[2], &[0, 0, 0], &[0, 1, 2], &[0, 0, 1, 1], &[2, 0, 2, 1, 0, 2], &[9, 9, 0]] {
@@ -40,17 +66,32 @@ fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
     restore_replies(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[4, 2, 1]);
     restore_replies(trace, &[(0, &[0])], &[0]);
     restore_replies(trace, &[], &[]);
+    divide(trace, &[999, 0, 256, 999]);
+    divide_long(trace, &[2, 0, 1], 12);
+    divide_long(trace, &[1, 0, 1], 600);
+    let many: Vec<usize> = (0..600).map(|command| command % 300).collect();
+    trace.call("commands for nodes 0 to 299, twice", format!("{} batches", lab::batches(&many).len()));
+    restore_long(trace, 600, [600, 600]);
+    restore_long(trace, 600, [300, 700]);
     Ok(())
 }
 
 fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pipelines");
     let mut rng = Rng::new(seed);
-    let nodes: Vec<usize> = (0..rng.below(12)).map(|_| rng.below(4) as usize).collect();
+    let node_limit = one_of(&mut rng, &[5, 1000]);
+    let mut used: Vec<usize> = Vec::new();
+    while used.len() < 3 {
+        let node = rng.below(node_limit) as usize;
+        if !used.contains(&node) {
+            used.push(node);
+        }
+    }
+    let nodes: Vec<usize> = (0..rng.below(8)).map(|_| one_of(&mut rng, &used)).collect();
     divide(trace, &nodes);
     // The test builds the batches for `restore` itself, so the two functions are checked independently.
     let mut batches: Vec<(usize, Vec<usize>)> = Vec::new();
-    for node in 0..4 {
+    for node in used {
         let commands: Vec<usize> = (0..nodes.len()).filter(|&command| nodes[command] == node).collect();
         if !commands.is_empty() {
             batches.push((node, commands));
@@ -59,7 +100,7 @@ fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut sent = Vec::new();
     for (_, commands) in &batches {
         let whole = commands.len() as u64;
-        sent.push(if rng.chance(60) { whole } else { rng.below(whole + 2) } as usize);
+        sent.push(if rng.chance(60) { whole } else { rng.below(whole + 4) } as usize);
     }
     let views: Vec<(usize, &[usize])> = batches.iter().map(|(node, list)| (*node, &list[..])).collect();
     restore_replies(trace, &views, &sent);

@@ -11,13 +11,14 @@ fn checksums(trace: &mut Trace) -> Result<(), Broken> {
         checksum(trace, bytes);
     }
     checksum(trace, &[b'x'; MEGABYTE]);
+    checksum(trace, b" a\r\n");
     Ok(())
 }
 
 fn checksums_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("checksums");
     let mut rng = Rng::new(seed);
-    let bytes: Vec<u8> = (0..rng.below(40)).map(|_| rng.below(256) as u8).collect();
+    let bytes: Vec<u8> = (0..rng.below(28)).map(|_| rng.below(256) as u8).collect();
     checksum(trace, &bytes);
     // Also compare with the crate, which catches an error that the answer and the reference share.
     let by_table = crc16::State::<crc16::XMODEM>::calculate(&bytes);
@@ -31,6 +32,11 @@ fn checksums_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 fn tagged(trace: &mut Trace, key: &[u8]) {
     trace.call(format!("hashed part of {}", shown(key)), shown(lab::hash_tag(key, lab::BRACES)));
     trace.call(format!("slot of {}", shown(key)), lab::key_slot(key).to_string());
+}
+
+fn tagged_with(trace: &mut Trace, key: &[u8], characters: [u8; 2]) {
+    let call = format!("hashed part of {}, with {} as braces", shown(key), shown(&characters));
+    trace.call(call, shown(lab::hash_tag(key, characters)));
 }
 
 fn slots(trace: &mut Trace) -> Result<(), Broken> {
@@ -52,10 +58,12 @@ fn slots(trace: &mut Trace) -> Result<(), Broken> {
     tagged(trace, &long);
     long[1..].fill(b'}');
     tagged(trace, &long);
+    let late = [&[b'x'; 70_000][..], b"{a}"].concat();
+    trace.call("hashed part of 70000 times x, then {a}", shown(lab::hash_tag(&late, lab::BRACES)));
+    trace.call("slot of 70000 times x, then {a}", lab::key_slot(&late).to_string());
     trace.note(Millis::ZERO, None, "an operator has chosen other characters");
     for (key, characters) in [("{a}[b]", *b"[]"), ("%a%b%", *b"%%"), ("{a}", *b"[]"), ("a>b<c", *b"<>")] {
-        let call = format!("hashed part of {}, with {} as braces", shown(key.as_bytes()), shown(&characters));
-        trace.call(call, shown(lab::hash_tag(key.as_bytes(), characters)));
+        tagged_with(trace, key.as_bytes(), characters);
     }
     Ok(())
 }
@@ -67,5 +75,11 @@ fn slots_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         let key: Vec<u8> = (0..rng.below(12)).map(|_| b"{}{}ab"[rng.below(6) as usize]).collect();
         tagged(trace, &key);
     }
+    let binary: Vec<u8> = (0..rng.below(12)).map(|_| one_of(&mut rng, b"{}{}aA \\\r\n\0\xc3\xff")).collect();
+    tagged(trace, &binary);
+    let [open, close] = one_of(&mut rng, &[*b"[]", *b"::", *b"}{", *b"aA", *b"\xc3\xa9"]);
+    let alphabet = [open, close, open, close, b'{', b'}', b'x'];
+    let key: Vec<u8> = (0..rng.below(10)).map(|_| one_of(&mut rng, &alphabet)).collect();
+    tagged_with(trace, &key, [open, close]);
     Ok(())
 }

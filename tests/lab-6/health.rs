@@ -1,7 +1,9 @@
 // 6.9: ejecting a failing server, and retrying it.
 
-fn health_note(trace: &mut Trace, now: u64, what: &str, health: &Health) {
+fn health_note(trace: &mut Trace, now: u64, what: &str, health: &Health, settings: &HealthSettings) {
     let state = match health.out_until {
+        // Without ejection, the count has no effect.
+        None if !settings.auto_eject => "in".into(),
         None => format!("in, {} failures", health.failures),
         Some(until) => format!("out until {until}"),
     };
@@ -40,7 +42,7 @@ fn run_events(trace: &mut Trace, settings: &HealthSettings, events: &[(u64, Heal
             Time => "time passes",
         };
         let text = score::with_input(format_args!("{} at {now}ms, {before:?}", event.function()), call);
-        health_note(trace, *now, text, &health);
+        health_note(trace, *now, text, &health, settings);
     }
 }
 
@@ -81,17 +83,26 @@ fn failures(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis(5000), None, "servers are not ejected");
     let never = HealthSettings { auto_eject: false, ..ejecting(1, 1000) };
     run_events(trace, &never, &[(5000, Fails), (5001, Fails), (5002, Answers), (9000, Time)]);
+    trace.note(Millis(10_000), None, "limit 1000, retry after 1000ms");
+    let (mut health, settings) = (Health::default(), ejecting(1000, 1000));
+    for _ in 0..1000 {
+        score::with_input("`failed` 1000 times", || health.failed(Millis(10_000), &settings));
+    }
+    health_note(trace, 10_000, "fails 1000 times", &health, &settings);
     Ok(())
 }
 
 fn failures_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a server and its failures".into();
     let mut rng = Rng::new(seed);
-    let retry = rng.between(1, 300);
-    let settings = HealthSettings { auto_eject: rng.chance(90), ..ejecting(rng.between(1, 4) as u32, retry) };
+    let retry_limit = one_of(&mut rng, &[300, 300, 3_600_000]);
+    let retry = rng.below(retry_limit);
+    let limit = one_of(&mut rng, &[1, 2, 2, 3, 4, 6, 256, u32::MAX]);
+    let settings = HealthSettings { auto_eject: rng.chance(90), ..ejecting(limit, retry) };
     trace.note(Millis(0), None, format!("{settings:?}"));
     let mut events = Vec::new();
-    let mut now = 0;
+    // A real proxy passes Unix time, which does not fit into 32 bits.
+    let mut now = one_of(&mut rng, &[0, 0, 1_800_000_000_000]);
     for _ in 0..20 {
         now += if rng.chance(20) { retry } else { rng.below(20) };
         events.push((

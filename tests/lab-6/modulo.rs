@@ -29,7 +29,8 @@ fn remainders(trace: &mut Trace) -> Result<(), Broken> {
 fn remainders_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("remainders");
     let mut rng = Rng::new(seed);
-    let weights: Vec<u32> = (0..rng.below(6)).map(|_| rng.below(4) as u32).collect();
+    let (servers, weight_limit) = one_of(&mut rng, &[(6, 4), (24, 4), (12, 1000), (6, 1 << 32)]);
+    let weights: Vec<u32> = (0..rng.below(servers)).map(|_| rng.below(weight_limit) as u32).collect();
     for _ in 0..5 {
         remainder(trace, rng.next_u64() as u32, &weights);
     }

@@ -6,7 +6,7 @@ fn points(trace: &mut Trace, name: &str, count: u32) {
     let answer = match points.len() {
         0 => "none".to_string(),
         1..=8 => points.join(" "),
-        many => format!("{many}, the last {}", points[many - 1]),
+        many => format!("{many}, the last {}, {}", points[many - 1], digest(&points)),
     };
     trace.call(format!("the first {count} points of {name}"), answer);
 }
@@ -32,6 +32,13 @@ fn circle(trace: &mut Trace, servers: &[(&str, u32)], average: u32) {
     let last =
         ring.points().last().map_or("none".into(), |point| format!("{:08x} of {}", point.at, point.server));
     trace.call("… the last", last);
+    for tie in ring.points().chunk_by(|a, b| a.at == b.at).filter(|run| run.len() > 1).take(4) {
+        let servers: Vec<usize> = tie.iter().map(|point| point.server).collect();
+        trace.call(format!("{text}; at {:08x}", tie[0].at), format!("servers {servers:?}"));
+    }
+    let all: Vec<(u32, usize)> = ring.points().iter().map(|point| (point.at, point.server)).collect();
+    let order = if all.is_sorted() { "sorted" } else { "not sorted" };
+    trace.call(format!("{text}; all points"), format!("{order}, {}", digest(&all)));
 }
 
 fn circles(trace: &mut Trace) -> Result<(), Broken> {
@@ -41,20 +48,40 @@ fn circles(trace: &mut Trace) -> Result<(), Broken> {
     points(trace, "cache", 160);
     points(trace, "cache", 0);
     points(trace, "", 4);
+    for name in [
+        "Cache-1",
+        "10.0.0.1:11211",
+        "кэш",
+        "sessions-0001.redis-headless.production.svc.cluster.example:6379",
+    ] {
+        points(trace, name, 4);
+    }
+    points(trace, "cache", 1200);
     circle(trace, &[("cache", 1)], 8);
     circle(trace, &[("a", 1), ("b", 1), ("c", 1)], 160);
     circle(trace, &[("a", 1), ("b", 2), ("c", 1)], 160);
     circle(trace, &[("a", 1), ("b", 0), ("c", 1)], 160);
     circle(trace, &[("same", 1), ("same", 1)], 4);
     circle(trace, &[], 160);
+    circle(trace, &[("a", 0), ("b", 0)], 160);
+    circle(trace, &[("a", 1), ("b", 1000)], 160);
+    circle(trace, &[("a", u32::MAX), ("b", u32::MAX)], 160);
+    // These two names have one point in common.
+    circle(trace, &[("cache25", 1), ("cache501", 1)], 160);
+    circle(trace, &[("cache501", 1), ("cache25", 1)], 160);
+    circle(trace, &[("cache25", 2), ("cache501", 3)], 240);
+    circle(trace, &[("cache25", 3), ("cache501", 2)], 240);
+    circle(trace, &[("same", 1), ("same", 1)], 160);
     Ok(())
 }
 
 fn circles_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("points");
     let mut rng = Rng::new(seed);
-    let names: Vec<String> = (0..rng.between(1, 5)).map(|_| format!("host{}", rng.below(1000))).collect();
-    let servers: Vec<(&str, u32)> = names.iter().map(|name| (name.as_str(), rng.below(4) as u32)).collect();
+    let names: Vec<String> = (0..rng.between(1, 5)).map(|_| format!("h{}", rng.below(1000))).collect();
+    let weight_limit = one_of(&mut rng, &[4, 100]);
+    let servers: Vec<(&str, u32)> =
+        names.iter().map(|name| (name.as_str(), rng.below(weight_limit) as u32)).collect();
     circle(trace, &servers, 4 * rng.between(1, 50) as u32);
     Ok(())
 }
@@ -81,6 +108,13 @@ fn owners(trace: &mut Trace) -> Result<(), Broken> {
     show_owner(trace, &[(7, 3)], 8);
     show_owner(trace, &[(7, 1), (7, 2)], 7);
     show_owner(trace, &[], 8);
+    // As `f32`, these positions are equal.
+    show_owner(trace, &[(u32::MAX - 2, 0), (u32::MAX - 1, 1)], u32::MAX - 1);
+    let ring = Ring::of_points((1..=1000).map(|n| Point { at: 10 * n, server: n as usize }).collect());
+    for hash in [0, 1601, 5000, 9991, 10_001] {
+        let answer = ring.owner(hash).map_or("nobody".to_string(), |owner| format!("server {owner}"));
+        trace.call(format!("points 10 of 1, 20 of 2 and so on to 10000 of 1000; hash {hash}"), answer);
+    }
     Ok(())
 }
 
@@ -88,8 +122,9 @@ fn owners_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("owners");
     let mut rng = Rng::new(seed);
     let span = [10, 1000, u64::from(u32::MAX)][rng.below(3) as usize];
-    let mut points: Vec<(u32, usize)> =
-        (0..rng.below(8)).map(|_| (rng.below(span + 1) as u32, rng.below(4) as usize)).collect();
+    let mut points: Vec<(u32, usize)> = (0..rng.below(if span > 1000 { 6 } else { 10 }))
+        .map(|_| (rng.below(span + 1) as u32, rng.below(4) as usize))
+        .collect();
     points.sort_unstable();
     for _ in 0..4 {
         show_owner(trace, &points, rng.below(span + 1) as u32);

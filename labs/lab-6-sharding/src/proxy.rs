@@ -15,7 +15,7 @@ pub enum Route {
     Split {
         /// How the replies are merged.
         join: Join,
-        /// One part per server, ordered by each server's first key.
+        /// One part per server, in any order.
         parts: Vec<Part>,
     },
     /// Answer the command without contacting a server.
@@ -40,7 +40,7 @@ pub struct Part {
 ///
 /// [`asks`] classifies the command:
 ///
-/// - One key: forward it to that key's server.
+/// - One key: forward it to that key's server. The key is not always the first argument.
 /// - Keys that must share a server: forward it if they do, and otherwise refuse it ([`Refusal::Apart`]).
 /// - Independent keys: [`split`] it. If the result is a single part, forward the command unchanged.
 /// - No server needed: the proxy answers it ([`Route::Own`]).
@@ -54,7 +54,7 @@ pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route
 /// Splits a command by server. After its name, every `step` arguments form an element that begins with a key.
 ///
 /// Each part has the command's name and all elements for one server, in their original order. A key that
-/// occurs twice is sent twice. The parts are ordered by the position of their first key in the command.
+/// occurs twice is sent twice. The parts may be in any order. Keys and values are arbitrary bytes.
 pub fn split(args: Args<'_>, step: usize, mut server_of: impl FnMut(&[u8]) -> usize) -> Vec<Part> {
     // <exercise 6.8 split>
     todo!("lab 6.8: One command for several servers")
