@@ -2,13 +2,10 @@
 
 fn show_entry(entry: &GossipEntry) -> String {
     let mut text = if entry.failing { "failing".to_string() } else { "well".to_string() };
-    text += match NOW.0.checked_sub(entry.pong_received.0) {
-        Some(ago) => format!(", answered {ago} ago"),
-        None => format!(", answered {} ahead", entry.pong_received.0 - NOW.0),
-    }
-    .as_str();
+    text += &format!(", answered {}", show_time(entry.pong_received));
     text += match (entry.no_address, entry.same_address) {
-        (true, _) => ", no address",
+        (true, false) => ", no address",
+        (true, true) => ", same but no address",
         (false, true) => "",
         (false, false) => ", another address",
     };
@@ -16,7 +13,7 @@ fn show_entry(entry: &GossipEntry) -> String {
 }
 
 fn show_known(known: &Known) -> String {
-    let mut text = format!("answered {} ago", NOW.since(known.pong_received).0);
+    let mut text = format!("answered {}", show_time(known.pong_received));
     for (flag, word) in [
         (known.myself, ", is this node"),
         (known.failing, ", flagged"),
@@ -32,18 +29,19 @@ fn show_known(known: &Known) -> String {
 
 /// Records the updates that have an effect. An answer may return the others or omit them.
 fn merge_entry(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
-    let belief = lab::merge(NOW, entry, known, votes);
+    // An entry carries whole seconds, so all times are shifted until its timestamp is one.
+    let shift = Millis(entry.pong_received.0 % 1000);
+    let sent = GossipEntry { pong_received: entry.pong_received - shift, ..*entry };
+    let here = Known { pong_received: known.pong_received - shift, ..*known };
+    let belief = lab::merge(NOW - shift, &sent, &here, votes);
     let mut parts = Vec::new();
     match belief.report {
         Some(true) => parts.push("report: failing".to_string()),
         Some(false) if known.reported => parts.push("report: well".to_string()),
         Some(false) | None => {}
     }
-    if let Some(heard) = belief.heard.filter(|heard| *heard != known.pong_received) {
-        parts.push(match NOW.0.checked_sub(heard.0) {
-            Some(ago) => format!("answered {ago} ago"),
-            None => format!("answered {} ahead", heard.0 - NOW.0),
-        });
+    if let Some(heard) = belief.heard.filter(|heard| *heard != here.pong_received) {
+        parts.push(format!("answered {}", show_time(heard + shift)));
     }
     if belief.take_address {
         parts.push("take the address".to_string());
@@ -81,7 +79,6 @@ fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
         (healthy, Known { waiting: true, ..fine }, true),
         (healthy, Known { reported: true, ..fine }, true),
         (healthy, Known { reported: true, ..fine }, false),
-        (healthy, Known { myself: true, reported: true, ..fine }, true),
         (moved, fine, false),
         (moved, lost, false),
         (moved, lost, true),
@@ -89,29 +86,35 @@ fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
         (GossipEntry { no_address: true, ..moved }, lost, false),
         (healthy, lost, false),
         (moved, Known { waiting: false, ..lost }, false),
+        (healthy, Known { myself: true, ..fine }, true),
     ] {
         merge_entry(trace, &entry, &known, votes);
     }
     Ok(())
 }
 
+/// One seed for each combination of the eight flags.
+const BELIEF_CASES: u64 = 1 << 8;
+
 fn belief_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what to take over from a gossip entry");
     let mut rng = Rng::new(seed);
-    let known = Known {
-        myself: rng.chance(10),
-        failing: rng.chance(40),
-        waiting: rng.chance(25),
-        reported: rng.chance(25),
-        pong_received: ago(rng.between(1, 3000)),
-    };
-    let around = if rng.chance(50) { known.pong_received } else { NOW + Millis(500) };
-    let entry = GossipEntry {
-        failing: rng.chance(30),
-        no_address: rng.chance(20),
-        same_address: rng.chance(50),
-        pong_received: Millis(around.0 + rng.below(5) - 2),
-    };
-    merge_entry(trace, &entry, &known, rng.chance(50));
+    let [votes, failing, no_address, same_address, flagged, waiting, reported, myself] =
+        std::array::from_fn(|bit| (seed >> bit) & 1 == 1);
+    let recent = ago(rng.between(1, 3000));
+    let old = ago(rng.between(100_000, 9_000_000));
+    let limit = NOW + Millis(500);
+    // A last pong in the future comes from an earlier entry.
+    for pong_received in [recent, old, Millis::ZERO, NOW + Millis(rng.between(1, 500))] {
+        // A node never flags, pings or records reports about itself.
+        let [flagged, waiting, reported] = [flagged, waiting, reported].map(|flag| flag && !myself);
+        let known = Known { myself, failing: flagged, waiting, reported, pong_received };
+        let mut around = |at: Millis| Millis(at.0 + rng.below(5) - 2);
+        let next_day = NOW + Millis::from_secs(86_400);
+        for heard in [NOW, around(pong_received.max(old)), around(limit), Millis::ZERO, next_day] {
+            let entry = GossipEntry { failing, no_address, same_address, pong_received: heard };
+            merge_entry(trace, &entry, &known, votes);
+        }
+    }
     Ok(())
 }

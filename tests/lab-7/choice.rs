@@ -32,19 +32,48 @@ fn fill(trace: &mut Trace, seed: u64, members: &[Candidate]) {
         let never = member.myself || member.handshake || member.no_address || member.suspected;
         !never && (member.linked || member.owns_slots)
     };
+    let repeated = show_repeated(&chosen);
     let (drawn, mut others): (Vec<usize>, Vec<usize>) = chosen.into_iter().partition(is_drawn);
     others.sort_unstable();
     let drawn = BTreeSet::from_iter(drawn).len();
     let marked: Vec<String> = all.map(|(index, member)| show_candidate(index, member)).collect();
     trace.call(
         format!("{}; seed {seed}", marked.join(" ")),
-        format!("{drawn} drawn; besides: {}", names(others.into_iter().map(name))),
+        format!("{drawn} drawn; besides: {}{repeated}", names(others.into_iter().map(name))),
+    );
+}
+
+fn show_repeated(chosen: &[usize]) -> &'static str {
+    if BTreeSet::from_iter(chosen).len() < chosen.len() { "; a member has two entries" } else { "" }
+}
+
+/// Records the entries for a large table: the sender, `healthy` typical members, and `count` like `other`.
+fn fill_large(trace: &mut Trace, healthy: usize, count: usize, other: Candidate) {
+    let me = Candidate { myself: true, linked: false, ..usual() };
+    let members = [vec![me], vec![usual(); healthy], vec![other; count]].concat();
+    let chosen = lab::choose(&mut Rng::new(1), members.iter().copied().enumerate());
+    let reported = chosen.iter().filter(|&&index| members[index].suspected).count();
+    trace.call(
+        format!("A(me), {healthy} like B, {count} like {}", show_candidate(2, &other)),
+        format!("{} drawn; besides: {reported} suspected{}", chosen.len() - reported, show_repeated(&chosen)),
+    );
+}
+
+/// Records which members get an entry sooner or later. No kind of eligible member may always lose the draw.
+fn fill_often(trace: &mut Trace, members: &[Candidate]) {
+    let mut rng = Rng::new(1);
+    let all = members.iter().copied().enumerate();
+    let chosen: BTreeSet<usize> = (0..100).flat_map(|_| lab::choose(&mut rng, all.clone())).collect();
+    let marked: Vec<String> = all.map(|(index, member)| show_candidate(index, &member)).collect();
+    trace.call(
+        format!("{}; entries in 100 heartbeats", marked.join(" ")),
+        names(chosen.into_iter().map(name)),
     );
 }
 
 fn choices(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("which members a heartbeat reports on");
-    for known in [0, 1, 2, 3, 4, 5, 6, 29, 39, 40, 49, 200, 1000] {
+    for known in [1, 2, 3, 4, 5, 6, 29, 39, 40, 49, 200, 1000] {
         trace.call(format!("{known} known"), format!("draws {}", lab::wanted(known)));
     }
     let me = Candidate { myself: true, linked: false, ..usual() };
@@ -64,13 +93,9 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
     let mostly = [true, true, true, true, false].map(|suspected| Candidate { suspected, ..usual() });
     fill(trace, 4, &[&[me], &mostly[..]].concat());
     let shaking = Candidate { handshake: true, owns_slots: false, ..usual() };
-    let lost = Candidate { no_address: true, ..usual() };
+    let lost = Candidate { no_address: true, linked: false, ..usual() };
     fill(trace, 5, &[me, shaking, lost, usual(), usual(), usual()]);
-    fill(
-        trace,
-        6,
-        &[me, Candidate { suspected: true, ..shaking }, Candidate { suspected: true, ..lost }, usual()],
-    );
+    fill(trace, 6, &[me, shaking, Candidate { suspected: true, owns_slots: false, ..lost }, usual()]);
     let unlinked = Candidate { linked: false, ..usual() };
     let replica = Candidate { owns_slots: false, ..usual() };
     fill(trace, 7, &[me, unlinked, replica, Candidate { linked: false, ..replica }, usual(), usual()]);
@@ -79,6 +104,13 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
         8,
         &[me, Candidate { linked: false, ..replica }, usual(), unlinked, unlinked, unlinked, unlinked],
     );
+    let suspected = Candidate { suspected: true, ..usual() };
+    for other in [replica, suspected, shaking, lost, Candidate { linked: false, ..replica }] {
+        for (healthy, count) in [(24, 24), (24, 25), (599, 400), (2, 97)] {
+            fill_large(trace, healthy, count, other);
+        }
+    }
+    fill_often(trace, &[usual(), unlinked, me, usual(), replica, usual(), usual()]);
     for suspected in [false, true] {
         spread(trace, 60, suspected);
     }
@@ -118,20 +150,27 @@ fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
 fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("which members a heartbeat reports on");
     let mut rng = Rng::new(seed);
-    let members = rng.between(1, 26);
+    let members = rng.between(1, 7);
     let me = rng.below(members);
-    let odd = rng.below(30);
+    let odd = rng.below(50);
     let members: Vec<Candidate> = (0..members)
-        .map(|index| Candidate {
-            myself: index == me,
-            handshake: rng.chance(odd),
-            no_address: rng.chance(odd),
-            suspected: index != me && rng.chance(odd),
-            linked: index != me && !rng.chance(odd),
-            owns_slots: rng.chance(70),
+        .map(|index| {
+            let (linked, owns_slots, suspected) = (!rng.chance(odd), rng.chance(70), rng.chance(odd));
+            let member = Candidate::default();
+            if index == me {
+                Candidate { myself: true, owns_slots, ..member }
+            } else if rng.chance(odd / 2) {
+                Candidate { handshake: true, linked, ..member }
+            } else if rng.chance(odd / 2) {
+                // The node never sets `no_address` for a suspected master, which needs its entry.
+                Candidate { no_address: true, suspected, owns_slots: owns_slots && !suspected, ..member }
+            } else {
+                Candidate { suspected, linked, owns_slots, ..member }
+            }
         })
         .collect();
-    trace.call(format!("{} known", members.len()), format!("draws {}", lab::wanted(members.len())));
+    let known = rng.between(1, 2000) as usize;
+    trace.call(format!("{known} known"), format!("draws {}", lab::wanted(known)));
     fill(trace, rng.next_u64() % 1000, &members);
     Ok(())
 }

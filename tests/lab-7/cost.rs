@@ -1,11 +1,17 @@
 // 7.9: the bandwidth of gossip.
 
+/// Moves a result away from a rounding boundary such as 0.125. Otherwise the order of an answer's
+/// floating-point operations could change the last digit that is shown.
+fn off_boundary(value: f64) -> f64 {
+    value * (1.0 + 1e-12)
+}
+
 fn show_cost(trace: &mut Trace, plan: &Plan) {
     let Plan { nodes, here, told: entries, timeout } = *plan;
     let what = format!("{nodes} nodes, {here} here, {entries} entries, {timeout}");
     trace.call(format!("{what}: a heartbeat"), format!("{} bytes", plan.heartbeat()));
-    trace.call(format!("{what}: pings"), format!("{:.2} a second", plan.pings()));
-    trace.call(format!("{what}: out"), format!("{:.3} Mb a second", plan.bits_out() / 1e6));
+    trace.call(format!("{what}: pings"), format!("{:.2} a second", off_boundary(plan.pings())));
+    trace.call(format!("{what}: out"), format!("{:.3} Mb a second", off_boundary(plan.bits_out() / 1e6)));
 }
 
 fn costs(trace: &mut Trace) -> Result<(), Broken> {
@@ -23,7 +29,7 @@ fn costs(trace: &mut Trace) -> Result<(), Broken> {
         plan(1000, 50, 100, 15_000),
         plan(2, 1, 0, 15_000),
         plan(1, 1, 0, 15_000),
-        plan(7, 1, 3, 333),
+        plan(7, 1, 3, 334),
     ] {
         show_cost(trace, &plan);
     }
@@ -33,9 +39,12 @@ fn costs(trace: &mut Trace) -> Result<(), Broken> {
 fn cost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the cost of gossip");
     let mut rng = Rng::new(seed);
-    let nodes = rng.between(2, 1000) as usize;
-    let here = rng.between(1, (nodes as u64).min(50)) as usize;
-    let entries = rng.below(110) as usize;
-    show_cost(trace, &Plan { nodes, here, told: entries, timeout: Millis(rng.between(100, 30_000)) });
+    let node_limit = one_of(&mut rng, &[10, 1000]);
+    let nodes = rng.between(2, node_limit) as usize;
+    let here = rng.between(1, nodes as u64) as usize;
+    let entries = rng.below(nodes as u64) as usize;
+    // The timeout is even, because an estimate may round half of it or not.
+    let timeout = Millis(2 * rng.between(50, 60_000));
+    show_cost(trace, &Plan { nodes, here, told: entries, timeout });
     Ok(())
 }

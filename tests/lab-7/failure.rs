@@ -34,10 +34,10 @@ fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
         Opinion { voters: 4, reports: 1, ..sure },
         Opinion { voters: 4, reports: 2, ..sure },
         Opinion { voters: 3, reports: 1, ..sure },
-        Opinion { voters: 3, reports: 0, ..sure },
-        Opinion { voters: 2, reports: 0, ..sure },
-        Opinion { voters: 1, reports: 0, ..sure },
-        Opinion { voters: 0, reports: 0, i_vote: false, ..sure },
+        Opinion { voters: 3, reports: 1, i_vote: false, ..sure },
+        Opinion { voters: 2, reports: 1, ..sure },
+        Opinion { voters: 2, reports: 1, i_vote: false, ..sure },
+        Opinion { voters: 1, reports: 1, i_vote: false, ..sure },
         Opinion { voters: 6, reports: 2, ..sure },
         Opinion { voters: 6, reports: 3, ..sure },
     ] {
@@ -48,6 +48,8 @@ fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
     {
         lift(trace, owns_slots, failed_for, 1000);
     }
+    trace.note(Millis::ZERO, None, "two masters have lost their slots, but their reports have not expired");
+    decide(trace, Opinion { voters: 3, reports: 3, ..sure });
     trace.note(
         Millis::ZERO,
         None,
@@ -94,13 +96,16 @@ fn watch(trace: &mut Trace, outage: &Outage) -> Result<(), Broken> {
             }
             for about in 0..nodes {
                 let opinion = Opinion {
-                    suspected: suspects.contains(&about),
+                    suspected: suspects.contains(&about) && !failed[node].contains(&about),
                     reports: reports[node].get(&about).map_or(0, BTreeSet::len),
                     i_vote: node < outage.masters,
                     voters: outage.masters,
                     already: failed[node].contains(&about),
                 };
-                if !score::with_input(format_args!("{opinion:?}"), || lab::agreed(&opinion)) {
+                // A node decides only after it has received a report.
+                if opinion.reports == 0
+                    || !score::with_input(format_args!("{opinion:?}"), || lab::agreed(&opinion))
+                {
                     continue;
                 }
                 trace.call(
@@ -139,19 +144,21 @@ fn watch(trace: &mut Trace, outage: &Outage) -> Result<(), Broken> {
 }
 
 fn verdict_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("from PFAIL to FAIL");
     let mut rng = Rng::new(seed);
-    let voters = rng.between(1, 9) as usize;
-    let opinion = Opinion {
-        suspected: rng.chance(80),
-        reports: rng.below(voters as u64 + 1) as usize,
-        i_vote: rng.chance(70),
-        voters,
-        already: rng.chance(15),
-    };
-    decide(trace, opinion);
-    let timeout = rng.between(100, 9000);
-    lift(trace, rng.chance(70), near(&mut rng, 2 * timeout), timeout);
+    let timeout = node_timeout(&mut rng);
+    *trace = Trace::table(format!("from PFAIL to FAIL (the node timeout is {timeout} ms)"));
+    for limit in [4, 9, 9, 1000] {
+        let voters = rng.between(1, limit);
+        // The voter that has just sent a report is not this node.
+        let i_vote = voters > 1 && rng.chance(60);
+        let reports = near(&mut rng, voters / 2).clamp(1, voters - u64::from(i_vote)) as usize;
+        for (suspected, already) in [(true, false), (false, false), (false, true)] {
+            decide(trace, Opinion { suspected, reports, i_vote, voters: voters as usize, already });
+        }
+    }
+    for bound in [2 * timeout, 100 * timeout] {
+        lift(trace, rng.chance(70), near(&mut rng, bound), timeout);
+    }
     let masters = rng.between(2, 7) as usize;
     watch(
         trace,

@@ -51,6 +51,9 @@ fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
         (true, true, false),
         (true, false, true),
         (false, true, true),
+        (true, true, true),
+        (false, true, false),
+        (false, false, true),
     ] {
         let sender_is = if sender { "a member" } else { "a stranger" };
         let about = match (no_address, forgotten) {

@@ -1,4 +1,4 @@
-// 7.2 and 7.3: which members a node pings, and when it suspects one.
+// 7.2: when a node pings a member, and when it suspects the member.
 
 fn show_due(due: Due) -> String {
     let parts = [(due.reconnect, "reconnect"), (due.ping, "ping"), (due.suspect, "suspect")];
@@ -7,17 +7,17 @@ fn show_due(due: Due) -> String {
 }
 
 fn judge(trace: &mut Trace, contact: &Contact, timeout: u64) {
-    let since = |at: Millis| NOW.since(at).0;
-    let link = contact.linked.map_or("no connection".into(), |at| format!("connected {} ago", since(at)));
+    let link = contact.linked.map_or("no connection".into(), |at| format!("connected {}", show_time(at)));
     let asked = match contact.ping_sent {
         Millis::ZERO => "no unanswered ping".into(),
-        at => format!("ping unanswered for {}", since(at)),
+        at if at > NOW => format!("ping sent {}", show_time(at)),
+        at => format!("ping unanswered for {}", NOW.since(at).0),
     };
     trace.call(
         format!(
-            "{link}, {asked}, last answer {} ago, last packet {} ago",
-            since(contact.pong_received),
-            since(contact.data_received)
+            "{link}, {asked}, last answer {}, last packet {}",
+            show_time(contact.pong_received),
+            show_time(contact.data_received)
         ),
         show_due(lab::due(NOW, contact, Millis(timeout))),
     );
@@ -60,6 +60,13 @@ fn dues(trace: &mut Trace) -> Result<(), Broken> {
         contact(9000, None),
     ] {
         judge(trace, &contact, 1000);
+    }
+    trace.note(Millis::ZERO, None, "gossip from a node whose clock is ahead has set the last answer");
+    judge(trace, &Contact { pong_received: NOW + Millis(300), ..contact(900, None) }, 1000);
+    trace.note(Millis::ZERO, None, "a member that has never answered");
+    for asked in [None, Some(100), Some(1001)] {
+        let new = Contact { pong_received: Millis::ZERO, data_received: Millis::ZERO, ..contact(0, asked) };
+        judge(trace, &linked(new, Some(100)), 1000);
     }
     trace.note(Millis::ZERO, None, "a node timeout of 999: half of it is 499");
     judge(trace, &contact(499, None), 999);
@@ -113,133 +120,26 @@ fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, drops_from: Opti
 
 fn due_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let timeout = rng.between(10, 20_000);
+    let timeout = node_timeout(&mut rng);
     *trace = Trace::table(format!("what is due (the node timeout is {timeout})"));
-    for _ in 0..5 {
-        let edge = if rng.chance(50) { timeout / 2 } else { timeout };
-        let asked = rng.chance(60).then(|| near(&mut rng, edge));
-        let linked = rng.chance(75).then(|| near(&mut rng, timeout));
+    let clock_set_back = rng.chance(15);
+    let time = |rng: &mut Rng| {
+        let edge = one_of(rng, &[timeout / 2, timeout / 2, timeout, timeout, 20 * timeout]);
+        let distance = near(rng, edge);
+        if clock_set_back && rng.chance(40) { NOW + Millis(distance) } else { ago(distance) }
+    };
+    for _ in 0..8 {
         let contact = Contact {
-            linked: linked.map(ago),
-            data_received: ago(near(&mut rng, edge)),
-            ..contact(near(&mut rng, edge), asked)
+            linked: rng.chance(75).then(|| time(&mut rng)),
+            ping_sent: if rng.chance(60) { time(&mut rng) } else { Millis::ZERO },
+            pong_received: match rng.below(10) {
+                0 => Millis::ZERO,
+                1 => NOW + Millis(rng.between(1, 500)),
+                _ => time(&mut rng),
+            },
+            data_received: if rng.chance(10) { Millis::ZERO } else { time(&mut rng) },
         };
         judge(trace, &contact, timeout);
     }
     Ok(())
-}
-
-const FIVE: &str = "Exactly five places are drawn from all members.";
-const OLDEST: &str = "Of the members drawn that can be pinged, ping the one whose last answer is the oldest.";
-const TIE: &str = "If several last answers are equally old, ping the member that was drawn first.";
-
-/// Checks one extra ping, and returns the randomly drawn indexes. `pong_ages` holds the age of each member's
-/// last pong, or `None` if the member cannot be pinged now.
-fn draw_one(trace: &mut Trace, rng: &mut Rng, pong_ages: &[Option<u64>]) -> Result<BTreeSet<usize>, Broken> {
-    let mut drawn = BTreeSet::new();
-    let shown: Vec<String> =
-        pong_ages.iter().map(|ago| ago.map_or("-".to_string(), |ago| ago.to_string())).collect();
-    let input = format!("last answers [{}] ago", shown.join(" "));
-    let candidate = |index: usize| {
-        drawn.insert(index);
-        pong_ages.get(index).copied().flatten().map(ago)
-    };
-    let chosen = score::with_input(&input, || lab::extra_ping(rng, pong_ages.len(), candidate));
-    trace.call(
-        format!("{input}, drawn {}", show_indexes(&drawn)),
-        chosen.map_or("none".to_string(), |index| format!("place {index}")),
-    );
-    if drawn.len() > 5 {
-        return Err(Broken::new(FIVE, "more than five places were looked at"));
-    }
-    let answer = |index: usize| pong_ages.get(index).copied().flatten();
-    let answers: BTreeSet<u64> = drawn.iter().filter_map(|index| answer(*index)).collect();
-    let pinged = chosen.filter(|index| drawn.contains(index)).and_then(answer);
-    match (pinged, answers.last()) {
-        (None, None) if chosen.is_none() => Ok(drawn),
-        (Some(pinged), Some(oldest)) if pinged == *oldest => Ok(drawn),
-        (Some(pinged), _) if Some(&pinged) == answers.first() => {
-            Err(Broken::new(OLDEST, "the member with the newest answer was pinged"))
-        }
-        (Some(_), _) => Err(Broken::new(OLDEST, "a member with a newer answer was pinged")),
-        (None, _) if chosen.is_some() => {
-            Err(Broken::new(OLDEST, "a member was pinged that was not drawn, or cannot be pinged"))
-        }
-        (None, _) => Err(Broken::new(OLDEST, "no member was pinged, although one could be")),
-    }
-}
-
-fn show_indexes(drawn: &BTreeSet<usize>) -> String {
-    let shown: Vec<String> = drawn.iter().map(usize::to_string).collect();
-    if shown.is_empty() { "none".into() } else { shown.join(" ") }
-}
-
-/// Checks that the draws are uniform, and that five draws of twenty members give at least four distinct ones.
-fn check_randomness(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
-    const ROUNDS: usize = 1000;
-    let mut times = [0; 20];
-    for _ in 0..ROUNDS {
-        // Discard the trace of each draw, which would fill many pages.
-        for index in draw_one(&mut Trace::default(), rng, &[Some(100); 20])? {
-            times[index] += 1;
-        }
-    }
-    let all: usize = times.iter().sum();
-    trace.call(format!("{ROUNDS} times among 20 members"), format!("{all} places, each {times:?} times"));
-    if all * 10 < ROUNDS * 42 {
-        return Err(Broken::new(FIVE, "fewer than five places are drawn"));
-    }
-    if times.iter().any(|&times| times * 40 < all || times * 10 > all) {
-        return Err(Broken::new(FIVE, "some members are drawn far more often than others"));
-    }
-    Ok(())
-}
-
-/// Checks that the first draw wins a tie. An answer may look at its draws in any order, so the test repeats
-/// them with the same seed. If the answer draws other members, its order is unknown and any choice passes.
-fn check_tie(trace: &mut Trace, seed: u64) -> Result<(), Broken> {
-    let mut rng = Rng::new(seed);
-    let draws = [(); 5].map(|()| rng.below(100) as usize);
-    let mut drawn = BTreeSet::new();
-    let candidate = |index: usize| {
-        drawn.insert(index);
-        Some(ago(70))
-    };
-    let input = format!("100 equally old answers, drawn in the order {draws:?}");
-    let chosen = score::with_input(&input, || lab::extra_ping(&mut Rng::new(seed), 100, candidate));
-    trace.call(input, chosen.map_or("none".to_string(), |index| format!("place {index}")));
-    if drawn == BTreeSet::from(draws) && chosen != Some(draws[0]) {
-        return Err(Broken::new(TIE, "a member that was drawn later was pinged"));
-    }
-    Ok(())
-}
-
-fn extra_pings(trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("the extra ping: five draws, the oldest answer");
-    let six = [None, Some(300), Some(900), Some(100), Some(700), Some(500)];
-    for seed in [6, 3, 5, 1, 2, 4] {
-        draw_one(trace, &mut Rng::new(seed), &six)?;
-    }
-    draw_one(trace, &mut Rng::new(1), &[])?;
-    draw_one(trace, &mut Rng::new(1), &[None])?;
-    draw_one(trace, &mut Rng::new(1), &[None, Some(40)])?;
-    draw_one(trace, &mut Rng::new(2), &[Some(70); 4])?;
-    let many: Vec<Option<u64>> = (0..20).map(|index| (index % 7 != 0).then_some(1000 - index * 10)).collect();
-    for seed in 1..=4 {
-        draw_one(trace, &mut Rng::new(seed), &many)?;
-    }
-    draw_one(trace, &mut Rng::new(1), &[None; 40])?;
-    check_randomness(trace, &mut Rng::new(5))?;
-    trace.note(Millis::ZERO, None, "ties");
-    (1..=3).try_for_each(|seed| check_tie(trace, seed))
-}
-
-fn extra_ping_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::table("the extra ping");
-    let mut rng = Rng::new(seed);
-    let members = rng.between(1, 24);
-    let reachable = rng.between(5, 100);
-    let pong_ages: Vec<Option<u64>> =
-        (0..members).map(|_| rng.chance(reachable).then(|| rng.below(12) * 100)).collect();
-    draw_one(trace, &mut rng, &pong_ages).map(drop)
 }

@@ -57,6 +57,12 @@ fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     suspicions(trace, 2500, 1000);
     trace.note(Millis::ZERO, None, "a dead member: they begin to suspect it one after the other, and go on");
     suspicions(trace, 400, 60_000);
+    let mut many = Reports::new();
+    let input = "500 masters report it at once: how many reports?";
+    for master in 0..500 {
+        score::with_input(input, || many.add(master, NOW));
+    }
+    trace.call(input, many.count(NOW, Millis(1000)).to_string());
     Ok(())
 }
 
@@ -82,16 +88,23 @@ fn suspicions(trace: &mut Trace, apart: u64, last: u64) {
 
 fn reports_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let timeout = rng.between(100, 3000);
+    let mut timeout = node_timeout(&mut rng);
     *trace = Trace::table(format!("reports (the node timeout is {timeout})"));
     let mut reports = Reports::new();
     let mut last = BTreeMap::new();
-    let mut at = 10_000;
+    let mut at = one_of(&mut rng, &[10_000, 10_000, NOW.0]);
     for _ in 0..rng.between(5, 30) {
         at += rng.below(timeout);
         // Sometimes jump to exactly the time at which a report expires.
         if let Some(reported_at) = last.values().copied().min().filter(|_| rng.chance(30)) {
             at = at.max(reported_at + 2 * timeout + rng.below(2));
+        }
+        if rng.chance(5) {
+            timeout = node_timeout(&mut rng);
+            trace.note(Millis::ZERO, None, format!("the node timeout is set to {timeout}"));
+        } else if rng.chance(5) {
+            at -= rng.below(4 * timeout).min(at / 2);
+            trace.note(Millis::ZERO, None, format!("the clock is set back; the node timeout is {timeout}"));
         }
         let master = name(rng.below(5) as usize);
         match rng.below(10) {

@@ -19,8 +19,9 @@ fn show_seen(seen: &Seen) -> String {
     text
 }
 
+/// Records one check, `at` milliseconds after `NOW`.
 fn look(trace: &mut Trace, node: &mut Serving, at: u64, timeout: u64, seen: Seen) {
-    let changed = node.look(Millis(at), Millis(timeout), &seen);
+    let changed = node.look(NOW + Millis(at), Millis(timeout), &seen);
     let state = match (node.ok, node.why) {
         (true, None) => "serves".to_string(),
         (true, Some(why)) => format!("serves, in spite of {why:?}"),
@@ -40,7 +41,7 @@ fn serving(trace: &mut Trace) -> Result<(), Broken> {
     let cut_off = Seen { reachable: 2, ..seen };
     let hole = Seen { covered: false, ..seen };
     trace.note(Millis::ZERO, None, "a master starts at 10000");
-    let mut master = Serving::starting(Millis(10_000));
+    let mut master = Serving::starting(NOW + Millis(10_000));
     for (at, seen) in [
         (10_000, seen),
         (10_100, hole),
@@ -63,12 +64,12 @@ fn serving(trace: &mut Trace) -> Result<(), Broken> {
         (15_100, seen),
         (15_200, Seen { voters: 4, reachable: 2, ..seen }),
         (16_300, Seen { voters: 4, reachable: 3, ..seen }),
-        (16_400, Seen { voters: 0, reachable: 0, ..seen }),
+        (16_400, Seen { voters: 0, reachable: 0, full_coverage: false, ..hole }),
     ] {
         look(trace, &mut master, at, 1000, seen);
     }
     trace.note(Millis::ZERO, None, "a replica starts at 10000: it need not wait");
-    let mut other = Serving::starting(Millis(10_000));
+    let mut other = Serving::starting(NOW + Millis(10_000));
     for (at, seen) in [
         (10_000, replica),
         (10_100, Seen { reachable: 2, ..replica }),
@@ -79,11 +80,21 @@ fn serving(trace: &mut Trace) -> Result<(), Broken> {
     }
     for (timeout, last, first) in [(100, 20_499, 20_500), (15_000, 24_999, 25_000)] {
         trace.note(Millis::ZERO, None, format!("back from a minority, the node timeout is {timeout}"));
-        let mut back = Serving::starting(Millis(10_000));
+        let mut back = Serving::starting(NOW + Millis(10_000));
         look(trace, &mut back, 15_000, timeout, seen);
         look(trace, &mut back, 20_000, timeout, cut_off);
         look(trace, &mut back, last, timeout, seen);
         look(trace, &mut back, first, timeout, seen);
+    }
+    trace.note(Millis::ZERO, None, "a replica returns from a minority, serves, and is promoted");
+    let mut promoted = Serving::starting(NOW + Millis(10_000));
+    for (at, seen) in [(20_000, Seen { reachable: 2, ..replica }), (20_100, replica), (20_200, seen)] {
+        look(trace, &mut promoted, at, 1000, seen);
+    }
+    trace.note(Millis::ZERO, None, "a replica starts at 10000, serves, is promoted, and is cut off");
+    let mut promoted = Serving::starting(NOW + Millis(10_000));
+    for (at, seen) in [(10_000, replica), (10_500, seen), (11_800, cut_off), (12_000, seen)] {
+        look(trace, &mut promoted, at, 1000, seen);
     }
     trace.note(Millis::ZERO, None, "four masters; A is cut off at 5000; all is well at 8000");
     split(trace, &Split { masters: 4, minority: 1, cut: 5000, dies: 8000, heals: 8000, timeout: 1000 })?;
@@ -161,31 +172,48 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
 
 fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let timeout = *rng.pick(&[100, 500, 1000, 3000, 5000, 15_000]).unwrap_or(&1000);
+    let mut timeout = node_timeout(&mut rng);
+    let is_split = rng.chance(15);
+    if is_split {
+        timeout = timeout.min(2000);
+    }
     *trace = Trace::table(format!("does it serve? (the node timeout is {timeout})"));
-    if rng.chance(30) {
+    if is_split {
         let masters = rng.between(2, 7) as usize;
         let cut = rng.between(10, 60) * 100;
         let dies = cut + rng.below(60) * 100;
         let heals = dies + rng.below(60) * 100;
         let minority = rng.below(masters as u64) as usize;
-        return split(trace, &Split { masters, minority, cut, dies, heals, timeout: timeout.min(2000) });
+        return split(trace, &Split { masters, minority, cut, dies, heals, timeout });
     }
-    let mut node = Serving::starting(Millis(10_000));
-    let i_am_master = rng.chance(80);
-    let (full_coverage, mut at) = (rng.chance(70), 10_000);
+    let mut node = Serving::starting(NOW + Millis(10_000));
+    trace.note(Millis::ZERO, None, "a node starts at 10000");
+    let mut i_am_master = rng.chance(60);
+    let (mut full_coverage, mut at) = (rng.chance(70), 10_000);
     let mut minority_at = None;
     for _ in 0..rng.between(4, 25) {
         at += rng.between(1, 1500);
+        // Failovers change the role, and `CONFIG SET` changes the settings.
+        i_am_master ^= rng.chance(if i_am_master { 15 } else { 40 });
+        full_coverage ^= rng.chance(10);
+        if rng.chance(5) {
+            timeout = node_timeout(&mut rng);
+            trace.note(Millis::ZERO, None, format!("the node timeout is set to {timeout}"));
+        }
         let wait = timeout.clamp(500, 5000);
         if let Some(since) = minority_at.filter(|_| rng.chance(30)) {
             at = at.max(since + wait - rng.below(2));
         } else if rng.chance(20) {
             at = at.max(12_000 - rng.below(2));
+        } else if rng.chance(5) {
+            at = at.saturating_sub(rng.between(1500, 5000));
+            trace.note(Millis::ZERO, None, format!("the clock is set back; the node timeout is {timeout}"));
         }
-        let voters = rng.between(1, 7) as usize;
-        let reachable = if rng.chance(60) { voters } else { rng.below(voters as u64 + 1) as usize };
-        let seen = Seen { i_am_master, voters, reachable, covered: rng.chance(75), full_coverage };
+        let voters = if rng.chance(90) { rng.below(8) } else { rng.below(1000) };
+        let reachable = if rng.chance(60) { voters } else { near(&mut rng, voters / 2).min(voters) };
+        let (voters, reachable) = (voters as usize, reachable as usize);
+        let seen =
+            Seen { i_am_master, voters, reachable, covered: voters > 0 && rng.chance(75), full_coverage };
         if reachable <= voters / 2 {
             minority_at = Some(at);
         }

@@ -12,8 +12,10 @@ use lab::{
 use score::Check;
 use trace::Trace;
 
+include!("time.rs");
 include!("handshake.rs");
 include!("heartbeat.rs");
+include!("extra_ping.rs");
 include!("choice.rs");
 include!("belief.rs");
 include!("reports.rs");
@@ -28,19 +30,12 @@ pub(crate) fn suite() -> Vec<Check> {
         // The draws are random, so correct answers may differ from the reference.
         Check::seeded("7.3", extra_pings, extra_ping_from_seed, 400).by_outcome(),
         Check::seeded("7.4", choices, choice_from_seed, 300),
-        Check::seeded("7.5", beliefs, belief_from_seed, 500),
+        Check::seeded("7.5", beliefs, belief_from_seed, BELIEF_CASES),
         Check::seeded("7.6", reporting, reports_from_seed, 300),
         Check::seeded("7.7", verdicts, verdict_from_seed, 200),
-        Check::seeded("7.8", serving, serving_from_seed, 200),
+        Check::seeded("7.8", serving, serving_from_seed, 400),
         Check::seeded("7.9", costs, cost_from_seed, 300),
     ]
-}
-
-/// The current time in the scenarios. It is large, so that subtracting an age never underflows.
-const NOW: Millis = Millis(1_000_000);
-
-fn ago(millis: u64) -> Millis {
-    Millis(NOW.0 - millis)
 }
 
 /// The nodes of these scenarios are called A, B, C and so on.
@@ -56,4 +51,15 @@ fn names(of: impl IntoIterator<Item = char>) -> String {
 /// Returns a value within 2 of `bound` half of the time, and otherwise any value up to twice `bound`.
 fn near(rng: &mut Rng, bound: u64) -> u64 {
     if rng.chance(50) { (bound + rng.below(5)).saturating_sub(2) } else { rng.below(2 * bound + 1) }
+}
+
+/// Draws one of `values`.
+fn one_of<T: Copy>(rng: &mut Rng, values: &[T]) -> T {
+    *rng.pick(values).expect("the list is not empty")
+}
+
+/// Draws a node timeout, from far below the default of 15 seconds to far above it.
+fn node_timeout(rng: &mut Rng) -> u64 {
+    let limit = one_of(rng, &[200, 3000, 20_000, 200_000]);
+    rng.between(1, limit)
 }

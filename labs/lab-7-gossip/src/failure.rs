@@ -27,7 +27,9 @@ pub struct Opinion {
 /// Whether this node now flags the member `FAIL` and broadcasts that (`markNodeAsFailingIfNeeded` in Redis's
 /// `cluster.c`). The chapter gives the rules for this file, before exercise 7.7.
 ///
-/// This node may be a voter or not, and the member may be flagged already.
+/// This node may be a voter or not, and the member may be flagged already, even while it is suspected (a new
+/// member's flags are copied from gossip). There can be more votes than voters, because a report stays until
+/// it expires, even if its sender has lost its slots.
 pub fn agreed(opinion: &Opinion) -> bool {
     // <exercise 7.7 agreed>
     todo!("lab 7.7: From doubt to certainty, and back")

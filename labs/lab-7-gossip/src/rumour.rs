@@ -49,11 +49,11 @@ pub struct Candidate {
     pub owns_slots: bool,
 }
 
-/// Chooses the members that get an entry, in entry order. `members` is the sender's table, including itself.
+/// Chooses the members that get an entry, in any order. `members` is the sender's table, including itself.
 ///
-/// 1. First come [`wanted`] members (for the size of the whole table), [drawn](draw) from those that are not
-///    suspected. A member that has neither slots nor a connection is not drawn.
-/// 2. After them come all suspected members, in the order of the table.
+/// - [`wanted`] members (for the size of the whole table) are [drawn](draw) from those that are not
+///   suspected. A member that has neither slots nor a connection is not drawn.
+/// - Every suspected member gets an entry, too.
 ///
 /// The sender, a member in a handshake and one without an address never get an entry.
 pub fn choose<N: Copy>(rng: &mut Rng, members: impl IntoIterator<Item = (N, Candidate)>) -> Vec<N> {
@@ -110,7 +110,7 @@ pub type Rumour = GossipEntry;
 ///
 /// The three results are independent, and `known.myself` affects only the report. A time more than `AHEAD`
 /// after `now` is rejected as clock error. An entry with `no_address` has no address to take, whatever
-/// `same_address` says.
+/// `same_address` says. Either pong time can be after `now`, or zero if the member has never answered.
 pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: bool) -> Belief {
     // <exercise 7.5>
     todo!("lab 7.5: What to make of a rumour")

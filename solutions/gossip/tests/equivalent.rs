@@ -5,11 +5,7 @@ use core_types::{Broken, Millis, Rng};
 use solution_7::{Belief, GossipEntry, Known};
 use trace::Trace;
 
-const NOW: Millis = Millis(1_000_000);
-
-fn ago(millis: u64) -> Millis {
-    Millis(NOW.0 - millis)
-}
+include!("../../../tests/lab-7/time.rs");
 
 /// The lines of the suite's scenarios, for the answer in the module `$answer`.
 macro_rules! transcript {
@@ -25,7 +21,7 @@ macro_rules! transcript {
                 let mut trace = Trace::table("");
                 beliefs(&mut trace)?;
                 let mut lines = trace.lines();
-                for seed in 0..500 {
+                for seed in 0..BELIEF_CASES {
                     belief_from_seed(seed, &mut trace)?;
                     lines.extend(trace.lines());
                 }

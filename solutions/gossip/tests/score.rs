@@ -39,10 +39,12 @@ mod files {
     mod belief;
     mod choice;
     mod cost;
+    mod extra_ping;
     mod failure;
     mod handshake;
     mod heartbeat;
     mod reports;
     mod serving;
     mod suite;
+    mod time;
 }
