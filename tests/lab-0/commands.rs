@@ -7,20 +7,47 @@ struct Server<'a> {
     limits: lab::Limits,
     decoder: lab::CommandDecoder,
     buffer: Vec<u8>,
+    /// How many bytes have arrived on this connection.
+    received: usize,
     closed: bool,
 }
 
 impl<'a> Server<'a> {
     fn new(trace: &'a mut Trace, limits: lab::Limits) -> Server<'a> {
         let now = trace.now();
-        Server { trace, now, limits, decoder: lab::CommandDecoder::new(), buffer: Vec::new(), closed: false }
+        Server {
+            trace,
+            now,
+            limits,
+            decoder: lab::CommandDecoder::new(),
+            buffer: Vec::new(),
+            received: 0,
+            closed: false,
+        }
+    }
+
+    /// Opens a connection under a heading of its own.
+    fn another(trace: &'a mut Trace, heading: &str, limits: lab::Limits) -> Server<'a> {
+        trace.note(trace.now(), None, format!("another connection: {heading}"));
+        Server::new(trace, limits)
+    }
+
+    /// Adds one piece to the buffer, traced as `shown`, without decoding it.
+    fn append(&mut self, shown: &str, piece: &[u8]) {
+        self.now += Millis(1);
+        self.trace.message(self.now, "client", "server", shown);
+        self.buffer.extend_from_slice(piece);
+        self.received += piece.len();
+    }
+
+    fn refuse(&mut self, error: lab::ProtocolError) {
+        self.trace.message(self.now, "server", "client", format!("-ERR Protocol error: {error}"));
+        self.closed = true;
     }
 
     /// Receives one piece, traced as `shown`, and runs every command that is now complete.
     fn receive_as(&mut self, shown: String, piece: &[u8]) -> Result<(), Broken> {
-        self.now += Millis(1);
-        self.trace.message(self.now, "client", "server", &shown);
-        self.buffer.extend_from_slice(piece);
+        self.append(&shown, piece);
         loop {
             if self.closed {
                 return Ok(());
@@ -29,13 +56,10 @@ impl<'a> Server<'a> {
             match score::with_input(format_args!("decode, after {shown} has arrived"), decode) {
                 Ok(None) => break,
                 Ok(Some(taken)) => self.run(taken)?,
-                Err(error) => {
-                    self.trace.message(self.now, "server", "client", format!("-ERR Protocol error: {error}"));
-                    self.closed = true;
-                }
+                Err(error) => self.refuse(error),
             }
         }
-        if self.decoder.memory() > 1024 + 64 * self.buffer.len() {
+        if self.decoder.memory() > 1024 + 64 * self.received {
             return broken(
                 "A length is a claim: memory grows with what has arrived, not with what was announced.",
                 "the decoder reserved memory for arguments that were only announced",
@@ -67,7 +91,8 @@ impl<'a> Server<'a> {
         let args = self.decoder.args(&self.buffer);
         let shown = match show_command(args.iter()) {
             _ if args.is_empty() => "(no arguments)".to_string(),
-            long if long.len() > 60 => format!("{}…", long.chars().take(20).collect::<String>()),
+            _ if args.len() > 10 => format!("{} arguments", args.len()),
+            _ if taken > 1000 => args.iter().map(show_runs).collect::<Vec<_>>().join(" "),
             command => command,
         };
         self.trace.note(self.now, Some("server"), format!("{shown} in {taken} bytes"));
@@ -117,44 +142,151 @@ fn commands(trace: &mut Trace) -> Result<(), Broken> {
     server.receive_as("\"*2\\r\\n$4\\r\\nECHO\\r\\n$70000\\r\\nxxx…\" (69000 x)".into(), &big)?;
     server.receive_as("\"…xxx\\r\\n\" (1000 x)".into(), &[&[b'x'; 1000][..], b"\r\n"].concat())?;
 
-    server.trace.note(server.now, None, "another connection: lengths without the bytes that they announce");
-    let mut server = Server::new(trace, lab::Limits::DEFAULT);
+    let mut server =
+        Server::another(trace, "lengths without the bytes that they announce", lab::Limits::DEFAULT);
     server.receive(b"*1000000\r\n")?;
     server.receive(b"$500000000\r\n")?;
     server.receive(b"x")?;
 
-    server.trace.note(server.now, None, "another connection: an argument that is not a bulk string");
-    let mut server = Server::new(trace, lab::Limits::DEFAULT);
+    let mut server = Server::another(trace, "an argument that is not a bulk string", lab::Limits::DEFAULT);
     server.receive(b"*2\r\n$4\r\nPING\r\n+x\r\n")?;
 
-    server.trace.note(server.now, None, "another connection: a length that is not a number");
-    let mut server = Server::new(trace, lab::Limits::DEFAULT);
+    let mut server = Server::another(trace, "a length that is not a number", lab::Limits::DEFAULT);
     server.receive(b"*1\r\n$long\r\n")?;
 
     let tight = lab::Limits { inline: 16, ..lab::Limits::DEFAULT };
-    server.trace.note(
-        server.now,
-        None,
-        "another connection: a count that does not end, with lines limited to 16 bytes",
-    );
-    let mut server = Server::new(trace, tight);
+    let mut server =
+        Server::another(trace, "a count that does not end, with lines limited to 16 bytes", tight);
     server.receive(b"*111111111111111")?;
     server.receive(b"1")?;
 
-    server.trace.note(
-        server.now,
-        None,
-        "another connection: a length that does not end, with lines limited to 16 bytes",
-    );
-    let mut server = Server::new(trace, tight);
+    let mut server =
+        Server::another(trace, "a length that does not end, with lines limited to 16 bytes", tight);
     server.receive(b"*2\r\n$31\r\nlonger than a line may be, yes.\r\n$1")?;
     server.receive(b"11111111111111")?;
     server.receive(b"1")?;
 
-    server.trace.note(server.now, None, "another connection: the same count with its end, in one piece");
-    let mut server = Server::new(trace, tight);
+    let mut server = Server::another(trace, "the same count with its end, in one piece", tight);
     server.receive(b"*1111111111111111\r\n")?;
+
+    let mut server =
+        Server::another(trace, "a long length with its end, with lines limited to 16 bytes", tight);
+    server.receive(b"*1\r\n$1111111111111111\r\n")?;
+
+    lengths_above_limits(trace)?;
+    unusual_commands(trace)
+}
+
+/// Where a number belongs in a command: the bytes before it, and the function of 0.3 that reads it.
+type Field = (&'static str, ReadLength);
+const COUNT: Field = ("*", lab::multibulk_count);
+const LENGTH: Field = ("*2\r\n$4\r\nAUTH\r\n$", lab::bulk_length);
+
+/// Sends a count or a length that 0.3 refuses with `error`.
+fn send_refused(
+    mut server: Server<'_>,
+    (prefix, read): Field,
+    number: &[u8],
+    error: lab::ProtocolError,
+) -> Result<(), Broken> {
+    let piece = [prefix.as_bytes(), number, b"\r\n"].concat();
+    let finds_line =
+        || lab::find_line(&piece, prefix.len() - 1).is_some_and(|line| line.span.end == piece.len() - 2);
+    if earlier_answer_passes(|| finds_line() && read(number, &server.limits) == Err(error)) {
+        return server.receive(&piece);
+    }
+    server.append(&quoted(&piece), &piece);
+    server.refuse(error);
     Ok(())
+}
+
+fn lengths_above_limits(trace: &mut Trace) -> Result<(), Broken> {
+    use lab::{Limits, ProtocolError};
+    let default = ("the default limits", Limits::DEFAULT);
+    let unauthenticated = ("an unauthenticated client", Limits::UNAUTHENTICATED);
+    let small = ("proto-max-bulk-len is 1048576", Limits { bulk: 1 << 20, ..Limits::DEFAULT });
+    for ((heading, limits), field, number, error) in [
+        (unauthenticated, LENGTH, "16385", ProtocolError::UnauthenticatedBulkLength),
+        (small, LENGTH, "1048577", ProtocolError::InvalidBulkLength),
+        (default, LENGTH, "536870913", ProtocolError::InvalidBulkLength),
+        (unauthenticated, COUNT, "11", ProtocolError::UnauthenticatedMultibulkLength),
+        (default, COUNT, "2147483648", ProtocolError::InvalidMultibulkLength),
+    ] {
+        send_refused(Server::another(trace, heading, limits), field, number.as_bytes(), error)?;
+    }
+    Ok(())
+}
+
+/// Sends one malformed command. These often cause a panic, which in the fixed scenario would distract from an
+/// earlier and simpler difference.
+fn malformed_command(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    use lab::ProtocolError::{InvalidBulkLength, InvalidMultibulkLength};
+    let mut server = Server::another(trace, "a malformed command", lab::Limits::DEFAULT);
+    let number = NOT_NUMBERS[seed as usize / 7 % NOT_NUMBERS.len()];
+    let (piece, must_fail) = match seed % 7 {
+        0 => return send_refused(server, LENGTH, b"-1", InvalidBulkLength),
+        1 => return send_refused(server, LENGTH, number, InvalidBulkLength),
+        2 => return send_refused(server, COUNT, number, InvalidMultibulkLength),
+        3 => return server.receive(b"*1\r\n*1\r\n"),
+        4 => return server.receive(b"*2\r\n$1\r\na\r\n\xff1\r\n"),
+        // An empty line has no first byte to report, and the CR LF after an argument need not be checked.
+        5 => (&b"*1\r\n\r\n"[..], true),
+        _ => (&b"*1\r\n$2\r\nPING"[..], false),
+    };
+    server.append(&quoted(piece), piece);
+    let shown = match score::with_input(quoted(piece), || server.decoder.decode(piece, &server.limits)) {
+        _ if !must_fail => NO_PANIC,
+        Ok(_) => "no error",
+        Err(_) => "a protocol error",
+    };
+    server.trace.note(server.now, Some("server"), shown);
+    Ok(())
+}
+
+fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
+    let limits = lab::Limits::DEFAULT;
+    let mut server = Server::another(trace, "a negative count", limits);
+    let piece = b"*-1\r\n";
+    if earlier_answer_passes(|| lab::multibulk_count(b"-1", &limits) == Ok(0)) {
+        server.receive(piece)?;
+    } else {
+        server.append(&quoted(piece), piece);
+        server.run(piece.len())?;
+    }
+
+    let mut server = Server::another(trace, "lines that are split between CR and LF", limits);
+    for piece in [&b"*1\r"[..], b"\n$4\r"] {
+        if earlier_answer_passes(|| lab::find_line(piece, 0).is_none()) {
+            server.receive(piece)?;
+        } else {
+            server.append(&quoted(piece), piece);
+        }
+    }
+    server.receive(b"\nPING\r\n")?;
+
+    let mut server = Server::another(trace, "a login", lab::Limits::UNAUTHENTICATED);
+    server.receive(b"*2\r\n$4\r\nAUTH\r\n$12\r\nopen, sesame\r\n")?;
+
+    let mut server = Server::another(
+        trace,
+        "each argument is within a limit of 1000 bytes",
+        lab::Limits { bulk: 1000, ..limits },
+    );
+    let argument = [&b"$900\r\n"[..], &[b'x'; 900], b"\r\n"].concat();
+    server.receive(&[&b"*2\r\n"[..], &argument, &argument].concat())?;
+
+    let unlimited = lab::Limits { bulk: i64::MAX, ..limits };
+    let mut server = Server::another(trace, "a master's stream, whose lengths have no limit", unlimited);
+    let piece = b"*1\r\n$4294967299\r\nabc\r\n";
+    if earlier_answer_passes(|| lab::bulk_length(b"4294967299", &unlimited).is_ok_and(|length| length > 3)) {
+        server.receive(piece)?;
+    } else {
+        server.append(&quoted(piece), piece);
+    }
+
+    let mut server = Server::another(trace, "a command with many arguments", limits);
+    server.receive(b"*5000\r\n")?;
+    server.receive_as(r#""$1\r\nk\r\n" 5000 times"#.into(), &b"$1\r\nk\r\n".repeat(5000))
 }
 
 fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -178,7 +310,7 @@ fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     for piece in cut(&bytes, &cuts, &mut rng) {
         server.receive(piece)?;
     }
-    Ok(())
+    malformed_command(seed, trace)
 }
 
 /// Writes a line such as `*3`, and records where it may be split.

@@ -21,6 +21,12 @@ impl<'a> Client<'a> {
         }
     }
 
+    /// Opens a connection under a heading of its own.
+    fn another(trace: &'a mut Trace, heading: &str) -> Client<'a> {
+        trace.note(trace.now(), None, format!("another connection: {heading}"));
+        Client::new(trace)
+    }
+
     /// Receives one piece, traced as `shown`, and takes every reply that is now complete.
     fn receive_as(&mut self, shown: String, piece: &[u8]) -> Result<(), Broken> {
         self.now += Millis(1);
@@ -57,10 +63,11 @@ fn show_frame(frame: &Frame) -> String {
     let list = |frames: &[Frame]| frames.iter().map(show_frame).collect::<Vec<_>>().join(", ");
     match frame {
         Frame::Simple(text) => format!("+{text}"),
-        Frame::Error(text) => format!("-{text}"),
+        Frame::Error(text) => format!("-{}", show_bytes(text.as_bytes())),
         Frame::Integer(value) => value.to_string(),
         Frame::Bulk(bytes) => quoted(bytes),
         Frame::Null => "null".into(),
+        Frame::Array(values) if values.len() > 100 => format!("an array of {} values", values.len()),
         Frame::Array(values) => format!("[{}]", list(values)),
         Frame::Set(values) => format!("set {{{}}}", list(values)),
         Frame::Push(values) => format!("push [{}]", list(values)),
@@ -106,23 +113,48 @@ fn replies(trace: &mut Trace) -> Result<(), Broken> {
     client.receive(b":1\r\n")?;
     client.receive_as("\"*1\\r\\n\" 100000 times".into(), &head.repeat(100_000))?;
 
-    client.trace.note(client.now, None, "another connection: lengths without the bytes that they announce");
-    let mut client = Client::new(trace);
+    let mut client = Client::another(trace, "lengths without the bytes that they announce");
     client.receive(b"*2147483647\r\n")?;
     client.receive(b"$2147483647\r\n")?;
     client.receive(b"x")?;
 
-    client.trace.note(client.now, None, "another connection: bytes that are not RESP");
-    let mut client = Client::new(trace);
+    let mut client = Client::another(trace, "bytes that are not RESP");
     client.receive(b"HTTP/1.1 400 Bad Request\r\n")?;
 
-    client.trace.note(client.now, None, "another connection: a verbatim string without its format");
-    let mut client = Client::new(trace);
+    let mut client = Client::another(trace, "a verbatim string without its format");
     client.receive(b"=2\r\nab\r\n")?;
 
-    client.trace.note(client.now, None, "another connection: attributes, which are not part of the reply");
-    let mut client = Client::new(trace);
+    let mut client = Client::another(trace, "attributes, which are not part of the reply");
     client.receive(b"*2\r\n|1\r\n+ttl\r\n:9\r\n+first\r\n+second\r\n")?;
+    client.receive(b"|1\r\n+ttl\r\n:9\r\n+first\r\n")?;
+    unusual_replies(trace)
+}
+
+fn unusual_replies(trace: &mut Trace) -> Result<(), Broken> {
+    let mut client = Client::another(trace, "large replies");
+    client.receive(&[&b"$70000\r\n"[..], &[b'x'; 69_000]].concat())?;
+    client.receive(&[&[b'x'; 1000][..], b"\r\n"].concat())?;
+    client.receive(b"*5000\r\n")?;
+    client.receive_as(r#""*1\r\n:1\r\n" 5000 times"#.into(), &b"*1\r\n:1\r\n".repeat(5000))?;
+
+    Client::another(trace, "an error with a line break").receive(b"!9\r\nERR \xc3\xa9\r\n \r\n")?;
+
+    let depth = lab::FrameDecoder::MAX_DEPTH + 1;
+    for head in ["*1\r\n", "%1\r\n", "|1\r\n"] {
+        let piece = head.repeat(depth) + ":1\r\n";
+        Client::another(trace, "one collection too many")
+            .receive_as(format!(r#"{head:?} {depth} times, then ":1\r\n""#), piece.as_bytes())?;
+    }
+    for piece in [&b"=0\r\n\r\n"[..], b"=3\r\ntxt\r\n", b"=6\r\ntext:a\r\n", b"=5\r\nmd:ab\r\n"] {
+        Client::another(trace, "a verbatim string whose fourth byte is not a colon").receive(piece)?;
+    }
+    Client::another(trace, "an unknown type inside an array").receive(b"*2\r\n:1\r\n?\r\n")?;
+    for piece in [&b"!1\r\n\xff\r\n"[..], b"=5\r\n\xff\xff\xff:a\r\n", b"$2\r\nPONG"] {
+        let mut client = Client::another(trace, "a malformed text");
+        client.trace.message(client.now, "server", "client", quoted(piece));
+        let _ = score::with_input(quoted(piece), || client.decoder.decode(&mut piece.into()));
+        client.trace.note(client.now, Some("client"), NO_PANIC);
+    }
     Ok(())
 }
 
@@ -142,16 +174,26 @@ fn random_replies(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 /// Writes a random reply, at most `depth` collections deep, and records where it may be split.
 fn random_reply(depth: u64, bytes: &mut Vec<u8>, cuts: &mut Vec<usize>, rng: &mut Rng) {
+    if depth > 0 && rng.chance(10) {
+        let pairs = rng.between(1, 2);
+        head(bytes, cuts, b'|', pairs);
+        for _ in 0..pairs {
+            random_reply(0, bytes, cuts, rng);
+            random_reply(depth - 1, bytes, cuts, rng);
+        }
+    }
     let collection = depth > 0 && rng.chance(50);
-    let kind = if collection { rng.pick(b"*~>%") } else { rng.pick(b":$$=#") };
+    let kind = if collection { rng.pick(b"*~>%") } else { rng.pick(b":$$=##") };
     match kind.copied().unwrap_or(b':') {
         b'#' => {
             cuts.push(bytes.len());
-            bytes.extend_from_slice(if rng.chance(50) { b"#t\r\n" } else { b"#f\r\n" });
+            let values = ["#t\r\n", "#f\r\n", "_\r\n", "$-1\r\n", "+OK\r\n", "-ERR\r\n", "!3\r\nERR\r\n"];
+            bytes.extend_from_slice(rng.pick(&values).expect("it has elements").as_bytes());
         }
         b':' => head(bytes, cuts, b':', rng.below(1000)),
         kind @ (b'$' | b'=') => {
-            let mut text = if kind == b'=' { b"txt:".to_vec() } else { Vec::new() };
+            let format = if rng.chance(50) { b"txt:" } else { b"mkd:" };
+            let mut text = if kind == b'=' { format.to_vec() } else { Vec::new() };
             text.extend(random_bytes(8, rng));
             head(bytes, cuts, kind, text.len() as u64);
             cuts.extend(bytes.len()..=bytes.len() + text.len() + 2);

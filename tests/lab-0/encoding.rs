@@ -1,5 +1,7 @@
 // 0.6 and 0.7: encoding replies.
 
+const PROTOCOLS: [(Protocol, &str); 2] = [(Protocol::Resp2, "RESP2"), (Protocol::Resp3, "RESP3")];
+
 /// One or more calls of an encoder.
 type Write = fn(&mut lab::Encoder<'_>);
 
@@ -13,8 +15,8 @@ fn reply_row(
     let mut out = bytes::BytesMut::from("~");
     write(&mut lab::Encoder::new(&mut out, protocol));
     let shown_bytes = match out.strip_prefix(b"~") {
-        Some(reply) => show_bytes(reply),
-        None => format!("{}: what was already in the buffer is gone", show_bytes(&out)),
+        Some(reply) => show_runs(reply),
+        None => format!("{}: what was already in the buffer is gone", show_runs(&out)),
     };
     trace.call(shown, shown_bytes);
 }
@@ -47,6 +49,10 @@ fn five_types(trace: &mut Trace) -> Result<(), Broken> {
     row("simple, empty", |e| e.simple(""));
     row("error that quotes a line break", |e| e.error("ERR unknown command 'NO\r\n+OK'"));
     row("simple with a line break", |e| e.simple("a\nb\rc"));
+    row(r#"error "ERR a\tb\0c""#, |e| e.error("ERR a\tb\0c"));
+    row("error of 5000 bytes", |e| e.error(&"x".repeat(5000)));
+    row("bulk of 100000 bytes", |e| e.bulk(&vec![b'x'; 100_000]));
+    row("integer 999999999999999999", |e| e.integer(999_999_999_999_999_999));
     Ok(())
 }
 
@@ -54,15 +60,17 @@ fn random_five_types(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the five types of RESP2");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {
-        let text: String =
-            (0..rng.below(8)).filter_map(|_| rng.pick(&['a', ' ', '\r', '\n', '\u{e9}'])).collect();
+        let text: String = (0..rng.below(8))
+            .filter_map(|_| rng.pick(&['a', ' ', '\r', '\n', '\t', '-', '+', '\u{e9}', '\u{85}', '\u{10a}']))
+            .collect();
         let number = rng.next_u64() as i64 >> rng.below(64);
         let data = random_bytes(12, &mut rng);
+        let (protocol, name) = PROTOCOLS[rng.below(2) as usize];
         match rng.below(4) {
-            0 => reply_row(trace, format!("simple {text:?}"), Protocol::Resp2, |e| e.simple(&text)),
-            1 => reply_row(trace, format!("error {text:?}"), Protocol::Resp2, |e| e.error(&text)),
-            2 => reply_row(trace, format!("integer {number}"), Protocol::Resp2, |e| e.integer(number)),
-            _ => reply_row(trace, format!("bulk {}", quoted(&data)), Protocol::Resp2, |e| e.bulk(&data)),
+            0 => reply_row(trace, format!("simple {text:?} in {name}"), protocol, |e| e.simple(&text)),
+            1 => reply_row(trace, format!("error {text:?} in {name}"), protocol, |e| e.error(&text)),
+            2 => reply_row(trace, format!("integer {number} in {name}"), protocol, |e| e.integer(number)),
+            _ => reply_row(trace, format!("bulk {} in {name}", quoted(&data)), protocol, |e| e.bulk(&data)),
         }
     }
     Ok(())
@@ -70,7 +78,7 @@ fn random_five_types(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 fn both_protocols(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("RESP3, and how it looks in RESP2");
-    let calls: [(&str, Write); 20] = [
+    let calls: [(&str, Write); 26] = [
         ("null", |e| e.null()),
         ("null_array", |e| e.null_array()),
         ("map of 2", |e| {
@@ -89,9 +97,15 @@ fn both_protocols(trace: &mut Trace) -> Result<(), Broken> {
         ("double 1e100", |e| e.double(1e100)),
         ("double inf", |e| e.double(f64::INFINITY)),
         ("double -inf", |e| e.double(f64::NEG_INFINITY)),
+        ("double nan", |e| e.double(f64::NAN)),
+        ("double 0", |e| e.double(0.0)),
+        ("double -0", |e| e.double(-0.0)),
+        ("double 1e-7", |e| e.double(1e-7)),
         ("boolean true", |e| e.boolean(true)),
         ("boolean false", |e| e.boolean(false)),
         ("big_number", |e| e.big_number("-123456789012345678901234567890")),
+        ("big_number 7", |e| e.big_number("7")),
+        ("big_number of 100 nines", |e| e.big_number(&"9".repeat(100))),
         ("verbatim txt", |e| e.verbatim("txt", b"some text")),
         ("verbatim mkd", |e| e.verbatim("mkd", b"# heading")),
         ("simple OK", |e| e.simple("OK")),
@@ -99,31 +113,47 @@ fn both_protocols(trace: &mut Trace) -> Result<(), Broken> {
         ("bulk hello", |e| e.bulk(b"hello")),
     ];
     for (shown, write) in calls {
-        for (protocol, name) in [(Protocol::Resp2, "RESP2"), (Protocol::Resp3, "RESP3")] {
+        for (protocol, name) in PROTOCOLS {
             reply_row(trace, format!("{shown} in {name}"), protocol, write);
         }
     }
+    for text in [&b"# Replication\r\nrole:master\r\n"[..], b"", b"caf\xc3\xa9 \xff\n", &[b'x'; 10_000]] {
+        for protocol in PROTOCOLS {
+            verbatim_row(trace, text, protocol);
+        }
+    }
     Ok(())
+}
+
+fn verbatim_row(trace: &mut Trace, text: &[u8], (protocol, name): (Protocol, &str)) {
+    let shown = format!("verbatim {} in {name}", quoted(text));
+    let bulk = [format!("${}\r\n", text.len()).as_bytes(), text, b"\r\n"].concat();
+    let writes_bulk = || {
+        let mut out = bytes::BytesMut::new();
+        lab::Encoder::new(&mut out, protocol).bulk(text);
+        out == bulk
+    };
+    if protocol == Protocol::Resp3 || earlier_answer_passes(writes_bulk) {
+        reply_row(trace, shown, protocol, |e| e.verbatim("txt", text));
+    } else {
+        trace.call(shown, show_runs(&bulk));
+    }
 }
 
 fn random_both_protocols(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("RESP3, and how it looks in RESP2");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {
-        let (protocol, name) = *rng
-            .pick(&[(Protocol::Resp2, "RESP2"), (Protocol::Resp3, "RESP3")])
-            .unwrap_or(&(Protocol::Resp2, "RESP2"));
-        let count = rng.below(200) as usize;
+        let (protocol, name) = PROTOCOLS[rng.below(2) as usize];
+        let count = (rng.below(1 << 24) >> rng.below(25)) as usize;
         let double = (rng.below(4000) as f64 - 2000.0) / rng.between(1, 9) as f64;
-        let text = vec![b'x'; rng.between(1, 20) as usize];
+        let text = random_bytes(12, &mut rng);
         match rng.below(5) {
             0 => reply_row(trace, format!("map of {count} in {name}"), protocol, |e| e.map(count)),
             1 => reply_row(trace, format!("set of {count} in {name}"), protocol, |e| e.set(count)),
             2 => reply_row(trace, format!("push of {count} in {name}"), protocol, |e| e.push(count)),
             3 => reply_row(trace, format!("double {double} in {name}"), protocol, |e| e.double(double)),
-            _ => reply_row(trace, format!("verbatim {} in {name}", quoted(&text)), protocol, |e| {
-                e.verbatim("txt", &text);
-            }),
+            _ => verbatim_row(trace, &text, (protocol, name)),
         }
     }
     Ok(())

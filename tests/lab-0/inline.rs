@@ -9,7 +9,7 @@ fn inline_row(trace: &mut Trace, buffer: &[u8], limits: &lab::Limits) {
             None => format!("{}..{} of a buffer of {} bytes", line.span.start, line.span.end, buffer.len()),
         },
     };
-    trace.call(format!("find_inline {}", quoted(buffer)), shown);
+    trace.call(format!("find_inline {} with a limit of {}", quoted(buffer), limits.inline), shown);
 }
 
 fn split_row(trace: &mut Trace, line: &[u8]) {
@@ -52,6 +52,10 @@ fn inline_commands(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         inline_row(trace, buffer.as_bytes(), &limits);
     }
+    inline_row(trace, b"\xff\0 \r\r\n", &limits);
+    for length in [65_536, 65_537] {
+        inline_row(trace, &[&vec![b'x'; length][..], b"\n"].concat(), &lab::Limits::DEFAULT);
+    }
     for line in [
         "PING",
         "SET name value",
@@ -79,9 +83,15 @@ fn inline_commands(trace: &mut Trace) -> Result<(), Broken> {
         "ECHO 'closed'then",
         r#"ECHO "one""two""#,
         "ECHO \u{e9}",
+        r#"ECHO "\x+1 \X41 \x00 \0 \f \v \N""#,
+        "ECHO \"a\rb\"\t'c\td'",
+        "# a b c d e f g h i j k l m n o p q",
     ] {
         split_row(trace, line.as_bytes());
     }
+    split_row(trace, b"ECHO \xff \"\xfe\\\xfd\\x\xff\xff\" '\x80'");
+    // Unicode counts U+0085 and U+00A0 as spaces, but Redis does not.
+    split_row(trace, b"ECHO a\xc2\x85b \xc2\xa0 \xa0 \x01a\0b");
     Ok(())
 }
 
@@ -92,8 +102,18 @@ fn random_inline_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         let line: Vec<u8> =
             (0..rng.below(14)).filter_map(|_| rng.pick(b"  \tab\"'\\x41n\"'").copied()).collect();
         split_row(trace, &line);
-        let buffer: Vec<u8> = (0..rng.below(12)).filter_map(|_| rng.pick(b"abcdef\r\n").copied()).collect();
-        inline_row(trace, &buffer, &lab::Limits { inline: 8, ..lab::Limits::DEFAULT });
+        let buffer: Vec<u8> =
+            (0..rng.below(12)).filter_map(|_| rng.pick(b"aB \"\0\xff\r\n").copied()).collect();
+        inline_row(
+            trace,
+            &buffer,
+            &lab::Limits { inline: rng.between(4, 10) as usize, ..lab::Limits::DEFAULT },
+        );
+    }
+    // Random quotes are seldom balanced, so these lines reach the escapes more often.
+    for quote in [b"\"", b"'"] {
+        let text: Vec<u8> = (0..8).filter_map(|_| rng.pick(b"\\\\\\xx9Cfn+ \xff").copied()).collect();
+        split_row(trace, &[quote, &text[..], quote].concat());
     }
     Ok(())
 }

@@ -1,5 +1,12 @@
 // 0.1 to 0.3: numbers, lines, and lengths.
 
+/// Texts that 0.1 refuses, and that a client can send wherever a number belongs.
+const NOT_NUMBERS: [&[u8]; 8] = [b"\xff", b"3\xff", b"", b"+3", b"03", b"3 ", b"3x", b"18446744073709551619"];
+
+fn is_refused_by_parse_integer(text: &[u8]) -> bool {
+    earlier_answer_passes(|| lab::parse_integer(text).is_none())
+}
+
 fn integer_row(trace: &mut Trace, text: &[u8]) {
     let answer = lab::parse_integer(text);
     trace.call(
@@ -23,7 +30,6 @@ fn integers(trace: &mut Trace) -> Result<(), Broken> {
         "-9223372036854775809",
         "18446744073709551617",
         "99999999999999999999999",
-        "",
         "-",
         "+7",
         "007",
@@ -38,10 +44,15 @@ fn integers(trace: &mut Trace) -> Result<(), Broken> {
         "1-",
         "1.0",
         "0x10",
+        "7\r\n",
         "\u{664}",
     ] {
         integer_row(trace, text.as_bytes());
     }
+    for text in NOT_NUMBERS {
+        integer_row(trace, text);
+    }
+    integer_row(trace, &[b'9'; 300]);
     Ok(())
 }
 
@@ -49,12 +60,20 @@ fn random_integers(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("integers");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {
-        let text = match rng.below(3) {
+        let text = match rng.below(5) {
             0 => (rng.next_u64() as i64 >> rng.below(64)).to_string().into_bytes(),
             1 => (i128::from(i64::MAX) + i128::from(rng.below(40)) - 20).to_string().into_bytes(),
+            2 => (i128::from(i64::MIN) + i128::from(rng.below(40)) - 20).to_string().into_bytes(),
+            3 => (i128::from(rng.next_u64() as i64) * i128::from(rng.below(30))).to_string().into_bytes(),
             _ => (0..rng.below(5)).filter_map(|_| rng.pick(b"-+ 0012").copied()).collect(),
         };
         integer_row(trace, &text);
+    }
+    // Together, the seeds put every byte before, between and after digits.
+    for byte in (0..=u8::MAX).filter(|&byte| u64::from(byte) % 64 == seed % 64) {
+        for text in [&[byte][..], &[byte, b'7'], &[b'-', byte, b'7'], &[b'7', byte, b'7'], &[b'7', byte]] {
+            integer_row(trace, text);
+        }
     }
     Ok(())
 }
@@ -89,6 +108,11 @@ fn lines(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         line_row(trace, buffer.as_bytes(), from);
     }
+    line_row(trace, b"\xff\0\xc3\xa9\r\n\xfe", 0);
+    line_row(trace, &[&[b'x'; 65_000][..], b"\r\n"].concat(), 0);
+    line_row(trace, &[&[b'x'; 70_000][..], b"\r\n$3\r\n"].concat(), 70_002);
+    let _ = lab::find_line(b"a\rb\r\n", 0);
+    trace.call(r#"find_line "a\rb\r\n" from 0"#, NO_PANIC);
     Ok(())
 }
 
@@ -145,7 +169,37 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
         let answer = lab::bulk_length(text.as_bytes(), &small);
         trace.call(format!("bulk_length \"{text}\" with proto-max-bulk-len 1000"), claim(answer));
     }
+    let large = Limits { bulk: 5_000_000_000, ..Limits::DEFAULT };
+    for text in ["536870913", "5000000000", "5000000001"] {
+        let answer = lab::bulk_length(text.as_bytes(), &large);
+        trace.call(format!("bulk_length \"{text}\" with proto-max-bulk-len 5000000000"), claim(answer));
+    }
+    hostile_claims(
+        trace,
+        "multibulk_count",
+        lab::multibulk_count,
+        lab::ProtocolError::InvalidMultibulkLength,
+    );
+    hostile_claims(trace, "bulk_length", lab::bulk_length, lab::ProtocolError::InvalidBulkLength);
     Ok(())
+}
+
+/// `multibulk_count` or `bulk_length`.
+type ReadLength = fn(&[u8], &lab::Limits) -> Result<usize, lab::ProtocolError>;
+
+/// Tries malformed numbers, and numbers that look small once they are cut to 32 bits.
+fn hostile_claims(trace: &mut Trace, name: &str, read: ReadLength, invalid: lab::ProtocolError) {
+    let limits = lab::Limits::DEFAULT;
+    for text in NOT_NUMBERS {
+        let answer = if is_refused_by_parse_integer(text) { read(text, &limits) } else { Err(invalid) };
+        trace.call(format!("{name} {}", quoted(text)), claim(answer));
+    }
+    for text in ["-2", "4294967299", "-4294967293"] {
+        trace.call(format!("{name} \"{text}\""), claim(read(text.as_bytes(), &limits)));
+    }
+    let limits = lab::Limits::UNAUTHENTICATED;
+    let answer = read(b"4294967299", &limits).map_or("either error".into(), |length| length.to_string());
+    trace.call(format!("{name} \"4294967299\"{}", suffix(&limits)), answer);
 }
 
 fn random_claims(seed: u64, trace: &mut Trace) -> Result<(), Broken> {

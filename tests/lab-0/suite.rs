@@ -2,7 +2,7 @@
 // the reference (see labs/lab-0-wire/tests/score.rs).
 //
 // Where a scenario depends on an earlier exercise, it uses only inputs that even a wrong answer to that
-// exercise handles. So one mistake fails one exercise.
+// exercise handles, or asks `earlier_answer_passes` first. So one mistake fails one exercise.
 
 use core_types::{ArgsBuf, Broken, Frame, Millis, Protocol, Reply, Rng, show_bytes, show_command};
 use score::Check;
@@ -31,8 +31,26 @@ pub(crate) fn suite() -> Vec<Check> {
 
 /// Formats bytes in quotation marks, for a row or a message.
 fn quoted(bytes: &[u8]) -> String {
-    format!("\"{}\"", show_bytes(bytes))
+    format!("\"{}\"", show_runs(bytes))
 }
+
+/// Like `show_bytes`, but writes a long run of one byte as `⟨70000 × x⟩`, so that a large input fits a row.
+fn show_runs(bytes: &[u8]) -> String {
+    let show = |run: &[u8]| match run.len() {
+        0..100 => show_bytes(run),
+        count => format!("⟨{count} × {}⟩", show_bytes(&run[..1])),
+    };
+    if bytes.len() < 100 { show_bytes(bytes) } else { bytes.chunk_by(u8::eq).map(show).collect() }
+}
+
+/// Whether the answer to an earlier exercise passes `check` without a panic. If not, that exercise fails, and
+/// a later scenario records the expected result instead of making a call that depends on it.
+fn earlier_answer_passes(check: impl FnOnce() -> bool + std::panic::UnwindSafe) -> bool {
+    std::panic::catch_unwind(check).unwrap_or(false)
+}
+
+/// The result of a row whose input the contract leaves open. A peer can send it, so a panic is still wrong.
+const NO_PANIC: &str = "any result, but no panic";
 
 /// Fails the scenario with a broken rule, regardless of the transcript.
 fn broken(rule: &str, detail: impl Into<String>) -> Result<(), Broken> {
@@ -56,6 +74,6 @@ fn cut<'a>(bytes: &'a [u8], cuts: &[usize], rng: &mut Rng) -> Vec<&'a [u8]> {
 
 /// Random bytes, some of which are special in RESP.
 fn random_bytes(longest: u64, rng: &mut Rng) -> Vec<u8> {
-    let alphabet = b"ab0$*\r\n\xff";
+    let alphabet = b"aB0$*: \0\r\n\xff";
     (0..rng.below(longest + 1)).filter_map(|_| rng.pick(alphabet).copied()).collect()
 }

@@ -121,6 +121,7 @@ impl FrameDecoder {
     ///
     /// `$` is a bulk string, `!` is an error, and `=` is a verbatim text: three letters for the format, a
     /// colon, then the text itself. If the fourth byte is not a colon, that is a [`FrameError::BadValue`].
+    /// If an error or a format is not valid UTF-8, either replace the invalid bytes or return `BadValue`.
     fn take_text(
         &mut self,
         kind: u8,

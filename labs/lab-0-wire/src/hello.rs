@@ -18,10 +18,10 @@ pub struct Hello<'a> {
 /// Parses `HELLO [version [AUTH user password] [SETNAME name]]`. `args` includes the command's name. This
 /// function changes nothing, because an error anywhere in the command must leave the connection as it was.
 ///
-/// Read the arguments from left to right, and return the first error:
+/// The arguments may contain any bytes. Read them from left to right, and return the first error:
 ///
-/// - The version comes first. If it is not a number, the error is [`HelloError::NotANumber`]. If it is
-///   neither 2 nor 3, the error is [`HelloError::UnsupportedVersion`].
+/// - The version comes first. If [`parse_integer`] refuses it, the error is [`HelloError::NotANumber`]. If it
+///   is neither 2 nor 3, the error is [`HelloError::UnsupportedVersion`].
 /// - Options follow in any order, and are case-insensitive. If an option is repeated, the last one counts. An
 ///   unknown or incomplete option is a [`HelloError::Syntax`] with the option as it was written.
 /// - A name consists of the characters `!` to `~`, that is printable ASCII without spaces, and may be empty.

@@ -17,12 +17,12 @@ pub fn find_inline(buffer: &[u8], limits: &Limits) -> Result<Option<Line>, Proto
 
 /// Splits an inline command into its words, as `sdssplitargs` in Redis's `sds.c` does.
 ///
-/// - Spaces and tabs separate words.
+/// - Spaces and tabs separate words. A word may contain any bytes, even invalid UTF-8.
 /// - Inside `"…"`, `\n`, `\r`, `\t`, `\b` and `\a` stand for control characters, and `\xHH` for the byte with
 ///   this hexadecimal value. A backslash before any other character stands for that character.
 /// - Inside `'…'`, only `\'` is special. Outside quotes, a backslash is an ordinary character.
-/// - A quote may open in the middle of a word. After a closing quote there must be a space or the end of the
-///   line.
+/// - A quote may open in the middle of a word. After a closing quote there must be a space, a tab or the end
+///   of the line.
 ///
 /// Redis also accepts CR as a space, and between words vertical tab and form feed. You may do the same.
 pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {

@@ -97,6 +97,7 @@ impl CommandDecoder {
 
     /// Reads the line `*<count>` at the start of `buffer`, and returns the number of arguments that follow,
     /// or `Ok(None)` while the line is incomplete. Afterwards `position` is after the line.
+    /// [`multibulk_count`] checks the count against `limits`.
     ///
     /// Look for the line only in the part of the buffer that [`window`] returns. If no line ends there, there
     /// are two cases: with at most [`Limits::inline`] bytes, wait for more; with one byte more, the line is
@@ -117,7 +118,7 @@ impl CommandDecoder {
     /// `position` is after its last argument. `missing` is set before the first call.
     ///
     /// - An argument is a line `$<length>`, then that many bytes, then CR LF. These two bytes need not be
-    ///   checked.
+    ///   checked. [`bulk_length`] checks the length against `limits`.
     /// - If the line starts with another byte than `$`, the error is [`ProtocolError::ExpectedBulk`] with
     ///   that byte.
     /// - A line that is too long, counted from its start, is [`ProtocolError::TooBigBulkLine`]. Use

@@ -148,6 +148,8 @@ impl Reply for Encoder<'_> {
         // </exercise>
     }
 
+    /// Writes `text` unchanged. Like a bulk string, it may be empty, and may contain line breaks or any other
+    /// bytes.
     fn verbatim(&mut self, format: &str, text: &[u8]) {
         // <exercise 0.7 verbatim>
         if !self.resp3() {

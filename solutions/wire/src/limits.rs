@@ -43,7 +43,8 @@ impl Default for Limits {
 }
 
 /// Reads the number of arguments. `line` is the text between `*` and the end of its line, and may be
-/// anything. The chapter's section on length limits gives the rules.
+/// anything; [`parse_integer`] decides what is a number. The chapter's section on length limits gives the
+/// rules.
 ///
 /// The limits are `limits.multibulk` and [`Limits::STRANGER_MULTIBULK`]; each is the greatest count that is
 /// allowed. The errors are [`ProtocolError::InvalidMultibulkLength`] and
