@@ -5,7 +5,11 @@ struct Master<'t> {
     trace: &'t mut Trace,
     replica: Attachment,
     stream: Vec<u8>,
-    /// The stream's offset when the snapshot was started.
+    id: ReplId,
+    mark: [u8; 40],
+    /// The master's offset before the first byte of `stream`.
+    base: Offset,
+    /// The length of `stream` when the snapshot was started.
     start: usize,
     sent: Vec<u8>,
 }
@@ -14,7 +18,16 @@ impl<'t> Master<'t> {
     fn new(trace: &'t mut Trace, eof: bool) -> Master<'t> {
         trace.host("replica");
         trace.host("master");
-        Master { trace, replica: Attachment::new(eof), stream: Vec::new(), start: 0, sent: Vec::new() }
+        Master {
+            trace,
+            replica: Attachment::new(eof),
+            stream: Vec::new(),
+            id: ID.parse().expect("it has 40 characters"),
+            mark: *MARK,
+            base: Offset(0),
+            start: 0,
+            sent: Vec::new(),
+        }
     }
 
     /// Makes one call, and traces its phase change and output. How the output is split does not matter.
@@ -39,7 +52,7 @@ impl<'t> Master<'t> {
             self.trace.note(at, Some("master"), format!("{function} has not sent all buffered writes"));
         }
         if !bytes.is_empty() {
-            self.trace.message(at, "master", "replica", show_bytes(&bytes));
+            self.trace.message(at, "master", "replica", show_runs(&bytes));
             self.sent.extend_from_slice(&bytes);
         }
         let has_sent_all = if before == after { held == 0 && !bytes.is_empty() } else { bytes.len() >= held };
@@ -58,25 +71,34 @@ impl<'t> Master<'t> {
         self.trace.note(at, Some("master"), text);
     }
 
-    fn write(&mut self, text: &str) -> Result<(), Broken> {
-        self.note(&format!("the stream grows: {text}"));
-        self.stream.extend_from_slice(text.as_bytes());
-        self.act("written", |replica, out| replica.written(&Bytes::copy_from_slice(text.as_bytes()), out))
+    fn write(&mut self, bytes: impl AsRef<[u8]>) -> Result<(), Broken> {
+        self.write_pieces(bytes.as_ref(), usize::MAX)
+    }
+
+    /// Passes `bytes` in pieces of `size` bytes that share one `out`, as the node does with its backlog.
+    fn write_pieces(&mut self, bytes: &[u8], size: usize) -> Result<(), Broken> {
+        let calls = match bytes.len().div_ceil(size) {
+            1 => String::new(),
+            count => format!(" ({count} calls with the same `out`)"),
+        };
+        self.note(&format!("the stream grows: {}{calls}", show_runs(bytes)));
+        self.stream.extend_from_slice(bytes);
+        self.act("written", |replica, out| {
+            bytes.chunks(size).for_each(|piece| replica.written(&Bytes::copy_from_slice(piece), out));
+        })
     }
 
     fn start_snapshot(&mut self) -> Result<(), Broken> {
         self.note("a snapshot is started");
         self.start = self.stream.len();
-        let offset = Offset(self.start as u64);
-        self.act("snapshot_started", |replica, out| {
-            replica.snapshot_started(ID.parse().expect("it has 40 characters"), offset, out);
-        })
+        let (id, offset) = (self.id, self.base.plus(self.start));
+        self.act("snapshot_started", |replica, out| replica.snapshot_started(id, offset, out))
     }
 
-    fn complete_snapshot(&mut self, payload: &str) -> Result<(), Broken> {
+    fn complete_snapshot(&mut self, payload: impl AsRef<[u8]>) -> Result<(), Broken> {
         self.note("the snapshot is complete");
-        let payload = Bytes::copy_from_slice(payload.as_bytes());
-        self.act("snapshot_ready", |replica, out| replica.snapshot_ready(MARK, payload, out))
+        let (mark, payload) = (self.mark, Bytes::copy_from_slice(payload.as_ref()));
+        self.act("snapshot_ready", |replica, out| replica.snapshot_ready(&mark, payload, out))
     }
 
     fn payload_sent(&mut self) -> Result<(), Broken> {
@@ -146,30 +168,52 @@ fn attachments(trace: &mut Trace) -> Result<(), Broken> {
     master.complete_snapshot("")?;
     master.payload_sent()?;
     master.write("[SET a 1]")?;
+
+    let large = vec![b'x'; 70_000];
+    // The node gets the header of a diskless transfer by framing an empty snapshot.
+    for (eof, payload) in [(false, &b"REDIS\xfa\0\xff\r\n"[..]), (true, b""), (false, &large), (true, &large)]
+    {
+        heading(trace, &format!("a busy master, whose snapshot is \"{}\"", show_runs(payload)));
+        let mut master = Master::new(trace, eof);
+        master.start_snapshot()?;
+        master.write_pieces(&large, 35)?;
+        master.complete_snapshot(payload)?;
+        master.payload_sent()?;
+        master.ack(0)?;
+        master.write_pieces(b"[SET a \xff][INCR b][INCR b]", 9)?;
+    }
     Ok(())
 }
 
 fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut master = Master::new(trace, rng.chance(50));
+    (master.id, master.mark, master.base) = (ReplId::random(&mut rng), rng.hex40(), random_offset(&mut rng));
+    if rng.chance(10) {
+        heading(master.trace, "a replica that is online without a snapshot");
+        master.replica = Attachment::resumed();
+    }
     let mut sent = false;
     for number in 0..rng.between(5, 25) {
         match rng.below(3) {
-            0 | 1 => master.write(&format!("[{number}]"))?,
+            0 if rng.chance(10) => master.write("*1\r\n$4\r\nPING\r\n")?,
+            0 => master.write(format!("[{number}]"))?,
+            // A piece of the backlog may begin and end inside a command.
+            1 => master.write([*rng.pick(b"a\n\xff").expect("it has elements")])?,
             _ => match master.replica.phase() {
                 Phase::WaitSnapshot => master.start_snapshot()?,
-                Phase::Snapshotting => master.complete_snapshot("snapshot")?,
+                Phase::Snapshotting => master.complete_snapshot(random_bytes(8, &mut rng))?,
                 Phase::Sending if !sent => {
                     sent = true;
                     master.payload_sent()?;
                 }
-                _ => master.ack(rng.below(1 + master.stream.len() as u64))?,
+                _ => master.ack(master.base.0 + rng.below(1 + master.stream.len() as u64))?,
             },
         }
         // Only a faulty or hostile replica sends an ACK before its snapshot. That ACK must not bring it
         // online.
         if !sent && rng.chance(5) {
-            master.ack(0)?;
+            master.ack(random_offset(&mut rng).0)?;
         }
         master.check()?;
     }

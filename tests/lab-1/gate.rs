@@ -38,7 +38,7 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// The seed's bits select the case, so all 512 cases are tested.
+/// The seed's bits select the case, so all possible cases are tested.
 fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let bit = |index: u32| seed >> index & 1 == 1;
@@ -51,11 +51,12 @@ fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     };
     let command = CommandTraits { write: bit(5), while_stale: bit(6), while_loading: bit(7) };
     let origin = if bit(8) { Origin::MasterLink } else { Origin::Client };
-    if origin == Origin::MasterLink && (!gate.role_is_replica || !gate.link_up) {
-        // Without a link, no command can come from the master.
+    // Only a replica has a link, and without one no command can come from the master.
+    if (gate.link_up && !gate.role_is_replica) || (origin == Origin::MasterLink && !gate.link_up) {
         return Ok(());
     }
-    try_command(trace, format!("{gate:?}, {command:?}, {origin:?}"), &gate, origin, command);
+    heading(trace, &format!("{gate:?}"));
+    try_command(trace, format!("{command:?}, {origin:?}"), &gate, origin, command);
     Ok(())
 }
 

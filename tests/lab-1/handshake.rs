@@ -4,12 +4,22 @@
 fn exchange<R: AsRef<[u8]>>(
     trace: &mut Trace,
     config: &LinkConfig,
+    reply: impl FnMut(Step) -> R,
+) -> Result<(), Broken> {
+    exchange_from(trace, Step::Ping, config, config, reply)
+}
+
+/// Like `exchange`, but begins at `step`, whose command was sent while the settings were `earlier`.
+fn exchange_from<R: AsRef<[u8]>>(
+    trace: &mut Trace,
+    mut step: Step,
+    earlier: &LinkConfig,
+    config: &LinkConfig,
     mut reply: impl FnMut(Step) -> R,
 ) -> Result<(), Broken> {
     const LONGEST: usize = 6;
-    let mut step = Step::Ping;
-    for _ in 0..LONGEST {
-        let command = lab::command(step, config);
+    for index in 0..LONGEST {
+        let command = lab::command(step, if index == 0 { earlier } else { config });
         let at = later(trace);
         trace.message(at, "replica", "master", show_command(command.as_args().iter()));
         let line = reply(step);
@@ -90,7 +100,12 @@ fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     heading(trace, "the reply is not text");
     exchange(trace, &LinkConfig::default(), |_| NOT_UTF8)?;
     heading(trace, "every reply after the first is empty, which is not an error");
-    exchange(trace, &config, |step| if step == Step::Ping { "+PONG" } else { "" })
+    exchange(trace, &config, |step| if step == Step::Ping { "+PONG" } else { "" })?;
+    for (step, reply) in [(Step::Auth, "+OK"), (Step::Auth, "-WRONGPASS"), (Step::Ip, "+OK")] {
+        heading(trace, "CONFIG SET removes the password and the address before this reply arrives");
+        exchange_from(trace, step, &config, &LinkConfig::default(), |_| reply)?;
+    }
+    Ok(())
 }
 
 fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -100,26 +115,45 @@ fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         user: rng.chance(30).then(|| "replica".into()),
         password: rng.chance(50).then(|| "sesame".into()),
         announce_ip: rng.chance(50).then(|| "10.0.0.7".into()),
+        listening_port: if rng.chance(50) { 6379 } else { 7001 },
         ..LinkConfig::default()
     };
-    const PINGED: [&str; 11] = [
-        "+PONG",
-        "+PONG",
-        "-NOAUTH Authentication required.",
-        "-NOPERM no permissions",
-        "-ERR operation not permitted",
-        "-ERR unknown command 'PING'",
-        "-LOADING Redis is loading the dataset in memory",
-        "$4",
-        "+",
-        "-",
-        "",
+    let LinkConfig { user, password, announce_ip, .. } = &config;
+    heading(trace, &format!("user {user:?}, password {password:?}, announce_ip {announce_ip:?}"));
+    const REPLIES: [&[u8]; 24] = [
+        b"+OK",
+        b"+",
+        b"+\xff",
+        b"-NOAUTH",
+        b"-NOAUTH Authentication required.",
+        b"-NOPERM",
+        b"-NOPERM User caf\xe9 has no permissions",
+        b"-ERR operation not permitted",
+        b"-ERR operation not permitted without a password",
+        b"-ERR operation timed out",
+        b"-ERR unknown command",
+        b"-ERR Client sent AUTH, but no password is set",
+        b"-ERR AUTH <password> called without any password configured for the default user.",
+        b"-ERR the backend replied -NOAUTH",
+        b"-WRONGPASS invalid username-password pair or user is disabled.",
+        b"-LOADING Redis is loading the dataset in memory",
+        b"-NOMASTERLINK Can't SYNC while not connected with my master",
+        b"-BUSY Redis is busy running a script.",
+        b"-\xff",
+        b"-",
+        b"$4",
+        b":-1",
+        b"",
+        NOT_UTF8,
     ];
-    const ANSWERS: [&str; 8] =
-        ["+OK", "+OK", "+OK", ":1", "", "-", "-ERR unknown command", "-NOAUTH Authentication required."];
+    // Together, the seeds try every reply in every step. Most other replies succeed, so that the step is
+    // reached.
+    let tested = [Step::Ping, Step::Auth, Step::Port, Step::Ip, Step::Capa, Step::Psync][seed as usize % 6];
     exchange(trace, &config, |step| match step {
-        Step::Ping => *rng.pick(&PINGED).expect("it has elements"),
-        _ => *rng.pick(&ANSWERS).expect("it has elements"),
+        _ if step == tested => REPLIES[seed as usize / 6 % REPLIES.len()],
+        _ if rng.chance(20) => rng.pick(&REPLIES).expect("it has elements"),
+        Step::Ping => b"+PONG",
+        _ => b"+OK",
     })
 }
 
@@ -161,10 +195,32 @@ fn psync_replies(trace: &mut Trace) -> Result<(), Broken> {
         "+OK",
         " +OK",
         "$99",
+        &format!("+FULLRESYNC {ID} "),
+        &format!("+FULLRESYNC {ID}0 1234"),
+        "-LOADING",
+        "-NOMASTERLINK",
+        "-ERR the backend replied -LOADING",
+        "-MASTERDOWN Link with MASTER is down",
+        "+",
     ] {
         read_psync_reply(trace, line);
     }
     read_psync_reply(trace, NOT_UTF8);
+    read_psync_reply(trace, [b"+FULLRESYNC ", ID.as_bytes(), b" 1\xff"].concat());
+    read_psync_reply(trace, [b"+FULLRESYNC \xff", &ID.as_bytes()[1..], b" 1"].concat());
+    // The contract allows more than one result for each of these lines.
+    let further_word = format!("+FULLRESYNC {ID} 7 more");
+    for line in [
+        &b"+CONTINUE abc"[..],
+        b"+CONTINUE ",
+        b"+CONTINUE \xff",
+        b"-LOADING \xff",
+        b" ",
+        further_word.as_bytes(),
+    ] {
+        let _ = lab::parse_psync_reply(line);
+        trace.call(format!("\"{}\"", show_bytes(line).replace(ID, "<id>")), "any result, but no panic");
+    }
     Ok(())
 }
 
@@ -173,7 +229,7 @@ fn psync_replies_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let id = ReplId::random(&mut rng).to_string();
     let cut = rng.below(41) as usize;
-    // Redis's offsets have at most 63 bits, so larger ones are not scored.
+    // Offsets of 64 bits are not scored: no Redis sends one, and the first release's contract accepted them.
     let offset = rng.next_u64() >> rng.below(64).max(1);
     let mut line = match rng.below(6) {
         0 | 1 => format!("+FULLRESYNC {id} {offset}"),

@@ -25,7 +25,13 @@ fn change_role(trace: &mut Trace, role: &Role, request: &ReplicaOf) -> Result<()
             }
             RoleStep::CloseReplicas => replicas_left = false,
             RoleStep::NewReplicationId => new_history = true,
-            RoleStep::Become(role) => now = role,
+            RoleStep::Become(role) => {
+                // The node does not skip this step if it already has the role: a master disconnects its
+                // replicas, and a replica replaces its link.
+                replicas_left &= now != Role::Master || role != Role::Master;
+                same_link &= role == Role::Master;
+                now = role;
+            }
             RoleStep::Connect(_) if link.is_some() => {
                 return Err(Broken::new(
                     "A replica has one master: it closes the old link before it opens another.",
@@ -45,15 +51,16 @@ fn change_role(trace: &mut Trace, role: &Role, request: &ReplicaOf) -> Result<()
         (_, true) => "; its replicas stay connected",
         (_, false) => "; its replicas are disconnected",
     };
+    // Host names are case-insensitive, so the result shows them in lower case.
     let link = match link {
         _ if same_link => "link untouched".to_string(),
         None => "no link".into(),
-        Some(to) => format!("a new link to {to}"),
+        Some(to) => format!("a new link to {to}").to_lowercase(),
     };
     let history = if new_history { "a new history" } else { "the old history" };
     trace.call(
         format!("{}, REPLICAOF {asked}", show(role)),
-        format!("{}; {link}{replicas}; {history}; +{}", show(&now), replies.join(" +")),
+        format!("{}; {link}{replicas}; {history}; +{}", show(&now).to_lowercase(), replies.join(" +")),
     );
     Ok(())
 }
@@ -80,8 +87,15 @@ fn changes_of_role(trace: &mut Trace) -> Result<(), Broken> {
 fn change_of_role_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
+    let hosts = [
+        ["alpha", "Alpha"],
+        ["alpha", "beta"],
+        ["db.east", "db.west"],
+        ["10.0.0.1", "10.0.0.10"],
+        ["fd00::a", "FD00::A"],
+    ][rng.below(5) as usize];
     let mut endpoint = || {
-        let host = ["alpha", "Alpha", "beta", "10.0.0.1"][rng.below(4) as usize];
+        let host = hosts[rng.below(2) as usize];
         Endpoint::new(host, 7000 + rng.below(2) as u16)
     };
     let (of, to) = (endpoint(), endpoint());

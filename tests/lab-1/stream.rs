@@ -1,12 +1,18 @@
 // 1.5 and 1.6: commands become the stream, and the stream becomes commands.
 
+/// Like `show_command`, but abbreviates a large argument.
+fn show_args<'a>(args: impl IntoIterator<Item = &'a [u8]>) -> String {
+    let show = |arg: &[u8]| if arg.len() < 100 { show_command([arg]) } else { show_runs(arg) };
+    args.into_iter().map(show).collect::<Vec<_>>().join(" ")
+}
+
 /// Formats stream bytes as commands (`SELECT 0 · SET a 1`), or as raw bytes if they do not parse.
 fn show_stream(bytes: &[u8]) -> String {
     let mut rest = bytes;
     let mut shown = Vec::new();
     while !rest.is_empty() {
-        let Some(command) = take_command(&mut rest) else { return format!("\"{}\"", show_bytes(bytes)) };
-        shown.push(show_command(command.iter().copied()));
+        let Some(command) = take_command(&mut rest) else { return format!("\"{}\"", show_runs(bytes)) };
+        shown.push(show_args(command.iter().copied()));
     }
     if shown.is_empty() { "nothing".into() } else { shown.join(" · ") }
 }
@@ -35,15 +41,17 @@ fn append(
     writer: &mut StreamWriter,
     out: &mut BytesMut,
     db: Option<usize>,
-    command: &[&str],
+    command: &[impl AsRef<[u8]>],
 ) {
-    let before = out.len();
-    writer.append(db, ArgsBuf::from_parts(command).as_args(), out);
+    let before = out.clone();
+    let command = ArgsBuf::from_parts(command);
+    writer.append(db, command.as_args(), out);
     let in_db = db.map_or("in no db".to_string(), |db| format!("in db {db}"));
-    let added = out.get(before..).unwrap_or_default();
+    let added =
+        out.strip_prefix(&before[..]).map_or("the older bytes in `out` have changed".into(), show_stream);
     trace.call(
-        format!("append {in_db}: {}", command.join(" ")),
-        format!("{}; offset {}", show_stream(added), writer.offset()),
+        format!("append {in_db}: {}", show_args(command.as_args().iter())),
+        format!("{added}; offset {}", writer.offset()),
     );
 }
 
@@ -69,29 +77,44 @@ fn stream_is_written(trace: &mut Trace) -> Result<(), Broken> {
     append(trace, &mut writer, &mut out, None, &["PING"]);
     append(trace, &mut writer, &mut out, Some(12), &["INCR", "c"]);
     append(trace, &mut writer, &mut out, Some(0), &["INCR", "a"]);
+    append(trace, &mut writer, &mut out, Some(0), &[&b"set"[..], b"", b"\xff\r\n\xc3\xa9"]);
+    append(trace, &mut writer, &mut out, Some(300), &["DEL", "a", "b", "c", "d", "e", "f", "g", "h", "i"]);
+    append(trace, &mut writer, &mut out, None, &["PING", "a message"]);
+    append(trace, &mut writer, &mut out, Some(0), &["SET", "a", &"x".repeat(70_000)]);
     Ok(())
+}
+
+/// A command that a master propagates, and that its replicas run.
+fn random_write(rng: &mut Rng) -> Vec<Vec<u8>> {
+    let commands =
+        [("SET", 2), ("set", 2), ("Del", 1), ("PUBLISH", 2), ("MULTI", 0), ("EXEC", 0), ("FLUSHALL", 0)];
+    let (name, count) = *rng.pick(&commands).expect("it has elements");
+    std::iter::once(name.into()).chain((0..count).map(|index| random_bytes(2 + 9 * index, rng))).collect()
+}
+
+/// A database's number. The directive `databases` can allow more than the default of 16.
+fn random_db(rng: &mut Rng) -> usize {
+    *rng.pick(&[0, 0, 0, 1, 1, 9, 15, 16, 256, 70_000]).expect("it has elements")
 }
 
 fn stream_is_written_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
-    let mut writer = StreamWriter::new(Offset(rng.below(5000)));
+    let mut writer = StreamWriter::new(random_offset(&mut rng));
     let mut out = BytesMut::new();
     for _ in 0..20 {
         match rng.below(10) {
             0 => forget_db(trace, &mut writer),
             1 => append(trace, &mut writer, &mut out, None, &["PING"]),
             2 => out.clear(),
-            _ => {
-                let value = "v".repeat(rng.below(120) as usize);
-                append(trace, &mut writer, &mut out, Some(rng.below(3) as usize), &["SET", "key", &value]);
-            }
+            3 => append(trace, &mut writer, &mut out, None, &["REPLCONF", "GETACK", "*"]),
+            _ => append(trace, &mut writer, &mut out, Some(random_db(&mut rng)), &random_write(&mut rng)),
         }
     }
     Ok(())
 }
 
-fn apply(trace: &mut Trace, reader: &mut StreamReader, command: &[&str]) {
+fn apply(trace: &mut Trace, reader: &mut StreamReader, command: &[impl AsRef<[u8]>]) {
     let mut bytes = BytesMut::new();
     let command = ArgsBuf::from_parts(command);
     write_command(&mut bytes, command.as_args().iter());
@@ -100,10 +123,10 @@ fn apply(trace: &mut Trace, reader: &mut StreamReader, command: &[&str]) {
 
 fn apply_args(trace: &mut Trace, reader: &mut StreamReader, command: Args<'_>, bytes: usize) {
     let at = later(trace);
-    let shown = if command.is_empty() { "(an empty command)".into() } else { show_command(command.iter()) };
-    trace.message(at, "master", "replica", shown);
+    let shown = if command.is_empty() { "(an empty command)".into() } else { show_args(command.iter()) };
+    trace.message(at, "master", "replica", &shown);
     let before = reader.offset();
-    let action = match reader.apply(command, bytes) {
+    let action = match score::with_input(&shown, || reader.apply(command, bytes)) {
         Apply::Run { db } => format!("runs it in db {db}"),
         Apply::Nothing => "nothing to run".into(),
         Apply::Ack(offset) => {
@@ -139,23 +162,48 @@ fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
         &["REPLCONF", "ACK", "0"],
         &["REPLCONF"],
         &[],
+        &["SET", "a", &"x".repeat(70_000)],
     ] {
         apply(trace, &mut reader, command);
+    }
+    heading(trace, "the node restores the selected database with a SELECT of 0 bytes");
+    apply_args(trace, &mut reader, ArgsBuf::from_parts(["SELECT", "7"]).as_args(), 0);
+    apply(trace, &mut reader, &["INCR", "a"]);
+    heading(trace, "an empty line of 1 byte");
+    apply_args(trace, &mut reader, ArgsBuf::default().as_args(), 1);
+    heading(trace, "a PING with a message, and malformed commands");
+    for command in [
+        &[&b"PING"[..], b"\xff"][..],
+        &[b"SELECT"],
+        &[b"SELECT", b""],
+        &[b"SELECT", b"-1"],
+        &[b"SELECT", b"1\xff"],
+        &[b"SELECT", b"18446744073709551617"],
+        &[b"REPLCONF", b"\xff"],
+        &[b"SELECTS", b"1"],
+        &[b"\xff"],
+    ] {
+        apply(trace, &mut reader, command);
+        apply(trace, &mut reader, &["INCR", "a"]);
     }
     Ok(())
 }
 
 fn stream_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let mut reader = StreamReader::new(Offset(rng.below(5000)));
+    let mut reader = StreamReader::new(random_offset(&mut rng));
     for _ in 0..15 {
-        let db = rng.below(16).to_string();
-        let value = "v".repeat(rng.below(50) as usize);
+        let db = random_db(&mut rng).to_string();
+        let [select, ping, replconf, getack] = if rng.chance(70) {
+            ["SELECT", "PING", "REPLCONF", "GETACK"]
+        } else {
+            ["Select", "Ping", "ReplConf", "GetAck"]
+        };
         match rng.below(6) {
-            0 => apply(trace, &mut reader, &["SELECT", &db]),
-            1 => apply(trace, &mut reader, &["PING"]),
-            2 => apply(trace, &mut reader, &["REPLCONF", "GETACK", "*"]),
-            _ => apply(trace, &mut reader, &["SET", "key", &value]),
+            0 => apply(trace, &mut reader, &[select, &db]),
+            1 => apply(trace, &mut reader, &[ping]),
+            2 => apply(trace, &mut reader, &[replconf, getack, "*"]),
+            _ => apply(trace, &mut reader, &random_write(&mut rng)),
         }
     }
     Ok(())

@@ -1,20 +1,12 @@
 // 1.3: where the snapshot ends and the stream begins.
 
-/// Formats bytes for the transcript, truncating long input.
-fn brief(bytes: &[u8]) -> String {
-    match bytes.len() {
-        0..=100 => show_bytes(bytes),
-        many => format!("{}… ({many} bytes)", show_bytes(&bytes[..60])),
-    }
-}
-
 /// Feeds `chunks` to a transfer. Only the snapshot's boundaries are checked, not how the payload is split.
 fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result<(), Broken> {
     let (mut transfer, mut buffer, mut snapshot) = (Transfer::new(), BytesMut::new(), Vec::new());
     let mut announced = None;
     for chunk in chunks {
         let at = later(trace);
-        let shown = brief(chunk);
+        let shown = show_runs(chunk);
         trace.message(at, "master", "replica", &shown);
         buffer.extend_from_slice(chunk);
         loop {
@@ -39,11 +31,11 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
                     );
                 }
                 Ok(Some(Chunk::Done)) => {
-                    trace.note(at, Some("replica"), format!("the snapshot is \"{}\"", brief(&snapshot)));
+                    trace.note(at, Some("replica"), format!("the snapshot is \"{}\"", show_runs(&snapshot)));
                     trace.note(
                         at,
                         Some("replica"),
-                        format!("the stream begins with \"{}\"", show_bytes(&buffer)),
+                        format!("the stream begins with \"{}\"", show_runs(&buffer)),
                     );
                     if wanted.is_some_and(|wanted| wanted != snapshot) {
                         return Err(Broken::new(
@@ -76,6 +68,7 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
         _ if announced.is_some_and(|length| snapshot.len() as u64 >= length) => {
             format!(", although it has returned {} bytes", snapshot.len())
         }
+        held @ 1.. if announced.is_some() => format!(", and holds back {held} bytes despite the length"),
         held if held >= MARK.len() => format!(", and holds back {held} bytes (the limit is 39)"),
         _ => String::new(),
     };
@@ -135,7 +128,20 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     heading(trace, "cut off in the middle");
     receive(trace, &[b"$100\r\nREDIS", b"-abc"], None)?;
     heading(trace, "cut off before the EOF delimiter");
-    receive(trace, &[&[b"$EOF:", &MARK[..], b"\r\n"].concat(), &[b'x'; 50]], None)
+    receive(trace, &[&[b"$EOF:", &MARK[..], b"\r\n"].concat(), &[b'x'; 50]], None)?;
+    let header = [b"$EOF:", &MARK[..], b"\r\n"].concat();
+    heading(trace, "the stream contains the delimiter, too");
+    receive(trace, &[&header, &[b"REDIS", &MARK[..], b"rest", MARK].concat()], None)?;
+    heading(trace, "a length above 4 GiB");
+    receive(trace, &[b"$4294967299\r\nREDIS", b"-abc"], None)?;
+    heading(trace, "a header that does not end");
+    receive(trace, &[&[b'$'; lab::transfer::MAX_HEADER]], None)?;
+    for (header, end) in [(&b"$70004\r\n"[..], &b""[..]), (&header, MARK)] {
+        heading(trace, "a large binary snapshot, whose line breaks are not keepalives");
+        let last = [&[b'x'; 70_000][..], b"\xff\r\n", end, &[b'y'; 500]].concat();
+        receive(trace, &[header, b"\n", &last], None)?;
+    }
+    Ok(())
 }
 
 fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -146,10 +152,11 @@ fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     }
     let mut payload = Vec::new();
     for _ in 0..rng.below(6) {
-        match rng.below(4) {
+        match rng.below(5) {
             0 => payload.extend_from_slice(&mark[..rng.between(1, 39) as usize]),
             1 => payload.extend_from_slice(b"\r\n$5\r\n"),
             2 => payload.extend(std::iter::repeat_n(b'x', rng.below(3000) as usize)),
+            3 => payload.extend(random_bytes(6, &mut rng)),
             _ => payload.push(rng.below(256) as u8),
         }
     }
@@ -164,6 +171,10 @@ fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         sent.extend_from_slice(&[b"$EOF:", &mark[..], b"\r\n", &payload, &mark[..]].concat());
     } else {
         sent.extend_from_slice(&[format!("${}\r\n", payload.len()).as_bytes(), &payload].concat());
+    }
+    // An empty line after the snapshot is part of the stream, and counts towards the offset.
+    if rng.chance(20) {
+        sent.extend_from_slice(if rng.chance(50) { b"\n" } else { b"\r\n" });
     }
     if rng.chance(70) {
         sent.extend_from_slice(b"*1\r\n$4\r\nPING\r\n");

@@ -39,7 +39,7 @@ pub enum Phase {
 
 /// One replica, as its master sees it.
 ///
-/// To send something to the replica, a function pushes it onto `out`.
+/// To send something to the replica, a function pushes it onto `out`, which may already hold earlier output.
 #[derive(Clone, Debug)]
 pub struct Attachment {
     /// True if the snapshot ends with an EOF delimiter, false if its length is sent first.
@@ -109,7 +109,8 @@ impl Attachment {
     /// The snapshot is complete. Sends its header, the snapshot and, if `eof` is set, the delimiter `mark`.
     ///
     /// The header is `$<length>` or `$EOF:<delimiter>`, and ends with CR LF. No CR LF follows the snapshot or
-    /// the final delimiter. `format!` cannot insert the bytes of `mark`, so join byte slices with `concat`.
+    /// the final delimiter. `payload` is binary, and may be empty. `format!` cannot insert its bytes or those
+    /// of `mark`, so join byte slices with `concat`.
     pub fn snapshot_ready(&mut self, mark: &[u8; MARK_LEN], payload: Bytes, out: &mut Vec<Bytes>) {
         // <exercise 1.4 snapshot_ready>
         todo!("lab 1.4: Snapshot and stream meet")

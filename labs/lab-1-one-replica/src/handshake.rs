@@ -119,7 +119,7 @@ pub fn command(step: Step, config: &LinkConfig) -> ArgsBuf {
 ///
 /// `reply` is a line without its line end, and may be anything, even empty. Only its prefix matters: an error
 /// begins with `-`, and more text may follow its code. [`parse_psync_reply`], not this function, checks the
-/// reply to `PSYNC`.
+/// reply to `PSYNC`. `CONFIG SET` may have changed `config` since the command was sent.
 pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
     // <exercise 1.1>
     todo!("lab 1.1: The handshake")

@@ -92,11 +92,13 @@ impl StreamReader {
     ///
     /// Every command counts towards the offset. Most are run, but not these:
     ///
-    /// - `SELECT n` sets the database for the commands after it. If `n` is not a number, nothing changes.
+    /// - `SELECT n` sets the database for the commands after it. If `n` is missing or is not a number that
+    ///   fits a `usize`, nothing changes.
     /// - `REPLCONF GETACK *` asks for the offset. Reply with the offset *before* this command.
     /// - `PING`, any other `REPLCONF` and an empty command need nothing further.
     ///
-    /// Names are case-insensitive, because a master forwards them as its client sent them.
+    /// Names are case-insensitive, because a master forwards them as its client sent them. Names and
+    /// arguments need not be valid UTF-8.
     pub fn apply(&mut self, command: Args<'_>, bytes: usize) -> Apply {
         // <exercise 1.6>
         todo!("lab 1.6: Reading the stream")
