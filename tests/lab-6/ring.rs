@@ -61,7 +61,6 @@ fn circles(trace: &mut Trace) -> Result<(), Broken> {
     circle(trace, &[("a", 1), ("b", 1), ("c", 1)], 160);
     circle(trace, &[("a", 1), ("b", 2), ("c", 1)], 160);
     circle(trace, &[("a", 1), ("b", 0), ("c", 1)], 160);
-    circle(trace, &[("same", 1), ("same", 1)], 4);
     circle(trace, &[], 160);
     circle(trace, &[("a", 0), ("b", 0)], 160);
     circle(trace, &[("a", 1), ("b", 1000)], 160);
@@ -71,18 +70,23 @@ fn circles(trace: &mut Trace) -> Result<(), Broken> {
     circle(trace, &[("cache501", 1), ("cache25", 1)], 160);
     circle(trace, &[("cache25", 2), ("cache501", 3)], 240);
     circle(trace, &[("cache25", 3), ("cache501", 2)], 240);
-    circle(trace, &[("same", 1), ("same", 1)], 160);
     Ok(())
 }
 
 fn circles_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("points");
     let mut rng = Rng::new(seed);
-    let names: Vec<String> = (0..rng.between(1, 5)).map(|_| format!("h{}", rng.below(1000))).collect();
+    // A proxy refuses two servers with the same name, so each name ends with its index.
+    let names: Vec<String> =
+        (0..rng.between(1, 5)).map(|index| format!("h{}{index}", rng.below(100))).collect();
     let weight_limit = one_of(&mut rng, &[4, 100]);
     let servers: Vec<(&str, u32)> =
         names.iter().map(|name| (name.as_str(), rng.below(weight_limit) as u32)).collect();
     circle(trace, &servers, 4 * rng.between(1, 50) as u32);
+    // An unstable sort swaps the two servers' common point only in some rings.
+    if seed.is_multiple_of(5) {
+        circle(trace, &[("cache25", 1), ("cache501", 1)], 4 * rng.between(40, 80) as u32);
+    }
     Ok(())
 }
 
