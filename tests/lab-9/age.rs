@@ -6,6 +6,8 @@ fn show_age(trace: &mut Trace, link: MasterLink, validity: &Validity) {
 
 fn show_age_at(trace: &mut Trace, now: Millis, link: MasterLink, validity: &Validity) {
     let mut shown = match link {
+        MasterLink::Up { heard } if heard > now => format!("link up, last byte {} ahead", heard.since(now)),
+        MasterLink::Down { since } if since > now => format!("link broke {} ahead", since.since(now)),
         MasterLink::Up { heard } => format!("link up, last byte {} ago", now.since(heard)),
         MasterLink::Down { since } => format!("link down for {}", now.since(since)),
         MasterLink::Never => "never had a link".into(),
@@ -45,6 +47,11 @@ fn ages(trace: &mut Trace) -> Result<(), Broken> {
     let strict = Validity { node_timeout: Millis(500), ping_period: Millis(1000), factor: 1 };
     for silent in [500, 501, 2000, 2001] {
         show_age(trace, down(silent), &strict);
+    }
+    trace.note(Millis::ZERO, None, CLOCK_SET_BACK);
+    for at in FUTURE_TIMES {
+        show_age(trace, MasterLink::Up { heard: at }, &validity(10));
+        show_age(trace, MasterLink::Down { since: at }, &validity(10));
     }
     Ok(())
 }

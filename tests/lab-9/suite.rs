@@ -132,6 +132,10 @@ fn random_node_timeout(rng: &mut Rng) -> u64 {
 /// The current time in the scenarios. Like a real node's clock, it counts from 1970.
 const NOW: Millis = Millis(1_800_000_000_123);
 
+/// Times that a node recorded before its clock was set back, by a little or by an hour.
+const FUTURE_TIMES: [Millis; 2] = [Millis(NOW.0 + 300), Millis(NOW.0 + 3_600_000)];
+const CLOCK_SET_BACK: &str = "the clock was set back, so a recorded time is ahead of it";
+
 fn ago(millis: u64) -> Millis {
     Millis(NOW.0 - millis)
 }

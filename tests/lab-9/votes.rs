@@ -56,7 +56,7 @@ fn true_refusals(case: &Case<'_>) -> Vec<Refusal> {
     let [asked, current, voted, config] = [case.asked, case.current, case.voted, case.config].map(Epoch);
     let (is_up, wait) = match case.asker {
         Asker::Replica { master_failed, voted_at } => {
-            (!master_failed, voted_at.map(|at| (at + Millis(2 * case.timeout)).since(case.now)))
+            (!master_failed, voted_at.map(|at| Millis(2 * case.timeout) - case.now.since(at)))
         }
         _ => (false, None),
     };
@@ -99,6 +99,12 @@ fn ask_for_vote(trace: &mut Trace, case: &Case<'_>) {
         {
             *named = slot(*case.ranges[index].start());
         }
+        // After the clock was set back, the logged wait may count from now or from the time of the vote.
+        if let Refusal::TooSoon { wait } = &mut refusal
+            && matches!(case.asker, Asker::Replica { voted_at: Some(at), .. } if at > case.now)
+        {
+            *wait = (*wait).min(Millis(2 * case.timeout));
+        }
         refusals.contains(&refusal)
     };
     let input = show_request(case);
@@ -121,7 +127,8 @@ fn show_request(case: &Case<'_>) -> String {
         Asker::Replica { .. } => "its master is up".into(),
     };
     if let Asker::Replica { voted_at: Some(at), .. } = case.asker {
-        text += &format!(", voted about it {} ago", case.now.since(at));
+        let direction = if at > case.now { "ahead" } else { "ago" };
+        text += &format!(", voted about it {} {direction}", Millis(at.0.abs_diff(case.now.0)));
     }
     if case.forced {
         text += ", forced";
@@ -192,6 +199,11 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     ];
     for case in &cases {
         ask_for_vote(trace, case);
+    }
+    trace.note(Millis::ZERO, None, CLOCK_SET_BACK);
+    for at in FUTURE_TIMES {
+        let asker = Asker::Replica { master_failed: true, voted_at: Some(at) };
+        ask_for_vote(trace, &Case { asker, ..GOOD });
     }
     Ok(())
 }

@@ -30,7 +30,10 @@ fn show_shard(shard: &Shard) -> String {
     parts.extend(shard.failed.then_some("failed".to_string()));
     parts.extend((!shard.has_slots).then_some("no slots".to_string()));
     parts.extend((!shard.had_replicas).then_some("never had a replica".to_string()));
-    parts.extend(shard.orphan_since.map(|since| format!("orphan for {}", NOW.since(since))));
+    parts.extend(shard.orphan_since.map(|since| match since > NOW {
+        true => format!("orphaned {} ahead", since.since(NOW)),
+        false => format!("orphan for {}", NOW.since(since)),
+    }));
     if !parts.is_empty() {
         text += &format!(" ({})", parts.join(", "));
     }
@@ -127,6 +130,10 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     for (migrant, spec) in cases {
         let shards: Vec<Shard> = spec.into_iter().map(shard).collect();
         show_migration(trace, &migrant, &shards);
+    }
+    trace.note(Millis::ZERO, None, CLOCK_SET_BACK);
+    for at in FUTURE_TIMES {
+        show_migration(trace, &a, &[shard("A:ab"), Shard { orphan_since: Some(at), ..shard("P:") }]);
     }
     Ok(())
 }

@@ -137,7 +137,7 @@ impl fmt::Display for Refusal {
 /// slot has no owner (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`). Such a slot is no reason to
 /// refuse, but the other slots must still be checked. A request may also have no slots at all.
 ///
-/// `now.since(earlier)` is the elapsed time.
+/// `now.since(earlier)` is the elapsed time. It is zero if the clock was set back to before `earlier`.
 pub fn answer(
     now: Millis,
     voter: &Voter,
