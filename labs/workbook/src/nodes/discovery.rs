@@ -53,9 +53,11 @@ impl Server {
         ensure!(!self.ports.is_empty(), "does not listen on 127.0.0.1");
         ensure!(self.program != "ha-proxy", "is a proxy");
         let port = self.ports[0];
+        let info = talk::ask(port, "INFO");
+        let error = info.as_ref().err().and_then(|error| error.downcast_ref());
+        ensure!(error.map(talk::ErrorReply::code) != Some("NOAUTH"), "requires a password");
         // A frozen server has no `INFO`, but still gets a row.
-        let info = talk::ask(port, "INFO").unwrap_or_else(|error| error.to_string());
-        ensure!(!info.starts_with("-NOAUTH"), "requires a password");
+        let info = info.unwrap_or_default();
         ensure!(talk::field(&info, "sentinel_masters") != Some("0"), "monitors no master");
         Ok(Node {
             watches: sentinels::first_master(&info).map(|(_, port)| port),

@@ -364,7 +364,7 @@ mod tests {
                     if of == 0 { "down" } else { "up" },
                 ),
             };
-            View::parse("cluster_state:ok\r\ncluster_current_epoch:7\r\n", &table, replication, ":1")
+            View::parse("cluster_state:ok\r\ncluster_current_epoch:7\r\n", &table, replication, "1")
         };
         (0..6).map(|number| if number == 1 { None } else { view(number) }).collect()
     }
@@ -428,7 +428,7 @@ mod tests {
             let table =
                 format!("{} h:{}@1 myself,slave {} 0 0 1 connected\n", id(viewer), 7000 + viewer, id(master));
             odd[viewer] =
-                View::parse("cluster_state:ok\r\ncluster_current_epoch:1\r\n", &table, String::new(), ":0");
+                View::parse("cluster_state:ok\r\ncluster_current_epoch:1\r\n", &table, String::new(), "0");
         }
         let text = drawn(odd, None);
         for number in 0..6 {

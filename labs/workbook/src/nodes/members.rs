@@ -89,7 +89,7 @@ impl View {
             serves: talk::field(info, "cluster_state")? == "ok",
             current_epoch: talk::field(info, "cluster_current_epoch")?.parse().ok()?,
             replication,
-            keys: keys.strip_prefix(':')?.parse().ok()?,
+            keys: keys.parse().ok()?,
             rows: table.lines().filter_map(Row::parse).collect(),
         })
     }
@@ -152,7 +152,7 @@ mod tests {
              broken\n"
         );
         let info = "cluster_state:fail\r\ncluster_current_epoch:6\r\n";
-        let view = View::parse(info, &table, String::new(), ":12").expect("a view");
+        let view = View::parse(info, &table, String::new(), "12").expect("a view");
         assert_eq!((view.serves, view.current_epoch, view.keys, view.rows.len()), (false, 6, 12, 3));
         let own = view.own().expect("it knows itself");
         assert_eq!((own.port, own.epoch, own.moving), (7000, 1, 1));
@@ -160,6 +160,6 @@ mod tests {
         assert_eq!(view.rows[1].trouble(), Some("PFAIL"));
         assert_eq!((view.rows[2].trouble(), view.rows[2].port), (Some("FAIL"), 7004));
         assert_eq!(view.rows[2].master, Some(id));
-        assert!(View::parse("", "", String::new(), ":0").is_none());
+        assert!(View::parse("", "", String::new(), "0").is_none());
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 
 use super::shape::{Node, Plan};
-use super::talk;
+use super::talk::{self, Reply};
 
 /// Resolves groups of node names and numbers into the sides of a partition. All other nodes form one more
 /// side.
@@ -54,8 +54,7 @@ pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>> {
         };
         // Half a partition is worse than a slow one, so a busy node gets the long timeout.
         let context = || format!("{} has not applied `{command}`", node.name);
-        let reply = talk::request(node.port, &[&command]).with_context(context)?;
-        ensure!(!reply.starts_with("(error)"), "{}: {reply}", context());
+        talk::request(node.port, &[&command]).and_then(Reply::into_text).with_context(context)?;
     }
     Ok(uncut_links(nodes, sides))
 }

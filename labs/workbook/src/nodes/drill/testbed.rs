@@ -16,7 +16,8 @@ use crate::nodes::drill::{health, is_interrupted, report};
 use crate::nodes::excerpt::program_log_tail;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
-use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, talk};
+use crate::nodes::talk::{self, Reply};
+use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs};
 use crate::repo::Repo;
 pub(super) use program::Executable;
 use program::Running;
@@ -180,7 +181,7 @@ impl<'a> Testbed<'a> {
 
     pub(super) fn wait_for_reply(&mut self, node: &Node, command: &str, expected: &str) -> Result<()> {
         self.wait(|_| {
-            let reply = ask(node, command)?;
+            let reply = ask(node, command)?.to_string();
             ensure!(reply == expected, "{} answers `{command}` with `{reply}`, not `{expected}`", node.name);
             Ok(())
         })
@@ -191,7 +192,11 @@ impl<'a> Testbed<'a> {
         self.wait(|_| {
             // `WAIT` refers to the writes of its own connection.
             let count = talk::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
-            ensure!(count == "1", "{} answers `WAIT 1 500` with `{count}`, not `1`", master.name);
+            ensure!(
+                count == Reply::Integer(1),
+                "{} answers `WAIT 1 500` with `{count}`, not `1`",
+                master.name
+            );
             Ok(())
         })
     }
@@ -217,14 +222,14 @@ pub(super) fn address(node: &Node) -> String {
 }
 
 /// Sends a command, and returns its reply, which may be an error reply.
-pub(super) fn ask(node: &Node, command: &str) -> Result<String> {
+pub(super) fn ask(node: &Node, command: &str) -> Result<Reply> {
     talk::request(node.port, &[command]).with_context(|| format!("{} does not answer `{command}`", node.name))
 }
 
 /// Sends a command that must succeed to one of the drill's own servers.
-pub(super) fn execute(node: &Node, command: &str) -> Result<String> {
+pub(super) fn execute(node: &Node, command: &str) -> Result<Reply> {
     let reply = ask(node, command).context(DrillError::Command)?;
-    if reply.starts_with("(error)") {
+    if matches!(reply, Reply::Error(_)) {
         return Err(anyhow!("{} answers `{command}` with `{reply}`", node.name).context(DrillError::Command));
     }
     Ok(reply)
@@ -232,6 +237,6 @@ pub(super) fn execute(node: &Node, command: &str) -> Result<String> {
 
 /// A field of a node's `INFO`. Empty if the node does not report it.
 pub(super) fn info(node: &Node, section: &str, field: &str) -> Result<String> {
-    let info = execute(node, &format!("INFO {section}"))?;
+    let info = execute(node, &format!("INFO {section}"))?.into_text()?;
     Ok(talk::field(&info, field).unwrap_or_default().to_owned())
 }

@@ -12,7 +12,8 @@ use crate::nodes::drill::testbed::{DrillError, Testbed, address, ask, execute, i
 use crate::nodes::process::{self, Signal};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};
-use crate::nodes::{talk, wait_until};
+use crate::nodes::talk::{self, Reply};
+use crate::nodes::wait_until;
 
 /// The beginning of every key. Its slot is 105.
 pub(super) const TAG: &str = "{orders}";
@@ -148,11 +149,11 @@ impl Deployment {
 
     /// Sets a key, and waits until the master's replicas have it, because the program may read from them.
     pub(super) fn store(&self, testbed: &mut Testbed<'_>, key: &str, value: &str) -> Result<()> {
-        let replicas = if self.shape == Shape::Sentinel { "2" } else { "1" };
+        let replicas = if self.shape == Shape::Sentinel { 2 } else { 1 };
         let commands = [format!("SET {key} {value}"), format!("WAIT {replicas} 500")];
         testbed.wait(|_| {
             let count = talk::request(self.nodes[0].port, &commands.each_ref().map(String::as_str))?;
-            ensure!(count == replicas, "the master answers `{}` with `{count}`", commands[1]);
+            ensure!(count == Reply::Integer(replicas), "the master answers `{}` with `{count}`", commands[1]);
             Ok(())
         })
     }
@@ -248,9 +249,11 @@ impl Deployment {
     pub(super) fn master(&self, key: &str) -> Result<&Node> {
         let named_by = |node: &Node| -> Result<String> {
             let reply = match self.shape {
-                Shape::Sentinel => execute(node, &format!("SENTINEL get-master-addr-by-name {WATCHED}"))?,
+                Shape::Sentinel => {
+                    execute(node, &format!("SENTINEL get-master-addr-by-name {WATCHED}"))?.to_string()
+                }
                 Shape::Cluster => match ask(node, &format!("EXISTS {key}"))? {
-                    error if error.starts_with("(error)") => error,
+                    Reply::Error(error) => error.to_string(),
                     _ => address(node),
                 },
                 Shape::Endpoint => self.relay().master_port().to_string(),
@@ -270,7 +273,9 @@ impl Deployment {
     /// Whether a running node has this key, whatever its role.
     pub(super) fn has_key(&self, key: &str) -> bool {
         // Unlike `EXISTS`, `KEYS` is never redirected.
-        let has_key = |node| ask(node, &format!("KEYS {key}")).is_ok_and(|reply| reply == key);
+        let has_key = |node| {
+            ask(node, &format!("KEYS {key}")).and_then(Reply::into_list).is_ok_and(|keys| keys == [key])
+        };
         self.running(&self.nodes).filter(|node| node.watches.is_none()).any(has_key)
     }
 }

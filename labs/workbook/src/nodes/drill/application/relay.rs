@@ -12,7 +12,7 @@ use std::thread::{self, JoinHandle};
 use anyhow::{Context, Result};
 use socket2::SockRef;
 
-use crate::nodes::talk;
+use crate::nodes::talk::{self, Reply};
 
 /// The length of the accept queue, as in `TcpListener::bind`.
 const BACKLOG: i32 = 128;
@@ -177,7 +177,7 @@ impl State {
     fn takes_reply(&self, master_port: u16) -> bool {
         let Some((key, Action::LoseReply)) = self.watched.get() else { return false };
         let count = talk::request(master_port, &[&format!("EXISTS {key}")]);
-        count.is_ok_and(|count| count == "1") && !self.has_acted.swap(true, SeqCst)
+        count.is_ok_and(|count| count == Reply::Integer(1)) && !self.has_acted.swap(true, SeqCst)
     }
 }
 

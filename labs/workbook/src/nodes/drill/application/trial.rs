@@ -306,9 +306,12 @@ impl Trial<'_, '_> {
         self.wait_for_servers()?;
         let tally = self.testbed.wait(|_| {
             let master = self.deployment.master(&self.probe_key)?;
-            self.ledger.tally(|key| match execute(master, &format!("GET {key}"))?.as_str() {
-                "(nil)" => Ok(0),
-                value => value.parse().with_context(|| format!("{key} holds {}, not a number", quote(value))),
+            self.ledger.tally(|key| match execute(master, &format!("GET {key}"))? {
+                talk::Reply::Nil => Ok(0),
+                reply => {
+                    let value = reply.into_text()?;
+                    value.parse().with_context(|| format!("{key} holds {}, not a number", quote(&value)))
+                }
             })
         })?;
         let row = Row {

@@ -50,7 +50,7 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.step("count", "The counters are read from their masters, and through your client.");
     for (counter, owner) in counters.iter_mut().zip([&nodes[3], &nodes[2], &nodes[2]]) {
         let read = format!("GET {}", counter.key);
-        counter.check(&testbed.wait(|_| execute(owner, &read))?)?;
+        counter.check(&testbed.wait(|_| execute(owner, &read))?.to_string())?;
         testbed.program().type_line(&read);
         counter.check(&read_reply(testbed)?)?;
     }

@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 
 use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::shape::{Node, Shape};
+use crate::nodes::talk::Reply;
 
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.step("start", "A master and its replica start. Your program follows that replica.");
@@ -41,9 +42,10 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
 
     testbed.step("read-only", "A client sends SET to your replica.");
     let reply = ask(mine, "SET colour red")?;
-    ensure!(reply.starts_with("(error) READONLY"), "your replica answers `{reply}`, not a READONLY error");
+    let is_refused = matches!(&reply, Reply::Error(error) if error.code().starts_with("READONLY"));
+    ensure!(is_refused, "your replica answers `{reply}`, not a READONLY error");
     testbed.wait_for_reply(mine, "GET colour", "green")?;
-    testbed.observe(&reply);
+    testbed.observe(&reply.to_string());
 
     testbed.step("resume", "CLIENT KILL breaks your link, and the writes continue.");
     execute(relay, "CLIENT KILL TYPE replica")?;

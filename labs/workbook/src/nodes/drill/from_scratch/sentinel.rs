@@ -104,7 +104,7 @@ impl Group {
         // The program cannot be asked whom it knows. But if it subscribes before the real sentinels start,
         // it receives the hellos by which they find each other.
         testbed.wait(|_| {
-            let channels = execute(&data[0], "PUBSUB CHANNELS __sentinel__:hello")?;
+            let channels = execute(&data[0], "PUBSUB CHANNELS __sentinel__:hello")?.into_list()?;
             ensure!(!channels.is_empty(), "your sentinel has not subscribed to the master's hello channel");
             Ok(())
         })?;

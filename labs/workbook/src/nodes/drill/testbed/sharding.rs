@@ -46,7 +46,7 @@ pub(crate) struct Migration<'a> {
 impl<'a> Migration<'a> {
     /// Opens the slot of `key` on both masters, but moves no key yet.
     pub(crate) fn begin(source: &'a Node, target: &'a Node, key: &str) -> Result<Self> {
-        let slot = execute(source, &format!("CLUSTER KEYSLOT {key}"))?;
+        let slot = execute(source, &format!("CLUSTER KEYSLOT {key}"))?.into_text()?;
         execute(target, &format!("CLUSTER SETSLOT {slot} IMPORTING {}", execute(source, "CLUSTER MYID")?))?;
         execute(source, &format!("CLUSTER SETSLOT {slot} MIGRATING {}", execute(target, "CLUSTER MYID")?))?;
         Ok(Migration { source, target, slot })
@@ -60,7 +60,7 @@ impl<'a> Migration<'a> {
     pub(crate) fn finish(self, third_master: &Node) -> Result<()> {
         let Migration { source, target, slot } = &self;
         let keys = execute(source, &format!("CLUSTER GETKEYSINSLOT {slot} 10000"))?;
-        keys.split_whitespace().try_for_each(|key| self.move_key(key))?;
+        keys.into_list()?.iter().try_for_each(|key| self.move_key(key))?;
         let command = format!("CLUSTER SETSLOT {slot} NODE {}", execute(target, "CLUSTER MYID")?);
         [*target, *source, third_master].into_iter().try_for_each(|node| execute(node, &command).map(drop))
     }
