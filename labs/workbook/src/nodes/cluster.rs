@@ -16,7 +16,7 @@ use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
     command, credit, drawing, end_of_input, locks, log_path, members, nodes_folder, partition, ports,
-    process, report, sentinels, status, talk, wait_until, wait_until_ready,
+    process, report, sentinels, status, storage, talk, wait_until, wait_until_ready,
 };
 use crate::repo::{self, Repo};
 
@@ -42,6 +42,9 @@ pub(crate) enum Task {
     /// Without an option, `up` starts the nodes of the current shape that are down, or a pair if there is no
     /// shape yet. Before you start another shape, stop the current one with `down`.
     ///
+    /// In the sentinel and cluster shapes, nodes have an AOF, so they restart with their keys. The other
+    /// shapes have none: a crashed master can restart empty, and its replicas then lose their keys too.
+    ///
     /// `--mine 7,9` runs your code for labs 7 and 9 in all nodes except real Redis. Add `--nodes 1,3` to run
     /// it only in those two. Unwritten exercises use the reference, and the logs show which decisions your
     /// code made. A bare `--mine` selects all labs that you have started. Without `--shape`, the highest lab
@@ -51,7 +54,9 @@ pub(crate) enum Task {
     /// breaks the promise. An unknown name prints the list of promises.
     #[command(verbatim_doc_comment)]
     Up(UpOptions),
-    /// Stop the nodes, and the servers in scratch folders
+    /// Stop the nodes and delete their data; also stop the servers in scratch folders
+    ///
+    /// The nodes' logs, and all files in scratch folders, are kept.
     Down {
         /// Wait until standard input closes first (used to clean up after a drill that is killed)
         #[arg(long, hide = true)]
@@ -220,7 +225,7 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
     if is_new {
         forget_logs(repo, &plan.nodes());
     }
-    start_missing(repo, &plan)?;
+    start_missing(repo, &plan, is_new)?;
     report::show_plan(repo, &plan);
     if is_new { suggest(repo, &plan) } else { Ok(()) }
 }
@@ -253,20 +258,16 @@ pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
     }
 }
 
-/// Deletes a node's persistent files, so that the next `up` starts without the old configuration and keys.
-pub(super) fn forget_state(repo: &Repo, node: &Node) {
-    for file in [sentinels::FILE, "nodes.conf", "dump.rdb"] {
-        let _ = fs::remove_file(nodes_folder(repo).join(&node.name).join(file));
-    }
-}
-
-/// Starts the nodes of the plan that are not running.
-fn start_missing(repo: &Repo, plan: &Plan) -> Result<()> {
+/// Starts the nodes of the plan that are not running. Those of a new plan start without data.
+fn start_missing(repo: &Repo, plan: &Plan, is_new: bool) -> Result<()> {
     let nodes = plan.nodes();
     let missing: Vec<&Node> = nodes.iter().filter(|node| running(repo, node).is_none()).collect();
     ports::require_bindable(repo, plan, &missing)?;
     if !missing.is_empty() {
         let programs = Programs::make(repo, &missing)?;
+        if is_new {
+            storage::start_afresh(repo, &missing);
+        }
         plan.save(repo)?;
         for node in &missing {
             start(repo, programs.of(node)?, node)?;
@@ -312,9 +313,15 @@ pub(super) fn write_pid_file(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     Ok(repo::write(&pid_path(repo, &node.name), &format!("{pid}\n"))?)
 }
 
-/// Stops all nodes, including those that were restarted meanwhile, and returns their number.
+/// Stops all nodes, including those that were restarted meanwhile, and deletes their data. Returns the
+/// number of stopped nodes.
 pub(super) fn down(repo: &Repo) -> usize {
-    stop_all(repo, |line| say!("{line}"))
+    let had_plan = Plan::load(repo).is_some();
+    let stopped = stop_all(repo, |line| say!("{line}"));
+    if had_plan || stopped > 0 {
+        say!("  Deleted the nodes' data. Their logs stay until new nodes start.");
+    }
+    stopped
 }
 
 /// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
@@ -333,12 +340,12 @@ pub(super) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
     for node in plan(repo).nodes().iter().rev() {
         if running(repo, node).is_none_or(|pid| stop_and_report(node, pid, is_listening(node, pid))) {
             let _ = fs::remove_file(pid_path(repo, &node.name));
-            forget_state(repo, node);
+            storage::delete(repo, node);
         }
     }
     for (node, pid) in orphans(repo) {
         if stop_and_report(&node, pid, false) {
-            forget_state(repo, &node);
+            storage::delete(repo, &node);
         }
     }
     Plan::forget(repo);

@@ -25,6 +25,7 @@ mod shape;
 mod shell;
 pub(crate) mod start;
 mod status;
+mod storage;
 mod talk;
 mod watch;
 pub(crate) mod without;
@@ -79,6 +80,7 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
         command.arg(file).arg("--sentinel");
         return Ok(command);
     }
+    storage::configure(&mut command, &directory, node).with_context(context)?;
     command.args(["--port", &node.port.to_string(), "--bind", "127.0.0.1"]);
     if !node.is_redis {
         command.args(["--enable-test-partition", "yes"]);
@@ -87,9 +89,6 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
     command.args(["--repl-diskless-sync-delay", "0"]);
     if node.in_cluster {
         command.args(members::FLAGS);
-    }
-    if let Some(master) = node.replica_of {
-        command.args(["--replicaof", "127.0.0.1", &master.to_string()]);
     }
     Ok(command)
 }

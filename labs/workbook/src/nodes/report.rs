@@ -5,7 +5,7 @@ use anyhow::Result;
 use super::discovery::{self, Server, Subject};
 use super::picture::Picture;
 use super::shape::Plan;
-use super::{cluster, nodes_folder, programs, sentinels, shell, watch};
+use super::{cluster, nodes_folder, programs, sentinels, shell, storage, watch};
 use crate::repo::Repo;
 
 pub(super) const NOTHING_RUNS: &str = "No node is running, and no server in a scratch folder.";
@@ -23,10 +23,8 @@ pub(super) fn status(repo: &Repo) {
 
 /// Prints the whole status of the nodes that `up` has started.
 pub(super) fn show_plan(repo: &Repo, plan: &Plan) {
-    println!(
-        "{}",
-        layout(&cluster::picture(repo, plan), &plan_footer(repo, plan), terminal::columns(), None)
-    );
+    let footer = storage::warning(plan) + &plan_footer(repo, plan);
+    println!("{}", layout(&cluster::picture(repo, plan), &footer, terminal::columns(), None));
 }
 
 pub(super) fn watch(repo: &Repo) -> Result<()> {

@@ -86,6 +86,12 @@ impl Shape {
         }
     }
 
+    /// Whether the nodes keep their keys and roles in a crash. The shapes of chapters 0 to 3 do not, so that
+    /// readers can see what a master that restarts empty does to its replicas.
+    pub(crate) fn is_durable(self) -> bool {
+        matches!(self, Shape::Sentinel | Shape::SentinelTree | Shape::Cluster)
+    }
+
     fn sentinels(self) -> u16 {
         if matches!(self, Shape::Sentinel | Shape::SentinelTree) { 3 } else { 0 }
     }

@@ -25,7 +25,7 @@ use super::programs::{self, Programs};
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::{
     EXIT_WITH_PARENT, cluster, command, discovery, end_of_input, locks, log_path, log_tail, nodes_folder,
-    ports, wait_until, wait_until_ready,
+    ports, storage, wait_until, wait_until_ready,
 };
 use crate::repo::Repo;
 
@@ -173,12 +173,14 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     ports::require_bindable(repo, plan, &Vec::from_iter(&nodes))?;
     let programs = Programs::make(repo, &Vec::from_iter(&nodes))?;
     say!("  Starting {} nodes …", nodes.len());
+    // An earlier run may have left files behind if it was killed.
+    storage::start_afresh(repo, &Vec::from_iter(&nodes));
     // Save the plan, so that the other commands find these nodes.
     plan.save(repo)?;
     cluster::forget_logs(repo, &nodes);
     spawn_nodes(repo, &programs, &nodes).inspect_err(|_| {
         // A later `cluster up` must not resume a cluster that was only half created.
-        nodes.iter().for_each(|node| cluster::forget_state(repo, node));
+        nodes.iter().for_each(|node| storage::delete(repo, node));
         Plan::forget(repo);
     })
 }
@@ -187,8 +189,6 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
 fn spawn_nodes(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<Processes> {
     let mut processes = Processes::default();
     for node in nodes {
-        // An earlier run may have left files behind if it was killed.
-        cluster::forget_state(repo, node);
         let program = programs.of(node)?;
         let child = command(repo, program, node)?
             .env(EXIT_WITH_PARENT, "1")
@@ -302,7 +302,11 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
     say!("      cargo workbook cluster kill master --watch");
     say!("      cargo test -p lab-1\n");
     say!("  {}", described(plan, last));
-    say!("  Logs are in {}. Ctrl-C stops the book and these nodes.", nodes_folder(repo).display());
+    print!("{}", storage::warning(plan));
+    say!(
+        "  Logs are in {}. Ctrl-C stops the book and these nodes, and deletes their data.",
+        nodes_folder(repo).display()
+    );
 }
 
 /// Takes the place of [`greet`] if the nodes could not start.

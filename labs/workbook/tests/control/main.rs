@@ -9,6 +9,7 @@ mod cluster;
 mod discovery;
 mod drill;
 mod ports;
+mod restarts;
 mod scratch;
 mod sections;
 mod start;

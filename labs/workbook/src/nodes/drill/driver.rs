@@ -20,7 +20,7 @@ use crate::nodes::picture::{Aspect, Facts};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{
-    cluster, log_path, log_tail, nodes_folder, now, partition, ports, talk, wait_until, watch,
+    cluster, log_path, log_tail, nodes_folder, now, partition, ports, storage, talk, wait_until, watch,
 };
 use crate::repo::Repo;
 
@@ -116,7 +116,7 @@ impl Driver<'_> {
         cluster::forget_logs(self.repo, &self.nodes);
         self.plan.save(self.repo)?;
         for node in &self.nodes {
-            cluster::forget_state(self.repo, node);
+            storage::delete(self.repo, node);
             self.start_node(node)?;
         }
         cluster::wait_for_discovery(self.repo, self.programs, &self.nodes)
@@ -189,7 +189,7 @@ impl Driver<'_> {
                 let master = self.master_of(0);
                 self.begin_phase(format!("{} loses its disk", master.name));
                 self.crash(master.clone())?;
-                cluster::forget_state(self.repo, &master);
+                storage::delete(self.repo, &master);
                 self.start_node(&master)
             }
             Incident::Repair => {

@@ -17,7 +17,7 @@ use crate::nodes::excerpt::program_log_tail;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
 use crate::nodes::talk::{self, Reply};
-use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs};
+use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, storage};
 use crate::repo::Repo;
 pub(super) use program::Executable;
 use program::Running;
@@ -106,8 +106,10 @@ impl<'a> Testbed<'a> {
     pub(super) fn plan(&self, shape: Shape) -> Result<Vec<Node>> {
         let plan = Plan { shape, port: self.port, ..Plan::default() };
         plan.save(self.repo)?;
-        // `ha-server` accepts Redis's options, so it is started in the same way.
-        let nodes: Vec<Node> = plan.nodes().into_iter().map(|node| Node { is_redis: true, ..node }).collect();
+        // `ha-server` accepts Redis's options, so it is started in the same way. These drills restart no
+        // node, so an AOF would only let a slow disk cause timeouts in the learner's program.
+        let adapt = |node| Node { is_redis: true, is_durable: false, ..node };
+        let nodes: Vec<Node> = plan.nodes().into_iter().map(adapt).collect();
         cluster::forget_logs(self.repo, &nodes);
         Ok(nodes)
     }
@@ -115,7 +117,7 @@ impl<'a> Testbed<'a> {
     pub(super) fn start_nodes(&self, nodes: &[Node]) -> Result<()> {
         for node in nodes {
             ensure!(!is_interrupted(), "interrupted");
-            cluster::forget_state(self.repo, node);
+            storage::delete(self.repo, node);
             cluster::start(self.repo, self.server, node).context(DrillError::Start)?;
         }
         Ok(())

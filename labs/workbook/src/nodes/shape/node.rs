@@ -18,6 +18,8 @@ pub(crate) struct Node {
     /// For a sentinel, the port of the master that it monitors.
     pub(crate) watches: Option<u16>,
     pub(crate) in_cluster: bool,
+    /// For a data node, whether it has an AOF and a configuration file.
+    pub(crate) is_durable: bool,
     /// Whether the node is a real `redis-server`.
     pub(crate) is_redis: bool,
     /// The labs for which the node runs the learner's code.

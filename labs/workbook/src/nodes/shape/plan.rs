@@ -122,6 +122,7 @@ impl Plan {
                 replica_of,
                 watches,
                 in_cluster: self.shape == Shape::Cluster,
+                is_durable: self.shape.is_durable(),
                 is_redis,
                 mine: if is_mine { self.mine.clone() } else { Vec::new() },
                 without: self.without.clone().filter(|_| is_mine),

@@ -1,0 +1,76 @@
+//! What a node keeps on disk, and therefore what survives a crash.
+
+use std::path::Path;
+use std::process::Command;
+use std::{fs, io};
+
+use terminal::say;
+
+use super::shape::{Node, Plan};
+use super::{nodes_folder, sentinels};
+use crate::repo::Repo;
+
+/// A durable node's configuration, in its directory.
+const CONFIG_FILE: &str = "redis.conf";
+
+/// The section that explains how a master's restart can empty its replicas.
+const EMPTY_RESTART_SECTION: &str = "ch01-one-replica.html#what-a-replica-does-not-give-you";
+
+/// Adds the arguments for a data node's persistence and role. They must precede all others.
+///
+/// A durable node has its role in a file, which the sentinels update with `CONFIG REWRITE`. With
+/// `--replicaof`, a promoted replica would restart as a replica of the old master, and copy its stale data.
+pub(super) fn configure(command: &mut Command, directory: &Path, node: &Node) -> io::Result<()> {
+    if node.is_durable {
+        let file = directory.join(CONFIG_FILE);
+        if !file.exists() {
+            let role = node.replica_of.map(|master| format!("replicaof 127.0.0.1 {master}\n"));
+            fs::write(&file, format!("appendonly yes\n{}", role.unwrap_or_default()))?;
+        }
+        command.arg(file);
+    } else if let Some(master) = node.replica_of {
+        command.args(["--replicaof", "127.0.0.1", &master.to_string()]);
+    }
+    Ok(())
+}
+
+/// Deletes a node's persistent files, so that it next starts without the old configuration and keys.
+pub(super) fn delete(repo: &Repo, node: &Node) {
+    let directory = nodes_folder(repo).join(&node.name);
+    for file in [CONFIG_FILE, sentinels::FILE, "nodes.conf", "dump.rdb"] {
+        let _ = fs::remove_file(directory.join(file));
+    }
+    let _ = fs::remove_dir_all(directory.join("appendonlydir"));
+}
+
+/// Deletes what earlier nodes have left behind, before a new plan is saved and its `nodes` start.
+pub(super) fn start_afresh(repo: &Repo, nodes: &[&Node]) {
+    if let Some(earlier) = Plan::load(repo) {
+        earlier.nodes().iter().for_each(|node| delete(repo, node));
+        say!("  Deleted the data of the earlier {}.", earlier.shape.label());
+    }
+    nodes.iter().for_each(|node| delete(repo, node));
+}
+
+/// The lines that warn of a shape in which a restart can lose data. Empty for a durable shape.
+pub(super) fn warning(plan: &Plan) -> String {
+    if plan.shape.is_durable() {
+        return String::new();
+    }
+    format!(
+        "  No AOF here: restarting a crashed master can erase the keys on all nodes.\n  \
+         Why: the book, {EMPTY_RESTART_SECTION}\n"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_warning_names_a_section_of_the_book() {
+        let (page, id) = EMPTY_RESTART_SECTION.split_once('#').unwrap();
+        let source = Repo::find().unwrap().path("book/src").join(page).with_extension("md");
+        assert!(fs::read_to_string(source).unwrap().contains(&format!("{{#{id}}}")));
+    }
+}

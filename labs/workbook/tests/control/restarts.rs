@@ -1,0 +1,86 @@
+//! What happens to the keys when nodes crash and restart, and after `down`.
+
+use crate::workbook::Workbook;
+
+/// Shell functions. `fill PORT VALUE` writes 100 keys, and `count PORT VALUE` reads them back.
+const FUNCTIONS: &str = r#"
+    fill() { seq 100 | sed "s/.*/SET key:& $2/" | ha-cli -c -p $1 > /dev/null; }
+    count() { echo "$(seq 100 | sed 's/^/GET key:/' | ha-cli -c -p $1 | grep -cx $2) $2 keys"; }
+    restart() {
+        for node; do cargo workbook cluster kill $node; done
+        cargo workbook cluster up
+    }
+"#;
+
+#[track_caller]
+fn expect(script: &str, expected: &[&str]) -> String {
+    Workbook::new().expect(&format!("{FUNCTIONS}{script}"), expected)
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_cluster_keeps_its_keys_when_nodes_restart() {
+    let script = r#"
+        serving() { for port in {7000..7005}; do await state:ok ha-cli -p $port CLUSTER INFO; done; }
+        cargo workbook cluster up --shape cluster; serving
+        fill 7000 old
+        restart master; serving; echo "one master: $(count 7000 old)"
+        restart 1 2; serving; echo "two masters: $(count 7000 old)"
+
+        await state=online ha-cli -p 7000 INFO replication
+        replica=$(ha-cli -p 7000 INFO replication | sed -n 's/^slave0.*port=\([0-9]*\).*/\1/p')
+        await link_status:up ha-cli -p $replica INFO replication
+        cargo workbook cluster kill 0; ha-cli -p $replica CLUSTER FAILOVER TAKEOVER
+        restart; await connected ha-cli -p 7000 ROLE; serving; echo "failover: $(count 7000 old)"
+
+        fill 7000 new
+        restart {0..5}; serving; echo "all: $(count 7000 new)""#;
+    let screen = expect(script, &["one master: 100", "two masters: 100", "failover: 100", "all: 100"]);
+    assert!(!screen.contains("No AOF"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_sentinel_group_keeps_its_keys_and_roles_until_down() {
+    let script = r#"
+        cargo workbook cluster up --shape sentinel
+        # Only the failover below may happen, however slow the restarts are.
+        for port in {7003..7005}; do ha-cli -p $port SENTINEL SET mymaster quorum 4; done
+        fill 7000 old
+        restart master; echo "master: $(count 7000 old)"
+
+        # The old master misses the new keys, so the promoted replica must not copy it again.
+        for port in 7001 7002; do await link_status:up ha-cli -p $port INFO replication; done
+        cargo workbook cluster kill master; await OK ha-cli -p 7003 SENTINEL FAILOVER mymaster
+        for log in target/cluster/sentinel-?.log; do await +switch-master cat $log; done
+        promoted=$(ha-cli -p 7003 SENTINEL GET-MASTER-ADDR-BY-NAME mymaster | tail -n 1)
+        echo "failover: $(count $promoted old)"
+        fill $promoted new
+        restart {1..5}; echo "all: $(count $promoted new) on a $(ha-cli -p $promoted ROLE)"
+
+        cargo workbook cluster down; ls target/cluster/master.log
+        echo "files: $(find target/cluster -name '*.aof*' -o -name '*.conf' | wc -l)""#;
+    let all = "all: 100 new keys on a master";
+    expect(script, &["master: 100", "failover: 100", all, "Deleted the nodes' data", "files: 0"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_pair_loses_its_keys_and_up_warns_of_it() {
+    let script = r#"
+        cargo workbook cluster up
+        fill 7000 old; await 100 ha-cli -p 7001 DBSIZE
+        restart master; await link_status:up ha-cli -p 7001 INFO replication
+        echo "replica: $(count 7001 old)""#;
+    expect(script, &["No AOF", "has crashed", "No AOF", "ch01-one-replica.html#", "replica: 0"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_new_plan_does_not_inherit_the_files_of_crashed_nodes() {
+    let script = r#"
+        cargo workbook cluster up; fill 7000 old; ha-cli -p 7000 SAVE
+        for node in 0 1; do cargo workbook cluster kill $node; done
+        cargo workbook cluster up --shape pair --port 7100; echo "master: $(count 7100 old)""#;
+    expect(script, &["Deleted the data of the earlier pair", "master: 0"]);
+}
