@@ -12,10 +12,19 @@
 //!   straight to the right node. `redis-cli` is redirected every time the node changes.
 //! - Within a transaction no redirection is followed. `redis-cli` follows, and the command then runs outside
 //!   of the transaction.
-//! - `--until TEXT` repeats a command until its output contains the text. `redis-cli` has no such option.
+//! - If the server has closed the connection between two commands, the second one uses a new connection. With
+//!   `-c`, a command with a key also finds the new master after a failover. A command that was sent and got
+//!   no reply is never sent again: its outcome is reported as unknown.
+//! - A lost connection aborts `MULTI` and `WATCH`, and commands are refused until `EXEC` or `DISCARD`. `WAIT`
+//!   is refused directly after a lost connection. `redis-cli` reconnects and runs the remaining commands.
+//! - A script on standard input stops with exit code 1 at the first command without a reply, and with `-e`
+//!   at the first error reply. `redis-cli` continues with the next line.
+//! - `--until TEXT` repeats a command until its output contains the text, even after a lost connection, so
+//!   use it only with commands that are safe to repeat. `redis-cli` has no such option.
+//! - The history is in `~/.ha-cli-history`. The prompt, passwords and key patterns accept only UTF-8.
 //! - A mistyped option gets an explanation and a suggestion.
-//! - Not supported: `--latency-dist`, `--intrinsic-latency`, `--lru-test`, `--rdb`, `--replica`, Lua
-//!   (`--eval`), TLS.
+//! - Not supported: `--latency-dist`, `--intrinsic-latency`, `--lru-test`, `--rdb`, `--functions-rdb`,
+//!   `--replica`, Lua (`--eval`, `--ldb`), TLS, `~/.redisclirc`, and options added after Redis 7.0.
 
 /// A `println!` that ignores a closed pipe, as in `ha-cli … | head`.
 macro_rules! outln {
@@ -25,12 +34,15 @@ macro_rules! outln {
 mod args;
 mod client;
 mod cluster;
+mod connection;
 mod docs;
 mod format;
 mod help;
 mod hints;
 mod interactive;
 mod interrupt;
+mod lines;
+mod output;
 mod pipe;
 mod reply_mode;
 mod session;
@@ -56,11 +68,13 @@ use survey::{Survey, SurveyOptions};
 /// Runs `ha-cli`. `args` excludes the program name.
 pub fn main(args: &[OsString]) -> ExitCode {
     let succeeded = match args::parse(args) {
-        Ok(invocation) => match (invocation.until().map(String::from), invocation) {
-            (Some(text), invocation) => until::run(&text, args, invocation.changes_cluster()),
-            (None, Invocation::Client(args)) => run_client(*args),
-            (None, Invocation::Cluster(args)) => cluster::run(*args),
-        },
+        Ok(invocation) => {
+            match (invocation.until().filter(|_| !until::is_attempt()).map(String::from), invocation) {
+                (Some(text), invocation) => until::run(&text, args, invocation.changes_cluster()),
+                (None, Invocation::Client(args)) => run_client(*args),
+                (None, Invocation::Cluster(args)) => cluster::run(*args),
+            }
+        }
         Err(error) => {
             // clap returns `--help` as an error, but it is not a failure.
             let _ = error.print();
@@ -75,11 +89,10 @@ fn run_client(mut args: ClientArgs) -> bool {
     if resolved.warn {
         warn_about_password();
     }
-    let mut command: Vec<Vec<u8>> = args.command.iter().map(|arg| arg.as_encoded_bytes().to_vec()).collect();
-    if let Err(why) = arg_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command) {
-        eprintln!("{why:#}");
-        return false;
+    if args.askpass {
+        args.login.password = ask_password();
     }
+    let Ok(command) = read_command(&args).inspect_err(|why| eprintln!("{why:#}")) else { return false };
     let settings = Settings::new(&args, resolved.db);
     if args.survey.tally {
         return tally::run(settings, args.sentinel);
@@ -89,15 +102,20 @@ fn run_client(mut args: ClientArgs) -> bool {
         session.into_client().is_some_and(|client| pipe::run(client, args.pipe_timeout))
     } else if args.survey != Survey::default() {
         let on_terminal = std::io::stdout().is_terminal();
-        let options = SurveyOptions { pattern: args.pattern, interval: args.interval, on_terminal };
+        let options = SurveyOptions {
+            pattern: args.pattern.or(args.quoted_pattern),
+            interval: args.interval,
+            on_terminal,
+        };
         session.into_client().is_some_and(|client| survey::run(client, &args.survey, &options))
+    } else if let Some(topic) = help::topic(&command) {
+        lines::print_help(&mut session, &topic)
     } else if !command.is_empty() {
-        session.run_repeatedly(&command)
+        session.repeat(&command, session.settings.repeat)
     } else if std::io::stdin().is_terminal() {
-        interactive::run(&mut session);
-        true
+        interactive::run(&mut session)
     } else {
-        session.run_lines(std::io::stdin().lock())
+        lines::run(&mut session, std::io::stdin().lock())
     }
 }
 
@@ -116,6 +134,28 @@ fn warn_about_password() {
     eprintln!(
         "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe."
     );
+}
+
+/// Reads a password from the terminal without showing it, or else from the first line of standard input.
+fn ask_password() -> Option<String> {
+    let terminal = console::Term::stderr();
+    if !(std::io::stdin().is_terminal() && terminal.is_term()) {
+        return std::io::stdin().lines().next()?.ok();
+    }
+    eprint!("Please input password: ");
+    terminal.read_secure_line().ok()
+}
+
+/// Builds the command from the command line. It is empty if none was given.
+fn read_command(args: &ClientArgs) -> Result<Vec<Vec<u8>>> {
+    if args.command.is_empty() {
+        return Ok(Vec::new());
+    }
+    let words = args.command.iter().map(|arg| arg.as_encoded_bytes());
+    let words = words.map(|word| if args.quoted_input { args::unquote(word) } else { Ok(word.to_vec()) });
+    let mut command = words.collect::<Result<_>>()?;
+    arg_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command)?;
+    Ok(command)
 }
 
 /// Reads standard input as the last argument (`-x`), or in place of the argument equal to `tag` (`-X`).

@@ -2,7 +2,9 @@
 
 use std::ffi::OsString;
 
-use clap::{Args, Parser};
+use anyhow::Context;
+use clap::{Arg, ArgAction, ArgGroup, ArgMatches, Args, CommandFactory, FromArgMatches, Parser};
+use solution_0::split_inline;
 
 use super::cluster::{ClusterArgs, options};
 use super::survey::Survey;
@@ -76,12 +78,15 @@ pub(super) struct Resolved {
 #[derive(Parser, Clone, Debug)]
 #[command(name = "ha-cli", version, disable_help_flag = true, arg_required_else_help = false)]
 #[command(after_help = "Clusters: `ha-cli --cluster help`. At the prompt: `help`, and Tab.")]
-#[command(mut_arg("until", |until| until.requires("command").conflicts_with_all(["stdin_is_last", "stdin_tag"])))]
+#[command(mut_arg("until", |until| until.requires("command").conflicts_with_all(["stdin_is_last", "stdin_tag", "askpass"])))]
 pub(super) struct ClientArgs {
     #[command(flatten)]
     pub(super) login: Login,
     #[command(flatten)]
     pub(super) wait: Wait,
+    /// Read the password from the terminal or from standard input
+    #[arg(long)]
+    pub(super) askpass: bool,
     /// Database number
     #[arg(short = 'n', value_name = "db", default_value_t = 0)]
     pub(super) db: u64,
@@ -106,6 +111,9 @@ pub(super) struct ClientArgs {
     /// Replace the argument equal to this word with standard input
     #[arg(short = 'X', value_name = "word")]
     pub(super) stdin_tag: Option<String>,
+    /// Parse each argument as a quoted string, with escapes such as \x00
+    #[arg(long)]
+    pub(super) quoted_input: bool,
     /// Exit with a failure code if the server replies with an error
     #[arg(short = 'e')]
     pub(super) error_is_failure: bool,
@@ -142,6 +150,9 @@ pub(super) struct ClientArgs {
     /// With --scan, --bigkeys, --memkeys or --hotkeys: only keys that match
     #[arg(long, value_name = "pattern")]
     pub(super) pattern: Option<String>,
+    /// Like --pattern, as a quoted string with escapes
+    #[arg(long, value_name = "pattern", value_parser = unquote_text, overrides_with = "pattern")]
+    pub(super) quoted_pattern: Option<String>,
     #[command(flatten)]
     pub(super) survey: Survey,
     /// With --tally: ask the sentinel at -h and -p for the master with this name
@@ -150,12 +161,26 @@ pub(super) struct ClientArgs {
     /// Manage a cluster: create, check, reshard, … (see `--cluster help`)
     #[arg(long, value_name = "command")]
     cluster: Option<String>,
+    /// Accepted for compatibility with redis-cli; has no effect
+    #[arg(long)]
+    verbose: bool,
     /// Print this help
-    #[arg(long, action = clap::ArgAction::HelpShort)]
+    #[arg(long, action = ArgAction::HelpShort)]
     help: Option<bool>,
     /// The command
     #[arg(trailing_var_arg = true, value_name = "command")]
     pub(super) command: Vec<OsString>,
+}
+
+/// Parses one word as the prompt does, with its quotes and escapes.
+pub(super) fn unquote(word: &[u8]) -> anyhow::Result<Vec<u8>> {
+    let words = split_inline(word).ok().filter(|words| words.as_args().iter().count() == 1);
+    let word = words.and_then(|words| words.as_args().iter().next().map(<[u8]>::to_vec));
+    word.context("Invalid quoted string")
+}
+
+fn unquote_text(word: &str) -> anyhow::Result<String> {
+    String::from_utf8(unquote(word.as_bytes())?).context("only UTF-8 is supported")
 }
 
 /// `yes` or `no`. Only the first letter is checked.
@@ -200,7 +225,11 @@ impl Invocation {
 pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
     let named = |args: &[OsString]| [&["ha-cli".into()], args].concat();
     let Some(sorted) = options::sort(args) else {
-        return Ok(Invocation::Client(Box::new(ClientArgs::try_parse_from(named(args))?)));
+        let args = if args == ["-h"] { named(&["--help".into()]) } else { named(args) };
+        let matches = client_parser().try_get_matches_from(args)?;
+        let mut client = ClientArgs::from_arg_matches(&matches)?;
+        override_uri(&mut client.login, &matches);
+        return Ok(Invocation::Client(Box::new(client)));
     };
     let cluster = ClusterArgs::try_parse_from(named(&sorted.args))?;
     for option in sorted.ignored {
@@ -209,10 +238,45 @@ pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
     Ok(Invocation::Cluster(Box::new(cluster)))
 }
 
+/// The parser for [`ClientArgs`], with the conventions of `redis-cli`: an option may be repeated, as happens
+/// with a shell alias, and its value may begin with a hyphen.
+fn client_parser() -> clap::Command {
+    let parser = ClientArgs::command();
+    let version = Arg::new("version").short('v').short_alias('V').long("version").action(ArgAction::Version);
+    // The tools exclude each other, except for `--memkeys` and `--memkeys-samples`.
+    let survey = parser.get_groups().filter(|group| group.get_id() == "Survey");
+    let tools: Vec<_> = survey.flat_map(ArgGroup::get_args).cloned().collect();
+    let tools_but = |name: &'static str| tools.iter().filter(move |tool| *tool != name);
+    parser
+        .args_override_self(true)
+        .disable_version_flag(true)
+        .arg(version.help("Print the version"))
+        .mut_args(|arg| {
+            let has_value = !arg.is_positional() && arg.get_action().takes_values();
+            arg.allow_hyphen_values(has_value)
+        })
+        .mut_group("Survey", |_| ArgGroup::new("Survey").args(tools_but("memkeys_samples")))
+        .group(ArgGroup::new("samples").args(tools_but("memkeys")))
+}
+
+/// Lets each option that follows `-u` override its part of the URI.
+fn override_uri(login: &mut Login, matches: &ArgMatches) {
+    let Some(uri) = &mut login.uri else { return };
+    let follows = |id: &str| {
+        matches.value_source(id) == Some(clap::parser::ValueSource::CommandLine)
+            && matches.index_of(id) > matches.index_of("uri")
+    };
+    if follows("host") {
+        uri.host.clone_from(&login.host);
+    }
+    uri.port.take_if(|_| follows("port"));
+    uri.user.take_if(|_| follows("user"));
+    uri.password.take_if(|_| follows("password"));
+    uri.db.take_if(|_| follows("db"));
+}
+
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     fn client(line: &str) -> ClientArgs {
@@ -226,7 +290,7 @@ mod tests {
 
     #[test]
     fn clap_definitions_are_valid() {
-        ClientArgs::command().debug_assert();
+        client_parser().debug_assert();
         ClusterArgs::command().debug_assert();
     }
 
@@ -272,6 +336,7 @@ mod tests {
             "--show-pushes perhaps",
             "--sentinel shop",
             "--tally --stat",
+            "--memkeys-samples 0 --stat",
             "--until PONG",
             "--until OK -x SET a",
         ] {

@@ -48,16 +48,33 @@ impl Client {
                 super::until::report_reply();
                 return Ok(frame);
             }
-            let mut chunk = [0; 16 * 1024];
-            match self.stream.read(&mut chunk) {
-                Ok(0) => {
-                    return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "Server closed the connection"));
-                }
-                Ok(count) => self.received.extend_from_slice(&chunk[..count]),
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(error),
-            }
+            self.receive()?;
         }
+    }
+
+    /// Reads from the socket once. The end of the stream is an error.
+    fn receive(&mut self) -> io::Result<()> {
+        let mut chunk = [0; 16 * 1024];
+        match self.stream.read(&mut chunk) {
+            Ok(0) => {
+                return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "Server closed the connection"));
+            }
+            Ok(count) => self.received.extend_from_slice(&chunk[..count]),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Checks, without sending or waiting, whether the server has closed an idle connection. Pushes may
+    /// precede the end of the stream, so this buffers all that has arrived.
+    pub(super) fn is_closed(&mut self) -> bool {
+        let mut result = self.stream.set_nonblocking(true);
+        while result.is_ok() {
+            result = self.receive();
+        }
+        self.stream.set_nonblocking(false).is_err()
+            || result.is_err_and(|error| error.kind() != io::ErrorKind::WouldBlock)
     }
 
     /// Builds the error for input that is not RESP, with a guess at what kind of server sent it.

@@ -13,10 +13,19 @@ clear, quit             clears the screen (Ctrl-L), exits (Ctrl-D)
 Tab completes a command's name. Ctrl-C discards the line, or cancels a blocked command.
 ";
 
+/// The topic of `help <topic>`, or `None` for any other command.
+pub(super) fn topic(command: &[Vec<u8>]) -> Option<String> {
+    let (name, words) = command.split_first()?;
+    let is_help = name.eq_ignore_ascii_case(b"help") || name == b"?";
+    is_help.then(|| String::from_utf8_lossy(&words.join(&b' ')).into_owned())
+}
+
 /// The output of `help <topic>`.
 pub(super) fn about(docs: Option<&Docs>, topic: &str) -> String {
     let Some(docs) = docs.filter(|docs| !docs.commands.is_empty()) else {
-        return format!("{GENERAL}(This server does not describe its commands.)\n");
+        return format!(
+            "{GENERAL}(This server does not describe its commands, is not connected, or needs AUTH.)\n"
+        );
     };
     if topic.is_empty() {
         let groups: BTreeSet<&str> = docs.commands.values().map(|doc| doc.group.as_str()).collect();

@@ -10,7 +10,7 @@ use super::docs::Docs;
 
 /// Completes command names, and shows the remaining arguments in grey after the cursor.
 pub(super) struct Hints {
-    docs: Docs,
+    pub(super) docs: Docs,
     /// Set by `:set hints`, cleared by `:set nohints`.
     pub(super) shown: bool,
     coloured: bool,
@@ -37,10 +37,6 @@ impl Hints {
             shown: true,
             coloured: std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty()),
         }
-    }
-
-    pub(super) fn docs(&self) -> &Docs {
-        &self.docs
     }
 
     /// The arguments that are still missing from this line.

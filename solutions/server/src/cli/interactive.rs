@@ -1,34 +1,47 @@
+//! The prompt, with its history.
+
+use std::io;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use core_types::Endpoint;
 use rustyline::error::ReadlineError;
-use rustyline::history::FileHistory;
+use rustyline::history::{FileHistory, History};
 use rustyline::{CompletionType, Config, Editor};
-use solution_0::split_inline;
 
 use super::docs::Docs;
 use super::format::Style;
 use super::help;
 use super::hints::Hints;
-use super::reply_mode::take_repetition;
+use super::lines::{self, Line};
 use super::session::Session;
 use crate::clock::instant;
 
 /// A command's duration is printed if it takes at least this long.
 const SLOW: Duration = Duration::from_millis(500);
 
+/// The commands, options and settings that a password can follow.
+const BEFORE_PASSWORD: [&str; 10] = [
+    "auth",
+    "auth2",
+    "setuser",
+    "requirepass",
+    "masterauth",
+    "primaryauth",
+    "auth-pass",
+    "sentinel-pass",
+    "tls-key-file-pass",
+    "tls-client-key-file-pass",
+];
+
 type Prompt = Editor<Hints, FileHistory>;
 
-/// Runs the prompt until the user quits.
-pub(super) fn run(session: &mut Session) {
+/// Runs the prompt until the user quits. Returns false if the terminal fails.
+pub(super) fn run(session: &mut Session) -> bool {
     // Disable bracketed paste, which would deliver several pasted commands as one line.
     let config = Config::builder().bracketed_paste(false).auto_add_history(false);
     let config = config.completion_type(CompletionType::List).build();
-    let Ok(mut editor) = Prompt::with_config(config) else {
-        session.run_lines(std::io::stdin().lock());
-        return;
-    };
-    let history = std::env::home_dir().map(|home| home.join(".ha-cli-history"));
+    let Ok(mut editor) = Prompt::with_config(config) else { return lines::run(session, io::stdin().lock()) };
+    let history = history_path();
     if let Some(path) = &history {
         // The file does not exist on the first run.
         let _ = editor.load_history(path);
@@ -36,12 +49,24 @@ pub(super) fn run(session: &mut Session) {
     session.interrupt.listen();
     session.print_redirects = true;
     session.connect();
-    editor.set_helper(Some(Hints::new(fetch_docs(session))));
-    loop {
-        match editor.readline(&prompt(session)) {
+    editor.set_helper(Some(Hints::new(Docs::default())));
+    let mut logins_at_last_fetch = 0;
+    while session.is_output_open() {
+        if let Some(hints) = editor.helper_mut()
+            && hints.docs.commands.is_empty()
+            && session.logins > logins_at_last_fetch
+        {
+            logins_at_last_fetch = session.logins;
+            hints.docs = session.fetch_docs();
+        }
+        match editor.readline(&session.prompt()) {
             Ok(line) => {
-                if !line.trim().is_empty() && !holds_a_password(&line) {
+                if !line.trim().is_empty() {
                     let _ = editor.add_history_entry(line.as_str());
+                    // Save at once, because the terminal may be closed while the command runs.
+                    if let Some(path) = &history {
+                        save(&line, path);
+                    }
                 }
                 if !execute_line(session, &mut editor, &line) {
                     break;
@@ -49,83 +74,82 @@ pub(super) fn run(session: &mut Session) {
             }
             // As in a shell, Ctrl-C discards the line and Ctrl-D exits.
             Err(ReadlineError::Interrupted) => {}
-            Err(_) => break,
+            Err(ReadlineError::Eof) => break,
+            Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
+                #[cfg(unix)]
+                discard_pending_input();
+                // The editor leaves its hint on the screen.
+                if console::user_attended() {
+                    let _ = console::Term::stdout().clear_to_end_of_screen();
+                }
+                eprintln!("Error: The input is not UTF-8, and was discarded.");
+                eprintln!(r#"Set the terminal to UTF-8, or write the bytes as in "\xd6\xd0"."#);
+            }
+            Err(error) => {
+                eprintln!("Error: cannot read from the terminal: {error}");
+                return false;
+            }
         }
     }
-    if let Some(path) = &history {
-        let _ = editor.save_history(path);
+    true
+}
+
+/// Discards the rest of a paste, which could otherwise continue in the middle of a line.
+#[cfg(unix)]
+fn discard_pending_input() {
+    use rustix::io::{ioctl_fionread, read};
+    while ioctl_fionread(io::stdin()).is_ok_and(|pending| pending > 0)
+        && read(io::stdin(), &mut [0; 1024]).is_ok()
+    {}
+}
+
+/// `None` if the user has turned off the history of `redis-cli`. We do not share its file, whose format
+/// differs.
+fn history_path() -> Option<PathBuf> {
+    let is_off = std::env::var_os("REDISCLI_HISTFILE").is_some_and(|path| path == "/dev/null");
+    std::env::home_dir().filter(|_| !is_off).map(|home| home.join(".ha-cli-history"))
+}
+
+/// Appends a line to the history file. The editor's own history is never saved, because it has passwords.
+fn save(line: &str, path: &Path) {
+    if !holds_a_password(line) {
+        let mut history = FileHistory::new();
+        // The prompt must also work with a read-only home directory.
+        let _ = history.add(line).and_then(|_| history.append(path));
     }
 }
 
-fn prompt(session: &Session) -> String {
-    if !session.is_connected() {
-        return "not connected> ".into();
-    }
-    let settings = &session.settings;
-    let db = if settings.db > 0 { format!("[{}]", settings.db) } else { String::new() };
-    let transaction = if session.in_transaction { "(TX)" } else { "" };
-    format!("{}{db}{transaction}> ", settings.show(&session.here))
-}
-
-/// True if the line may contain a password. Such lines are not saved in the history.
+/// True if the line may contain a password. The line is not parsed as a command, because a mistyped command
+/// contains the password too.
 fn holds_a_password(line: &str) -> bool {
-    let line = line.to_ascii_lowercase();
-    let is_auth = line.trim_start().starts_with("auth");
-    is_auth || ["requirepass", "masterauth", " auth ", " setuser "].iter().any(|arg| line.contains(arg))
-}
-
-/// Fetches `COMMAND DOCS`. The result is empty if the server does not support it.
-fn fetch_docs(session: &mut Session) -> Docs {
-    session.ask(&["COMMAND", "DOCS"]).map(|answer| Docs::read(&answer)).unwrap_or_default()
+    let line = line.trim().to_ascii_lowercase();
+    let words = line.split(|ch: char| ch.is_whitespace() || "\"'=".contains(ch));
+    line.starts_with("auth") || words.rev().skip(1).any(|word| BEFORE_PASSWORD.contains(&word))
 }
 
 /// Executes one line of input. Returns false to exit.
 fn execute_line(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
-    let Ok(args) = split_inline(line.as_bytes()) else {
-        outln!("Invalid argument(s)");
-        return true;
-    };
-    let mut command: Vec<Vec<u8>> = args.as_args().iter().map(<[u8]>::to_vec).collect();
-    let Some(first) = command.first() else { return true };
-    match first.to_ascii_lowercase().as_slice() {
-        b"quit" | b"exit" => return false,
-        b"clear" => drop(editor.clear_screen()),
-        b"help" | b"?" => {
-            let args: Vec<_> = command[1..].iter().map(|arg| String::from_utf8_lossy(arg)).collect();
-            print!("{}", help::about(editor.helper().map(Hints::docs), &args.join(" ")));
+    let hints = editor.helper_mut().expect("the helper is set before the first prompt");
+    match Line::parse(line.as_bytes()) {
+        Line::Empty => {}
+        Line::Invalid(error) => outln!("{error}"),
+        Line::Quit => return false,
+        Line::Clear => drop(editor.clear_screen()),
+        Line::Help(topic) => outln!("{}", help::about(Some(&hints.docs), &topic).trim_end()),
+        Line::ShowHints(shown) => hints.shown = shown,
+        Line::Connect(address) => {
+            hints.docs = Docs::default();
+            session.go_to(address);
         }
-        b":set" => match (command.get(1).map(Vec::as_slice), editor.helper_mut()) {
-            (Some(b"hints"), Some(hints)) => hints.shown = true,
-            (Some(b"nohints"), Some(hints)) => hints.shown = false,
-            _ => outln!("`:set hints` or `:set nohints`"),
-        },
-        b"connect" if command.len() == 3 => {
-            let port = std::str::from_utf8(&command[2]).ok().and_then(|port| port.parse().ok());
-            match port {
-                None => outln!("Invalid port"),
-                Some(port) => {
-                    let host = String::from_utf8_lossy(&command[1]).into_owned();
-                    if session.go_to(Endpoint { host, port }) {
-                        let docs = fetch_docs(session);
-                        editor.set_helper(Some(Hints::new(docs)));
-                    }
-                }
-            }
-        }
-        _ => {
-            let times = take_repetition(&mut command);
-            run_timed(session, &command, times);
-        }
+        Line::Command { args, times } => run_timed(session, &args, times),
     }
     true
 }
 
 fn run_timed(session: &mut Session, command: &[Vec<u8>], times: u32) {
     let start = instant();
-    for _ in 0..times {
-        if !session.run(command) || session.interrupted {
-            return;
-        }
+    if !session.repeat(command, Some(times.into())) {
+        return;
     }
     let elapsed = start.elapsed();
     if elapsed >= SLOW && session.settings.style == Style::Pretty {

@@ -30,7 +30,7 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    /// `db` is the database from the URI, which overrides `-n`.
+    /// `db` is the database from the URI, which overrides an earlier `-n`.
     pub(super) fn new(args: &ClientArgs, db: Option<u64>) -> Settings {
         let on_terminal = std::io::stdout().is_terminal();
         let json = args.json || args.quoted_json;

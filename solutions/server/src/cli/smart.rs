@@ -35,9 +35,14 @@ impl Smart {
         Smart { cache: Cache::new([start]), redirected: false, keys: BTreeMap::new() }
     }
 
-    /// The number of known nodes.
-    pub(super) fn node_count(&self) -> usize {
-        self.cache.places.len()
+    /// The addresses of all known nodes.
+    pub(super) fn nodes(&self) -> &[Endpoint] {
+        &self.cache.places
+    }
+
+    /// Whether commands are routed by their slot, which begins with the first `MOVED`.
+    pub(super) fn is_routing(&self) -> bool {
+        self.redirected
     }
 
     /// Creates a request for the slot's master, or for `here` if the master is unknown.
@@ -54,7 +59,7 @@ impl Smart {
 
     /// Fetches the slot table if it is stale.
     pub(super) fn refresh(&mut self, client: &mut Client, here: &Endpoint) {
-        if !(self.redirected && self.cache.stale) {
+        if !self.cache.stale {
             return;
         }
         // If this fails, keep the old table: redirections correct it slot by slot.
@@ -64,18 +69,18 @@ impl Smart {
         }
     }
 
-    /// The slot of a command's first key. Always `None` before the first redirection.
+    /// The slot of a command's first key.
     pub(super) fn slot_of(&mut self, client: &mut Client, command: &[Vec<u8>]) -> Option<Slot> {
-        if !self.redirected {
-            return None;
-        }
         let name = command[0].to_ascii_lowercase();
         let rule = match self.keys.get(&name) {
             Some(rule) => *rule,
             None => {
                 let answer = client.call(&[b"COMMAND".as_slice(), b"INFO", &name]).ok()?;
                 let rule = KeysAt::read(&answer);
-                self.keys.insert(name, rule);
+                // An error such as `NOAUTH` says nothing about the command.
+                if !matches!(answer, Frame::Error(_)) {
+                    self.keys.insert(name, rule);
+                }
                 rule
             }
         };

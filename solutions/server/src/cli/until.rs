@@ -25,7 +25,7 @@ const REPLY_MARK: u8 = 0;
 
 const NO_REPLY: &str = "The server has not replied";
 
-/// How many characters of a reply a notice shows.
+/// How many characters of a reply a notice shows, if no line has the awaited field.
 const EXCERPT_WIDTH: usize = 80;
 
 /// The time limits of a wait.
@@ -53,7 +53,6 @@ const LIMITS: Limits = Limits {
 /// Waits for `text`. `args` is the whole command line, without the program name. An attempt that
 /// `changes_cluster` is ended only at the deadline, because it could leave a slot half migrated.
 pub(super) fn run(text: &str, args: &[OsString], changes_cluster: bool) -> bool {
-    let args = without_option(args);
     let limits = Limits {
         attempt: if changes_cluster { LIMITS.total } else { LIMITS.attempt },
         mismatch: LIMITS.mismatch.filter(|_| io::stderr().is_terminal()),
@@ -70,21 +69,15 @@ pub(super) fn run(text: &str, args: &[OsString], changes_cluster: bool) -> bool 
 pub(super) fn report_reply() {
     static FIRST: Once = Once::new();
     FIRST.call_once(|| {
-        if std::env::var_os(REPORT_REPLY).is_some() {
+        if is_attempt() {
             let _ = io::stderr().write_all(&[REPLY_MARK]);
         }
     });
 }
 
-fn without_option(args: &[OsString]) -> Vec<OsString> {
-    let is_option = |arg: &OsString| arg == "--until" || arg.as_encoded_bytes().starts_with(b"--until=");
-    let mut args = args.to_vec();
-    if let Some(index) = args.iter().position(is_option)
-        && args.remove(index) == "--until"
-    {
-        args.remove(index);
-    }
-    args
+/// Whether this process is an attempt, which ignores `--until` and runs the command once.
+pub(super) fn is_attempt() -> bool {
+    std::env::var_os(REPORT_REPLY).is_some()
 }
 
 /// A wait in progress.
@@ -204,11 +197,16 @@ impl<'a> Wait<'a> {
     }
 }
 
-/// Shortens a reply to one line. If `text` is a `field:value`, as in `INFO`, that is the line with the field.
+/// Shortens a reply to one line. If `text` names fields, as in `role:master` or `slaves=2,sentinels=3`, that
+/// is the whole line that matches the most of it, or else the first line with one of the fields.
 fn excerpt(reply: &str, text: &str) -> String {
-    let field = text.rfind([':', '=']).map(|separator| &text[..=separator]);
-    let line = field.and_then(|field| reply.lines().find(|line| line.contains(field)));
-    let mut excerpt = line.unwrap_or(reply).split_whitespace().collect::<Vec<_>>().join(" ");
+    let prefixes = text.rmatch_indices([':', '=']).map(|(separator, _)| &text[..=separator]);
+    let fields = text.split_inclusive([',', ':', '=']).filter(|part| part.ends_with([':', '=']));
+    if let Some(line) = prefixes.chain(fields).find_map(|part| reply.lines().find(|line| line.contains(part)))
+    {
+        return line.trim().into();
+    }
+    let mut excerpt = reply.split_whitespace().collect::<Vec<_>>().join(" ");
     if let Some((end, _)) = excerpt.char_indices().nth(EXCERPT_WIDTH) {
         excerpt.replace_range(end.., "…");
     }
@@ -242,14 +240,6 @@ fn events(child: &mut Child) -> Receiver<Event> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_the_option_is_removed_from_an_attempt() {
-        let words = |line: &str| line.split(' ').map(OsString::from).collect::<Vec<_>>();
-        for line in ["-c --until up GET --until", "-c --until=up GET --until"] {
-            assert_eq!(without_option(&words(line)), words("-c GET --until"));
-        }
-    }
 
     /// Waits for a script to print "up". Returns the error, if any, and the notices.
     #[cfg(unix)]
@@ -319,6 +309,11 @@ mod tests {
         let info = "role:slave\r\nmaster_link_status:down\r\n";
         assert_eq!(excerpt(info, "status:up"), "master_link_status:down");
         assert_eq!(excerpt(info, "state:ok"), "role:slave master_link_status:down");
+        let line =
+            "master0:name=shop-in-frankfurt,status=ok,address=192.168.100.100:7100,slaves=1,sentinels=2";
+        for text in ["sentinels=3", "slaves=2,sentinels=3", "7101,slaves=1"] {
+            assert_eq!(excerpt(&format!("sentinel_masters:1\r\n{line}\r\n"), text), line);
+        }
         assert_eq!(excerpt(&"é".repeat(200), "up"), "é".repeat(EXCERPT_WIDTH) + "…");
     }
 

@@ -3,6 +3,7 @@
 mod cli;
 mod cli_cluster;
 mod cli_repair;
+mod cli_session;
 mod distribution;
 mod lifecycle;
 mod ordinary_files;
