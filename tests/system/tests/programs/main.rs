@@ -4,6 +4,7 @@ mod cli;
 mod cli_cluster;
 mod cli_repair;
 mod cli_session;
+mod cluster_prompts;
 mod distribution;
 mod lifecycle;
 mod ordinary_files;

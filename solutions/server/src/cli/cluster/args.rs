@@ -19,7 +19,7 @@ pub(in crate::cli) struct ClusterArgs {
     pub(super) login: Login,
     #[command(flatten)]
     pub(in crate::cli) wait: Wait,
-    /// Skip the confirmation prompt
+    /// Skip the confirmation prompt (or set REDISCLI_CLUSTER_YES=1)
     #[arg(long = "cluster-yes", global = true)]
     pub(super) yes: bool,
     /// Read the password from the terminal or from standard input

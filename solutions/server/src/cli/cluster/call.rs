@@ -34,7 +34,7 @@ pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Argv)
     for (at, reply) in nodes.iter().zip(replies) {
         match reply {
             Ok(reply) => outln!("{at}: {}", String::from_utf8_lossy(&raw(&reply, b"\n"))),
-            Err(error) => outln!("{at}: Failed! {}", crate::reason(&error)),
+            Err(error) => outln!("{at}: Failed! {error}"),
         }
     }
     Ok(())
@@ -54,7 +54,7 @@ pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> 
         let problem = replies.into_iter().find_map(|reply| match reply {
             Ok(Frame::Error(why)) => Some(why),
             Ok(_) => None,
-            Err(error) => Some(crate::reason(&error)),
+            Err(error) => Some(error.to_string()),
         });
         match problem {
             None => {

@@ -45,13 +45,15 @@ pub(super) fn remark(text: impl Display) {
 
 /// Prompts for one line. Returns `None` at the end of the input.
 pub(super) fn ask(question: impl Display) -> Option<String> {
-    print!("{question} ");
-    let _ = io::stdout().flush();
-    let mut line = String::new();
-    match io::stdin().lock().read_line(&mut line) {
-        Ok(0) | Err(_) => None,
-        Ok(_) => Some(line.trim().to_owned()),
+    // Unlike `print!`, this does not panic if the pipe is closed.
+    let mut stdout = io::stdout();
+    let _ = write!(stdout, "{question} ").and_then(|()| stdout.flush());
+    // Read bytes, because a line that is not UTF-8 is only a wrong answer.
+    let line = io::stdin().lock().split(b'\n').next().and_then(Result::ok);
+    if line.is_none() {
+        outln!("");
     }
+    line.map(|line| String::from_utf8_lossy(&line).trim().to_owned())
 }
 
 /// Reads a password, without echo on a terminal.

@@ -41,6 +41,7 @@ pub(super) fn create(
     if !console::confirm(yes, "Can I set the above configuration?") {
         return Err("Nothing has been changed.".into());
     }
+    links.disconnect();
     assign_slots(links, nodes, &layout)?;
     console::step("Nodes configuration updated");
     console::step("Assign a different config epoch to each node");

@@ -1,6 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::time::Duration;
+use std::{fmt, io};
 
 use core_types::{Endpoint, Frame};
 
@@ -19,6 +19,24 @@ pub(super) fn argv(text: impl AsRef<str>) -> Argv {
     text.as_ref().split(' ').map(|arg| arg.as_bytes().to_vec()).collect()
 }
 
+/// Why a command has no reply.
+#[derive(Clone, Debug)]
+pub(super) enum LinkError {
+    /// Connecting or logging in failed, so the command was not executed.
+    Unsent(String),
+    /// The command may have been executed.
+    Unanswered(String),
+}
+
+impl fmt::Display for LinkError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LinkError::Unsent(why) => f.write_str(why),
+            LinkError::Unanswered(why) => write!(f, "{why}. The outcome of the command is unknown."),
+        }
+    }
+}
+
 /// Connections to the nodes, opened on first use.
 pub(super) struct Links {
     /// Our credentials. `MIGRATE` passes them on to the target.
@@ -33,6 +51,12 @@ impl Links {
     pub(super) fn new(login: Login, moving: Moving, connect_timeout: Duration) -> Links {
         let connect_timeout = Some(connect_timeout).filter(|timeout| !timeout.is_zero());
         Links { login, moving, connect_timeout, open: BTreeMap::new() }
+    }
+
+    /// Closes all connections. Call this after a prompt: while the user was thinking, a node may have
+    /// restarted, or closed its idle clients.
+    pub(super) fn disconnect(&mut self) {
+        self.open.clear();
     }
 
     fn client(&mut self, at: &Endpoint) -> io::Result<&mut Client> {
@@ -89,7 +113,7 @@ impl Links {
         let replies = self.round(commands.into_iter().map(|command| (at.clone(), command)).collect());
         // No `SELECT 0` is needed after an I/O error: the next connection starts in database 0.
         let replies =
-            replies.into_iter().collect::<io::Result<_>>().map_err(|error| unreachable_text(at, &error))?;
+            replies.into_iter().collect::<Result<_, _>>().map_err(|error| unreachable_text(at, &error))?;
         if db != 0 {
             self.must(at, "SELECT 0")?;
         }
@@ -97,13 +121,10 @@ impl Links {
     }
 
     /// Pipelines commands to several nodes, which then work in parallel. Returns the replies in the order of
-    /// the commands. A broken connection is reopened on its next use.
-    pub(super) fn round(&mut self, commands: Vec<(Endpoint, Argv)>) -> Vec<io::Result<Frame>> {
-        let mut broken: BTreeMap<Endpoint, (io::ErrorKind, String)> = BTreeMap::new();
+    /// the commands. A broken connection is reopened on its next use, but no command is sent again.
+    pub(super) fn round(&mut self, commands: Vec<(Endpoint, Argv)>) -> Vec<Result<Frame, LinkError>> {
+        let mut broken = BTreeMap::new();
         let mut used = BTreeSet::new();
-        let note = |broken: &mut BTreeMap<_, _>, at: &Endpoint, error: &io::Error| {
-            broken.insert(at.clone(), (error.kind(), error.to_string()));
-        };
         for (at, command) in &commands {
             if broken.contains_key(at) {
                 continue;
@@ -113,25 +134,28 @@ impl Links {
                     client.queue(command);
                     used.insert(at.clone());
                 }
-                Err(error) => note(&mut broken, at, &error),
+                Err(error) => {
+                    broken.insert(at.clone(), LinkError::Unsent(describe(&error)));
+                }
             }
         }
         for at in &used {
             if let Some(client) = self.open.get_mut(at)
                 && let Err(error) = client.flush()
             {
-                note(&mut broken, at, &error);
+                broken.insert(at.clone(), LinkError::Unanswered(describe(&error)));
             }
         }
         let mut replies = Vec::with_capacity(commands.len());
         for (at, _) in &commands {
-            if let Some((kind, text)) = broken.get(at) {
-                replies.push(Err(io::Error::new(*kind, text.clone())));
+            if let Some(error) = broken.get(at) {
+                replies.push(Err(error.clone()));
                 continue;
             }
             let reply = self.open.get_mut(at).expect("a command was sent to it").next_reply();
+            let reply = reply.map_err(|error| LinkError::Unanswered(describe(&error)));
             if let Err(error) = &reply {
-                note(&mut broken, at, error);
+                broken.insert(at.clone(), error.clone());
             }
             replies.push(reply);
         }
@@ -143,10 +167,14 @@ impl Links {
 }
 
 /// The error message for a node that cannot be reached.
-pub(super) fn unreachable_text(at: &Endpoint, error: &io::Error) -> String {
-    match error.kind() {
-        // The command was sent, but the read timed out.
-        io::ErrorKind::WouldBlock => format!("No answer from Redis at {at}"),
-        _ => format!("Could not connect to Redis at {at}: {}", reason(error)),
+pub(super) fn unreachable_text(at: &Endpoint, error: &LinkError) -> String {
+    match error {
+        LinkError::Unsent(why) => format!("Could not connect to Redis at {at}: {why}"),
+        LinkError::Unanswered(why) => format!("No answer from Redis at {at}: {why}"),
     }
+}
+
+/// The text of an error. Unix would report a read timeout as "Resource temporarily unavailable".
+fn describe(error: &io::Error) -> String {
+    if error.kind() == io::ErrorKind::WouldBlock { "Timed out".into() } else { reason(error) }
 }

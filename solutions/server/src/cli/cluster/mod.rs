@@ -15,7 +15,8 @@
 //! - On Valkey, `fix` refuses a slot that is split over several masters and has no single owner.
 //! - `--cluster-search-multiple-owners` also notices stranded keys that Redis 8.8 leaves out of
 //!   `CLUSTER COUNTKEYSINSLOT`.
-//! - A node ID may be shortened to a unique prefix.
+//! - A node ID may be shortened to a unique prefix, except for `del-node`.
+//! - After an unknown node ID, `reshard` asks again. `redis-cli` exits.
 //! - Before it changes a cluster, and after it has moved slots, it waits up to ten seconds until the nodes
 //!   agree and all masters are serving. With `redis-cli`, a second command may come too early.
 //! - It moves and counts the keys of all databases, which a Valkey 9 cluster may have. It refuses to begin if
@@ -79,6 +80,7 @@ pub(super) fn run(mut args: ClusterArgs) -> bool {
     if args.askpass {
         args.login.password = console::ask_password();
     }
+    args.yes |= std::env::var_os("REDISCLI_CLUSTER_YES").is_some_and(|value| value == "1");
     match perform(args) {
         Ok(()) => true,
         Err(Failure::Reported) => false,

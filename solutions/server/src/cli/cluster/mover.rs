@@ -3,6 +3,9 @@
 //! Each transfer is a state machine with one command in flight, so its steps stay in order. The commands of
 //! all active transfers are pipelined: a node receives them in one batch, and writes `nodes.conf` only once.
 //!
+//! A step without a reply is repeated, although it may have been executed. That is safe because every step is
+//! idempotent: `SETSLOT` sets a state, and `MIGRATE` skips the keys that have already left the source.
+//!
 //! Two nodes must never migrate to each other at the same time, because `MIGRATE` blocks the source until the
 //! target replies. In a plan, each node is only a source or only a target, so this cannot happen.
 
@@ -17,7 +20,7 @@ use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 
 use super::console::{self, Failure};
 use super::keys::{self, KeyMove};
-use super::links::{Argv, Links, argv, unreachable_text};
+use super::links::{Argv, LinkError, Links, argv, unreachable_text};
 use super::stop;
 use super::view::{View, wait_until};
 use crate::clock::pause;
@@ -155,7 +158,7 @@ impl Mover<'_> {
             .collect();
         let addresses: Vec<Endpoint> = orders.iter().map(|(address, _)| address.clone()).collect();
         let replies = self.links.round(orders);
-        let outcome = |(reply, address): (std::io::Result<Frame>, &Endpoint)| match reply {
+        let outcome = |(reply, address): (Result<Frame, LinkError>, &Endpoint)| match reply {
             // A node that becomes a replica unblocks its waiting clients. Retry the command.
             Ok(Frame::Error(text)) if text.starts_with("UNBLOCKED") => {
                 (Told::Lost, format!("{address} replied: {text}"))

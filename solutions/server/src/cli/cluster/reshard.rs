@@ -1,5 +1,7 @@
 //! `reshard`: moves slots from one or more masters to another.
 
+use std::fmt::Display;
+
 use clap::Args;
 use core_types::{NodeId, Slot};
 use node::layers::redirection::{Move, Share, reshard};
@@ -58,6 +60,7 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(),
     if !console::confirm(yes, "Do you want to proceed with the proposed reshard plan?") {
         return Err("Nothing has been moved.".into());
     }
+    links.disconnect();
     execute(links, view, &plan)
 }
 
@@ -90,6 +93,10 @@ fn show_plan(plan: &[Move<NodeId>]) {
     }
 }
 
+fn ask(question: impl Display) -> Result<String, Failure> {
+    console::ask(question).ok_or_else(|| "The input has ended. Nothing has been moved.".into())
+}
+
 fn number_of_slots(options: &Options) -> Result<usize, Failure> {
     let allowed = 1..=usize::from(Slot::COUNT);
     if let Some(count) = options.slots {
@@ -97,8 +104,8 @@ fn number_of_slots(options: &Options) -> Result<usize, Failure> {
         return if allowed.contains(&count) { Ok(count) } else { Err(wrong().into()) };
     }
     loop {
-        let answer = console::ask(format!("How many slots do you want to move (from 1 to {})?", Slot::COUNT));
-        match answer.ok_or(Failure::Reported)?.parse() {
+        let answer = ask(format!("How many slots do you want to move (from 1 to {})?", Slot::COUNT));
+        match answer?.parse() {
             Ok(count) if allowed.contains(&count) => return Ok(count),
             _ => {}
         }
@@ -110,7 +117,7 @@ fn target<'a>(view: &'a View, options: &Options) -> Result<&'a Member, Failure> 
         return master(view, id);
     }
     loop {
-        let id = console::ask("What is the receiving node ID?").ok_or(Failure::Reported)?;
+        let id = ask("What is the receiving node ID?")?;
         match master(view, &id) {
             Ok(master) => return Ok(master),
             Err(Failure::Because(why)) => console::remark(why),
@@ -132,7 +139,7 @@ pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member, Failure
 fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec<&'a Member>, Failure> {
     let ids: Vec<String> = match &options.from {
         Some(from) => from.split(',').map(str::to_owned).collect(),
-        None => ask_for_sources()?,
+        None => ask_for_sources(view, target)?,
     };
     let mut sources: Vec<&Member> = Vec::new();
     for word in &ids {
@@ -140,10 +147,7 @@ fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec
             let owners = view.masters().filter(|master| master.id != target.id && !master.slots.is_empty());
             return Ok(owners.collect());
         }
-        let source = master(view, word)?;
-        if source.id == target.id {
-            return Err("It is not possible to use the target node as source node.".into());
-        }
+        let source = source(view, word, target)?;
         if !sources.iter().any(|known| known.id == source.id) {
             sources.push(source);
         }
@@ -151,17 +155,30 @@ fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec
     if sources.is_empty() { Err("No source nodes given, operation aborted.".into()) } else { Ok(sources) }
 }
 
-fn ask_for_sources() -> Result<Vec<String>, Failure> {
+fn source<'a>(view: &'a View, id: &str, target: &Member) -> Result<&'a Member, Failure> {
+    let source = master(view, id)?;
+    if source.id == target.id {
+        return Err("It is not possible to use the target node as source node.".into());
+    }
+    Ok(source)
+}
+
+/// Checks each answer at once, so that a wrong one does not discard the others.
+fn ask_for_sources(view: &View, target: &Member) -> Result<Vec<String>, Failure> {
     outln!("Please enter all the source node IDs.");
     outln!("  Type 'all' to use all the nodes as source nodes for the hash slots.");
     outln!("  Type 'done' once you entered all the source nodes IDs.");
     let mut ids = Vec::new();
     loop {
-        match console::ask(format!("Source node #{}:", ids.len() + 1)).ok_or(Failure::Reported)?.as_str() {
+        match ask(format!("Source node #{}:", ids.len() + 1))?.as_str() {
             "done" => return Ok(ids),
             "all" => return Ok(vec!["all".into()]),
             "" => {}
-            word => ids.push(word.to_owned()),
+            id => match source(view, id, target) {
+                Ok(_) => ids.push(id.to_owned()),
+                Err(Failure::Because(why)) => console::remark(why),
+                Err(Failure::Reported) => {}
+            },
         }
     }
 }
