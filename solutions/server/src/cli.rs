@@ -101,12 +101,8 @@ fn run_client(mut args: ClientArgs) -> bool {
     if args.pipe {
         session.into_client().is_some_and(|client| pipe::run(client, args.pipe_timeout))
     } else if args.survey != Survey::default() {
-        let on_terminal = std::io::stdout().is_terminal();
-        let options = SurveyOptions {
-            pattern: args.pattern.or(args.quoted_pattern),
-            interval: args.interval,
-            on_terminal,
-        };
+        let pattern = args.pattern.or(args.quoted_pattern);
+        let options = SurveyOptions { pattern, settings: session.settings.clone() };
         session.into_client().is_some_and(|client| survey::run(client, &args.survey, &options))
     } else if let Some(topic) = help::topic(&command) {
         lines::print_help(&mut session, &topic)

@@ -56,13 +56,13 @@ pub(super) fn run(mut client: Client, timeout: u64) -> bool {
         }
         let sent = writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         if let Err(error) = sent {
-            return failed("Error writing to the server", &error);
+            failed("Error writing to the server", &error);
         }
         report(received, timeout, count)
     })
 }
 
-fn report(received: io::Result<()>, timeout: u64, count: Count) -> bool {
+fn report(received: io::Result<()>, timeout: u64, mut count: Count) -> bool {
     let arrived = match received {
         Ok(()) => {
             outln!("Last reply received from server.");
@@ -70,10 +70,14 @@ fn report(received: io::Result<()>, timeout: u64, count: Count) -> bool {
         }
         Err(error) if is_timeout(&error) => {
             eprintln!("No replies for {timeout} seconds: exiting.");
+            count.errors += 1;
             false
         }
         Err(error) => failed("Error reading from the server", &error),
     };
+    if !arrived {
+        eprintln!("The outcome of the commands without a reply is unknown: they may have been executed.");
+    }
     outln!("errors: {}, replies: {}", count.errors, count.replies);
     arrived && count.errors == 0
 }

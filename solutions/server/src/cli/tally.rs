@@ -15,7 +15,8 @@
 //! master, and asks again after each failure (chapter 5). Otherwise it always writes to the same server.
 //!
 //! With `--json`, which `cargo workbook drill` uses, it prints one line for each write and one for the
-//! result. With `HA_EXIT_WITH_PARENT=1`, the end of standard input acts like Ctrl-C.
+//! result. With `HA_EXIT_WITH_PARENT=1`, the end of standard input acts like Ctrl-C. So does a closed output
+//! pipe, as in `--tally --json | head`.
 //!
 //! ```text
 //! {"number":7,"sent_ms":81,"done_ms":82,"outcome":"acknowledged","host":"127.0.0.1","port":7000}
@@ -36,6 +37,7 @@ use node::layers::sharding::key_slot;
 
 use super::format::Style;
 use super::settings::Settings;
+use super::survey::put;
 use crate::clock::{instant, pause, seconds};
 use ledger::Ledger;
 use router::{Outcome, Router};
@@ -65,11 +67,12 @@ pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
         let outcome = router.call(&["RPUSH", &list, &number.to_string()], Some(key_slot(list.as_bytes())));
         let is_done = matches!(outcome, Outcome::Reply(_));
         let done = instant();
-        if is_json {
-            outln!("{}", ledger.json(&outcome, router.last_server(), sent, done));
-        }
-        if let Some(line) = ledger.enter(outcome, done).filter(|_| !is_json) {
-            outln!("{line}");
+        let json = is_json.then(|| ledger.json(&outcome, router.last_server(), sent, done));
+        let change = ledger.enter(outcome, done);
+        if let Some(line) = json.or(change)
+            && !put(line + "\n")
+        {
+            break;
         }
         pause(if is_done { interval } else { interval.max(RETRY_DELAY) });
     }

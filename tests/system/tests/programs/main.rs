@@ -11,4 +11,5 @@ mod ordinary_files;
 mod proxy;
 mod stop;
 mod survey;
+mod tool_interruptions;
 mod twemproxy_files;

@@ -1,7 +1,10 @@
 //! Compares the inspection tools of `ha-cli` and `redis-cli` on the same data, on both kinds of server.
 
+use std::process::Command;
+
 use system::cluster::Cluster;
-use system::{Kind, Server, both, ha_cli, redis_tool_or_skip};
+use system::scripted::ScriptedMaster;
+use system::{Kind, Server, both, bounded, ha_cli, redis_tool_or_skip, wait};
 
 use crate::cli::{each_case, run_on};
 
@@ -117,4 +120,42 @@ fn latency_mode_prints_one_line_when_piped() {
     let numbers: Vec<f64> = line.split_whitespace().map(|word| word.parse().expect("a number")).collect();
     let [min, max, average, count] = numbers[..] else { panic!("{line:?}") };
     assert!(succeeded && min <= average && average <= max && count >= 1.0, "{line:?}");
+}
+
+#[test]
+fn latency_mode_has_the_output_formats_of_redis_cli() {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let server = Server::start(Kind::Ours, &[]);
+    for style in ["--raw", "--csv", "--json"] {
+        let [ours, theirs] = [&ha_cli(), &real].map(|program| {
+            run_on(&server, program, &["--latency", "-i", "0.01", style], "").0.replace(char::is_numeric, "")
+        });
+        assert_eq!(ours, theirs, "{style}");
+    }
+}
+
+#[test]
+fn scan_prints_binary_keys_as_redis_cli_does() {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let server = Server::start(Kind::Ours, &[]);
+    server.client().call(&[&b"SET"[..], b"key\xff", b"v"]);
+    for style in ["--raw", "--no-raw"] {
+        let args = ["-p", &server.port_text(), "--scan", style];
+        let [ours, theirs] =
+            [&ha_cli(), &real].map(|program| bounded::output(Command::new(program).args(args)));
+        assert_eq!(ours, theirs, "{style}");
+    }
+}
+
+#[test]
+fn scan_pauses_between_any_two_batches() {
+    let (sender, arrivals) = std::sync::mpsc::channel();
+    let server = ScriptedMaster::start(move |command| {
+        sender.send(wait::now()).ok()?;
+        let cursor = if command == "SCAN 0" { 1 } else { 0 };
+        Some(format!("*2\r\n$1\r\n{cursor}\r\n*0\r\n").into())
+    });
+    let (text, _) = bounded::run(&ha_cli(), &["-p", &server.port().to_string(), "--scan", "-i", "0.5"]);
+    let [first, second] = Vec::from_iter(arrivals.try_iter())[..] else { panic!("{text}") };
+    assert!((second - first).as_millis() >= 500);
 }

@@ -19,7 +19,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
     outln!("# per 100 SCAN commands (not usually needed).\n");
     let total_keys = size(client)?;
     allow_replica_reads(client)?;
-    let mut walk = Walk::new(options);
+    let mut walk = Walk::for_summary(options)?;
     let (mut sampled, mut hottest) = (0_u64, Vec::<(u64, String)>::new());
     while let Some(keys) = walk.next_batch(client)? {
         let commands: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"OBJECT"[..], b"FREQ", key]).collect();
@@ -40,8 +40,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
             }
         }
     }
-    outln!("\n-------- summary -------\n");
-    outln!("Sampled {sampled} keys in the keyspace!");
+    walk.begin_summary(sampled, total_keys);
     for (counter, key) in hottest {
         outln!("hot key found with counter: {counter}\tkeyname: {key}");
     }

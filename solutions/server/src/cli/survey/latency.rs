@@ -5,8 +5,13 @@
 
 use std::time::Duration;
 
-use super::{SurveyOptions, ask, put};
+use anyhow::bail;
+use core_types::Frame;
+
+use super::poll::poll;
+use super::{SurveyOptions, put};
 use crate::cli::client::Client;
+use crate::cli::format::Style;
 use crate::clock::{instant, pause, seconds};
 
 /// The pause between two samples.
@@ -14,6 +19,9 @@ const GAP: Duration = Duration::from_millis(10);
 
 /// The default number of seconds that a line of `--latency-history` covers.
 const HISTORY: f64 = 15.0;
+
+/// Errors that end by themselves, for example after a restart. Their round trips count as samples.
+const TEMPORARY_ERRORS: [&str; 3] = ["LOADING ", "MASTERDOWN ", "BUSY "];
 
 /// Latency statistics, in milliseconds.
 #[derive(Clone, Copy, Debug)]
@@ -38,33 +46,41 @@ impl Samples {
         self.sum as f64 / self.count.max(1) as f64
     }
 
-    fn pretty(&self) -> String {
-        let Samples { min, max, count, .. } = self;
-        format!("min: {min}, max: {max}, avg: {:.2} ({count} samples)", self.average())
-    }
-
-    fn raw(&self) -> String {
-        let Samples { min, max, count, .. } = self;
-        format!("{min} {max} {:.2} {count}\n", self.average())
+    fn show(&self, style: &Style) -> String {
+        let (Samples { min, max, count, .. }, average) = (self, self.average());
+        match style {
+            Style::Pretty => format!("min: {min}, max: {max}, avg: {average:.2} ({count} samples)"),
+            Style::Plain { .. } => format!("{min} {max} {average:.2} {count}"),
+            Style::Csv => format!("{min},{max},{average:.2},{count}"),
+            Style::Json { .. } => {
+                format!(r#"{{"min": {min}, "max": {max}, "avg": {average:.2}, "count": {count}}}"#)
+            }
+        }
     }
 }
 
 pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -> anyhow::Result<()> {
+    let settings = &options.settings;
+    let is_live = matches!(settings.style, Style::Pretty);
     let usual = if history { HISTORY } else { 1.0 };
-    let span = seconds(if options.interval > 0.0 { options.interval } else { usual });
+    let span = seconds(if settings.interval > 0.0 { settings.interval } else { usual });
     let (mut begin, mut samples) = (instant(), Samples::NONE);
     loop {
-        let asked = instant();
-        ask(client, &["PING"])?;
-        samples.add(u64::try_from(asked.elapsed().as_millis()).unwrap_or(u64::MAX));
-        // On a terminal, the line is redrawn after each sample.
-        if options.on_terminal && !put(&format!("\x1b[0G\x1b[2K{}", samples.pretty())) {
+        let (reply, round_trip) = poll(client, settings, "PING")?;
+        if let Frame::Error(why) = reply
+            && !TEMPORARY_ERRORS.iter().any(|code| why.starts_with(code))
+        {
+            bail!(why);
+        }
+        samples.add(u64::try_from(round_trip.as_millis()).unwrap_or(u64::MAX));
+        // Formatted output redraws its line after each sample.
+        if is_live && !put(format!("\x1b[0G\x1b[2K{}", samples.show(&settings.style))) {
             return Ok(());
         }
-        if begin.elapsed() >= span && (history || !options.on_terminal) {
-            let line = match options.on_terminal {
+        if begin.elapsed() >= span && (history || !is_live) {
+            let line = match is_live {
                 true => format!(" -- {:.2} seconds range\n", begin.elapsed().as_secs_f64()),
-                false => samples.raw(),
+                false => samples.show(&settings.style) + "\n",
             };
             if !put(&line) || !history {
                 return Ok(());
@@ -83,7 +99,7 @@ mod tests {
     fn samples_yield_min_max_and_average() {
         let mut samples = Samples::NONE;
         [4, 1, 7].into_iter().for_each(|millis| samples.add(millis));
-        assert_eq!(samples.pretty(), "min: 1, max: 7, avg: 4.00 (3 samples)");
-        assert_eq!(samples.raw(), "1 7 4.00 3\n");
+        assert_eq!(samples.show(&Style::Pretty), "min: 1, max: 7, avg: 4.00 (3 samples)");
+        assert_eq!(samples.show(&Style::Csv), "1,7,4.00,3");
     }
 }

@@ -2,7 +2,8 @@
 //! (`--stat`) and latency (`--latency`).
 //!
 //! They print what `redis-cli` prints, and use only commands that Redis has. To limit the load on the server,
-//! keys are read in `SCAN` batches, and `-i` adds pauses.
+//! keys are read in `SCAN` batches, and `-i` adds pauses. `--stat` and `--latency` reconnect when the server
+//! restarts. A key scan fails instead, because its cursor means nothing to the new process.
 //!
 //! # Differences from Redis
 //!
@@ -11,26 +12,29 @@
 //! - `--bigkeys`, `--memkeys` and `--hotkeys` work on a cluster replica, as in `redis-cli` 8.8. Version 7.0
 //!   fails with `MOVED`.
 //! - If the server refuses `PING` or a command that measures a key, the tool fails. `redis-cli` times the
-//!   error reply, or warns and counts a size of 0.
+//!   error reply, or warns and counts a size of 0. Both tools time a temporary error such as `LOADING`.
+//! - After reconnecting, `--stat` and `--latency` log in again, and the outage is not a latency sample.
 //! - Value types are listed in a fixed order.
 //! - `--latency` into a pipe ends after one interval, as `redis-cli --raw --latency` does.
 
 mod hot;
 mod latency;
 mod monitor;
+mod poll;
 mod sizes;
 mod stat;
 mod walk;
 
 use std::io::Write;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use clap::Args;
 use core_types::Frame;
 
 use super::client::Client;
 use super::field;
 use super::format::quote;
+use super::settings::Settings;
 use crate::os_error;
 
 /// The inspection tools. At most one can be selected.
@@ -74,10 +78,8 @@ pub(super) struct Survey {
 pub(super) struct SurveyOptions {
     /// Only keys that match this pattern are scanned.
     pub(super) pattern: Option<String>,
-    /// Seconds between lines, or between every hundred batches of keys. Zero if `-i` was not given.
-    pub(super) interval: f64,
-    /// Standard output is a terminal, so a line can be redrawn.
-    pub(super) on_terminal: bool,
+    /// The interval (zero without `-i`), the output style, and how to reconnect.
+    pub(super) settings: Settings,
 }
 
 /// Runs the selected tool. On failure, prints the error and returns false.
@@ -111,14 +113,6 @@ fn ask_all(client: &mut Client, commands: &[Vec<&[u8]>]) -> Result<Vec<Frame>> {
     commands.iter().map(|_| client.next_reply().map_err(os_error)).collect()
 }
 
-/// Returns the text of `INFO`, or of the given sections.
-fn info(client: &mut Client, part: &[&str]) -> Result<String> {
-    let command: Vec<&str> = std::iter::once("INFO").chain(part.iter().copied()).collect();
-    let reply = ask(client, &command)?;
-    let text = reply.as_bytes().context("the reply to INFO is not a string")?;
-    Ok(String::from_utf8_lossy(text).into_owned())
-}
-
 fn number(info: &str, name: &str) -> u64 {
     field(info, name).and_then(|text| text.trim().parse().ok()).unwrap_or(0)
 }
@@ -131,7 +125,7 @@ fn shown(key: &[u8]) -> String {
 }
 
 /// Prints and flushes, without a line break. Returns false if the pipe is closed.
-fn put(text: &str) -> bool {
+pub(super) fn put(text: impl AsRef<[u8]>) -> bool {
     let mut out = std::io::stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush()).is_ok()
+    out.write_all(text.as_ref()).and_then(|()| out.flush()).is_ok()
 }

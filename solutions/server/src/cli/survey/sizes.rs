@@ -59,11 +59,12 @@ pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> Resul
     outln!("# per 100 SCAN commands (not usually needed).\n");
     let total_keys = size(client)?;
     allow_replica_reads(client)?;
-    let mut walk = Walk::new(options);
+    let mut walk = Walk::for_summary(options)?;
     let mut found = Tallies::default();
     while let Some(keys) = walk.next_batch(client)? {
         found.measure(client, &keys, by, total_keys)?;
     }
+    walk.begin_summary(found.keys, total_keys);
     found.print_summary(by);
     Ok(())
 }
@@ -135,8 +136,6 @@ impl Tallies {
     }
 
     fn print_summary(&self, by: By) {
-        outln!("\n-------- summary -------\n");
-        outln!("Sampled {} keys in the keyspace!", self.keys);
         outln!(
             "Total key length in bytes is {} (avg len {:.2})\n",
             self.key_bytes,

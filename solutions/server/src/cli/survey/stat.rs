@@ -1,21 +1,30 @@
 //! `--stat`: prints one line of server statistics per interval.
 
-use super::{SurveyOptions, field, info, number, put};
+use anyhow::{Context, Result, bail};
+use core_types::Frame;
+
+use super::poll::poll;
+use super::{SurveyOptions, field, number, put};
 use crate::cli::client::Client;
 use crate::clock::{pause, seconds};
 
 /// The header is repeated after this many lines.
 const LINES: u64 = 20;
 
-pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> anyhow::Result<()> {
-    let interval = seconds(if options.interval > 0.0 { options.interval } else { 1.0 });
+pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
+    let settings = &options.settings;
+    let interval = seconds(if settings.interval > 0.0 { settings.interval } else { 1.0 });
     let mut before = None;
     for line in 0_u64.. {
         if line.is_multiple_of(LINES) {
             outln!("------- data ------ --------------------- load -------------------- - child -");
             outln!("keys       mem      clients blocked requests            connections          ");
         }
-        let info = info(client, &[])?;
+        let reply = match poll(client, settings, "INFO")? {
+            (Frame::Error(why), _) => bail!(why),
+            (reply, _) => reply,
+        };
+        let info = String::from_utf8_lossy(reply.as_bytes().context("the reply to INFO is not a string")?);
         let requests = number(&info, "total_commands_processed");
         let more = requests.saturating_sub(before.unwrap_or(requests));
         before = Some(requests);
@@ -55,11 +64,12 @@ fn human_bytes(bytes: u64) -> String {
     }
 }
 
-/// The `child` column: which background saves are running.
+/// The `child` column: which background saves are running, or whether the server is loading its data.
 fn child(info: &str) -> &'static str {
     let is_set = |name: &str| field(info, name).is_some_and(|value| value.trim() == "1");
     let (save, rewrite) = (is_set("rdb_bgsave_in_progress"), is_set("aof_rewrite_in_progress"));
     match (save, rewrite) {
+        (false, false) if is_set("loading") => "LOAD",
         (false, false) => "",
         (true, false) => "SAVE",
         (false, true) => "AOF",

@@ -1,15 +1,19 @@
 //! Iterates over all keys without blocking the server.
 
+use std::sync::mpsc::{self, Receiver};
+use std::time::Duration;
+
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use core_types::Frame;
 
 use super::{SurveyOptions, ask, put};
 use crate::cli::client::Client;
+use crate::cli::format::{Style, quote};
 use crate::clock::{pause, seconds};
 use crate::os_error;
 
-/// Batches between two pauses.
+/// Batches between two pauses of a walk that ends with a summary.
 const BATCHES: u64 = 100;
 
 /// A `SCAN` iteration. Every key that exists from start to end is returned at least once.
@@ -17,20 +21,50 @@ pub(super) struct Walk<'a> {
     options: &'a SurveyOptions,
     cursor: Bytes,
     batches: u64,
+    /// Receives Ctrl-C, if the walk ends with a summary.
+    interrupts: Option<Receiver<()>>,
 }
 
 impl<'a> Walk<'a> {
-    pub(super) fn new(options: &'a SurveyOptions) -> Walk<'a> {
-        Walk { options, cursor: Bytes::from_static(b"0"), batches: 0 }
+    fn new(options: &'a SurveyOptions) -> Walk<'a> {
+        Walk { options, cursor: Bytes::from_static(b"0"), batches: 0, interrupts: None }
     }
 
-    /// The next batch of keys, which may be empty. `None` when the scan is complete.
+    /// A walk that Ctrl-C ends early, so that the keys so far can be summarized. A second Ctrl-C exits.
+    pub(super) fn for_summary(options: &'a SurveyOptions) -> Result<Walk<'a>> {
+        let (sender, receiver) = mpsc::channel();
+        let mut sender = Some(sender);
+        ctrlc::set_handler(move || match sender.take() {
+            // The walk may have ended already.
+            Some(sender) => _ = sender.send(()),
+            None => std::process::exit(130),
+        })?;
+        Ok(Walk { interrupts: Some(receiver), ..Walk::new(options) })
+    }
+
+    /// Prints the start of the summary. After Ctrl-C, it says which share of the keys was sampled.
+    pub(super) fn begin_summary(&self, sampled: u64, total_keys: u64) {
+        let percent = 100.0 * sampled as f64 / total_keys.max(1) as f64;
+        let share = if self.cursor == "0" { String::new() } else { format!("[{percent:05.2}%] ") };
+        outln!("\n-------- summary -------\n");
+        outln!("{share}Sampled {sampled} keys in the keyspace!");
+    }
+
+    /// Makes the pause that `-i` asks for between two batches. Returns false after Ctrl-C.
+    fn wait(&self) -> bool {
+        let interval = seconds(self.options.settings.interval);
+        let Some(interrupts) = &self.interrupts else {
+            pause(interval);
+            return true;
+        };
+        let timeout = if self.batches.is_multiple_of(BATCHES) { interval } else { Duration::ZERO };
+        interrupts.recv_timeout(timeout).is_err()
+    }
+
+    /// The next batch of keys, which may be empty. `None` when the scan is complete or interrupted.
     pub(super) fn next_batch(&mut self, client: &mut Client) -> Result<Option<Vec<Bytes>>> {
-        if self.batches > 0 && self.cursor == "0" {
+        if self.batches > 0 && (self.cursor == "0" || !self.wait()) {
             return Ok(None);
-        }
-        if self.batches > 0 && self.batches.is_multiple_of(BATCHES) && self.options.interval > 0.0 {
-            pause(seconds(self.options.interval));
         }
         self.batches += 1;
         let mut command: Vec<&[u8]> = vec![b"SCAN", &self.cursor];
@@ -65,17 +99,17 @@ pub(super) fn allow_replica_reads(client: &mut Client) -> Result<()> {
     client.call(&["READONLY"]).map(drop).map_err(os_error)
 }
 
-/// `--scan`: prints one key per line.
+/// `--scan`: prints one key per line. Raw output keeps every byte, because scripts pass the names on.
 pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result<()> {
     let mut walk = Walk::new(options);
     while let Some(keys) = walk.next_batch(client)? {
-        let mut lines = String::new();
+        let mut lines = Vec::new();
         for key in keys {
-            match options.on_terminal {
-                true => lines += &super::shown(&key),
-                false => lines += &String::from_utf8_lossy(&key),
+            match options.settings.style {
+                Style::Pretty => quote(&key, &mut lines),
+                _ => lines.extend_from_slice(&key),
             }
-            lines.push('\n');
+            lines.push(b'\n');
         }
         if !put(&lines) {
             break;

@@ -223,7 +223,9 @@ impl Router {
 
     /// Sends one command to one server. An error reply is returned as `Outcome::Reply`.
     fn exchange(&mut self, address: &Endpoint, command: &[&str], asking: bool) -> Outcome {
-        let mut client = match self.clients.remove(address).map_or_else(|| self.connect(address), Ok) {
+        // A sentinel has no databases.
+        let db = if command[0] == "SENTINEL" { 0 } else { self.settings.db };
+        let mut client = match self.clients.remove(address).map_or_else(|| self.connect(address, db), Ok) {
             Ok(client) => client,
             Err(error) => return Outcome::Unsent(format!("{address}: {}", reason(&error))),
         };
@@ -236,14 +238,18 @@ impl Router {
         }
     }
 
-    fn connect(&self, address: &Endpoint) -> io::Result<Client> {
+    fn connect(&self, address: &Endpoint, db: u64) -> io::Result<Client> {
         let stream = match &self.settings.socket {
             Some(path) if *path == address.host => stream::unix(path)?,
             _ => stream::tcp(&address.host, address.port, Some(CONNECT_TIMEOUT))?,
         };
         stream.set_read_timeout(Some(REPLY_TIMEOUT))?;
         let mut client = Client::new(stream);
-        match client.log_in(self.settings.user.as_deref(), self.settings.password.as_deref())? {
+        let mut reply = client.log_in(self.settings.user.as_deref(), self.settings.password.as_deref())?;
+        if db != 0 && !matches!(reply, Frame::Error(_)) {
+            reply = client.call(&["SELECT", &db.to_string()])?;
+        }
+        match reply {
             Frame::Error(why) => Err(io::Error::other(why)),
             _ => Ok(client),
         }
