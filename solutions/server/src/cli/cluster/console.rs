@@ -1,7 +1,7 @@
 //! Output and prompts of the cluster commands, with the prefixes and colours of `redis-cli --cluster`.
 
 use std::fmt::Display;
-use std::io::{self, BufRead, IsTerminal, Write};
+use std::io::{self, BufRead, Write};
 
 use colored::Colorize;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -54,16 +54,6 @@ pub(super) fn ask(question: impl Display) -> Option<String> {
         outln!("");
     }
     line.map(|line| String::from_utf8_lossy(&line).trim().to_owned())
-}
-
-/// Reads a password, without echo on a terminal.
-pub(super) fn ask_password() -> Option<String> {
-    let terminal = ::console::Term::stderr();
-    if !(io::stdin().is_terminal() && terminal.is_term()) {
-        return io::stdin().lock().lines().next()?.ok();
-    }
-    eprint!("Please input password: ");
-    terminal.read_secure_line().ok()
 }
 
 /// True if the user types `yes`, or has passed `--cluster-yes`.

@@ -78,7 +78,7 @@ pub(super) fn run(mut args: ClusterArgs) -> bool {
         super::warn_about_password();
     }
     if args.askpass {
-        args.login.password = console::ask_password();
+        args.login.password = super::ask_password();
     }
     args.yes |= std::env::var_os("REDISCLI_CLUSTER_YES").is_some_and(|value| value == "1");
     match perform(args) {
