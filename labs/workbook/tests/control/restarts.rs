@@ -23,6 +23,8 @@ fn a_cluster_keeps_its_keys_when_nodes_restart() {
     let script = r#"
         serving() { for port in {7000..7005}; do await state:ok ha-cli -p $port CLUSTER INFO; done; }
         cargo workbook cluster up --shape cluster; serving
+        # The replicas must not start an election, however slow the restarts are.
+        for port in {7003..7005}; do ha-cli -p $port CONFIG SET cluster-replica-no-failover yes; done
         fill 7000 old
         restart master; serving; echo "one master: $(count 7000 old)"
         restart 1 2; serving; echo "two masters: $(count 7000 old)"
