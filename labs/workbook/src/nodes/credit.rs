@@ -51,8 +51,9 @@ pub(super) fn summarise(mut picture: Picture) -> Picture {
     picture.facts.retain(|(_, aspect), _| *aspect != Aspect::YourCode);
     if let Some(heading) = picture.notes.iter().position(|note| note == HEADING) {
         let plural = if nodes == 1 { "" } else { "s" };
-        let note =
-            format!("Your code has run in {nodes} node{plural}. Details: cargo workbook cluster status");
+        let note = format!(
+            "Your code has run in {nodes} node{plural}. Details: cargo workbook cluster status | cat"
+        );
         picture.notes.splice(heading..=heading + nodes, [note]);
     }
     picture
@@ -120,7 +121,7 @@ mod tests {
         let role = (("master".to_owned(), Aspect::Role), "master".to_owned());
         status.facts.extend([role.clone()]);
         let summary = summarise(status);
-        let note = "Your code has run in 2 nodes. Details: cargo workbook cluster status";
+        let note = "Your code has run in 2 nodes. Details: cargo workbook cluster status | cat";
         assert_eq!(summary.notes, ["", note, "Network partition"]);
         assert_eq!(summary.facts, [role].into());
         assert!(summarise(Picture::default()).notes.is_empty());

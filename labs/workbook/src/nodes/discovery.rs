@@ -9,15 +9,16 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 
 use super::picture::Picture;
+use super::section::Section;
 use super::shape::{BUS_PORT_OFFSET, Node, Plan};
-use super::{cluster, ports, sentinels, talk};
+use super::{cluster, overview, ports, sentinels, talk};
 use crate::repo::{self, Repo};
 
 /// What `cluster status` shows, and `cluster kill` chooses from.
 pub(super) enum Subject {
     /// The nodes of `cluster up` or `start`, which may all be down.
     Plan(Plan),
-    /// The servers in scratch folders.
+    /// The servers in scratch folders. Empty if all servers of the current section are down.
     Scratch(Vec<Server>),
     Nothing,
 }
@@ -26,9 +27,10 @@ impl Subject {
     pub(super) fn find(repo: &Repo) -> Subject {
         match Plan::load(repo) {
             Some(plan) if cluster::is_running(repo, &plan) => Subject::Plan(plan),
-            plan => match servers(repo) {
-                servers if servers.is_empty() => plan.map_or(Subject::Nothing, Subject::Plan),
-                servers => Subject::Scratch(servers),
+            plan => match (plan, servers(repo)) {
+                (Some(plan), servers) if servers.is_empty() => Subject::Plan(plan),
+                (None, servers) if servers.is_empty() && Section::load(repo).is_none() => Subject::Nothing,
+                (_, servers) => Subject::Scratch(servers),
             },
         }
     }
@@ -44,6 +46,10 @@ pub(super) struct Server {
 }
 
 impl Server {
+    pub(super) fn port(&self) -> Option<u16> {
+        self.ports.first().copied()
+    }
+
     pub(super) fn name(&self) -> String {
         self.ports.first().map_or_else(|| self.program.clone(), u16::to_string)
     }
@@ -53,11 +59,8 @@ impl Server {
         ensure!(!self.ports.is_empty(), "does not listen on 127.0.0.1");
         ensure!(self.program != "ha-proxy", "is a proxy");
         let port = self.ports[0];
-        let info = talk::ask(port, "INFO");
-        let error = info.as_ref().err().and_then(|error| error.downcast_ref());
-        ensure!(error.map(talk::ErrorReply::code) != Some("NOAUTH"), "requires a password");
-        // A frozen server has no `INFO`, but still gets a row.
-        let info = info.unwrap_or_default();
+        // A server that is frozen or requires a password has no `INFO`, but still gets a row.
+        let info = talk::ask(port, "INFO").unwrap_or_default();
         ensure!(talk::field(&info, "sentinel_masters") != Some("0"), "monitors no master");
         Ok(Node {
             watches: sentinels::first_master(&info).map(|(_, port)| port),
@@ -98,7 +101,7 @@ pub(super) fn process_of(repo: &Repo, node: &Node) -> Option<u32> {
     cluster::running(repo, node).or_else(replacement)
 }
 
-fn pid_on(servers: &[Server], port: u16) -> Option<u32> {
+pub(super) fn pid_on(servers: &[Server], port: u16) -> Option<u32> {
     servers.iter().find(|server| server.ports.contains(&port)).map(|server| server.pid)
 }
 
@@ -112,7 +115,7 @@ pub(super) fn folders(servers: &[Server]) -> BTreeSet<&Path> {
 }
 
 /// Draws the servers, and those that have exited in the same folders.
-pub(super) fn picture(servers: &[Server]) -> Picture {
+pub(super) fn picture(repo: &Repo, servers: &[Server]) -> Picture {
     let (mut nodes, mut notes) = (Vec::new(), Vec::new());
     for server in servers {
         match server.node() {
@@ -121,15 +124,21 @@ pub(super) fn picture(servers: &[Server]) -> Picture {
         }
     }
     let pid = |port| pid_on(servers, port);
-    // A port that another program has taken over must not be reported as down.
-    let exited =
-        logged_ports(servers).into_iter().filter(|&port| pid(port).is_none() && !ports::accepts(port));
     let in_cluster = nodes.iter().any(|node| node.in_cluster);
-    nodes.extend(exited.map(|port| Node { in_cluster, ..node_on(port, "") }));
+    nodes.extend(exited(repo, servers).into_iter().map(|port| Node { in_cluster, ..node_on(port, "") }));
     nodes.sort_by_key(|node| node.port);
-    let mut picture = cluster::probe(&nodes, |node| pid(node.port));
+    let mut picture = overview::probe(&nodes, |node| pid(node.port));
     picture.notes.extend(notes);
     picture
+}
+
+/// The ports of the servers that have exited.
+pub(super) fn exited(repo: &Repo, servers: &[Server]) -> BTreeSet<u16> {
+    let mut exited = logged_ports(servers);
+    exited.extend(Section::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port));
+    // A port that another program has taken over must not be reported as down.
+    exited.retain(|&port| pid_on(servers, port).is_none() && !ports::accepts(port));
+    exited
 }
 
 /// The ports that have a file such as `7100.log`, which outlives its server.

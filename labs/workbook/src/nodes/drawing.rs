@@ -8,15 +8,15 @@ use std::collections::BTreeMap;
 
 use colored::{Color, ColoredString, Colorize};
 
-use super::members::{NO_LINK, Row, View};
-use super::picture::{self, Aspect, DOWN, Facts, Picture, padded};
+use super::members::{NO_LINK, Row, SLOTS, View};
+use super::observation::{self, Answer, Observation, Unavailable};
+use super::picture::{self, Aspect, Facts, Picture, padded};
 use super::shape::Node;
 use super::watch::HEALTHY;
 use super::{status, talk};
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
-const SLOTS: u16 = 16384;
 
 /// The masters' colours, indexed by node number.
 const COLORS: [Color; 6] =
@@ -27,16 +27,16 @@ struct Probe<'n> {
     node: &'n Node,
     /// The node's process, if it is still running.
     pid: Option<u32>,
-    view: Option<View>,
+    view: Result<View, Unavailable>,
 }
 
 impl Probe<'_> {
     fn own(&self) -> Option<&Row> {
-        self.view.as_ref()?.own()
+        self.view.as_ref().ok()?.own()
     }
 
     fn field(&self, name: &str) -> Option<&str> {
-        talk::field(&self.view.as_ref()?.replication, name)
+        talk::field(&self.view.as_ref().ok()?.replication, name)
     }
 
     fn offset(&self) -> Option<u64> {
@@ -48,7 +48,7 @@ impl Probe<'_> {
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
     let ask = |node| {
         let pid = running(node);
-        Probe { node, pid, view: pid.and_then(|_| View::of(node.port)) }
+        Probe { node, pid, view: observation::ask(pid, || View::ask(node.port)) }
     };
     let mut probes: Vec<Probe<'_>> = std::thread::scope(|scope| {
         let asked: Vec<_> = nodes.iter().map(|node| scope.spawn(|| ask(node))).collect();
@@ -56,10 +56,13 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
     });
     status::refresh_masters(
         &mut probes,
-        |one| (one.node.port, one.view.as_ref().map(|view| view.replication.as_str())),
+        |one| (one.node.port, one.view.as_ref().ok().map(|view| view.replication.as_str())),
         |one| ask(one.node),
     );
-    Drawing::new(&probes).picture(terminal::columns())
+    let picture = Drawing::new(&probes).picture(terminal::columns());
+    let observe =
+        |one: Probe<'_>| Observation { node: one.node.clone(), answer: one.view.map(Answer::Member) };
+    Picture { observations: probes.into_iter().map(observe).collect(), ..picture }
 }
 
 struct Drawing<'s> {
@@ -75,7 +78,7 @@ type Cells = [String; HEAD.len()];
 
 impl<'s> Drawing<'s> {
     fn new(probes: &'s [Probe<'s>]) -> Drawing<'s> {
-        let views = probes.iter().filter_map(|one| one.view.as_ref());
+        let views = probes.iter().filter_map(|one| one.view.as_ref().ok());
         // Among equally good views, take the first.
         let best = views.reduce(|best, view| {
             let rank = |view: &View| (view.current_epoch, view.serves);
@@ -98,42 +101,60 @@ impl<'s> Drawing<'s> {
     }
 
     fn picture(&self, columns: Option<usize>) -> Picture {
-        let mut table = vec![("", HEAD.map(|word| painted(word, Some(Color::BrightBlack))))];
+        let mut table = vec![("", HEAD.map(|word| painted(word, Some(Color::BrightBlack))), Vec::new())];
         let mut facts = Facts::new();
         let masters = self.probes.iter().filter(|one| self.master_of(one).is_none());
         for master in masters {
-            table.push(("", self.cells(master, &mut facts)));
+            table.push(("", self.cells(master, &mut facts), self.brief(master)));
             let port = master.node.port;
             let follows = |one: &&Probe<'_>| self.master_of(one).is_some_and(|other| other.node.port == port);
             let replicas: Vec<_> = self.probes.iter().filter(follows).collect();
             for (index, replica) in replicas.iter().enumerate() {
                 let branch = if index + 1 == replicas.len() { "└─ " } else { "├─ " };
-                table.push((branch, self.cells(replica, &mut facts)));
+                table.push((branch, self.cells(replica, &mut facts), self.brief(replica)));
             }
         }
         // The remaining nodes are in a replication cycle, or replicate from a replica.
         for one in self.probes {
             if !facts.contains_key(&(one.node.name.clone(), Aspect::Process)) {
-                table.push(("", self.cells(one, &mut facts)));
+                table.push(("", self.cells(one, &mut facts), self.brief(one)));
             }
         }
         let notes = [self.other_members(), vec![String::new()], self.bar(columns)].concat();
-        Picture { rows: aligned(&table), notes, facts }
+        Picture { rows: aligned(&table), notes, facts, ..Picture::default() }
+    }
+
+    /// A node's state for a short terminal. FAIL is in the failed node's own row, where it always fits.
+    fn brief(&self, one: &'s Probe<'s>) -> Vec<String> {
+        let rows = self.probes.iter().flat_map(|other| &other.view).flat_map(|view| &view.rows);
+        let flags = Vec::from_iter(rows.filter(|row| row.port == one.node.port).filter_map(Row::trouble));
+        let worst = ["FAIL", "PFAIL"].into_iter().find(|flag| flags.contains(flag));
+        let flagged = worst.map(|flag| format!("flagged {flag}").red().to_string());
+        let Ok(view) = &one.view else {
+            return Vec::from_iter(flagged);
+        };
+        let (data, is_linked) = self.data(one, view, one.field("role") == Some("master"));
+        let mut phrases =
+            vec![if view.serves { "serves".green() } else { "does not serve".red() }.to_string()];
+        phrases.extend(flagged.filter(|_| worst == Some("FAIL")));
+        phrases.extend((!is_linked).then(|| "link down".red().to_string()));
+        phrases.extend(self.sees(view).map(|sees| format!("sees {sees}").yellow().to_string()));
+        phrases.extend(data.split(", ").take(2).map(String::from));
+        phrases
     }
 
     fn cells(&self, one: &'s Probe<'s>, facts: &mut Facts) -> Cells {
         let node = one.node;
         let process = match one.pid {
             Some(pid) => format!("{} (process {pid})", node.program()),
-            None if one.view.is_some() => format!("{} (not started here)", node.program()),
             None => node.program(),
         };
         let mut fact = |aspect: Aspect, text: &str| {
             facts.insert((node.name.clone(), aspect), text.to_owned());
         };
         let row = self.row(one);
-        let (Some(view), Some(row)) = (&one.view, row) else {
-            let state = if one.pid.is_some() { "does not answer" } else { DOWN };
+        let (Ok(view), Some(row)) = (&one.view, row) else {
+            let state = one.view.as_ref().map_or_else(Unavailable::label, |_| "does not know itself");
             fact(Aspect::Process, state);
             let slots = row.map(|row| ranges(&row.slots)).unwrap_or_default();
             let [name, state, slots] =
@@ -203,7 +224,7 @@ impl<'s> Drawing<'s> {
             .and_then(Probe::offset)
             .map_or(String::new(), |top| format!(", {}", status::compare_offsets(offset, top)));
         let lag = master
-            .and_then(|master| talk::lag(&master.view.as_ref()?.replication, one.node.port))
+            .and_then(|master| talk::lag(&master.view.as_ref().ok()?.replication, one.node.port))
             .map_or(String::new(), |lag| format!(", lag {lag} s"));
         (format!("{keys}, offset {offset}, link up{behind}{lag}"), true)
     }
@@ -311,128 +332,23 @@ fn painted(text: &str, color: Option<Color>) -> String {
 }
 
 /// Pads the cells so that the columns line up. Each row starts with its tree branch.
-fn aligned(table: &[(&str, Cells)]) -> Vec<picture::Row> {
+fn aligned(table: &[(&str, Cells, Vec<String>)]) -> Vec<picture::Row> {
     let width =
-        |column: usize| table.iter().map(|(_, cells)| terminal::width(&cells[column])).max().unwrap_or(0);
-    let row = |(branch, cells): &(&str, Cells)| {
+        |column: usize| table.iter().map(|(_, cells, _)| terminal::width(&cells[column])).max().unwrap_or(0);
+    let row = |(branch, cells, brief): &(&str, Cells, Vec<String>)| {
         let [_, summary @ .., data, cluster, program]: Cells =
             std::array::from_fn(|at| padded(&cells[at], width(at)));
         let (branch, name) = (branch.to_string(), cells[0].clone());
-        picture::Row { branch, name, summary: summary.join("  "), details: vec![data, cluster, program] }
+        picture::Row {
+            branch,
+            name,
+            summary: summary.join("  "),
+            details: vec![data, cluster, program],
+            brief: brief.clone(),
+        }
     };
     table.iter().map(row).collect()
 }
 
 #[cfg(test)]
-mod tests {
-    use super::super::shape::{Plan, Shape};
-    use super::*;
-
-    fn id(number: usize) -> String {
-        format!("{number:040}")
-    }
-
-    /// The views of six nodes after node-1 has crashed and node-5 has replaced it.
-    fn views() -> Vec<Option<View>> {
-        let slots = ["0-5460", "", "10923-16383", "", "", "5461-10922"];
-        let masters = [None, None, None, Some(2), Some(0), None];
-        let view = |viewer: usize| {
-            let row = |member: usize| {
-                let role = if masters[member].is_some() { "slave" } else { "master" };
-                let how = match member {
-                    1 => ",fail",
-                    _ if member == viewer => ",myself",
-                    _ => "",
-                };
-                let master = masters[member].map_or("-".to_owned(), id);
-                let epoch = if member == 5 { 7 } else { member + 1 };
-                let (port, slots) = (7000 + member, slots[member]);
-                let link = if member == 1 { "disconnected" } else { "connected" };
-                format!(
-                    "{} 127.0.0.1:{port}@17000 {role}{how} {master} 0 0 {epoch} {link} {slots}\n",
-                    id(member)
-                )
-            };
-            let table: String = (0..6).map(row).collect();
-            let replication = match masters[viewer] {
-                None => "role:master\r\nmaster_repl_offset:100\r\n\
-                         slave0:ip=127.0.0.1,port=7003,state=online,offset=90,lag=1\r\n"
-                    .to_owned(),
-                Some(of) => format!(
-                    "role:slave\r\nmaster_port:{}\r\nmaster_link_status:{}\r\nslave_repl_offset:90\r\n",
-                    7000 + of,
-                    if of == 0 { "down" } else { "up" },
-                ),
-            };
-            View::parse("cluster_state:ok\r\ncluster_current_epoch:7\r\n", &table, replication, "1")
-        };
-        (0..6).map(|number| if number == 1 { None } else { view(number) }).collect()
-    }
-
-    fn drawn(views: Vec<Option<View>>, columns: Option<usize>) -> String {
-        colored::control::set_override(false);
-        let nodes = Plan { shape: Shape::Cluster, ..Plan::default() }.nodes();
-        let probes: Vec<Probe<'_>> = nodes
-            .iter()
-            .zip(views)
-            .map(|(node, view)| Probe { node, pid: view.is_some().then_some(1), view })
-            .collect();
-        Drawing::new(&probes).picture(columns).lines(columns).join("\n")
-    }
-
-    #[test]
-    fn replicas_are_drawn_below_their_masters() {
-        let in_a_pipe = "
-             port  role     slots        epoch  data                                                 cluster                     program
-  node-0     7000  master   0-5460       1      1 key, offset 100                                    serves; sees node-1 (FAIL)  ha-server (process 1)
-  └─ node-4  7004  replica               5      1 key, offset 90, link down                          serves; sees node-1 (FAIL)  ha-server (process 1)
-  node-1     7001  down                                                                                                          ha-server
-  node-2     7002  master   10923-16383  3      1 key, offset 100                                    serves; sees node-1 (FAIL)  ha-server (process 1)
-  └─ node-3  7003  replica               4      1 key, offset 90, link up, 10 bytes behind, lag 1 s  serves; sees node-1 (FAIL)  ha-server (process 1)
-  node-5     7005  master   5461-10922   7      1 key, offset 100                                    serves; sees node-1 (FAIL)  ha-server (process 1)
-\x20 
-  Slots  0000000000000000000000555555555555555555555222222222222222222222  16384 of 16384 assigned
-  Epoch  7";
-        assert_eq!(drawn(views(), None), in_a_pipe[1..]);
-    }
-
-    #[test]
-    fn a_replica_ahead_of_its_master_is_not_in_sync() {
-        let mut views = views();
-        views[2].as_mut().unwrap().replication = "role:master\r\nmaster_repl_offset:60\r\n".into();
-        let text = drawn(views, None);
-        assert!(text.contains("offset 90, link up, 30 bytes ahead"), "{text}");
-    }
-
-    #[test]
-    fn a_narrow_terminal_wraps_rows_without_losing_content() {
-        let words = |text: &str| {
-            text.split_whitespace().filter(|word| word.len() < BAR / 2).map(String::from).collect::<Vec<_>>()
-        };
-        let mut wide = words(&drawn(views(), None));
-        // In a narrow terminal, these columns move below the node's name and have no headings.
-        wide.drain(4..7);
-        for columns in [60, 80] {
-            let text = drawn(views(), Some(columns));
-            assert!(text.lines().all(|line| terminal::width(line) <= columns), "{text}");
-            assert_eq!(words(&text.replace('│', "")), wide, "{text}");
-        }
-    }
-
-    #[test]
-    fn unreachable_nodes_and_replication_cycles_are_drawn() {
-        assert!(drawn((0..6).map(|_| None).collect(), None).contains("No node answers."));
-        // Two nodes that each replicate from the other are still drawn.
-        let mut odd = views();
-        for (viewer, master) in [(3, 4), (4, 3)] {
-            let table =
-                format!("{} h:{}@1 myself,slave {} 0 0 1 connected\n", id(viewer), 7000 + viewer, id(master));
-            odd[viewer] =
-                View::parse("cluster_state:ok\r\ncluster_current_epoch:1\r\n", &table, String::new(), "0");
-        }
-        let text = drawn(odd, None);
-        for number in 0..6 {
-            assert_eq!(text.matches(&format!("node-{number}  ")).count(), 1, "{text}");
-        }
-    }
-}
+mod tests;

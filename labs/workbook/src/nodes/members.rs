@@ -44,6 +44,8 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
     Ok(())
 }
 
+pub(super) const SLOTS: u16 = 16384;
+
 /// The state of a member to which there is no bus connection.
 pub(super) const NO_LINK: &str = "no link";
 
@@ -79,9 +81,14 @@ pub(super) struct Row {
 impl View {
     /// Queries the member on this port. `None` if it does not answer or is not in cluster mode.
     pub(super) fn of(port: u16) -> Option<View> {
+        View::ask(port).ok()
+    }
+
+    /// Like [`View::of`], but keeps the error.
+    pub(super) fn ask(port: u16) -> Result<View> {
         let [info, table, replication, keys] =
-            talk::ask_all(port, ["CLUSTER INFO", "CLUSTER NODES", "INFO replication", "DBSIZE"]).ok()?;
-        View::parse(&info, &table, replication, &keys)
+            talk::ask_all(port, ["CLUSTER INFO", "CLUSTER NODES", "INFO replication", "DBSIZE"])?;
+        View::parse(&info, &table, replication, &keys).context("invalid reply to CLUSTER INFO")
     }
 
     pub(super) fn parse(info: &str, table: &str, replication: String, keys: &str) -> Option<View> {

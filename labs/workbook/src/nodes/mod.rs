@@ -1,5 +1,6 @@
 //! The reference nodes: `cargo workbook cluster …`, `start` and `scratch`.
 
+mod advice;
 pub(crate) mod building;
 pub(crate) mod cluster;
 mod credit;
@@ -7,9 +8,12 @@ mod discovery;
 mod drawing;
 pub(crate) mod drill;
 mod excerpt;
+mod faults;
 mod locks;
 mod members;
 mod mine;
+mod observation;
+mod overview;
 mod partition;
 mod picture;
 mod ports;
@@ -20,6 +24,7 @@ mod report;
 pub(crate) mod riddle;
 #[cfg(unix)]
 pub(crate) mod scratch;
+mod section;
 mod sentinels;
 mod shape;
 mod shell;
@@ -27,6 +32,7 @@ pub(crate) mod start;
 mod status;
 mod storage;
 mod talk;
+mod verdict;
 mod watch;
 pub(crate) mod without;
 

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use super::observation::Observation;
+
 /// The state of each node, keyed by node name and aspect. `--watch` reports the changes.
 pub(super) type Facts = BTreeMap<(String, Aspect), String>;
 
@@ -36,10 +38,13 @@ pub(super) enum Aspect {
 /// The nodes at one moment.
 #[derive(Debug, Default)]
 pub(super) struct Picture {
+    /// The lines above the rows.
+    pub(super) headline: Vec<String>,
     pub(super) rows: Vec<Row>,
     /// The lines below the rows.
     pub(super) notes: Vec<String>,
     pub(super) facts: Facts,
+    pub(super) observations: Vec<Observation>,
 }
 
 /// One node, or the column headings. Texts may have colours.
@@ -53,14 +58,17 @@ pub(super) struct Row {
     pub(super) summary: String,
     /// The columns that move below the name in a narrow terminal. They must be clear without headings.
     pub(super) details: Vec<String>,
+    /// The phrases that replace the details in a short terminal, the most important first.
+    pub(super) brief: Vec<String>,
 }
 
 impl Picture {
-    /// Adds the rows, notes and facts of another picture.
+    /// Adds the nodes and notes of another picture.
     pub(super) fn extend(&mut self, more: Picture) {
         self.rows.extend(more.rows);
         self.notes.extend(more.notes);
         self.facts.extend(more.facts);
+        self.observations.extend(more.observations);
     }
 
     pub(super) fn print(&self) {
@@ -84,22 +92,33 @@ impl Picture {
                 lines.extend(self.details(index, columns));
             }
         }
-        lines.extend(self.notes.iter().map(|note| format!("  {note}")));
-        terminal::fit(&lines.join("\n"), columns).split('\n').map(str::to_string).collect()
+        self.around(lines, columns)
     }
 
-    /// Like [`Picture::lines`], but each node gets only one line, with as many details as fit.
+    /// Like [`Picture::lines`], but each node gets its first phrase, and as many more as fit on its line.
     pub(super) fn compact_lines(&self, columns: usize) -> Vec<String> {
-        let lines = self.lines(None);
-        let (rows, notes) = lines.split_at(self.rows.len());
-        // With this indent, a first detail that is too long is split instead of dropped. It has the role.
-        let indent = widest(&self.heads());
-        let shorten =
-            |row: &String| terminal::break_line(row, indent, columns)[0].trim_end_matches(',').to_string();
-        rows.iter()
-            .map(shorten)
-            .chain(terminal::fit(&notes.join("\n"), Some(columns)).lines().map(str::to_string))
-            .collect()
+        let heads = self.heads();
+        let shorten = |(row, head): (&Row, &String)| {
+            let mut line = padded(head, widest(&heads)) + row.brief.first().map_or("", String::as_str);
+            for phrase in row.brief.iter().skip(1) {
+                let longer = format!("{line}, {phrase}");
+                if terminal::width(&longer) > columns {
+                    break;
+                }
+                line = longer;
+            }
+            line.trim_end().to_owned()
+        };
+        self.around(self.rows.iter().zip(&heads).map(shorten).collect(), Some(columns))
+    }
+
+    /// Puts the headline above the lines of the rows and the notes below them, and wraps all.
+    fn around(&self, rows: Vec<String>, columns: Option<usize>) -> Vec<String> {
+        let indented = |text: &String| format!("  {}", text.replace('\n', "\n  "));
+        let gap = (!self.headline.is_empty()).then(String::new);
+        let lines =
+            self.headline.iter().map(indented).chain(gap).chain(rows).chain(self.notes.iter().map(indented));
+        terminal::fit(&Vec::from_iter(lines).join("\n"), columns).split('\n').map(str::to_string).collect()
     }
 
     /// The part of each row that precedes its details.

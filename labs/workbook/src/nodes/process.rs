@@ -1,10 +1,14 @@
 //! Starts, checks and signals processes, which may outlive a run of `cargo workbook`.
 
+#[cfg_attr(windows, path = "process/search_windows.rs")]
+mod search;
+
 use std::ffi::OsStr;
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result};
+pub(super) use search::*;
 
 use super::EXIT_WITH_PARENT;
 
@@ -67,18 +71,12 @@ pub(super) fn is_ours(pid: u32, log: &Path) -> bool {
             .is_some_and(|(before, _)| before.ends_with(&format!("pid={pid}")))
 }
 
-/// The process IDs of all servers on this machine, each with the file name of its log, without the extension.
-#[cfg(unix)]
-pub(super) fn servers() -> Vec<(u32, String)> {
-    let servers = processes::running().into_iter().filter(processes::Process::is_server);
-    let with_log = |pid| Some((pid, processes::standard_output(pid)?.file_stem()?.to_str()?.to_owned()));
-    servers.filter_map(|server| with_log(server.id())).collect()
-}
-
-/// On Windows, nodes are found only through their PID files.
-#[cfg(windows)]
-pub(super) fn servers() -> Vec<(u32, String)> {
-    Vec::new()
+/// A server process, and the names under which it may be a node.
+pub(super) struct Candidate {
+    pub(super) pid: u32,
+    /// The names of its log, without the extension, and of its working directory.
+    pub(super) names: Vec<String>,
+    pub(super) is_fork: bool,
 }
 
 /// What can be done to a process.

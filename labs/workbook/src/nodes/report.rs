@@ -1,66 +1,99 @@
-//! What `cluster status` prints: the picture of the running servers, and below it how to reach them.
+//! What `cluster status` prints: whether writes are accepted, the servers, and how to reach them.
 
 use anyhow::Result;
 
 use super::discovery::{self, Server, Subject};
+use super::observation::{Observation, Unavailable};
 use super::picture::Picture;
 use super::shape::Plan;
-use super::{cluster, nodes_folder, programs, sentinels, shell, storage, watch};
+use super::{
+    advice, cluster, credit, nodes_folder, overview, programs, sentinels, shell, storage, verdict, watch,
+};
 use crate::repo::Repo;
 
 pub(super) const NOTHING_RUNS: &str = "No node is running, and no server in a scratch folder.";
+pub(super) const START_SOME: &str = "To start a cluster of six: cargo workbook cluster up --shape cluster";
 
 /// Prints the status once, within the terminal's height.
 pub(super) fn status(repo: &Repo) {
-    let subject = Subject::find(repo);
-    let footer = match &subject {
-        Subject::Plan(plan) => plan_footer(repo, plan),
+    show(repo, &Subject::find(repo), false);
+}
+
+/// Prints the status of the nodes that `up` has started.
+pub(super) fn show_plan(repo: &Repo, plan: &Plan) {
+    show(repo, &Subject::Plan(plan.clone()), true);
+}
+
+fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
+    let picture = picture(repo, subject, true);
+    let nodes = &picture.observations;
+    let suggests_up = nodes.iter().any(|one| matches!(one.answer, Err(Unavailable::Down)));
+    let footer = match subject {
+        Subject::Plan(plan) if is_after_up || suggests_up => {
+            storage::warning(plan) + &plan_footer(repo, nodes)
+        }
+        Subject::Plan(_) => plan_footer(repo, nodes),
         Subject::Scratch(servers) => scratch_footer(repo, servers),
         Subject::Nothing => String::new(),
     };
-    println!("{}", layout(&picture(repo, &subject), &footer, terminal::columns(), terminal::rows()));
-}
-
-/// Prints the whole status of the nodes that `up` has started.
-pub(super) fn show_plan(repo: &Repo, plan: &Plan) {
-    let footer = storage::warning(plan) + &plan_footer(repo, plan);
-    println!("{}", layout(&cluster::picture(repo, plan), &footer, terminal::columns(), None));
+    println!("{}", layout(picture, &footer, terminal::columns(), terminal::rows()));
 }
 
 pub(super) fn watch(repo: &Repo) -> Result<()> {
     // Search again each time, because another terminal may create a partition or begin another section.
-    watch::watch(|| picture(repo, &Subject::find(repo)))
+    watch::watch(|| picture(repo, &Subject::find(repo), false))
 }
 
-fn picture(repo: &Repo, subject: &Subject) -> Picture {
-    match subject {
-        Subject::Plan(plan) => cluster::picture(repo, plan),
-        Subject::Scratch(servers) => discovery::picture(servers),
+/// The servers below their verdict. `--watch` omits the advice, because it needs the rows for its changes.
+fn picture(repo: &Repo, subject: &Subject, with_advice: bool) -> Picture {
+    let mut picture = match subject {
+        Subject::Plan(plan) => overview::picture(repo, plan),
+        Subject::Scratch(servers) => discovery::picture(repo, servers),
         Subject::Nothing => {
             Picture { notes: without_servers(repo).map(String::from).into(), ..Picture::default() }
         }
+    };
+    if picture.observations.iter().any(|one| one.node.watches.is_none()) {
+        let refusals = verdict::refusals(&picture.observations);
+        let verdict = verdict::judge(&picture.observations, &refusals, matches!(subject, Subject::Plan(_)));
+        picture.headline.push(verdict.to_string());
+        if with_advice {
+            picture.headline.extend(advice::lines(repo, subject, &picture, &refusals, verdict.writes));
+        }
     }
+    picture
 }
 
 /// Why there is nothing to draw, and what to do about it.
 pub(super) fn without_servers(repo: &Repo) -> [&'static str; 2] {
     if cluster::orphans(repo).is_empty() {
-        [NOTHING_RUNS, "To start some: cargo workbook cluster up"]
+        [NOTHING_RUNS, START_SOME]
     } else {
         ["Nodes are running, but their ports are unknown.", "To stop them: cargo workbook cluster down"]
     }
 }
 
-fn plan_footer(repo: &Repo, plan: &Plan) -> String {
-    let nodes = plan.nodes();
+/// The logs, and commands for nodes that have answered.
+fn plan_footer(repo: &Repo, nodes: &[Observation]) -> String {
+    let (sentinels, data): (Vec<_>, Vec<_>) =
+        nodes.iter().filter(|one| one.answer.is_ok()).partition(|one| one.node.watches.is_some());
     let client = programs::client_name(repo);
     let mut text = format!("\n  Logs: {}\n", nodes_folder(repo).display());
-    if let Some(sentinel) = nodes.iter().find(|node| node.watches.is_some()) {
-        let (port, name) = (sentinel.port, sentinels::WATCHED);
+    // In a split brain, only the master with the newest configuration will keep its writes.
+    let sentinel = sentinels.iter().rev().max_by_key(|one| one.configuration());
+    let master = sentinel.and_then(|one| one.configuration()).map(|(_, port)| port);
+    if let Some(sentinel) = sentinel {
+        let (port, name) = (sentinel.node.port, sentinels::WATCHED);
         text += &format!("  Find the master: {client} -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}\n");
     }
-    let flag = if nodes[0].in_cluster { "-c " } else { "" };
-    text += &format!("  Connect with redis-cli, or with ha-cli:\n\n      {client} {flag}-p {}\n", plan.port);
+    let best = data.iter().min_by_key(|one| {
+        (one.view().is_some_and(|view| !view.serves), !one.is_master(), Some(one.node.port) != master)
+    });
+    if let Some(Observation { node, .. }) = best {
+        let flag = if node.in_cluster { "-c " } else { "" };
+        text +=
+            &format!("  Connect with redis-cli, or with ha-cli:\n\n      {client} {flag}-p {}\n", node.port);
+    }
     let others = discovery::servers(repo);
     if !others.is_empty() {
         text += &format!("\n  Also running, in a scratch folder: {}", discovery::names(&others));
@@ -84,8 +117,8 @@ pub(super) fn scratch_folders(repo: &Repo, servers: &[Server]) -> String {
 }
 
 /// The picture and its footer. So that no node scrolls away, a short terminal loses the empty lines first,
-/// then the nodes' details, and then the last notes.
-fn layout(picture: &Picture, footer: &str, columns: Option<usize>, rows: Option<usize>) -> String {
+/// then the nodes' details, then the last notes, and then the footer.
+fn layout(picture: Picture, footer: &str, columns: Option<usize>, rows: Option<usize>) -> String {
     let whole = format!("\n{}\n{footer}", picture.lines(columns).join("\n"));
     let Some((columns, rows)) = columns.zip(rows) else { return whole };
     // The terminal wraps a long command or path, and the next prompt may take two rows.
@@ -99,18 +132,26 @@ fn layout(picture: &Picture, footer: &str, columns: Option<usize>, rows: Option<
     if fits(&lines) {
         return lines.join("\n");
     }
-    let compact = picture.compact_lines(columns);
-    let mut lines = Vec::from_iter(compact.iter().map(String::as_str).chain(footer.lines()).filter(has_text));
-    lines.push("  All details: cargo workbook cluster status | cat");
-    while !fits(&lines) && lines.len() > picture.rows.len() + 1 {
-        lines.remove(lines.len() - 2);
+    let (mut picture, mut footer) = (credit::summarise(picture), footer);
+    loop {
+        let compact = picture.compact_lines(columns);
+        let mut lines =
+            Vec::from_iter(compact.iter().map(String::as_str).chain(footer.lines()).filter(has_text));
+        lines.push("  All details: cargo workbook cluster status | cat");
+        if fits(&lines) || (picture.notes.is_empty() && footer.is_empty()) {
+            return lines.join("\n");
+        }
+        if picture.notes.pop().is_none() {
+            footer = "";
+        }
     }
-    lines.join("\n")
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::observation::Answer;
     use super::super::picture::Row;
+    use super::super::shape::Shape;
     use super::*;
 
     fn status_of(nodes: usize, notes: usize, columns: Option<usize>, rows: Option<usize>) -> String {
@@ -118,7 +159,7 @@ mod tests {
         let row = |number| Row { name: format!("node-{number}"), details: details.clone(), ..Row::default() };
         let notes = vec!["note".to_string(); notes];
         let picture = Picture { rows: (0..nodes).map(row).collect(), notes, ..Picture::default() };
-        layout(&picture, "\n  Logs: here\n", columns, rows)
+        layout(picture, "\n  Logs: here\n", columns, rows)
     }
 
     #[test]
@@ -129,6 +170,19 @@ mod tests {
             assert_eq!(text.matches("node-").count(), nodes, "{text}");
             assert_eq!(text.contains("All details"), !is_complete, "{text}");
         }
+    }
+
+    #[test]
+    fn in_a_split_brain_the_commands_name_the_newest_configuration() {
+        let nodes = Plan { shape: Shape::Sentinel, ..Plan::default() }.nodes();
+        let master = || Answer::Data("role:master".into());
+        let sentinel =
+            |epoch, port| Answer::Sentinel(["config-epoch", epoch, "port", port].map(String::from).into());
+        let answers = [(0, master()), (1, master()), (3, sentinel("0", "7000")), (4, sentinel("1", "7001"))];
+        let nodes =
+            answers.map(|(number, answer)| Observation { node: nodes[number].clone(), answer: Ok(answer) });
+        let text = plan_footer(&Repo::find().unwrap(), &nodes);
+        assert!(text.contains("-p 7004 SENTINEL") && text.contains("-p 7001\n"), "{text}");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! A program cannot change its shell's directory or PATH, so this one prints the commands that do.
 
 mod pages;
+pub(super) mod restart;
 pub(super) mod servers;
 mod setup;
 
@@ -66,6 +67,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
         Some(steps) => {
             say!("  Setting up the section in {name} …");
             setup::run(&steps, &folder, &search_path)?;
+            restart::remember(repo, &folder, &steps)?;
             say!("  You are in {name}. To return: cd ../..");
         }
         None => say!("  You are in {name}, an empty folder. To return: cd ../.."),

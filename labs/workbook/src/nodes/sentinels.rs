@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use colored::Colorize;
 
-use super::picture::{Aspect, DOWN, Picture};
+use super::observation::{self, Answer, Observation, Unavailable};
+use super::picture::{Aspect, Picture};
 use super::shape::Node;
 use super::watch::HEALTHY;
 use super::{READY_TRIES, status, talk, wait_until};
@@ -58,24 +59,25 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
     let mut picture = Picture::default();
     for node in sentinels {
         let pid = running(node);
-        let answer = pid.and_then(|pid| {
-            let info = talk::ask(node.port, "INFO sentinel").ok()?;
+        let answer = observation::ask(pid, || {
+            let info = talk::ask(node.port, "INFO sentinel")?;
             let name = first_master(&info).map_or(WATCHED, |(name, _)| name);
-            Some((pid, talk::ask_list(node.port, &format!("SENTINEL MASTER {name}")).ok()?))
+            talk::ask_list(node.port, &format!("SENTINEL MASTER {name}"))
         });
         let mut fact = |aspect: Aspect, text: &str| {
             picture.facts.insert((node.name.clone(), aspect), text.to_owned());
         };
-        fact(Aspect::Process, if answer.is_some() { "runs" } else { DOWN });
-        let text = match answer {
-            Some((pid, fields)) => {
-                let (line, facts) = describe(&fields, epoch(node), data);
+        fact(Aspect::Process, answer.as_ref().map_or_else(Unavailable::label, |_| "runs"));
+        let phrases = match &answer {
+            Ok(fields) => {
+                let (phrases, facts) = describe(fields, epoch(node), data);
                 facts.into_iter().for_each(|(aspect, text)| fact(aspect, &text));
-                format!("{line}  (process {pid})")
+                phrases
             }
-            None => status::describe_silent(pid),
+            Err(reason) => vec![reason.label().red().to_string()],
         };
-        picture.rows.push(status::row("", node, text));
+        picture.rows.push(status::row("", node, pid, phrases));
+        picture.observations.push(Observation { node: node.clone(), answer: answer.map(Answer::Sentinel) });
     }
     picture
 }
@@ -94,8 +96,8 @@ fn epoch(node: &Node) -> Option<String> {
     Some(line.trim().to_string())
 }
 
-/// Describes a reply to `SENTINEL MASTER`: as one line, and as facts that change independently.
-fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (String, Vec<(Aspect, String)>) {
+/// Describes a reply to `SENTINEL MASTER`: as phrases, and as facts that change independently.
+fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (Vec<String>, Vec<(Aspect, String)>) {
     let value = |name: &str| talk::value(fields, name).unwrap_or("?");
     let port = value("port");
     let known = data.iter().find(|node| node.port.to_string() == port);
@@ -113,12 +115,10 @@ fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (String,
         (Aspect::Sentinels, format!("{} other sentinels", value("num-other-sentinels"))),
         (Aspect::Quorum, format!("quorum {}", value("quorum"))),
     ];
-    let line = format!(
-        "watches {master} ({health}{}), {}{}",
-        state.map_or(String::new(), |state| format!(", failover: {state}")),
-        epoch.as_ref().map_or(String::new(), |epoch| format!("epoch {epoch}, ")),
-        Vec::from_iter(facts.iter().map(|(_, text)| text.as_str())).join(", ")
-    );
+    let failover = state.map_or(String::new(), |state| format!(", failover: {state}"));
+    let mut phrases = vec![format!("watches {master} ({health}{failover})")];
+    phrases.extend(epoch.iter().map(|epoch| format!("epoch {epoch}")));
+    phrases.extend(facts.iter().map(|(_, text)| text.clone()));
     // The fact names the master. Otherwise a switch to the new master would look like the old one's recovery.
     let opinion = if has("o_down") || has("s_down") { &*health } else { HEALTHY };
     facts.extend([
@@ -127,7 +127,7 @@ fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (String,
         (Aspect::Failover, state.map_or("no failover".into(), |state| format!("failover: {state}"))),
     ]);
     facts.extend(epoch.map(|epoch| (Aspect::Epoch, epoch)));
-    (line, facts)
+    (phrases, facts)
 }
 
 #[cfg(test)]
@@ -144,7 +144,7 @@ mod tests {
                      config-epoch 3 num-slaves 2 num-other-sentinels 2 quorum 2";
         let fields: Vec<String> = reply.split(' ').map(String::from).collect();
         assert_eq!(
-            describe(&fields, Some("4".into()), &[]).0,
+            describe(&fields, Some("4".into()), &[]).0.join(", "),
             "watches 127.0.0.1:7001 (objectively down, failover: wait_start), epoch 4, configuration of epoch 3, 2 replicas, \
              2 other sentinels, quorum 2"
         );

@@ -22,10 +22,11 @@ use terminal::say;
 
 use super::building::{Target, build};
 use super::programs::{self, Programs};
+use super::section::Section;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::{
-    EXIT_WITH_PARENT, cluster, command, discovery, end_of_input, locks, log_path, log_tail, nodes_folder,
-    ports, storage, wait_until, wait_until_ready,
+    EXIT_WITH_PARENT, advice, cluster, command, discovery, end_of_input, locks, log_path, log_tail,
+    nodes_folder, ports, storage, wait_until, wait_until_ready,
 };
 use crate::repo::Repo;
 
@@ -164,6 +165,14 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     // All nodes of a workbook share one folder and one saved plan, even on different ports.
     ensure!(!locks::is_drill_running(repo), "a drill is running. Wait until it ends.");
     if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+        let nodes = running.nodes();
+        let pids = nodes.iter().filter_map(|node| Some((node.name.as_str(), cluster::running(repo, node)?)));
+        if let Some(resume) = advice::resume(pids) {
+            bail!(
+                "{} exists already.\n  {resume}\n  To stop all nodes instead: cargo workbook cluster down",
+                running.describe()
+            );
+        }
         bail!(
             "{} is running already. You can keep using it, or stop it: cargo workbook cluster down",
             running.describe()
@@ -177,6 +186,7 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     storage::start_afresh(repo, &Vec::from_iter(&nodes));
     // Save the plan, so that the other commands find these nodes.
     plan.save(repo)?;
+    Section::forget_if_stopped(repo);
     cluster::forget_logs(repo, &nodes);
     spawn_nodes(repo, &programs, &nodes).inspect_err(|_| {
         // A later `cluster up` must not resume a cluster that was only half created.

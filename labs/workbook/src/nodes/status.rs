@@ -6,7 +6,8 @@ use std::iter;
 
 use colored::Colorize;
 
-use super::picture::{Aspect, DOWN, Facts, Picture, Row};
+use super::observation::{self, Answer, Observation, Unavailable};
+use super::picture::{Aspect, Facts, Picture, Row};
 use super::shape::Node;
 use super::talk;
 
@@ -15,19 +16,19 @@ struct Probe<'n> {
     node: &'n Node,
     /// The node's process, if it is still running.
     pid: Option<u32>,
-    info: Option<String>,
+    info: Result<String, Unavailable>,
 }
 
 impl Probe<'_> {
     fn field(&self, name: &str) -> Option<&str> {
-        talk::field(self.info.as_deref()?, name)
+        talk::field(self.info.as_deref().ok()?, name)
     }
 
     /// The port of the node's master: as reported, or as configured if the node does not answer.
     fn master(&self) -> Option<u16> {
         match self.info {
-            Some(_) => self.field("master_port")?.parse().ok(),
-            None => self.node.replica_of,
+            Ok(_) => self.field("master_port")?.parse().ok(),
+            Err(_) => self.node.replica_of,
         }
     }
 
@@ -38,15 +39,16 @@ impl Probe<'_> {
 
 /// One row for each node, below its master. `running` returns a node's process ID.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
-    let info =
-        |node: &Node| Some(talk::ask_all(node.port, ["INFO replication", "INFO stats"]).ok()?.concat());
+    let info = |node: &Node| Ok(talk::ask_all(node.port, ["INFO replication", "INFO stats"])?.concat());
     let probe = |node| {
         let pid = running(node);
-        Probe { node, pid, info: pid.and_then(|_| info(node)) }
+        Probe { node, pid, info: observation::ask(pid, || info(node)) }
     };
     let mut probes: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
-    refresh_masters(&mut probes, |one| (one.node.port, one.info.as_deref()), |one| probe(one.node));
-    Picture { rows: tree(&probes), notes: Vec::new(), facts: facts(&probes) }
+    refresh_masters(&mut probes, |one| (one.node.port, one.info.as_deref().ok()), |one| probe(one.node));
+    let picture = Picture { rows: tree(&probes), facts: facts(&probes), ..Picture::default() };
+    let observe = |one: Probe<'_>| Observation { node: one.node.clone(), answer: one.info.map(Answer::Data) };
+    Picture { observations: probes.into_iter().map(observe).collect(), ..picture }
 }
 
 /// Asks each master again whose offset is below that of a connected replica. The nodes answer at different
@@ -87,8 +89,8 @@ fn facts(probes: &[Probe<'_>]) -> Facts {
         let mut fact = |aspect: Aspect, text: &str| {
             facts.insert((one.node.name.clone(), aspect), text.to_owned());
         };
-        fact(Aspect::Process, if one.info.is_some() { "runs" } else { DOWN });
-        let master = one.master().filter(|_| one.info.is_some());
+        fact(Aspect::Process, one.info.as_ref().map_or_else(Unavailable::label, |_| "runs"));
+        let master = one.master().filter(|_| one.info.is_ok());
         let name = |port: u16| {
             let known = probes.iter().find(|other| other.node.port == port);
             known.map_or_else(|| port.to_string(), |other| other.node.name.clone())
@@ -141,7 +143,7 @@ impl Drawing<'_> {
         }
         let master =
             one.master().and_then(|master| self.probes.iter().find(|other| other.node.port == master));
-        self.rows.push(row(branch, one.node, describe(one, master, top)));
+        self.rows.push(row(branch, one.node, one.pid, describe(one, master, top)));
         let children: Vec<&Probe<'_>> =
             self.probes.iter().filter(|other| other.master() == Some(port)).collect();
         for (index, child) in children.iter().enumerate() {
@@ -153,14 +155,11 @@ impl Drawing<'_> {
 }
 
 /// The row of a node that is not in a cluster.
-pub(super) fn row(branch: &str, node: &Node, details: String) -> Row {
+pub(super) fn row(branch: &str, node: &Node, pid: Option<u32>, brief: Vec<String>) -> Row {
+    let process = pid.map(|pid| format!("  (process {pid})")).unwrap_or_default();
+    let details = vec![brief.join(", ") + &process];
     let summary = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
-    Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details: vec![details] }
-}
-
-/// The state of a node that does not answer.
-pub(super) fn describe_silent(pid: Option<u32>) -> String {
-    pid.map_or("down".into(), |pid| format!("does not answer (process {pid})")).red().to_string()
+    Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details, brief }
 }
 
 /// How a replica's offset relates to its master's.
@@ -172,15 +171,18 @@ pub(super) fn compare_offsets(replica: u64, master: u64) -> String {
     }
 }
 
-fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> String {
-    let Some((pid, offset)) = one.pid.zip(one.offset()) else { return describe_silent(one.pid) };
-    let process = format!("process {pid}");
+/// The node's state, as phrases.
+fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> Vec<String> {
+    if let Err(reason) = &one.info {
+        return vec![reason.label().red().to_string()];
+    }
+    let offset = one.offset().unwrap_or_default();
     if one.field("role") == Some("master") {
         let replicas = match one.field("connected_slaves").unwrap_or("?") {
             "1" => "1 replica".to_string(),
             number => format!("{number} replicas"),
         };
-        return format!("{}, {replicas}, offset {offset}  ({process})", "master".green());
+        return vec!["master".green().to_string(), replicas, format!("offset {offset}")];
     }
     let of = master.map_or_else(
         || format!("127.0.0.1:{}", one.field("master_port").unwrap_or("?")),
@@ -188,12 +190,12 @@ fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> St
     );
     let role = format!("{} of {of}", "replica".green());
     if one.field("master_link_status") != Some("up") {
-        return format!("{role}, link {}, offset {offset}  ({process})", "down".red());
+        return vec![role, format!("link {}", "down".red()), format!("offset {offset}")];
     }
-    let behind = top.map_or("its master does not answer".to_string(), |top| compare_offsets(offset, top));
-    let lag = master.and_then(|master| talk::lag(master.info.as_deref()?, one.node.port));
-    let lag = lag.map_or_else(String::new, |lag| format!(", lag {lag} s"));
-    format!("{role}, link {}, offset {offset}, {behind}{lag}  ({process})", "up".green())
+    let behind = top.map_or("its master's offset is unknown".to_string(), |top| compare_offsets(offset, top));
+    let lag = master.and_then(|master| talk::lag(master.info.as_deref().ok()?, one.node.port));
+    let phrases = [role, format!("link {}", "up".green()), format!("offset {offset}"), behind];
+    phrases.into_iter().chain(lag.map(|lag| format!("lag {lag} s"))).collect()
 }
 
 #[cfg(test)]
@@ -210,8 +212,11 @@ mod tests {
     fn drawn(infos: [Option<String>; 5], columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Tree, ..Plan::default() }.nodes();
-        let probes: Vec<Probe<'_>> =
-            nodes.iter().zip(infos).map(|(node, info)| Probe { node, pid: Some(1), info }).collect();
+        let probes: Vec<Probe<'_>> = nodes
+            .iter()
+            .zip(infos)
+            .map(|(node, info)| Probe { node, pid: Some(1), info: info.ok_or(Unavailable::Silent(1)) })
+            .collect();
         Picture { rows: tree(&probes), ..Picture::default() }.lines(columns).join("\n")
     }
 

@@ -54,9 +54,10 @@ pub(super) fn start_afresh(repo: &Repo, nodes: &[&Node]) {
 
 /// The lines that warn of a shape in which a restart can lose data. Empty for a durable shape.
 pub(super) fn warning(plan: &Plan) -> String {
-    if plan.shape.is_durable() {
-        return String::new();
-    }
+    if plan.shape.is_durable() { String::new() } else { no_aof_warning() }
+}
+
+pub(super) fn no_aof_warning() -> String {
     format!(
         "  No AOF here: restarting a crashed master can erase the keys on all nodes.\n  \
          Why: the book, {EMPTY_RESTART_SECTION}\n"

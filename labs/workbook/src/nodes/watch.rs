@@ -75,6 +75,7 @@ fn screen_lines(
         && lines.len() + history.len().min(MAX_CHANGES) > height
     {
         lines = picture.compact_lines(columns);
+        lines.retain(|line| !line.trim().is_empty());
     }
     let shown = height.saturating_sub(lines.len()).clamp(MIN_CHANGES, MAX_CHANGES).min(history.len());
     lines.truncate(height.saturating_sub(shown));
@@ -194,12 +195,14 @@ mod tests {
             let row = |number| Row {
                 name: format!("replica-{number}"),
                 summary: format!("127.0.0.1:7101  {program}"),
+                brief: ["master", "1 replica", "offset 23027"].map(String::from).into(),
                 details: vec!["master, 1 replica, offset 23027  (process 21539)".into()],
                 ..Row::default()
             };
             let picture = Picture { rows: (0..6).map(row).collect(), ..Picture::default() };
             let lines = screen_lines(&picture, &vec!["change".to_string(); 20], Some(80), Some(24));
             assert!(lines[..6].iter().all(|line| line.contains("  master")), "{lines:#?}");
+            assert!(["master", "replica", "23027"].iter().any(|end| lines[0].ends_with(end)), "{lines:#?}");
         }
     }
 

@@ -18,7 +18,7 @@ fn a_second_terminal_finds_watches_kills_and_stops_the_servers() {
         await NOAUTH ha-cli -p 7102 PING"#;
     workbook.expect(first_terminal, &[]);
     let folder = "cd target/scratch-1";
-    let expected = ["7103  master", "└─ 7101", "watches 7100", "requires a password", folder, folder];
+    let expected = ["7103  master", "└─ 7101", "requires a password", "watches 7100", folder, folder];
     workbook.expect("cargo workbook cluster status; cargo workbook scratch --keep", &expected);
     let script = "
         cargo workbook cluster status --watch > screen & await watches cat screen
@@ -65,4 +65,35 @@ fn the_clean_up_of_a_drill_or_a_test_leaves_the_servers_running() {
         cargo workbook cluster down --after-input; WORKBOOK_NODES=elsewhere cargo workbook cluster down
         ha-cli -p 7100 PING"#;
     Workbook::new().expect(script, &["PONG"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_node_that_was_restarted_by_hand_is_shown_killed_and_stopped() {
+    for folder in ["target/cluster/replica", "target/scratch-1"] {
+        let workbook = Workbook::new();
+        let script = format!(
+            r#"by_hand() {{ ha-server --port 7001 --dir {folder} > log & await PONG ha-cli -p 7001 PING; }}
+            cargo workbook cluster up; cargo workbook cluster kill replica; mkdir -p {folder}; by_hand
+            cargo workbook cluster up | grep ":7001 .*(process $!)"
+            cargo workbook cluster kill replica | grep "(process $!) has crashed"
+            by_hand; cargo workbook cluster down"#
+        );
+        workbook.expect(&script, &[]);
+        assert_eq!(workbook.processes(), []);
+    }
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn the_child_that_saves_a_snapshot_is_stopped_but_is_not_a_server() {
+    let workbook = Workbook::new();
+    // Like Redis, this server has a child with the same name and folder, but without a port.
+    let script = r#"
+        mkdir -p target/scratch-1; cd target/scratch-1; ln -s "$(command -v bash)" redis-server; mkfifo pipe
+        (./redis-server -c 'echo saving; read < pipe' & exec ha-server --port 7100) >> 7100.log &
+        await PONG ha-cli -p 7100 PING; await saving cat 7100.log
+        cargo workbook cluster status; cargo workbook cluster down"#;
+    assert!(!workbook.expect(script, &["Stopped 1 server"]).contains("redis-server"));
+    assert_eq!(workbook.processes(), []);
 }

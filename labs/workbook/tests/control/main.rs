@@ -5,6 +5,7 @@
 //! `cargo test --test control -- --ignored`.
 #![cfg(target_os = "linux")]
 
+mod advice;
 mod cluster;
 mod discovery;
 mod drill;

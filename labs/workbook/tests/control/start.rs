@@ -56,3 +56,15 @@ fn the_book_is_served_if_the_nodes_cannot_be_built_or_started() {
         Workbook::new().expect(&script, &[reason, "cluster up --shape pair", "is served", "refused"]);
     }
 }
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_second_start_says_how_to_resume_a_suspended_one() {
+    let script = format!(
+        "{START}
+         kill -STOP $start $(cat target/cluster/*.pid)
+         cargo workbook start --book-port 7098 > second.log 2>&1 & await 'Ctrl-C stops' cat second.log
+         cat second.log"
+    );
+    assert!(!Workbook::new().expect(&script, &["Ctrl-Z", ": fg"]).contains("keep using"));
+}

@@ -12,14 +12,24 @@ use rustix::process::{Signal, kill_process};
 use terminal::say;
 
 use super::PREFIX;
-use crate::nodes::{READY_TRIES, TEST_FOLDER, wait_until};
+use crate::nodes::section::Section;
+use crate::nodes::{READY_TRIES, TEST_FOLDER, process, wait_until};
 use crate::repo::Repo;
 
 /// How many poll intervals a server gets before it is killed.
 const GRACE_POLLS: u32 = 20;
 
-/// The servers that run in scratch folders. A test that has its own folder for nodes sees none of them.
+/// The servers that run in scratch folders.
 pub(in crate::nodes) fn running(repo: &Repo) -> Vec<Process> {
+    without_forks(&with_forks(repo))
+}
+
+fn without_forks(all: &[Process]) -> Vec<Process> {
+    all.iter().filter(|one| !process::is_fork(one, all)).cloned().collect()
+}
+
+/// The servers and their children. A test that has its own folder for nodes sees none of them.
+fn with_forks(repo: &Repo) -> Vec<Process> {
     if std::env::var_os(TEST_FOLDER).is_some() {
         return Vec::new();
     }
@@ -28,7 +38,7 @@ pub(in crate::nodes) fn running(repo: &Repo) -> Vec<Process> {
 
 /// Stops the servers, and returns their number.
 pub(in crate::nodes) fn stop(repo: &Repo) -> Result<usize> {
-    let servers = running(repo);
+    let servers = with_forks(repo);
     let have_exited = || processes::still_running(&servers).is_empty();
     servers.iter().for_each(Process::terminate);
     if !wait_until(GRACE_POLLS, have_exited) {
@@ -41,12 +51,14 @@ pub(in crate::nodes) fn stop(repo: &Repo) -> Result<usize> {
     if let Some(Process { line, pid, .. }) = processes::still_running(&servers).first() {
         bail!("cannot stop `{line}` (process {pid}), which runs in a scratch folder");
     }
-    match servers.len() {
+    Section::forget_if_stopped(repo);
+    let count = without_forks(&servers).len();
+    match count {
         0 => {}
         1 => say!("  Stopped 1 server that ran in a scratch folder."),
         count => say!("  Stopped {count} servers that ran in scratch folders."),
     }
-    Ok(servers.len())
+    Ok(count)
 }
 
 /// Whether this is a server that runs in or below one of this workbook's scratch folders, even a deleted one.

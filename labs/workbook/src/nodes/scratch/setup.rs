@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 use sessions::Setup;
@@ -21,31 +21,18 @@ struct Server<'a> {
 
 /// Runs the steps in `folder`, with `search_path` as their PATH, and prints what is running afterwards.
 pub(super) fn run(steps: &[Setup], folder: &Path, search_path: &Path) -> Result<()> {
-    let shell = |line: &str| {
-        let mut shell = process::command("sh");
-        shell
-            .args(["-c", &format!("exec {line}")])
-            .current_dir(folder)
-            .env("PATH", search_path)
-            .stdin(Stdio::null());
-        shell
-    };
     let mut servers = Vec::new();
     for step in steps {
         let context = || format!("cannot run `{}`", step.text());
         match step {
             Setup::Server { command, port, log } => {
                 let log = folder.join(log);
-                let file = File::options().create(true).append(true).open(&log).with_context(context)?;
-                let mut server = shell(command);
-                server.stdout(file.try_clone().with_context(context)?).stderr(file);
-                // Like a job of the shell, it must not get the Ctrl-C that is meant for another command.
-                let child = server.process_group(0).spawn().with_context(context)?;
+                let child = start_server(command, &log, folder, search_path)?;
                 let program = command.split(' ').next().unwrap_or_default();
                 servers.push(Server { program, port: *port, log, child });
             }
             Setup::Command(command) => {
-                let mut child = shell(command).spawn().with_context(context)?;
+                let mut child = shell(command, folder, search_path).spawn().with_context(context)?;
                 let result = finish(command, &mut child, &mut servers);
                 // This fails only if the command has ended.
                 let _ = child.kill().and_then(|()| child.wait());
@@ -58,6 +45,25 @@ pub(super) fn run(steps: &[Setup], folder: &Path, search_path: &Path) -> Result<
     }
     describe(&servers).iter().for_each(|line| say!("      {line}"));
     Ok(())
+}
+
+fn shell(line: &str, folder: &Path, search_path: &Path) -> Command {
+    let mut shell = process::command("sh");
+    shell
+        .args(["-c", &format!("exec {line}")])
+        .current_dir(folder)
+        .env("PATH", search_path)
+        .stdin(Stdio::null());
+    shell
+}
+
+pub(super) fn start_server(command: &str, log: &Path, folder: &Path, search_path: &Path) -> Result<Child> {
+    let context = || format!("cannot run `{command}`");
+    let file = File::options().create(true).append(true).open(log).with_context(context)?;
+    let mut server = shell(command, folder, search_path);
+    server.stdout(file.try_clone().with_context(context)?).stderr(file);
+    // Like a job of the shell, it must not get the Ctrl-C that is meant for another command.
+    server.process_group(0).spawn().with_context(context)
 }
 
 /// Waits for a command. It may be waiting for a server, so this fails as soon as one of them has exited.

@@ -1,0 +1,95 @@
+//! The command line of `cargo workbook cluster`, with its help texts.
+
+use clap::{Args, Subcommand};
+
+use crate::nodes::shape::UpOptions;
+
+/// The `cluster` subcommands.
+#[derive(Subcommand)]
+pub(crate) enum Task {
+    /// Start the nodes that are not running
+    ///
+    /// The first node listens on port 7000 (or `--port`), and the others on the following ports. Shapes:
+    ///
+    ///   pair           master ── replica
+    ///   star           master ── replica-1, replica-2, replica-3, replica-4
+    ///   tree           master ── replica-1 ── replica-3, replica-4
+    ///                         └─ replica-2
+    ///   chain          master ── replica-1 ── replica-2 ── replica-3 ── replica-4
+    ///   sentinel       master ── replica-1, replica-2, watched by sentinel-1, sentinel-2, sentinel-3
+    ///   sentinel-tree  the same, and replica-3 follows replica-1
+    ///   cluster        node-0 … node-5: three masters that share the slots, and a replica of each
+    ///
+    /// Without an option, `up` restarts what is down in the current shape or section. If there is neither, it
+    /// starts a pair. Before you start another shape, stop the current one with `down`.
+    ///
+    /// In the sentinel and cluster shapes, nodes have an AOF, so they restart with their keys. The other
+    /// shapes have none: a crashed master can restart empty, and its replicas then lose their keys too.
+    ///
+    /// `--mine 7,9` runs your code for labs 7 and 9 in all nodes except real Redis. Add `--nodes 1,3` to run
+    /// it only in those two. Unwritten exercises use the reference, and the logs show which decisions your
+    /// code made. A bare `--mine` selects all labs that you have started. Without `--shape`, the highest lab
+    /// determines the shape.
+    ///
+    /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known mistake that
+    /// breaks the promise. An unknown name prints the list of promises.
+    #[command(verbatim_doc_comment)]
+    Up {
+        #[command(flatten)]
+        options: Option<UpOptions>,
+    },
+    /// Stop the nodes and delete their data; also stop the servers in scratch folders
+    ///
+    /// The nodes' logs, and all files in scratch folders, are kept.
+    Down {
+        /// Wait until standard input closes first (used to clean up after a drill that is killed)
+        #[arg(long, hide = true)]
+        after_input: bool,
+    },
+    /// Show whether writes are accepted, the replication topology, and each replica's lag
+    ///
+    /// For a cluster, this shows roles, slots, epochs, links, lag, and how each node sees the others.
+    /// If no node of `up` is running, it shows the servers in scratch folders, named by their ports.
+    Status {
+        #[command(flatten)]
+        then: WatchOption,
+    },
+    /// Crash a node (`up` starts it again)
+    Kill {
+        /// Its name (`master`, `replica-1`, `node-2`, …), its port, or its number: 0 for port 7000, …
+        ///
+        /// If no node is named `master` or `replica`, that word means the first node that has the role now.
+        name: String,
+        #[command(flatten)]
+        then: WatchOption,
+    },
+    /// Create a network partition between groups of nodes: `partition 0,3 1,2,4,5`
+    ///
+    /// Each group is a comma-separated list of names, numbers or ports. All other nodes form one more group.
+    /// No traffic passes between groups: open connections stay silent, and new ones hang. In a cluster, this
+    /// includes the bus. `ha-cli` and redis-cli still reach every node.
+    ///
+    /// This uses a test command that only ha-server has. A link between two real redis-servers cannot be
+    /// cut, and is reported.
+    #[command(verbatim_doc_comment)]
+    Partition {
+        /// The groups; a single group is cut off from all other nodes
+        #[arg(required = true)]
+        groups: Vec<String>,
+        #[command(flatten)]
+        then: WatchOption,
+    },
+    /// Heal the partition, and deliver the data that was held back
+    Heal {
+        #[command(flatten)]
+        then: WatchOption,
+    },
+}
+
+/// The `--watch` option, which several commands share.
+#[derive(Args, Clone, Copy, Debug)]
+pub(crate) struct WatchOption {
+    /// Keep showing the status and all changes, until Ctrl-C
+    #[arg(long, short)]
+    pub(super) watch: bool,
+}

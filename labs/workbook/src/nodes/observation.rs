@@ -1,0 +1,95 @@
+//! What one node has answered to `cluster status`, or why it has not.
+
+use super::members::View;
+use super::picture::DOWN;
+use super::shape::Node;
+use super::{process, talk};
+
+/// A node at one moment.
+#[derive(Debug)]
+pub(super) struct Observation {
+    pub(super) node: Node,
+    pub(super) answer: Result<Answer, Unavailable>,
+}
+
+#[derive(Debug)]
+pub(super) enum Answer {
+    /// The `INFO` of a data node outside a cluster.
+    Data(String),
+    Member(View),
+    /// A sentinel's reply to `SENTINEL MASTER`.
+    Sentinel(Vec<String>),
+}
+
+/// Why a node's state is unknown.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum Unavailable {
+    Down,
+    /// This process is running or suspended, but has not answered in time.
+    Silent(u32),
+    Password,
+    /// The node has answered with this error.
+    Error(String),
+}
+
+impl Unavailable {
+    /// The state in the node's row.
+    pub(super) fn label(&self) -> &'static str {
+        match self {
+            Unavailable::Down => DOWN,
+            Unavailable::Silent(_) => "does not answer",
+            Unavailable::Password => "requires a password",
+            Unavailable::Error(_) => "returns an error",
+        }
+    }
+}
+
+/// Runs a query if the node has a process. Otherwise a reply on its port would be another server's.
+pub(super) fn ask<T>(pid: Option<u32>, query: impl FnOnce() -> anyhow::Result<T>) -> Result<T, Unavailable> {
+    let pid = pid.ok_or(Unavailable::Down)?;
+    query().map_err(|error| match error.downcast_ref::<talk::ErrorReply>() {
+        Some(reply) if reply.code() == "NOAUTH" => Unavailable::Password,
+        Some(reply) => Unavailable::Error(reply.to_string()),
+        None if process::has_exited(pid) == Some(true) => Unavailable::Down,
+        None => Unavailable::Silent(pid),
+    })
+}
+
+impl Observation {
+    pub(super) fn view(&self) -> Option<&View> {
+        if let Ok(Answer::Member(view)) = &self.answer { Some(view) } else { None }
+    }
+
+    /// The role in the node's `INFO`: `master` or `slave`.
+    pub(super) fn role(&self) -> Option<&str> {
+        match self.answer.as_ref().ok()? {
+            Answer::Data(info) | Answer::Member(View { replication: info, .. }) => talk::field(info, "role"),
+            Answer::Sentinel(_) => None,
+        }
+    }
+
+    pub(super) fn is_master(&self) -> bool {
+        self.role() == Some("master")
+    }
+
+    /// For a sentinel, the epoch of its configuration and the port of its master.
+    pub(super) fn configuration(&self) -> Option<(u64, u16)> {
+        let Ok(Answer::Sentinel(fields)) = &self.answer else { return None };
+        Some((talk::value(fields, "config-epoch")?.parse().ok()?, talk::value(fields, "port")?.parse().ok()?))
+    }
+
+    /// Whether clients get no reply at all.
+    pub(super) fn is_unreachable(&self) -> bool {
+        matches!(self.answer, Err(Unavailable::Down | Unavailable::Silent(_)))
+    }
+}
+
+/// The nodes' names, separated by commas.
+pub(super) fn names(nodes: &[&Observation]) -> String {
+    Vec::from_iter(nodes.iter().map(|one| one.node.name.as_str())).join(", ")
+}
+
+/// The nodes' names, followed by the singular or plural form of a verb.
+pub(super) fn clause(nodes: &[&Observation], singular: &str, plural: &str) -> String {
+    format!("{} {}", names(nodes), if nodes.len() == 1 { singular } else { plural })
+}

@@ -1,0 +1,62 @@
+//! Combines what the data nodes, sentinels and cluster members of a plan report into one picture.
+
+use super::cluster::{running, watchers_and_data};
+use super::picture::{Aspect, DOWN, Facts, Picture};
+use super::shape::{Node, Plan};
+use super::{credit, discovery, drawing, partition, ports, sentinels, status};
+use crate::repo::Repo;
+
+/// The nodes and their replication topology.
+pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
+    probe(&plan.nodes(), |node| discovery::process_of(repo, node))
+}
+
+/// Draws cluster members, other data nodes and sentinels. `running` returns a node's process ID.
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
+    let (members, others): (Vec<_>, Vec<_>) = nodes.iter().cloned().partition(|node| node.in_cluster);
+    let (watchers, data) = watchers_and_data(&others);
+    let mut picture =
+        if members.is_empty() { Picture::default() } else { drawing::probe(&members, &running) };
+    picture.extend(status::probe(&data, &running));
+    picture.extend(sentinels::probe(&watchers, &data, &running));
+    picture
+}
+
+/// Why it matters that another program listens on the port of a node that is down.
+pub(super) const STRAY_CONNECTIONS: &str = "Clients and nodes that connect there may wait for a timeout.";
+
+pub(super) fn other_listener(node: &Node) -> String {
+    format!("another program accepts connections on port {}", node.port)
+}
+
+/// Reports other programs that listen on the ports of nodes that are down.
+fn port_conflicts(repo: &Repo, nodes: &[Node], facts: &Facts) -> Picture {
+    let mut picture = Picture::default();
+    let is_down =
+        |node: &&Node| facts.get(&(node.name.clone(), Aspect::Process)).is_some_and(|state| state == DOWN);
+    for node in nodes.iter().filter(is_down) {
+        // The node itself may have been restarted since it was probed.
+        if ports::accepts(node.port) && discovery::process_of(repo, node).is_none() {
+            let conflict = other_listener(node);
+            picture.notes.push(format!("{} is down, but {conflict}. {STRAY_CONNECTIONS}", node.name));
+            picture.facts.insert((node.name.clone(), Aspect::ProcessOnPort), conflict);
+        }
+    }
+    picture
+}
+
+/// The complete status: the topology, port conflicts, the learner's code, and any partition.
+pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
+    let nodes = plan.nodes();
+    let mut picture = state(repo, plan);
+    picture.extend(port_conflicts(repo, &nodes, &picture.facts));
+    picture.extend(credit::probe(&nodes, |node| running(repo, node)));
+    if plan.without.is_some() {
+        picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
+    }
+    if !plan.partition.is_empty() {
+        picture.notes.push(String::new());
+        picture.notes.extend(partition::describe(&nodes, &plan.partition));
+    }
+    picture
+}

@@ -1,0 +1,29 @@
+//! On Windows, nodes are found only through their PID files, and no signal can suspend them.
+
+use std::path::Path;
+
+use super::Candidate;
+
+pub(in crate::nodes) fn servers() -> Vec<Candidate> {
+    Vec::new()
+}
+
+pub(in crate::nodes) fn works_in(_pid: u32, _folder: &Path) -> bool {
+    false
+}
+
+pub(in crate::nodes) fn server_in(_folder: &Path, _port: u16) -> Option<u32> {
+    None
+}
+
+pub(in crate::nodes) fn has_exited(_pid: u32) -> Option<bool> {
+    None
+}
+
+pub(in crate::nodes) fn is_suspended(_pid: u32) -> bool {
+    false
+}
+
+pub(in crate::nodes) fn is_parent_suspended(_pid: u32) -> bool {
+    false
+}

@@ -1,0 +1,50 @@
+//! Restarts the servers of a section's set-up for `cluster up`.
+
+use std::path::Path;
+
+use anyhow::{Result, bail, ensure};
+use sessions::Setup;
+use terminal::say;
+
+use super::{search_path, setup};
+use crate::nodes::section::{Section, ServerCommand};
+use crate::nodes::shape::Plan;
+use crate::nodes::{READY_TRIES, discovery, log_tail, ports, storage, talk, wait_until};
+use crate::repo::Repo;
+
+/// Saves the commands of the servers among these steps.
+pub(super) fn remember(repo: &Repo, folder: &Path, steps: &[Setup]) -> Result<()> {
+    let servers = steps.iter().cloned().filter_map(|step| match step {
+        Setup::Server { command, port, log } => Some(ServerCommand { port: port?, command, log }),
+        Setup::Command(_) => None,
+    });
+    Section { folder: folder.strip_prefix(&repo.root)?.to_owned(), servers: servers.collect() }.save(repo)
+}
+
+/// Starts the section's servers that are down, except on ports that the nodes of `up` have taken over.
+pub(in crate::nodes) fn missing(repo: &Repo) -> Result<()> {
+    let Some(section) = Section::load(repo) else { return Ok(()) };
+    let (folder, running) = (repo.path(&section.folder), discovery::servers(repo));
+    let nodes = Plan::load(repo).map(|plan| plan.nodes()).unwrap_or_default();
+    let mut may_lose_keys = false;
+    for ServerCommand { port, command, log } in section.servers {
+        if discovery::pid_on(&running, port).is_some() || nodes.iter().any(|node| node.port == port) {
+            continue;
+        }
+        if let Some(message) = ports::taken(repo, &[port]) {
+            bail!(message);
+        }
+        let log = folder.join(log);
+        let mut child = setup::start_server(&command, &log, &folder, &search_path(repo)?)?;
+        wait_until(4 * READY_TRIES, || ports::accepts(port) || !matches!(child.try_wait(), Ok(None)));
+        ensure!(ports::accepts(port), "{port} has not started.\n{}", log_tail(&log));
+        say!("  Restarted {port} with the set-up's options, and only the data that it had saved.");
+        may_lose_keys |= talk::ask(port, "INFO").is_ok_and(|info| {
+            talk::field(&info, "role") == Some("master") && talk::field(&info, "aof_enabled") == Some("0")
+        });
+    }
+    if may_lose_keys {
+        print!("{}", storage::no_aof_warning());
+    }
+    Ok(())
+}

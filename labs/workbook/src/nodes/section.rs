@@ -1,0 +1,52 @@
+//! The servers that a section's set-up has started, saved so that `cluster up` can restart them. Their
+//! commands cannot be recovered later, because Redis overwrites its command line.
+
+use std::fs;
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use super::{discovery, nodes_folder};
+use crate::repo::Repo;
+
+/// The current section, from its first line until its servers are stopped.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Section {
+    /// Its scratch folder, relative to the workbook.
+    pub(super) folder: PathBuf,
+    pub(super) servers: Vec<ServerCommand>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct ServerCommand {
+    pub(super) port: u16,
+    pub(super) command: String,
+    pub(super) log: String,
+}
+
+impl Section {
+    pub(super) fn load(repo: &Repo) -> Option<Section> {
+        let section: Section = toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()?;
+        (!section.servers.is_empty() && repo.path(&section.folder).is_dir()).then_some(section)
+    }
+
+    #[cfg(unix)]
+    pub(super) fn save(&self, repo: &Repo) -> anyhow::Result<()> {
+        Ok(crate::repo::write(&path(repo), &toml::to_string(self)?)?)
+    }
+
+    /// Forgets the section, unless some servers are still running in a scratch folder.
+    pub(super) fn forget_if_stopped(repo: &Repo) {
+        if path(repo).exists() && discovery::servers(repo).is_empty() {
+            let _ = fs::remove_file(path(repo));
+        }
+    }
+
+    pub(super) fn has(&self, port: u16) -> bool {
+        self.servers.iter().any(|server| server.port == port)
+    }
+}
+
+fn path(repo: &Repo) -> PathBuf {
+    nodes_folder(repo).join("section.toml")
+}

@@ -1,0 +1,222 @@
+//! The first line of `cluster status`: whether the nodes accept writes and, if not, why.
+//!
+//! The answer comes from what the nodes report. A test write would change the offsets and statistics that the
+//! reader is studying.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use colored::Colorize;
+
+use super::members::{Row, SLOTS};
+use super::observation::{Answer, Observation, Unavailable, clause, names};
+use super::talk;
+
+/// Whether the nodes accept writes.
+#[derive(Debug)]
+pub(super) struct Verdict {
+    pub(super) writes: Writes,
+    /// The rest of the sentence.
+    detail: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Writes {
+    Accepted,
+    /// Several masters accept writes for the same keys.
+    SplitBrain,
+    Partly,
+    Refused,
+    Unknown,
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let answer = match self.writes {
+            Writes::Accepted => "Writes are accepted".green(),
+            Writes::SplitBrain => "Split brain:".red(),
+            Writes::Partly => "Some writes fail:".yellow(),
+            Writes::Refused => "Writes fail:".red(),
+            Writes::Unknown => "Cannot tell whether writes are accepted:".yellow(),
+        };
+        write!(f, "{} {}.", answer.bold(), self.detail)
+    }
+}
+
+/// A setting because of which a master refuses writes.
+#[derive(Debug)]
+pub(super) struct Refusal {
+    pub(super) port: u16,
+    reason: String,
+    /// The arguments of `CONFIG SET` that turn the setting off.
+    pub(super) remedy: &'static str,
+}
+
+/// Asks each master whether one of its settings stops writes.
+pub(super) fn refusals(nodes: &[Observation]) -> Vec<Refusal> {
+    let refusal = |one: &Observation| {
+        let port = one.node.port;
+        let info = talk::ask(port, "INFO").ok()?;
+        let field = |name| talk::field(&info, name);
+        let number = |name| field(name)?.parse::<u64>().ok();
+        let setting = |name| talk::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
+        let used = number("used_memory")?.saturating_sub(number("mem_not_counted_for_evict").unwrap_or(0));
+        let (reason, remedy) = if let Some(good) = number("min_slaves_good_slaves")
+            && good < setting("min-replicas-to-write")?.parse().ok()?
+        {
+            ("has too few good replicas (NOREPLICAS)", "min-replicas-to-write 0")
+        } else if field("maxmemory_policy") == Some("noeviction") && (1..used).contains(&number("maxmemory")?)
+        {
+            ("has reached maxmemory (OOM)", "maxmemory 0")
+        } else if field("rdb_last_bgsave_status") == Some("err")
+            && setting("stop-writes-on-bgsave-error")? == "yes"
+            && !setting("save")?.is_empty()
+        {
+            ("cannot save its snapshot (MISCONF)", "stop-writes-on-bgsave-error no")
+        } else {
+            return None;
+        };
+        Some(Refusal { port, reason: format!("{} {reason}", one.node.name), remedy })
+    };
+    nodes.iter().filter(|one| one.is_master()).filter_map(refusal).collect()
+}
+
+/// Judges the cluster if there is one, and otherwise the other data nodes. The nodes of `up` are
+/// `one_deployment`, whereas a section may run several independent masters.
+pub(super) fn judge(nodes: &[Observation], refusals: &[Refusal], one_deployment: bool) -> Verdict {
+    let judge = Judge { nodes, refusals, one_deployment };
+    let (writes, detail) = if nodes.iter().all(Observation::is_unreachable) {
+        (Writes::Refused, "no node answers".to_owned())
+    } else if nodes.iter().any(|one| one.node.in_cluster) {
+        let (writes, detail) = judge.cluster();
+        let others = judge.select(|one| !one.node.in_cluster && judge.is_writable(one));
+        match writes == Writes::Refused && !others.is_empty() {
+            true => (Writes::Partly, format!("{detail}. Only {} them", clause(&others, "accepts", "accept"))),
+            false => (writes, detail),
+        }
+    } else {
+        judge.replication()
+    };
+    Verdict { writes, detail }
+}
+
+/// Damage to a cluster that neither a restart nor a failover repairs.
+pub(super) fn damage(nodes: &[Observation]) -> Option<String> {
+    let alone =
+        Vec::from_iter(nodes.iter().filter(|one| one.view().is_some_and(|view| view.rows.len() == 1)));
+    if !alone.is_empty() {
+        return Some(format!("{} no other node", clause(&alone, "knows", "know")));
+    }
+    nodes.iter().find_map(|one| {
+        let unassigned = usize::from(SLOTS).saturating_sub(slots(&one.view()?.rows).len());
+        (unassigned > 0).then(|| format!("{} knows no owner for {unassigned} of the slots", one.node.name))
+    })
+}
+
+fn slots<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Vec<u16> {
+    rows.into_iter().flat_map(|row| &row.slots).flat_map(|&(first, last)| first..=last).collect()
+}
+
+struct Judge<'a> {
+    nodes: &'a [Observation],
+    refusals: &'a [Refusal],
+    one_deployment: bool,
+}
+
+impl Judge<'_> {
+    fn select(&self, is_wanted: impl Fn(&Observation) -> bool) -> Vec<&Observation> {
+        self.nodes.iter().filter(|one| is_wanted(one)).collect()
+    }
+
+    fn is_writable(&self, one: &Observation) -> bool {
+        one.is_master()
+            && one.view().is_none_or(|view| view.serves)
+            && self.refusals.iter().all(|refusal| refusal.port != one.node.port)
+    }
+
+    fn cluster(&self) -> (Writes, String) {
+        let served =
+            slots(self.select(|one| self.is_writable(one)).iter().filter_map(|one| one.view()?.own()));
+        let distinct = BTreeSet::from_iter(&served).len();
+        if self.one_deployment && distinct < served.len() {
+            return (Writes::SplitBrain, "several masters accept writes for the same slots".into());
+        }
+        if distinct == usize::from(SLOTS) {
+            return (Writes::Accepted, "for all slots".into());
+        }
+        let newest = self.nodes.iter().filter_map(Observation::view);
+        let newest = newest.max_by_key(|view| (view.current_epoch, view.rows.len()));
+        let owners = self.select(|one| {
+            let is_its_row = |row: &Row| row.port == one.node.port && !row.slots.is_empty();
+            one.node.in_cluster && newest.is_none_or(|view| view.rows.iter().any(is_its_row))
+        });
+        let among_owners = |is_wanted: fn(&Observation) -> bool| {
+            Vec::from_iter(owners.iter().copied().filter(|one| is_wanted(one)))
+        };
+        let lost = among_owners(Observation::is_unreachable);
+        let stopped = among_owners(|one| one.view().is_some_and(|view| !view.serves));
+        let reason = if !lost.is_empty() && 2 * lost.len() >= owners.len() {
+            format!("without {}, the masters lack a majority for a failover", names(&lost))
+        } else if !lost.is_empty() {
+            format!("no replica has taken over the slots of {}", names(&lost))
+        } else if let Some(refusal) = self.refusals.first() {
+            refusal.reason.clone()
+        } else if let Some(damage) = damage(self.nodes) {
+            damage
+        } else if !stopped.is_empty() {
+            format!("{} that the cluster is down", clause(&stopped, "reports", "report"))
+        } else if let Some(unknown) = self.behind_password() {
+            return unknown;
+        } else {
+            format!("no master serves {} of the slots", usize::from(SLOTS).saturating_sub(distinct))
+        };
+        (if distinct == 0 { Writes::Refused } else { Writes::Partly }, reason)
+    }
+
+    fn replication(&self) -> (Writes, String) {
+        let masters = self.select(|one| self.is_writable(one));
+        match (masters.len(), self.refusals.first()) {
+            (0, Some(refusal)) => (Writes::Refused, refusal.reason.clone()),
+            (0, None) => self
+                .behind_password()
+                .unwrap_or_else(|| (Writes::Refused, format!("no master answers{}", self.failover()))),
+            (2.., _) if self.one_deployment => {
+                (Writes::SplitBrain, format!("{} each accept writes", names(&masters)))
+            }
+            (_, Some(refusal)) => {
+                (Writes::Accepted, format!("by {}, but {}", names(&masters), refusal.reason))
+            }
+            (_, None) => (Writes::Accepted, format!("by {}", names(&masters))),
+        }
+    }
+
+    /// A data node with a password may be the master that seems to be missing.
+    fn behind_password(&self) -> Option<(Writes, String)> {
+        let locked =
+            self.select(|one| one.node.watches.is_none() && matches!(one.answer, Err(Unavailable::Password)));
+        let reason = format!("{} a password", clause(&locked, "requires", "require"));
+        (!locked.is_empty()).then_some((Writes::Unknown, reason))
+    }
+
+    /// Why the sentinels have not replaced the master. Empty if there are none.
+    fn failover(&self) -> &'static str {
+        let sentinels = self.select(|one| one.node.watches.is_some());
+        let running = sentinels.iter().filter(|one| !one.is_unreachable()).count();
+        let lacks_votes = |one: &&Observation| {
+            let Ok(Answer::Sentinel(fields)) = &one.answer else { return one.is_unreachable() };
+            let number =
+                |name| talk::value(fields, name).and_then(|text| text.parse().ok()).unwrap_or(0_usize);
+            running < number("quorum") || 2 * running <= number("num-other-sentinels") + 1
+        };
+        if sentinels.is_empty() {
+            ""
+        } else if sentinels.iter().all(lacks_votes) {
+            ", and too few sentinels are left for a failover"
+        } else {
+            ", and the sentinels have promoted no replica"
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
