@@ -102,7 +102,8 @@ pub(super) struct ClientArgs {
     /// Run the command this many times (-1: forever)
     #[arg(short = 'r', value_name = "times", default_value_t = 1, allow_negative_numbers = true)]
     pub(super) repeat: i64,
-    /// Seconds between lines (-r, --stat, --latency), writes (--tally), or every 100 batches (--bigkeys)
+    /// Seconds between lines (-r, --stat, --latency), writes (--tally), batches (--scan), or every 100
+    /// batches (--bigkeys)
     #[arg(short = 'i', value_name = "seconds", default_value_t = 0.0)]
     pub(super) interval: f64,
     /// Read the last argument from standard input
