@@ -257,9 +257,17 @@ impl Driver<'_> {
         if status.success() { Ok(()) } else { Err(Problem::Ended("The reshard".into(), log_tail(&log))) }
     }
 
-    /// Sends a command until the node answers.
+    /// Sends a command until the node accepts it, but never after a lost reply, because it may have run.
     fn ask(&mut self, node: &Node, command: &str) -> Result<String, Problem> {
-        self.wait(|_| talk::ask(node.port, command).map_err(|_| Problem::Silent(node.name.clone())))
+        let mut may_send = true;
+        self.wait(|_| {
+            let mut reply = None;
+            if may_send && talk::ask(node.port, "PING").is_ok() {
+                reply = talk::request(node.port, &[command]).ok();
+                may_send = matches!(reply, Some(talk::Reply::Error(_)));
+            }
+            reply.and_then(|reply| reply.into_text().ok()).ok_or_else(|| Problem::Silent(node.name.clone()))
+        })
     }
 
     fn begin_phase(&mut self, title: String) {
