@@ -20,7 +20,8 @@ use crate::nodes::picture::{Aspect, Facts};
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{
-    cluster, log_path, log_tail, nodes_folder, now, partition, ports, storage, talk, wait_until, watch,
+    cluster, log_path, log_tail, nodes_folder, now, overview, partition, ports, storage, talk, wait_until,
+    watch,
 };
 use crate::repo::Repo;
 
@@ -376,7 +377,7 @@ impl Driver<'_> {
     }
 
     fn facts(&self) -> Facts {
-        let mut facts = cluster::picture(self.repo, &self.plan).facts;
+        let mut facts = overview::picture(self.repo, &self.plan).facts;
         // With the code of all labs, these lists are long enough to hide the other changes.
         if self.narration.is_in_file() {
             facts.retain(|(_, aspect), _| *aspect != Aspect::YourCode);
@@ -397,7 +398,7 @@ impl Driver<'_> {
     fn print_nodes(&self, heading: &str) {
         if !is_interrupted() {
             self.narration.line(&format!("\n  {heading}\n"));
-            self.narration.picture(&cluster::state(self.repo, &self.plan));
+            self.narration.picture(&overview::state(self.repo, &self.plan));
         }
     }
 
