@@ -12,7 +12,6 @@ pub(crate) use task::Task;
 use task::WatchOption;
 use terminal::say;
 
-use super::overview::{picture, state};
 use super::process::{Candidate, Signal};
 use super::programs::Programs;
 use super::section::Section;
