@@ -14,7 +14,7 @@ use regions::copy::{self, CHOSEN, Choice, Fallback, Generator, Source};
 use regions::files::write_if_changed;
 use serde_json::Value;
 
-use crate::author::generate;
+use crate::author::shim;
 use crate::copies::Purpose;
 use crate::exercises::Exercise;
 use crate::nodes::building;
@@ -166,7 +166,7 @@ pub(crate) fn build(
         None => Fallback::After(mark(&marks, &region.id)),
     })?;
     let shim =
-        generate::shim(lab, &package, task).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));
+        shim::text(lab, &package, task).replace("../../../", &format!("{}/", repo::slashes(&repo.root)));
     write_if_changed(&crate_dir.join("tests/score.rs"), &shim)?;
     let mut command = cargo();
     command.current_dir(&repo.root).args(["test", "--quiet", "--no-run", "--test", "score"]);
