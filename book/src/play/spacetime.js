@@ -2,7 +2,7 @@
 
 import { fate } from "./delivery.js";
 import { draw, make } from "./dom.js";
-import { t } from "./language.js";
+import { columns, fromEngine, t } from "./language.js";
 import { clock } from "./story.js";
 
 const NARROWEST = 88;
@@ -44,7 +44,7 @@ export class SpaceTime {
             return [
                 draw("text", { x: TIMES - 6, y: y + 4, class: "time" }, clock(at)),
                 draw("path", { d: `M${one} ${y}L${end} ${y}${head}`, class: `play-arrow ${outcome}` }),
-                draw("text", { x: (one + other) / 2, y: y - 5 }, shortened(label, Math.abs(other - one))),
+                draw("text", { x: (one + other) / 2, y: y - 5 }, shortened(fromEngine(label), Math.abs(other - one))),
             ];
         });
         // The names stay in view while the rest is scrolled.
@@ -56,5 +56,8 @@ export class SpaceTime {
 /** The label, cut to fit between two lines. */
 function shortened(label, width) {
     const room = Math.floor(width / 6.2);
-    return label.length <= room ? label : `${label.slice(0, room - 1)}…`;
+    if (columns(label) <= room) return label;
+    let start = label.slice(0, room - 1);
+    while (start && columns(start) >= room) start = start.slice(0, -1);
+    return `${start}…`;
 }

@@ -275,7 +275,7 @@ impl Page<'_> {
             "transcript" => {
                 let (name, step) = argument.split_once(' ').unwrap_or((argument, ""));
                 match (self.recording(name)?, step) {
-                    (Recording::Run(trace), "") => Ok(transcript::of(&trace)),
+                    (Recording::Run(trace), "") => Ok(transcript::of(&trace, language)),
                     (Recording::Example(example), "") => Ok(example.whole(language)),
                     (Recording::Example(example), step) => example.step(step, language),
                     (_, "") => Err(other_kind(name, "a run")),

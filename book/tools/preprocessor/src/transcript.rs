@@ -2,15 +2,17 @@
 
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
-use trace::{Event, Trace};
+use trace::{Event, Kind, Trace};
 
 use crate::figure::escape;
-use crate::language::Language;
+use crate::language::{English, Language};
 
 /// With more lines, a step's paragraph, log and roles would not fit on one screen.
 const MAX_LINES: usize = 12;
 /// The role of a host that has crashed.
 pub const DOWN: &str = "down";
+/// The note for the translator of a line.
+const NARRATION: &str = "In a log. Names of hosts, commands and data stay.";
 
 /// A run that a chapter tells in steps.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -52,12 +54,12 @@ impl Example {
             );
         }
         let lines: usize = self.steps.iter().map(|step| step.lines).sum();
-        ensure!(lines == self.lines().len(), "the steps do not cover the log");
+        ensure!(lines == self.lines(&English).len(), "the steps do not cover the log");
         Ok(())
     }
 
-    fn lines(&self) -> Vec<String> {
-        Trace { events: self.events.clone(), ..Trace::default() }.lines()
+    fn lines(&self, language: &dyn Language) -> Vec<String> {
+        narrated(Trace { events: self.events.clone(), ..Trace::default() }, language)
     }
 
     /// Renders the whole log in a fold.
@@ -65,7 +67,7 @@ impl Example {
         let summary = escape(&language.text("The whole log", "The title of a fold."));
         format!(
             "<details class=\"log\"><summary>{summary}</summary>{}</details>",
-            block(&self.title, &self.lines())
+            block(&self.title, &self.lines(language), language)
         )
     }
 
@@ -75,7 +77,7 @@ impl Example {
         let (step, earlier) =
             count.with_context(|| format!("there are only the steps 1 to {}", self.steps.len()))?;
         let start: usize = earlier.iter().map(|step| step.lines).sum();
-        let log = block(&self.title, &self.lines()[start..start + step.lines]);
+        let log = block(&self.title, &self.lines(language)[start..start + step.lines], language);
         Ok(format!("<div class=\"step\">{log}{}</div>", roles(&step.hosts, language)))
     }
 }
@@ -96,13 +98,44 @@ fn roles(hosts: &[Host], language: &dyn Language) -> String {
     format!("<ul class=\"roles\" aria-label=\"{}\">{items}</ul>", text("The hosts after this step"))
 }
 
-/// Renders a whole run.
-pub(crate) fn of(trace: &Trace) -> String {
-    block(&trace.title, &trace.lines())
+/// Renders a whole run. Unlike in an [`Example`], a host's notes are not its log, so they are translated too.
+pub(crate) fn of(trace: &Trace, language: &dyn Language) -> String {
+    let mut translated = trace.clone();
+    for event in &mut translated.events {
+        if let Kind::Note { host: Some(_), label } = &mut event.kind {
+            *label = language.text(label, NARRATION);
+        }
+    }
+    block(&trace.title, &narrated(translated, language), language)
+}
+
+/// The lines of a run, with our narration translated. What the hosts log and send stays English, as the
+/// reader will see it in a terminal.
+fn narrated(mut trace: Trace, language: &dyn Language) -> Vec<String> {
+    let text = |english: &str| language.text(english, NARRATION);
+    // `Trace::lines` has only English words for a crash and a restart, but prints a state as it is.
+    let fault =
+        |host: &str, english| Kind::State { host: host.into(), label: format!("*** {} ***", text(english)) };
+    for Event { kind, .. } in &mut trace.events {
+        match kind {
+            Kind::Down { host } => *kind = fault(host, "crashes"),
+            Kind::Up { host } => *kind = fault(host, "starts again"),
+            Kind::Fault { label } | Kind::Note { host: None, label } => *label = text(label),
+            Kind::Send { label, .. } if may_be_described(label) => *label = text(label),
+            _ => {}
+        }
+    }
+    trace.lines()
+}
+
+/// Whether a message's label may have words of ours: `redis-1 is down`, `<snapshot 1729 bytes>`. Commands
+/// begin with a capital, and most replies with a symbol.
+fn may_be_described(label: &str) -> bool {
+    label.starts_with(char::is_lowercase) || label.ends_with([')', '>'])
 }
 
 /// Aligns the columns of these [`Trace::lines`]. Each line is an element, so that it wraps with an indent.
-fn block(title: &str, lines: &[String]) -> String {
+fn block(title: &str, lines: &[String], language: &dyn Language) -> String {
     let rows = Vec::from_iter(lines.iter().map(|line| columns(line)));
     let [time_width, subject_width] =
         [0, 1].map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0));
@@ -111,7 +144,8 @@ fn block(title: &str, lines: &[String]) -> String {
         format!("<span class=\"line\"><span class=\"at\">{origin}</span>  {}\n</span>", styled(text))
     };
     let lines: String = rows.iter().map(line).collect();
-    format!("<pre class=\"transcript\" aria-label=\"{}\">{lines}</pre>", escape(title))
+    let title = escape(&language.text(title, "The title of a log."));
+    format!("<pre class=\"transcript\" aria-label=\"{title}\">{lines}</pre>")
 }
 
 /// Splits a line into its time, its hosts and its text.
@@ -137,7 +171,6 @@ mod tests {
     use core_types::Millis;
 
     use super::*;
-    use crate::language::English;
 
     fn run() -> Trace {
         let mut trace = Trace::new("loss");
@@ -150,7 +183,7 @@ mod tests {
 
     #[test]
     fn a_transcript_strikes_out_lost_messages() {
-        let text = of(&run());
+        let text = of(&run(), &English);
         assert!(text.contains("<s>SET k &lt;v&gt;</s> (partition)"), "{text}");
         assert!(text.contains("<span class=\"at\"> 1ms a → b</span>"), "{text}");
         assert!(text.contains("  <b>*** heals ***</b>"), "{text}");

@@ -5,6 +5,8 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
+use chapters::data::Recording;
+use chapters::transcript::{Example, Step};
 use chapters::workspace::Workspace;
 use trace::Trace;
 
@@ -124,6 +126,31 @@ fn both_layouts_of_a_run_have_a_translated_description_that_is_not_indexed() {
     let index = files.find(|file| file.file_name().to_string_lossy().starts_with("searchindex")).unwrap();
     let index = fs::read_to_string(index.path()).unwrap();
     assert!(index.contains("PING") && !index.contains("sends"), "{index}");
+}
+
+#[test]
+fn the_narration_of_a_log_is_translated_but_not_what_hosts_log_or_send() {
+    let narration =
+        [("crashes", "崩溃"), ("starts again", "重启"), ("a cut", "切断"), ("c is down", "c 已下线")];
+    let book = Book::new(&[&narration[..], &[("Ready", "就绪"), ("GET key", "读取")]].concat());
+    let (mut run, at) = (Trace::new("the run"), core_types::Millis(1));
+    run.down(at, "a");
+    run.up(at, "a");
+    run.fault(at, "a cut");
+    run.message(at, "a", "b", "c is down");
+    run.message(at, "a", "b", "GET key");
+    run.note(at, Some("a"), "Ready");
+    let steps = vec![Step { lines: 6, hosts: Vec::new() }];
+    let example = Example { title: run.title, events: run.events, steps };
+    book.write("src/traces/log.json", &Recording::Example(example).to_json());
+    for directive in ["{{#transcript log}}", "{{#transcript log 1}}"] {
+        book.write("src/a.md", &format!("# 1. The vote\n\n{directive}\n"));
+        has_all(
+            &book.build(),
+            &["<b>*** 崩溃 ***", "*** 重启 ***", "*** 切断 ***", "c 已下线", "GET key", "Ready"],
+        );
+        has_all(&book.read("book/a.html"), &["<b>*** crashes ***", "*** starts again ***"]);
+    }
 }
 
 #[test]
