@@ -129,8 +129,17 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
             Ok(if built.is_good() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
         Task::Serve { port, hostname, open, language, mine, run } => {
-            let start = if is_translated { format!("/{language}/") } else { "/".into() };
-            serve::run(&workspace, &serve::Options { hostname, port, open, mine, run, start }, build)?;
+            // An English server may run at the same time, and each of its builds removes all other pages from
+            // its folder. So a translation is served from a folder of its own.
+            let (output, start) = match is_translated {
+                true => (workspace.root.join(format!("target/book-{language}")), format!("/{language}/")),
+                false => (pages::output(&workspace)?, "/".into()),
+            };
+            serve::run(
+                &workspace,
+                &serve::Options { hostname, port, open, mine, run, output, start },
+                build,
+            )?;
             Ok(ExitCode::SUCCESS)
         }
         Task::Translate => {

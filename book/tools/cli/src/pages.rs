@@ -95,7 +95,7 @@ fn write(mut book: MDBook, add: impl FnOnce(&Path) -> Result<()>) -> Result<()> 
     replace(&output)
 }
 
-/// Where `cargo book build` and `cargo book serve` put the pages.
+/// Where `cargo book build` puts the pages, and `cargo book serve` the English ones.
 pub fn output(workspace: &Workspace) -> Result<PathBuf> {
     let config = Config::from_disk(workspace.book.join("book.toml"))?;
     Ok(workspace.book.join(config.build.build_dir))

@@ -35,6 +35,8 @@ pub struct Options {
     pub mine: Vec<u32>,
     /// A run that a lab's harness has recorded, to be shown on its own page.
     pub run: Option<PathBuf>,
+    /// The folder to which the pages are written.
+    pub output: PathBuf,
     /// The URL path of the start page: `/`, or a translation's folder.
     pub start: String,
 }
@@ -44,10 +46,9 @@ const WORKERS: usize = 4;
 
 /// Serves the book until the process is ended.
 pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Result<()> {
-    let root = pages::output(workspace)?;
     let recorded = options.run.as_deref().map(Recorded::read).transpose()?;
-    let mut site = Site::listen(root, &options.hostname, options.port)?;
-    let mut built = build(workspace, None);
+    let mut site = Site::listen(options.output.clone(), &options.hostname, options.port)?;
+    let mut built = build(workspace, Some(&options.output));
     for line in built.report(workspace) {
         eprintln!("{line}");
     }
@@ -72,7 +73,7 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
         println!("{} changed", workspace.show(&changed));
         // If a chapter is broken, keep serving the old pages, and show the errors on top of them.
         let sources = std::mem::take(&mut built.sources);
-        built = build(workspace, None);
+        built = build(workspace, Some(&options.output));
         if !built.is_good() {
             built.sources.extend(sources);
         }

@@ -275,11 +275,17 @@ impl Drop for Server {
 
 /// Serves the book, and returns the responses for the printed address and for the path `other`.
 fn served(book: &Book, language: &str, other: &str) -> [String; 2] {
+    served_after(book, language, other, || {})
+}
+
+/// Like [`served`], but calls `meanwhile` between the server's start and the requests.
+fn served_after(book: &Book, language: &str, other: &str, meanwhile: impl FnOnce()) -> [String; 2] {
     let mut command = book.command(&["serve", "--port", "0", "--language", language]);
     let mut server = Server(command.stdout(Stdio::piped()).spawn().unwrap());
     let line = BufReader::new(server.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
     let url = line.split(' ').find_map(|word| word.strip_prefix("http://")).unwrap();
     let (address, first) = url.split_at(url.find('/').unwrap());
+    meanwhile();
     [first, other].map(|path| {
         let mut stream = TcpStream::connect(address).unwrap();
         write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
@@ -300,6 +306,14 @@ fn the_language_switch_appears_only_if_both_languages_are_served() {
 
     let refused = book.command(&["serve", "--language", "zh"]).output().unwrap();
     has_all(&String::from_utf8_lossy(&refused.stderr), &["no language `zh`: choose one of en, zh-CN"]);
+}
+
+#[test]
+fn an_english_server_does_not_remove_the_pages_of_a_chinese_one() {
+    let book = Book::new(&CHINESE);
+    let [chinese, english] = served_after(&book, "zh-CN", "/", || drop(served(&book, "en", "/")));
+    has_all(&chinese, &["它只增不减。"]);
+    has_all(&english, &["href=\"zh-CN/index.html\""]);
 }
 
 #[test]
