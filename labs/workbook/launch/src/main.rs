@@ -33,7 +33,7 @@ fn run(package: &str, arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>
     let program = |name: &str| here.with_file_name(format!("{name}{}", env::consts::EXE_SUFFIX));
     let (binaries, what): (&[&str], _) = match package {
         // One build for both programs keeps all cores busy.
-        "workbook" if arguments.first().is_some_and(|first| first == "start") => (
+        "workbook" if starts_default_book(arguments) => (
             &["workbook", "book"],
             "`cargo workbook` and the book. Meanwhile, you can read book/src/introduction.md",
         ),
@@ -52,6 +52,12 @@ fn run(package: &str, arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>
     let program = program(package);
     hand_over(&program, arguments)
         .map_err(|error| format!("cannot run {}: {error}", program.display()).into())
+}
+
+/// Whether this is `start` without a language. A translation has its own server, which `start` builds.
+fn starts_default_book(arguments: &[OsString]) -> bool {
+    arguments.first().is_some_and(|first| first == "start")
+        && !arguments.iter().any(|argument| argument.to_string_lossy().starts_with("--language"))
 }
 
 /// Runs cargo with a progress bar. Standard input and output are left to the program.

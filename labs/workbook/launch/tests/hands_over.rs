@@ -73,6 +73,7 @@ fn arguments_streams_and_exit_code_are_passed_through() {
 fn only_the_needed_programs_are_built() {
     for (arguments, expected) in [
         (&["start", "--pair"][..], "--package workbook --bin workbook --bin book\n"),
+        (&["start", "--language", "zh-CN"], "--package workbook --bin workbook\n"),
         (&["--package", "chapters", "start"], "--package chapters --bin chapters\n"),
     ] {
         let sandbox = Sandbox::new();

@@ -1,6 +1,7 @@
 //! The reference nodes: `cargo workbook cluster …`, `start` and `scratch`.
 
 mod advice;
+pub(crate) mod book;
 pub(crate) mod building;
 pub(crate) mod cluster;
 mod credit;

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use terminal::say;
 
 use super::building::follow;
-use super::{programs, start};
+use super::{book, programs};
 use crate::repo::{Lab, Repo};
 use crate::scoring::cargo;
 
@@ -19,7 +19,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
         command
     };
     ensure!(run(&["fetch", "--locked"]).status()?.success(), "the crates could not be fetched");
-    start::book_server(repo)?;
+    book::english_server(repo)?;
     programs::build_reference(repo)?;
     // Drills, riddles and `--without` share this build for all labs.
     programs::build_mine(repo, &[], &[])?;

@@ -7,8 +7,6 @@
 //! book's server has no such setting, so it runs under [`supervise`], which stops it when the pipe closes.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
-use std::net::TcpStream;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
@@ -20,7 +18,7 @@ use clap::Args;
 use colored::Colorize;
 use terminal::say;
 
-use super::building::{Target, build};
+use super::book::{self, Book, ENGLISH};
 use super::programs::{self, Programs};
 use super::section::Section;
 use super::shape::{Node, Plan, Shape, UpOptions};
@@ -78,13 +76,17 @@ pub(crate) struct Options {
     /// The port of the book (default: 3000, or the next free port)
     #[arg(long)]
     book_port: Option<u16>,
+    /// The language of the book: en, or zh-CN for Chinese beside English
+    #[arg(long, default_value = ENGLISH)]
+    language: String,
 }
 
 /// Serves the book and runs the nodes, by default a cluster of six.
 pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
+    let translation = book::translation(repo, &options.language)?;
     let lock = locks::nodes(repo)?;
-    let book_port = ports::for_book(repo, options.book_port)?;
+    let book = Book { port: ports::for_book(repo, options.book_port)?, translation };
     let (stop, stopped) = mpsc::channel();
     // A parent program cannot press Ctrl-C, so it closes standard input instead.
     if env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1") {
@@ -96,7 +98,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     .context("cannot listen for Ctrl-C")?;
     let mut processes = Processes::default();
     let mut has_nodes = false;
-    let served = serve(repo, &plan, book_port, lock, &mut processes, &mut has_nodes, &stopped);
+    let served = serve(repo, &plan, &book, lock, &mut processes, &mut has_nodes, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
     if was_stopped {
         say!("\n  Stopping {}the book.", if has_nodes { "the nodes and " } else { "" });
@@ -120,7 +122,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
 fn serve(
     repo: &Repo,
     plan: &Plan,
-    book_port: u16,
+    book: &Book,
     lock: File,
     processes: &mut Processes,
     has_nodes: &mut bool,
@@ -128,21 +130,21 @@ fn serve(
 ) -> Result<()> {
     say!("\n  Starting the book, then {}.", plan.describe());
     say!("  Missing parts are built first.\n");
-    processes.0.push(serve_book(repo, &book_server(repo)?, book_port)?);
+    processes.0.push(serve_book(repo, book)?);
     say!("  Rendering the pages …");
-    if !wait_for_book(book_port, processes, stopped)? {
+    if !wait_for_book(book, processes, stopped)? {
         return Ok(());
     }
-    say!("  {}   http://127.0.0.1:{book_port}   the nodes start while you read", "Read".bold());
+    say!("  {}   {}   the nodes start while you read", "Read".bold(), book.url());
     match start_nodes(repo, plan) {
         Ok(mut nodes) => {
             processes.0.append(&mut nodes.0);
             *has_nodes = true;
-            greet(repo, plan, book_port);
+            greet(repo, plan, book);
         }
         // Ctrl-C also ends the build and the nodes, perhaps before our handler has run.
         Err(_) if stopped.recv_timeout(POLL_INTERVAL).is_ok() => return Ok(()),
-        Err(error) => greet_without_nodes(plan, book_port, &error),
+        Err(error) => greet_without_nodes(plan, book, &error),
     }
     drop(lock);
     loop {
@@ -215,13 +217,8 @@ fn spawn_nodes(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<Proce
     Ok(processes)
 }
 
-/// Builds the program that renders and serves the book, and returns its path.
-pub(crate) fn book_server(repo: &Repo) -> Result<PathBuf> {
-    let target = Target { what: "the book's server", ..Target::default() };
-    build(repo, &target, &["book"])?.pop().context("one program was asked for")
-}
-
-fn serve_book(repo: &Repo, book_server: &PathBuf, port: u16) -> Result<Process> {
+fn serve_book(repo: &Repo, book: &Book) -> Result<Process> {
+    let server = book.build_server(repo)?;
     let log = nodes_folder(repo).join("book.log");
     let context = || "cannot start the book";
     fs::create_dir_all(nodes_folder(repo)).with_context(context)?;
@@ -229,8 +226,8 @@ fn serve_book(repo: &Repo, book_server: &PathBuf, port: u16) -> Result<Process> 
     let supervisor = env::current_exe().with_context(context)?;
     let child = Command::new(supervisor)
         .arg("tend")
-        .arg(book_server)
-        .args(["serve", "--port", &port.to_string()])
+        .arg(server)
+        .args(["serve", "--port", &book.port.to_string(), "--language", book.language()])
         .current_dir(&repo.root)
         .stdin(Stdio::piped())
         .stdout(file.try_clone().with_context(context)?)
@@ -241,29 +238,18 @@ fn serve_book(repo: &Repo, book_server: &PathBuf, port: u16) -> Result<Process> 
 }
 
 /// Waits for the first page. Returns false if the user interrupts.
-fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool> {
+fn wait_for_book(book: &Book, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool> {
     // A first rendering of all chapters takes a while on a small machine.
     for _ in 0..1500 {
         report_ended(processes)?;
-        if book_answers(port) {
+        if book.answers(POLL_INTERVAL) {
             return Ok(true);
         }
         if stopped.recv_timeout(POLL_INTERVAL).is_ok() {
             return Ok(false);
         }
     }
-    bail!("the book is not served on port {port}")
-}
-
-/// Whether the book's server responds. An open port is not enough: it listens before the pages are rendered.
-fn book_answers(port: u16) -> bool {
-    let ask = || -> io::Result<usize> {
-        let mut stream = TcpStream::connect(("127.0.0.1", port))?;
-        stream.set_read_timeout(Some(POLL_INTERVAL))?;
-        stream.write_all(b"HEAD / HTTP/1.0\r\n\r\n")?;
-        stream.read(&mut [0; 64])
-    };
-    ask().is_ok_and(|length| length > 0)
+    bail!("the book is not served on port {}", book.port)
 }
 
 /// If all nodes were stopped at once, as `scratch` and `cluster down` do, reports that in one message.
@@ -293,12 +279,15 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
     error.map_or(Ok(()), Err)
 }
 
-fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
+fn greet(repo: &Repo, plan: &Plan, book: &Book) {
     let first = plan.port;
     let nodes = plan.nodes();
     let flag = if nodes[0].in_cluster { "-c " } else { "" };
     let last = nodes.iter().rfind(|node| node.watches.is_none()).map_or(first, |node| node.port);
-    say!("\n  {}   http://127.0.0.1:{book_port}", "Read".bold());
+    say!("\n  {}   {}", "Read".bold(), book.url());
+    if book.translation.is_none() {
+        say!("         中文版：cargo workbook start --language zh-CN");
+    }
     say!("  {}   in a second terminal, in this folder:\n", "Type".bold());
     let client = if cfg!(unix) {
         println!("      eval \"$(cargo workbook scratch --keep)\"");
@@ -320,11 +309,11 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
 }
 
 /// Takes the place of [`greet`] if the nodes could not start.
-fn greet_without_nodes(plan: &Plan, book_port: u16, error: &anyhow::Error) {
+fn greet_without_nodes(plan: &Plan, book: &Book, error: &anyhow::Error) {
     say!("\n  {} {}", "The nodes did not start:".yellow(), format!("{error:#}").trim_end());
     say!("\n  Once the problem is fixed, start the nodes from a second terminal, in this folder:\n");
     say!("      {}", plan.command());
-    say!("\n  {}   http://127.0.0.1:{book_port}   the book works without them", "Read".bold());
+    say!("\n  {}   {}   the book works without them", "Read".bold(), book.url());
     say!("  Ctrl-C stops the book.");
 }
 

@@ -68,3 +68,27 @@ fn a_second_start_says_how_to_resume_a_suspended_one() {
     );
     assert!(!Workbook::new().expect(&script, &["Ctrl-Z", ": fg"]).contains("keep using"));
 }
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_translation_is_served_beside_a_plain_start_and_leaves_its_nodes_running() {
+    let workbook = Workbook::new();
+    workbook.install("translation", r#"echo "$*" > translation.log; exec book "$@""#);
+    let script = format!(
+        "{START}; test ! -e translation.log
+         cargo workbook start --language zh-CN --book-port 7098 > second.log 2>&1 & start=$!
+         await 'Ctrl-C stops' cat second.log; cat second.log translation.log
+         {INTERRUPT}; ha-cli -p 7098 PING || ha-cli -p 7000 PING"
+    );
+    workbook.expect(
+        &script,
+        &["start --language zh-CN", ":7098/zh-CN/", "keep using", "7098 --language zh-CN", "refused", "PONG"],
+    );
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn an_unknown_language_is_refused_before_any_build() {
+    let script = "touch broken; ! cargo workbook start --language zh";
+    Workbook::new().expect(script, &["no language `zh`: choose one of en, zh-CN"]);
+}

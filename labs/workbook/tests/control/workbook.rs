@@ -63,7 +63,7 @@ impl Workbook {
             |name| json!({ "target": { "name": name }, "executable": tools.join(name) }).to_string();
         fs::write(
             tools.join("messages.json"),
-            ["ha-server", "ha-cli", "ha-proxy", "book"].map(message).join("\n"),
+            ["ha-server", "ha-cli", "ha-proxy", "book", "translation"].map(message).join("\n"),
         )
         .unwrap();
         Workbook { root, _folder, _ports }

@@ -1,0 +1,79 @@
+//! The book's server: which program serves a language, and at which address.
+
+use std::fs;
+use std::io::{self, Read, Write};
+use std::net::TcpStream;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+
+use super::building::{Target, build};
+use crate::repo::Repo;
+
+pub(super) const ENGLISH: &str = "en";
+
+/// The book as `start` serves it.
+pub(super) struct Book {
+    pub(super) port: u16,
+    /// The language that is served beside English.
+    pub(super) translation: Option<String>,
+}
+
+impl Book {
+    pub(super) fn language(&self) -> &str {
+        self.translation.as_deref().unwrap_or(ENGLISH)
+    }
+
+    /// The address of the first page in the reader's language.
+    pub(super) fn url(&self) -> String {
+        let path = self.translation.as_ref().map(|language| format!("/{language}/"));
+        format!("http://127.0.0.1:{}{}", self.port, path.unwrap_or_default())
+    }
+
+    /// Builds the program that serves this book, and returns its path.
+    pub(super) fn build_server(&self, repo: &Repo) -> Result<PathBuf> {
+        match self.translation {
+            // The English server could build and run this program, but as a child that would outlive it.
+            Some(_) => server(repo, "translation"),
+            None => english_server(repo),
+        }
+    }
+
+    /// Whether the server responds. An open port is not enough: it listens before the pages are rendered.
+    pub(super) fn answers(&self, timeout: Duration) -> bool {
+        let ask = || -> io::Result<usize> {
+            let mut stream = TcpStream::connect(("127.0.0.1", self.port))?;
+            stream.set_read_timeout(Some(timeout))?;
+            stream.write_all(b"HEAD / HTTP/1.0\r\n\r\n")?;
+            stream.read(&mut [0; 64])
+        };
+        ask().is_ok_and(|length| length > 0)
+    }
+}
+
+/// Checks that the book has this language, and returns `None` for English. The server checks that too, but
+/// only after a long build.
+pub(super) fn translation(repo: &Repo, language: &str) -> Result<Option<String>> {
+    let files = fs::read_dir(repo.path("book/po")).into_iter().flatten().flatten();
+    let codes = files.filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".po")?.to_owned()));
+    let mut known = Vec::from_iter(codes.chain([ENGLISH.into()]));
+    known.sort();
+    ensure!(
+        known.iter().any(|code| code == language),
+        "the book has no language `{language}`: choose one of {}",
+        known.join(", ")
+    );
+    Ok((language != ENGLISH).then(|| language.into()))
+}
+
+/// Builds the program that renders and serves the English book, and returns its path.
+pub(crate) fn english_server(repo: &Repo) -> Result<PathBuf> {
+    server(repo, "book")
+}
+
+fn server(repo: &Repo, package: &str) -> Result<PathBuf> {
+    let options = [format!("--package={package}")];
+    let target = Target { what: "the book's server", options: &options, ..Target::default() };
+    build(repo, &target, &[package])?.pop().context("one program was asked for")
+}
