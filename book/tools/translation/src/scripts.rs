@@ -37,8 +37,6 @@ pub struct Elsewhere {
     pub(crate) moments: Vec<String>,
     /// The engine's titles and descriptions of scenes and settings.
     scenes: Vec<String>,
-    /// The simulator's descriptions of messages that it does not quote.
-    labels: Vec<String>,
     /// The engine's error messages.
     refusals: Vec<String>,
     /// The words of mdBook's theme.
@@ -81,11 +79,10 @@ pub(crate) fn words(workspace: &Workspace, translator: &Translator) -> Result<St
         }
     }
     translator.at(&Path::new("../po").join(Elsewhere::FILE), 0);
-    let Elsewhere { moments, scenes, labels, refusals, mdbook } = &translator.elsewhere;
+    let Elsewhere { moments, scenes, refusals, mdbook } = &translator.elsewhere;
     let lists = [
         (moments, MOMENT),
         (scenes, "Describes a scene or a setting."),
-        (labels, "On an arrow: keep it as short."),
         (refusals, "The engine refuses something."),
     ];
     let texts = lists.into_iter().flat_map(|(list, what)| list.iter().map(move |english| (english, what)));
