@@ -78,7 +78,7 @@ fn current_exercise(repo: &Repo) -> Result<(Lab, Exercise)> {
         let selection = history::read(repo, lab).selection;
         let mut scored = exercises::load_all(repo, lab)?;
         scored.retain(|exercise| selection.contains(&exercise.id));
-        if let Some(exercise) = first_open(scored, &progress) {
+        if let Some(exercise) = first_open(lab, scored, &progress) {
             return Ok((lab.clone(), exercise));
         }
         if let [id] = &selection[..] {
@@ -98,14 +98,14 @@ fn current_lab(repo: &Repo) -> Result<Lab> {
 
 /// The first failing exercise, or else the first open one of the core, the design task and the extras. A
 /// design that only lacks its third star is open, but not failing.
-fn first_open(exercises: Vec<Exercise>, progress: &Progress) -> Option<Exercise> {
+fn first_open(lab: &Lab, exercises: Vec<Exercise>, progress: &Progress) -> Option<Exercise> {
     let is_failing = |id: &str| progress.failed(id) && !progress.done(id);
     let open = exercises.into_iter().filter(|exercise| !progress.passed(&exercise.id));
-    open.min_by_key(|one| (!is_failing(&one.id), !one.core, one.world.is_none()))
+    open.min_by_key(|one| (!is_failing(&one.id), lab.priority(one)))
 }
 
 fn next_in(repo: &Repo, lab: Lab) -> Result<(Lab, Exercise)> {
-    let next = first_open(exercises::load_all(repo, &lab)?, &Progress::load(repo)?);
+    let next = first_open(&lab, exercises::load_all(repo, &lab)?, &Progress::load(repo)?);
     let id = lab.id;
     next.map(|exercise| (lab, exercise))
         .with_context(|| format!("lab {id} is done. To see a hint again, name the exercise, as in {id}.1"))

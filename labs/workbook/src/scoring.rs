@@ -68,7 +68,7 @@ pub(crate) fn default_lab(repo: &Repo) -> Result<Lab> {
 
 /// The next exercise to do. The order is: core exercises, design tasks, core exercises of optional labs,
 /// extras, and whole programs. Within each kind, the current lab comes first, then later labs, then skipped
-/// ones. The current lab never counts as optional.
+/// ones. The current lab never counts as optional. A lab's recommended extra precedes its other extras.
 pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>> {
     next_from(repo, progress, current(repo, progress))
 }
@@ -94,7 +94,8 @@ pub(crate) fn next_from(
                 continue;
             }
             let is_next = |exercise: &Exercise| is_wanted(exercise) && !progress.done(&exercise.id);
-            if let Some(exercise) = exercises::load_all(repo, lab)?.into_iter().find(is_next) {
+            let open = exercises::load_all(repo, lab)?.into_iter().filter(is_next);
+            if let Some(exercise) = open.min_by_key(|exercise| lab.priority(exercise)) {
                 return Ok(Some((lab.clone(), exercise)));
             }
         }
@@ -364,6 +365,17 @@ mod tests {
         assert_eq!(lab(after(Some(1), [1])), 2);
         assert!(after(Some(11), 1..=11).world.is_some());
         assert_eq!(after(Some(12), []).id, "12.1");
+    }
+
+    #[test]
+    fn the_recommended_extra_is_suggested_before_the_others() {
+        let mut repo = Repo::find().unwrap();
+        repo.labs.retain(|lab| lab.id == 10);
+        let mut progress = Progress::default();
+        for expected in ["10.1", "10.2", "10.3", "10.9", "10.4"] {
+            assert_eq!(next_from(&repo, &progress, None).unwrap().unwrap().1.id, expected);
+            progress.exercise(expected).state = progress::LastScore::Was(State::Passed);
+        }
     }
 
     #[test]

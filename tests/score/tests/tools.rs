@@ -21,7 +21,8 @@ fn lab(has_programs: bool) -> Lab {
         let (core, file) = (has_programs || id != "9.2", format!("lab/src/{id}.rs"));
         json!({"id": id, "title": "A", "points": 10, "core": core, "file": file})
     });
-    let catalog = json!({"exercises": exercises, "task": {"id": "9.9"}}).to_string().leak();
+    let catalog = json!({"exercises": exercises, "recommended": "9.5", "task": {"id": "9.9"}});
+    let catalog = catalog.to_string().leak();
     let check = |id| match has_programs {
         true => Check::program(id, Program { starter: Some(String::new()), stages: Ok(Vec::new()) }),
         false => Check::fixed(id, |_| Ok(())),
@@ -102,6 +103,15 @@ fn other_programs_are_optional_once_one_is_started() {
     assert!(succeeds && screen.contains("10 points, 70 more optional"), "{screen}");
 }
 
+fn the_recommended_exercise_is_offered_until_it_is_written() {
+    let checkout = Checkout::untouched("programs");
+    for (written, offered) in [("9.1", "9.5"), ("9.5", "9.2")] {
+        checkout.write(written, "main", "1");
+        let (_, screen) = checkout.run("");
+        assert!(screen.contains(&format!("-- {offered}  (optional)")), "{screen}");
+    }
+}
+
 fn nextest_runs_the_learners_own_tests() {
     let checkout = Checkout::untouched("functions");
     fs::write(checkout.path("lab/Cargo.toml"), "[workspace]\n[package]\nname = 'lab-9'").unwrap();
@@ -163,6 +173,7 @@ fn main() -> ExitCode {
         a_filter_without_a_match_is_not_ok,
         nextest_skips_the_design_and_untouched_extras,
         other_programs_are_optional_once_one_is_started,
+        the_recommended_exercise_is_offered_until_it_is_written,
         nextest_runs_the_learners_own_tests,
         parallel_processes_keep_all_results,
         a_run_records_the_code_that_it_scored,

@@ -21,6 +21,9 @@ pub struct Catalog {
     /// Whether the main path through the book skips this lab.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub detour: bool,
+    /// The ID of the extra to offer first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recommended: Option<String>,
     /// The design task. It has no points, rule or mistakes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub task: Option<Exercise>,

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::exercises::Exercise;
 use crate::{Result, read_toml};
 
 /// One chapter's lab. Paths are relative to the repository root.
@@ -24,9 +25,37 @@ pub struct Lab {
     pub layer: bool,
     /// Whether the main path through the book skips this lab.
     pub detour: bool,
+    /// The ID of the extra that teaches most about the chapter's idea.
+    pub recommended: Option<String>,
+}
+
+/// The order in which a lab's exercises are suggested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Priority {
+    /// A core exercise.
+    Core,
+    /// The design task.
+    Design,
+    /// The lab's [recommended](Lab::recommended) extra.
+    Recommended,
+    /// Any other extra.
+    Extra,
 }
 
 impl Lab {
+    /// The priority of one of the lab's exercises.
+    pub fn priority(&self, exercise: &Exercise) -> Priority {
+        if exercise.core {
+            Priority::Core
+        } else if exercise.world.is_some() {
+            Priority::Design
+        } else if self.recommended.as_ref() == Some(&exercise.id) {
+            Priority::Recommended
+        } else {
+            Priority::Extra
+        }
+    }
+
     /// Whether the lab's exercises are whole [programs](crate::programs).
     pub fn has_programs(&self) -> bool {
         self.id == crate::programs::LAB
@@ -77,13 +106,15 @@ pub fn load(root: &Path) -> Result<Vec<Lab>> {
         let solution = Path::new("solutions").join(&topic);
         let manifest = read_toml(&root.join(&solution).join("Cargo.toml"))?;
         let description = lookup(&manifest, &["package", "description"]).and_then(toml::Value::as_str);
+        let metadata = |key| lookup(&manifest, &["package", "metadata", "workbook", key]);
         Ok(Lab {
             id,
             lab: Path::new("labs").join(format!("lab-{id}-{topic}")),
             solution,
             title: description.and_then(title).unwrap_or_default(),
             layer: lookup(&server, &["features", &format!("lab-{id}")]).is_some(),
-            detour: lookup(&manifest, &["package", "metadata", "workbook", "detour"]) == Some(&true.into()),
+            detour: metadata("detour") == Some(&true.into()),
+            recommended: metadata("recommended").and_then(toml::Value::as_str).map(String::from),
         })
     };
     topics(root).into_iter().map(lab).collect()

@@ -1,6 +1,7 @@
 //! Checks that the book agrees with each exercise: its box or table row, and its time estimate.
 
 use anyhow::Result;
+use lessons::section::Section;
 
 use crate::author::check::Problems;
 use crate::exercises::Exercise;
@@ -13,6 +14,16 @@ const TIMES: &str = "book/src/times.toml";
 pub(super) fn minutes(repo: &Repo) -> Result<toml::Table> {
     let times: toml::Table = repo::read_toml(&repo.path(TIMES))?;
     Ok(times.get("exercises").and_then(|exercises| exercises.as_table()).cloned().unwrap_or_default())
+}
+
+/// The section at an address such as `ch00-the-wire.html#hello`.
+pub(super) fn section(repo: &Repo, address: &str) -> Option<Section> {
+    let (page, fragment) = address.split_once(".html#")?;
+    let text = repo::read(&repo.path(format!("book/src/{page}.md"))).ok()?;
+    let headings = text.lines().filter(|line| line.starts_with("##"));
+    headings
+        .map(|line| Section::of(line.trim_start_matches('#')))
+        .find(|section| section.fragment == fragment)
 }
 
 /// Compares the book with an exercise's declaration. A design task has a section instead of a box.
@@ -52,6 +63,18 @@ fn mismatch(text: &str, exercise: &Exercise) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_section_is_found_by_its_derived_or_explicit_id() {
+        let folder = tempfile::tempdir().unwrap();
+        let repo = Repo { root: folder.path().into(), labs: Vec::new() };
+        repo::write(&repo.path("book/src/a.md"), "## Who leads?\n### The sum {#total}\n").unwrap();
+        let addresses = ["a.html#who-leads", "a.html#total", "a.html#the-sum", "b.html#total", "a.html"];
+        assert_eq!(
+            addresses.map(|address| section(&repo, address).is_some()),
+            [true, true, false, false, false]
+        );
+    }
 
     #[test]
     fn an_exercise_in_the_book_must_match_its_declaration() {

@@ -105,6 +105,7 @@ pub(crate) fn text_with(
         layer: lab.layer,
         exercises,
         detour: lab.detour,
+        recommended: lab.recommended.clone(),
         task,
     };
     let text = serde_json::to_string_pretty(&catalog).expect("strings and numbers always become JSON");

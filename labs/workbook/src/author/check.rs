@@ -87,6 +87,12 @@ fn declared(exercises: &[Exercise], lab: &Lab, with_code: bool, problems: &mut P
     if exercises.is_empty() {
         problems.push(format!("lab {} has no exercises", lab.id));
     }
+    if let Some(id) = &lab.recommended
+        && !exercises.iter().any(|exercise| exercise.id == *id && !exercise.core)
+    {
+        let folder = repo::slashes(&lab.solution);
+        problems.push(format!("{folder}/Cargo.toml: recommends {id}, which is not an extra of this lab"));
+    }
     for exercise in exercises {
         let mut report = |what: &str| {
             let folder = repo::slashes(&lab.solution);
@@ -137,7 +143,7 @@ fn patches_fit(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<()> {
                 problems.push(format!("{name}: `old` must occur exactly once in {file}"));
             }
             let section = formats::catalog::stage_section(&chapter, &patch.stage);
-            if !questions::section_exists(repo, &section) {
+            if book::section(repo, &section).is_none() {
                 problems.push(format!("{name}: the book has no section {section}"));
             }
         }

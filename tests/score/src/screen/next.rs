@@ -14,7 +14,7 @@ impl Screen<'_> {
     pub(super) fn next_step(&self, out: &mut String, layout: Layout) {
         let open = || self.rows.iter().filter(|row| !passed(row) && !row.is_ignored);
         let next = open().find(|row| row.is_started).or_else(|| open().find(|row| row.exercise.core));
-        match next.or_else(|| open().next()) {
+        match next.or_else(|| self.recommended(open())) {
             Some(next) => self.next_exercise(out, next, layout),
             None if self.is_empty() && self.own_tests.is_some() => {
                 indented(out, "  ", "No exercise matches. The result of your own tests is above.\n");
@@ -25,6 +25,11 @@ impl Screen<'_> {
             None if self.filtered_out == 0 && self.seed.is_none() && self.passes() => self.finished(out),
             None => {}
         }
+    }
+
+    /// The lab's recommended extra if it is among `rows`, or else the first of them.
+    fn recommended<'r>(&self, rows: impl Iterator<Item = &'r Row>) -> Option<&'r Row> {
+        rows.min_by_key(|row| self.catalog.recommended.as_ref() != Some(&row.exercise.id))
     }
 
     /// Links to the upstream fix of each bug that the learner has fixed.
@@ -136,7 +141,7 @@ impl Screen<'_> {
     }
 
     fn finished(&self, out: &mut String) {
-        let extra = self.rows.iter().find(|row| row.is_ignored);
+        let extra = self.recommended(self.rows.iter().filter(|row| row.is_ignored));
         let result = match extra {
             Some(_) if self.has_programs => "Every program that you have started passes.".to_string(),
             Some(_) => "All core exercises pass.".to_string(),

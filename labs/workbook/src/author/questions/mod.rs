@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use lessons::questions::Question;
-use lessons::section::Section;
 
 pub(super) use self::proof::wrong_choices;
+use crate::author::book;
 use crate::author::check::Problems;
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Repo};
@@ -37,7 +37,7 @@ pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
                 found.extend(proof::right_choice(repo, lab, &question).err().map(|error| error.to_string()));
             }
             found.extend(unclear_choices(&question).map(String::from));
-            if !section_exists(repo, &question.section) {
+            if book::section(repo, &question.section).is_none() {
                 found.push(format!("the book has no section {}", question.section));
             }
             if all.iter().any(|other| other.id == question.id) {
@@ -99,13 +99,6 @@ fn unclear_choices(question: &Question) -> Option<&'static str> {
     let texts: BTreeSet<_> = choices.iter().map(|choice| &choice.text).collect();
     let mistakes: BTreeSet<_> = choices.iter().map(|choice| &choice.mistake).collect();
     (texts.len().min(mistakes.len()) < choices.len()).then_some("two choices have the same text or mistake")
-}
-
-pub(super) fn section_exists(repo: &Repo, address: &str) -> bool {
-    let Some((page, fragment)) = address.split_once(".html#") else { return false };
-    let text = repo::read(&repo.path(format!("book/src/{page}.md"))).unwrap_or_default();
-    let mut headings = text.lines().filter(|line| line.starts_with("##"));
-    headings.any(|line| Section::of(line.trim_start_matches('#')).fragment == fragment)
 }
 
 #[cfg(test)]
@@ -170,17 +163,5 @@ mod tests {
         empty.choices[1].why.clear();
         let unclear = [question(), same, empty].map(|question| unclear_choices(&question).is_some());
         assert_eq!(unclear, [false, true, true]);
-    }
-
-    #[test]
-    fn a_section_is_found_by_its_derived_or_explicit_id() {
-        let folder = tempfile::tempdir().unwrap();
-        let repo = Repo { root: folder.path().into(), labs: Vec::new() };
-        repo::write(&repo.path("book/src/a.md"), "## Who leads?\n### The sum {#total}\n").unwrap();
-        let addresses = ["a.html#who-leads", "a.html#total", "a.html#the-sum", "b.html#total", "a.html"];
-        assert_eq!(
-            addresses.map(|address| section_exists(&repo, address)),
-            [true, true, false, false, false]
-        );
     }
 }
