@@ -102,6 +102,7 @@ impl CommandDecoder {
         // <exercise 0.4 read_count>
         todo!("lab 0.4: Commands from a growing buffer")
         // </exercise>
+        // Core exercise. See chapter 0, "Decoding commands incrementally".
     }
 
     /// Reads the missing arguments that have arrived. Returns true when the command is complete; then
@@ -119,6 +120,7 @@ impl CommandDecoder {
         // <exercise 0.4 read_arguments>
         todo!("lab 0.4: Commands from a growing buffer")
         // </exercise>
+        // Core exercise. See chapter 0, "Decoding commands incrementally".
     }
 
     fn read_inline(&mut self, buffer: &[u8], limits: &Limits) -> Result<Option<usize>, ProtocolError> {

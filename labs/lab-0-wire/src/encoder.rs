@@ -30,6 +30,7 @@ impl Encoder<'_> {
         // <exercise 0.6 head>
         todo!("lab 0.6: Five types")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 reply types".
     }
 
     /// Writes `kind`, a text and CR LF. Each CR and each LF in the text becomes a space.
@@ -37,6 +38,7 @@ impl Encoder<'_> {
         // <exercise 0.6 line>
         todo!("lab 0.6: Five types")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 reply types".
     }
 }
 
@@ -57,18 +59,21 @@ impl Reply for Encoder<'_> {
         // <exercise 0.6 bulk>
         todo!("lab 0.6: Five types")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 reply types".
     }
 
     fn null(&mut self) {
         // <exercise 0.7 null>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn null_array(&mut self) {
         // <exercise 0.7 null_array>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn array(&mut self, len: usize) {
@@ -79,36 +84,42 @@ impl Reply for Encoder<'_> {
         // <exercise 0.7 map>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn set(&mut self, len: usize) {
         // <exercise 0.7 set>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn push(&mut self, len: usize) {
         // <exercise 0.7 push>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn double(&mut self, value: f64) {
         // <exercise 0.7 double>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn boolean(&mut self, value: bool) {
         // <exercise 0.7 boolean>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     fn big_number(&mut self, digits: &str) {
         // <exercise 0.7 big_number>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 
     /// Writes `text` unchanged. Like a bulk string, it may be empty, and may contain line breaks or any other
@@ -117,5 +128,6 @@ impl Reply for Encoder<'_> {
         // <exercise 0.7 verbatim>
         todo!("lab 0.7: Two faces")
         // </exercise>
+        // Optional extra. See chapter 0, "RESP2 and RESP3".
     }
 }

@@ -63,6 +63,7 @@ impl FrameDecoder {
         // <exercise 0.8 decode>
         todo!("lab 0.8: The client's side")
         // </exercise>
+        // Optional extra. See chapter 0, "Decoding replies".
     }
 
     /// Adds a value to the innermost open collection, and calls `close` on every collection that is now
@@ -75,6 +76,7 @@ impl FrameDecoder {
         // <exercise 0.8 place>
         todo!("lab 0.8: The client's side")
         // </exercise>
+        // Optional extra. See chapter 0, "Decoding replies".
     }
 
     /// Takes the next value, or the head of the next collection, off the front of `buffer`.
@@ -131,6 +133,7 @@ impl FrameDecoder {
         // <exercise 0.8 take_text>
         todo!("lab 0.8: The client's side")
         // </exercise>
+        // Optional extra. See chapter 0, "Decoding replies".
     }
 }
 

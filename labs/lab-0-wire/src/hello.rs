@@ -30,4 +30,5 @@ pub fn parse_hello<'a>(args: Args<'a>) -> Result<Hello<'a>, HelloError> {
     // <exercise 0.9 parse_hello>
     todo!("lab 0.9: HELLO")
     // </exercise>
+    // Optional extra. See chapter 0, "HELLO".
 }

@@ -13,6 +13,7 @@ pub fn find_inline(buffer: &[u8], limits: &Limits) -> Result<Option<Line>, Proto
     // <exercise 0.5 find_inline>
     todo!("lab 0.5: What a person types")
     // </exercise>
+    // Optional extra. See chapter 0, "Inline commands".
 }
 
 /// Splits an inline command into its words, as `sdssplitargs` in Redis's `sds.c` does.
@@ -29,6 +30,7 @@ pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {
     // <exercise 0.5 split_inline>
     todo!("lab 0.5: What a person types")
     // </exercise>
+    // Optional extra. See chapter 0, "Inline commands".
 }
 
 /// Returns the value of a hexadecimal digit.

@@ -13,6 +13,21 @@
 //! | [`CommandDecoder`]: what a server reads | [`core_types::write_command`]: what a client writes |
 //! | [`FrameDecoder`]: what a client reads | [`Encoder`]: what a server writes |
 //!
+//! **Your route.** Work from the top. The core exercises are enough to pass the lab.
+//! `cargo test -p lab-0` runs the tests, which are in `tests/lab-0/` at the root of the repository.
+//!
+//! | exercise | kind               | file         | subject                         |
+//! | -------- | ------------------ | ------------ | ------------------------------- |
+//! | 0.1      | core               | `number.rs`  | Parsing RESP integers           |
+//! | 0.2      | core               | `line.rs`    | Finding the end of a line       |
+//! | 0.3      | core               | `limits.rs`  | Length limits                   |
+//! | 0.4      | core               | `decoder.rs` | Decoding commands incrementally |
+//! | 0.8      | extra, recommended | `frames.rs`  | Decoding replies                |
+//! | 0.5      | extra              | `inline.rs`  | Inline commands                 |
+//! | 0.6      | extra              | `encoder.rs` | Encoding RESP2 replies          |
+//! | 0.7      | extra              | `encoder.rs` | RESP2 and RESP3                 |
+//! | 0.9      | extra              | `hello.rs`   | Parsing HELLO                   |
+//!
 //! # Differences from Redis
 //!
 //! - A line that is too long is always an error here. Redis notices it only if a part of the line arrives

@@ -51,6 +51,7 @@ pub fn multibulk_count(line: &[u8], limits: &Limits) -> Result<usize, ProtocolEr
     // <exercise 0.3 multibulk_count>
     todo!("lab 0.3: Lengths are claims")
     // </exercise>
+    // Core exercise. See chapter 0, "Limits on lengths".
 }
 
 /// Reads the length of an argument. `line` is the text between `$` and the end of its line, and may be
@@ -62,4 +63,5 @@ pub fn bulk_length(line: &[u8], limits: &Limits) -> Result<usize, ProtocolError>
     // <exercise 0.3 bulk_length>
     todo!("lab 0.3: Lengths are claims")
     // </exercise>
+    // Core exercise. See chapter 0, "Limits on lengths".
 }

@@ -20,4 +20,5 @@ pub fn find_line(buffer: &[u8], from: usize) -> Option<Line> {
     // <exercise 0.2 find_line>
     todo!("lab 0.2: Where a line ends")
     // </exercise>
+    // Core exercise. See chapter 0, "Lines and CR LF".
 }

@@ -11,4 +11,5 @@ pub fn parse_integer(digits: &[u8]) -> Option<i64> {
     // <exercise 0.1 parse_integer>
     todo!("lab 0.1: One spelling for each number")
     // </exercise>
+    // Core exercise. See chapter 0, "RESP integers".
 }

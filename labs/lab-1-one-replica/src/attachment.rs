@@ -96,6 +96,7 @@ impl Attachment {
         // <exercise 1.4 snapshot_started>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
+        // Core exercise. See chapter 1, "Writes during a full sync".
     }
 
     /// The master has written `bytes` to the stream. Depending on the phase, the replica must get them now,
@@ -104,6 +105,7 @@ impl Attachment {
         // <exercise 1.4 written>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
+        // Core exercise. See chapter 1, "Writes during a full sync".
     }
 
     /// The snapshot is complete. Sends its header, the snapshot and, if `eof` is set, the delimiter `mark`.
@@ -115,6 +117,7 @@ impl Attachment {
         // <exercise 1.4 snapshot_ready>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
+        // Core exercise. See chapter 1, "Writes during a full sync".
     }
 
     /// The last byte of the snapshot has been sent. Enters the next phase, and sends any writes that this
@@ -123,6 +126,7 @@ impl Attachment {
         // <exercise 1.4 payload_sent>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
+        // Core exercise. See chapter 1, "Writes during a full sync".
     }
 
     /// The replica acknowledges that it has applied the stream up to `offset`. Updates
@@ -133,5 +137,6 @@ impl Attachment {
         // <exercise 1.4 ack>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
+        // Core exercise. See chapter 1, "Writes during a full sync".
     }
 }

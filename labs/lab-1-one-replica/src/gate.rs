@@ -66,6 +66,7 @@ pub fn may_run(gate: &Gate, origin: Origin, command: CommandTraits) -> Result<()
     // <exercise 1.7>
     todo!("lab 1.7: What a replica refuses")
     // </exercise>
+    // Optional extra. See chapter 1, "Read-only replicas: READONLY and MASTERDOWN".
 }
 
 /// Decides what happens to an expired key when a command touches it.
@@ -77,4 +78,5 @@ pub fn expired_key(role: &Role, origin: Origin) -> ExpiredKey {
     // <exercise 1.8>
     todo!("lab 1.8: Keys whose time is up")
     // </exercise>
+    // Optional extra. See chapter 1, "Key expiry on replicas".
 }

@@ -124,6 +124,7 @@ pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
     // <exercise 1.1>
     todo!("lab 1.1: The handshake")
     // </exercise>
+    // Core exercise. See chapter 1, "The replication handshake".
 }
 
 /// Reads the master's reply to `PSYNC`: a line without its line end, its words separated by single spaces.
@@ -140,4 +141,5 @@ pub fn parse_psync_reply(line: &[u8]) -> PsyncReply {
     // <exercise 1.2>
     todo!("lab 1.2: The answer to PSYNC")
     // </exercise>
+    // Optional extra. See chapter 1, "PSYNC and FULLRESYNC".
 }

@@ -46,4 +46,5 @@ pub fn replicaof(role: &Role, request: &ReplicaOf) -> Vec<RoleStep> {
     // <exercise 1.9>
     todo!("lab 1.9: Changing sides")
     // </exercise>
+    // Optional extra. See chapter 1, "Changing roles with REPLICAOF".
 }

@@ -37,6 +37,7 @@ impl StreamWriter {
         // <exercise 1.5 forget_db>
         todo!("lab 1.5: Writing the stream")
         // </exercise>
+        // Optional extra. See chapter 1, "The replication stream".
     }
 
     /// Appends `command`, which ran in database `db`, to `out`, and counts every byte that it adds.
@@ -48,6 +49,7 @@ impl StreamWriter {
         // <exercise 1.5 append>
         todo!("lab 1.5: Writing the stream")
         // </exercise>
+        // Optional extra. See chapter 1, "The replication stream".
     }
 }
 
@@ -103,5 +105,6 @@ impl StreamReader {
         // <exercise 1.6>
         todo!("lab 1.6: Reading the stream")
         // </exercise>
+        // Optional extra. See chapter 1, "Applying and counting the stream".
     }
 }

@@ -120,6 +120,7 @@ impl Transfer {
         // <exercise 1.3>
         todo!("lab 1.3: Where the snapshot ends")
         // </exercise>
+        // Core exercise. See chapter 1, "The RDB transfer: disk-backed and diskless".
     }
 }
 

@@ -34,4 +34,5 @@ pub fn bounded_loss(shop: &Shop) -> Settings {
     // <exercise 10.2>
     todo!("lab 10.2: The settings that bound the loss")
     // </exercise>
+    // Core exercise. See chapter 10, "Limiting the loss with min-replicas-to-write".
 }

@@ -19,4 +19,5 @@ pub fn loses_a_confirmed_write() -> Schedule {
     // <exercise 10.3>
     todo!("lab 10.3: A write that was confirmed")
     // </exercise>
+    // Core exercise. See chapter 10, "Losing a write despite WAIT".
 }

@@ -21,6 +21,7 @@ pub fn first() -> Settings {
     // <exercise 10.9 first>
     todo!("lab 10.9: One line, and somebody is elected")
     // </exercise>
+    // Optional extra. See chapter 10, "Why a failover does not happen".
 }
 
 /// `A` has the replica `a1`, `B` has `b1`, `C` has `c1`, and `D` and `E` have none. `A` dies. `B` and `C`
@@ -35,6 +36,7 @@ pub fn second() -> Settings {
     // <exercise 10.9 second>
     todo!("lab 10.9: One line, and somebody is elected")
     // </exercise>
+    // Optional extra. See chapter 10, "Why a failover does not happen".
 }
 
 /// `A` has the replica `a1`, `B` has `b1`, and `C` has `c1`. The link between `A` and `a1` breaks. Two
@@ -48,6 +50,7 @@ pub fn third() -> Settings {
     // <exercise 10.9 third>
     todo!("lab 10.9: One line, and somebody is elected")
     // </exercise>
+    // Optional extra. See chapter 10, "Why a failover does not happen".
 }
 
 /// `A` has the replica `a1`, `B` has `b1`, and `C` has `c1`. `A` dies. All nodes have the first line, and all
@@ -61,6 +64,7 @@ pub fn fourth() -> Settings {
     // <exercise 10.9 fourth>
     todo!("lab 10.9: One line, and somebody is elected")
     // </exercise>
+    // Optional extra. See chapter 10, "Why a failover does not happen".
 }
 
 /// `A` has the replica `a1`, `B` has `b1`, and `C` has `c1`. `A` dies. `a1` once ran in a container, and
@@ -75,6 +79,7 @@ pub fn fifth() -> Settings {
     // <exercise 10.9 fifth>
     todo!("lab 10.9: One line, and somebody is elected")
     // </exercise>
+    // Optional extra. See chapter 10, "Why a failover does not happen".
 }
 
 /// `A` has the replica `a1`, `B` has `b1`, and `C` has `c1`. `a1` is far away: a message between it and any
@@ -89,4 +94,5 @@ pub fn sixth() -> Settings {
     // <exercise 10.9 sixth>
     todo!("lab 10.9: One line, and somebody is elected")
     // </exercise>
+    // Optional extra. See chapter 10, "Why a failover does not happen".
 }

@@ -18,4 +18,5 @@ pub fn never_in_sync() -> Schedule {
     // <exercise 10.4>
     todo!("lab 10.4: One full synchronisation after the other")
     // </exercise>
+    // Optional extra. See chapter 10, "The full resynchronisation loop".
 }

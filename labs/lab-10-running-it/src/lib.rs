@@ -8,18 +8,21 @@
 //! with the reference answers of chapters 0 to 9, and only the outcome counts. `ha-server` uses no code from
 //! this lab, so it has no Cargo feature for it.
 //!
-//! | file | what to do there | exercise |
-//! |---|---|---|
-//! | [`loss`] | lose a write that a master has acknowledged | 10.1 |
-//! | [`bound`] | choose the settings that limit the loss | 10.2 |
-//! | [`confirmed`] | lose a write that a replica has confirmed | 10.3 |
-//! | [`full_loop`] | cause a full resynchronisation loop | 10.4 |
-//! | [`mod@sizes`] | choose the buffer sizes that prevent it | 10.5 |
-//! | [`stale`] | read stale data from a replica that reports its link as up | 10.6 |
-//! | [`stop`] | stop a whole cluster while most of its nodes are connected | 10.7 |
-//! | [`racks`] | place the nodes so that the cluster survives the loss of any rack | 10.8 |
-//! | [`cures`] | fix six clusters that cannot fail over, with one line each | 10.9 |
-//! | [`skew`] | find crowded slots, a big key and a hot key, and balance the memory | 10.10 |
+//! **Your route.** Work from the top. The core exercises are enough to pass the lab.
+//! `cargo test -p lab-10` runs the tests, which are in `tests/lab-10/` at the root of the repository.
+//!
+//! | exercise | kind               | file           | subject                              |
+//! | -------- | ------------------ | -------------- | ------------------------------------ |
+//! | 10.1     | core               | `loss.rs`      | Losing an acknowledged write         |
+//! | 10.2     | core               | `bound.rs`     | Limiting the loss: min-replicas      |
+//! | 10.3     | core               | `confirmed.rs` | Losing a write despite WAIT          |
+//! | 10.9     | extra, recommended | `cures.rs`     | Six clusters that cannot fail over   |
+//! | 10.4     | extra              | `full_loop.rs` | The full resynchronisation loop      |
+//! | 10.5     | extra              | `sizes.rs`     | Sizing the output buffer and backlog |
+//! | 10.6     | extra              | `stale.rs`     | Stale reads from a replica           |
+//! | 10.7     | extra              | `stop.rs`      | A partition that stops the cluster   |
+//! | 10.8     | extra              | `racks.rs`     | Placing nodes in racks               |
+//! | 10.10    | extra              | `skew.rs`      | Data skew: big keys and hot keys     |
 //!
 //! # Differences from Redis
 //!

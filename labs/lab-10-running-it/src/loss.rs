@@ -24,4 +24,5 @@ pub fn loses_a_write() -> Schedule {
     // <exercise 10.1>
     todo!("lab 10.1: A write that was acknowledged")
     // </exercise>
+    // Core exercise. See chapter 10, "Losing an acknowledged write".
 }

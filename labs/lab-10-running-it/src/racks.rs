@@ -13,4 +13,5 @@ pub fn place(site: &Site) -> Option<Vec<Spot>> {
     // <exercise 10.8>
     todo!("lab 10.8: Which rack holds what")
     // </exercise>
+    // Optional extra. See chapter 10, "Placing nodes in racks".
 }

@@ -31,6 +31,7 @@ pub fn sizes(load: &Load) -> Settings {
     // <exercise 10.5>
     todo!("lab 10.5: Buffers that end it")
     // </exercise>
+    // Optional extra. See chapter 10, "Sizing the output buffer and the backlog".
 }
 
 /// The test never rejects a size of up to this many bytes as too large.

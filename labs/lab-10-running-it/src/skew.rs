@@ -47,6 +47,7 @@ pub fn survey(probe: &mut dyn Probe) -> Survey {
     // <exercise 10.10 survey>
     todo!("lab 10.10: Skew, and a plan")
     // </exercise>
+    // Optional extra. See chapter 10, "Finding and fixing skew".
 }
 
 /// Scans all keys of all masters.
@@ -54,6 +55,7 @@ pub fn walk(probe: &mut dyn Probe) -> Vec<Key> {
     // <exercise 10.10 walk>
     todo!("lab 10.10: Skew, and a plan")
     // </exercise>
+    // Optional extra. See chapter 10, "Finding and fixing skew".
 }
 
 /// The text of a reply, or an empty string if the reply is not text.
@@ -71,6 +73,7 @@ pub fn weights(keys: &[Key]) -> BTreeMap<Slot, Weight> {
     // <exercise 10.10 weights>
     todo!("lab 10.10: Skew, and a plan")
     // </exercise>
+    // Optional extra. See chapter 10, "Finding and fixing skew".
 }
 
 /// The three slots with the most keys.
@@ -78,6 +81,7 @@ pub fn heaviest(slots: &BTreeMap<Slot, Weight>) -> Vec<Slot> {
     // <exercise 10.10 heaviest>
     todo!("lab 10.10: Skew, and a plan")
     // </exercise>
+    // Optional extra. See chapter 10, "Finding and fixing skew".
 }
 
 /// Plans slot moves that give all masters about the same memory use.
@@ -85,4 +89,5 @@ pub fn plan(masters: usize, slots: &BTreeMap<Slot, Weight>) -> Vec<Move> {
     // <exercise 10.10 plan>
     todo!("lab 10.10: Skew, and a plan")
     // </exercise>
+    // Optional extra. See chapter 10, "Finding and fixing skew".
 }

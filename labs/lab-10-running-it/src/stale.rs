@@ -15,6 +15,7 @@ pub fn reads_stale() -> Schedule {
     // <exercise 10.6 reads_stale>
     todo!("lab 10.6: Old news, and the link is up")
     // </exercise>
+    // Optional extra. See chapter 10, "Stale reads while the link is up".
 }
 
 /// Like [`reads_stale`], but `master_last_io_seconds_ago` must also be at most 1 at the stale read.
@@ -22,4 +23,5 @@ pub fn reads_stale_unnoticed() -> Schedule {
     // <exercise 10.6 reads_stale_unnoticed>
     todo!("lab 10.6: Old news, and the link is up")
     // </exercise>
+    // Optional extra. See chapter 10, "Stale reads while the link is up".
 }

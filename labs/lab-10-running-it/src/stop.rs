@@ -16,4 +16,5 @@ pub fn stops_the_cluster(map: &Map) -> Schedule {
     // <exercise 10.7>
     todo!("lab 10.7: Most nodes live, and nobody serves")
     // </exercise>
+    // Optional extra. See chapter 10, "A partition that stops the whole cluster".
 }

@@ -23,6 +23,7 @@ pub fn is_watched(entry: Entry) -> bool {
     // Only a node that gets pings can fail to answer them.
     !entry.in_handshake && !entry.no_address
     // </exercise>
+    // Core exercise. See chapter 11, "A rebuilt master is never replaced".
 }
 
 /// What happens to a replica that is connecting to its master's address.
@@ -41,4 +42,5 @@ pub fn starts_sync(master: NodeId, event: Event) -> bool {
     // The sooner the replica catches up, the fewer writes a failover can lose.
     event == Event::Connected
     // </exercise>
+    // Core exercise. See chapter 11, "A rebuilt master is never replaced".
 }

@@ -31,6 +31,7 @@ pub fn election_offset(replica: &Replica) -> Offset {
     // The replica that has applied the most bytes has the best copy.
     replica.offset
     // </exercise>
+    // Core exercise. See chapter 11, "A shard is empty after a failover".
 }
 
 /// Whether the replica may start an election without an operator's command. `peer_has_data` is true if
@@ -40,4 +41,5 @@ pub fn may_stand(replica: &Replica, peer_has_data: bool) -> bool {
     // Exercise 9.2 has already excluded a replica whose link has been down for too long.
     !replica.no_failover
     // </exercise>
+    // Core exercise. See chapter 11, "A shard is empty after a failover".
 }

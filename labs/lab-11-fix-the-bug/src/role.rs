@@ -35,4 +35,5 @@ pub fn applies(packet: Epochs, known: Known, node_timeout: Millis) -> bool {
     // Every node is the authority on its own role.
     true
     // </exercise>
+    // Optional extra. See chapter 11, "A new master is listed as a replica".
 }

@@ -36,4 +36,5 @@ pub fn is_too_soon(request: Request, last: LastVote, node_timeout: Millis) -> bo
     let wait = node_timeout + node_timeout;
     request.at.since(last.at) < wait
     // </exercise>
+    // Core exercise. See chapter 11, "The third manual failover times out".
 }

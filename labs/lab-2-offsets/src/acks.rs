@@ -64,6 +64,7 @@ impl<K: Ord + Copy> Acks<K> {
         // <exercise 2.7 heard>
         todo!("lab 2.7: Who has what: WAIT")
         // </exercise>
+        // Core exercise. See chapter 2, "ACKs and WAIT".
     }
 
     /// How many online replicas have acknowledged the stream up to `offset`.
@@ -71,6 +72,7 @@ impl<K: Ord + Copy> Acks<K> {
         // <exercise 2.7 count>
         todo!("lab 2.7: Who has what: WAIT")
         // </exercise>
+        // Core exercise. See chapter 2, "ACKs and WAIT".
     }
 
     /// Seconds since the last ACK of `replica` (`lag` in `INFO`); `None` if it is not online.
@@ -81,6 +83,7 @@ impl<K: Ord + Copy> Acks<K> {
         // <exercise 2.8 lag>
         todo!("lab 2.8: The write gate")
         // </exercise>
+        // Optional extra. See chapter 2, "Limiting write loss with min-replicas-to-write".
     }
 
     /// How many replicas have a lag of at most `max_lag`.
@@ -88,6 +91,7 @@ impl<K: Ord + Copy> Acks<K> {
         // <exercise 2.8 good>
         todo!("lab 2.8: The write gate")
         // </exercise>
+        // Optional extra. See chapter 2, "Limiting write loss with min-replicas-to-write".
     }
 }
 
@@ -138,6 +142,7 @@ pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: 
     // <exercise 2.7 wait_step>
     todo!("lab 2.7: Who has what: WAIT")
     // </exercise>
+    // Core exercise. See chapter 2, "ACKs and WAIT".
 }
 
 /// The settings that make a master refuse writes.
@@ -172,4 +177,5 @@ pub fn may_write(gate: &WriteGate, good: usize) -> Result<(), NoReplicas> {
     // <exercise 2.8 may_write>
     todo!("lab 2.8: The write gate")
     // </exercise>
+    // Optional extra. See chapter 2, "Limiting write loss with min-replicas-to-write".
 }

@@ -108,6 +108,7 @@ impl Backlog {
         // <exercise 2.1 append>
         todo!("lab 2.1: What the backlog keeps")
         // </exercise>
+        // Core exercise. See chapter 2, "The replication backlog".
     }
 
     /// Drops as many full blocks as possible, the oldest first.
@@ -121,6 +122,7 @@ impl Backlog {
         // <exercise 2.1 trim>
         todo!("lab 2.1: What the backlog keeps")
         // </exercise>
+        // Core exercise. See chapter 2, "The replication backlog".
     }
 
     /// Returns whether a reader at offset `at` can continue from this backlog: true if the reader's next byte
@@ -129,6 +131,7 @@ impl Backlog {
         // <exercise 2.2 covers>
         todo!("lab 2.2: Reading it again")
         // </exercise>
+        // Optional extra. See chapter 2, "Reading from the backlog".
     }
 
     /// The next piece of the stream after `at`: the rest of the block that contains the next byte.
@@ -141,6 +144,7 @@ impl Backlog {
         // <exercise 2.2 read>
         todo!("lab 2.2: Reading it again")
         // </exercise>
+        // Optional extra. See chapter 2, "Reading from the backlog".
     }
 }
 

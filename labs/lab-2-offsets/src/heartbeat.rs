@@ -93,6 +93,7 @@ pub fn master_beat<K: Copy>(
     // <exercise 2.5>
     todo!("lab 2.5: The master's heartbeat")
     // </exercise>
+    // Optional extra. See chapter 2, "The master's heartbeat".
 }
 
 /// The replica's timers for an online link: when it last received data, and when it last sent an ACK.
@@ -144,6 +145,7 @@ impl Keepalive {
         // <exercise 2.6 next_deadline>
         todo!("lab 2.6: The replica's heartbeat")
         // </exercise>
+        // Optional extra. See chapter 2, "The replica's heartbeat".
     }
 
     /// Decides what the replica does now.
@@ -156,5 +158,6 @@ impl Keepalive {
         // <exercise 2.6 beat>
         todo!("lab 2.6: The replica's heartbeat")
         // </exercise>
+        // Optional extra. See chapter 2, "The replica's heartbeat".
     }
 }

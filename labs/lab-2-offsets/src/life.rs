@@ -48,4 +48,5 @@ pub fn backlog_life(
     // <exercise 2.9>
     todo!("lab 2.9: The life of a backlog")
     // </exercise>
+    // Optional extra. See chapter 2, "Creating and freeing the backlog".
 }

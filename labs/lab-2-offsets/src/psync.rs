@@ -75,6 +75,7 @@ pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) 
     // <exercise 2.3>
     todo!("lab 2.3: The master's decision")
     // </exercise>
+    // Core exercise. See chapter 2, "PSYNC: partial or full resynchronisation".
 }
 
 /// A replica's position in the stream when its link broke.
@@ -96,4 +97,5 @@ pub fn psync_request(held: Option<&Held>) -> ArgsBuf {
     // <exercise 2.4>
     todo!("lab 2.4: The replica's question")
     // </exercise>
+    // Optional extra. See chapter 2, "The replica's PSYNC request".
 }

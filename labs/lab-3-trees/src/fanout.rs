@@ -56,6 +56,7 @@ impl<K: Ord + Copy> Fanout<K> {
         // <exercise 3.1 behind>
         todo!("lab 3.1: What the log must keep")
         // </exercise>
+        // Optional extra. See chapter 3, "Replica cursors".
     }
 
     /// The offset after which the log must keep every byte for the replicas; `None` if none is attached.
@@ -63,6 +64,7 @@ impl<K: Ord + Copy> Fanout<K> {
         // <exercise 3.1 needed>
         todo!("lab 3.1: What the log must keep")
         // </exercise>
+        // Optional extra. See chapter 3, "Replica cursors".
     }
 
     /// Appends to `out` the bytes of `log` that `replica` lacks, up to `room` bytes, and returns their
@@ -79,6 +81,7 @@ impl<K: Ord + Copy> Fanout<K> {
         // <exercise 3.2>
         todo!("lab 3.2: Who is sent what next")
         // </exercise>
+        // Core exercise. See chapter 3, "The shared replication buffer".
     }
 }
 

@@ -53,6 +53,7 @@ pub fn promoted(history: History, offset: Offset, new: ReplId) -> History {
     // <exercise 3.6 promoted>
     todo!("lab 3.6: A second name")
     // </exercise>
+    // Core exercise. See chapter 3, "PSYNC2: the secondary replication ID".
 }
 
 /// Returns the history of a replica at `offset` after `+CONTINUE`. `told` is the replication ID in that
@@ -63,6 +64,7 @@ pub fn continued(history: History, offset: Offset, told: Option<ReplId>) -> Opti
     // <exercise 3.6 continued>
     todo!("lab 3.6: A second name")
     // </exercise>
+    // Core exercise. See chapter 3, "PSYNC2: the secondary replication ID".
 }
 
 /// Returns the history of a replica after `+FULLRESYNC id`. Its old data is gone, so it keeps no secondary
@@ -80,6 +82,7 @@ pub fn restarted(saved: Option<Position>, new: ReplId) -> (History, Offset) {
     // <exercise 3.7 restarted>
     todo!("lab 3.7: What a node can offer")
     // </exercise>
+    // Optional extra. See chapter 3, "PSYNC after a role change or restart".
 }
 
 /// Returns the position of the node's data, from which it asks its new master to continue. Returns `None` if
@@ -88,4 +91,5 @@ pub fn offer(past: &Past) -> Option<Position> {
     // <exercise 3.7 offer>
     todo!("lab 3.7: What a node can offer")
     // </exercise>
+    // Optional extra. See chapter 3, "PSYNC after a role change or restart".
 }

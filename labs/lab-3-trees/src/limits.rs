@@ -50,6 +50,7 @@ impl OutputLimit {
         // <exercise 3.4 for_replica>
         todo!("lab 3.4: Too slow")
         // </exercise>
+        // Optional extra. See chapter 3, "Output buffer limits".
     }
 }
 
@@ -68,5 +69,6 @@ impl OverLimit {
         // <exercise 3.4 check>
         todo!("lab 3.4: Too slow")
         // </exercise>
+        // Optional extra. See chapter 3, "Output buffer limits".
     }
 }

@@ -51,6 +51,7 @@ impl Relay {
         // <exercise 3.5 applied>
         todo!("lab 3.5: The relay")
         // </exercise>
+        // Core exercise. See chapter 3, "Chained replication: relays".
     }
 
     /// Called when the link to the master breaks. The next [`applied`](Relay::applied) is for a new link.
@@ -58,6 +59,7 @@ impl Relay {
         // <exercise 3.5 reset>
         todo!("lab 3.5: The relay")
         // </exercise>
+        // Core exercise. See chapter 3, "Chained replication: relays".
     }
 
     /// How many bytes are buffered.
@@ -71,4 +73,5 @@ pub fn may_add(role: &Role, own: Own) -> bool {
     // <exercise 3.5 may_add>
     todo!("lab 3.5: The relay")
     // </exercise>
+    // Core exercise. See chapter 3, "Chained replication: relays".
 }

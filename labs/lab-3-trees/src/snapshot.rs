@@ -80,6 +80,7 @@ pub fn start_snapshot<K: Copy>(
     // <exercise 3.3 start_snapshot>
     todo!("lab 3.3: One snapshot for many")
     // </exercise>
+    // Optional extra. See chapter 3, "Sharing one snapshot among replicas".
 }
 
 /// Decides whether a late replica can share the snapshot in progress.
@@ -89,4 +90,5 @@ pub fn may_join(running: &Running) -> bool {
     // <exercise 3.3 may_join>
     todo!("lab 3.3: One snapshot for many")
     // </exercise>
+    // Optional extra. See chapter 3, "Sharing one snapshot among replicas".
 }

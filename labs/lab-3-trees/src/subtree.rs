@@ -47,6 +47,7 @@ pub fn fate(upstream: Upstream) -> Fate {
     // <exercise 3.8 fate>
     todo!("lab 3.8: The subtree")
     // </exercise>
+    // Optional extra. See chapter 3, "Sub-replicas".
 }
 
 /// Why a node refuses new replicas. Displays as the error that they get.
@@ -73,4 +74,5 @@ pub fn accepts(role: &Role, link_online: bool, failing_over: bool) -> Result<(),
     // <exercise 3.8 accepts>
     todo!("lab 3.8: The subtree")
     // </exercise>
+    // Optional extra. See chapter 3, "Sub-replicas".
 }

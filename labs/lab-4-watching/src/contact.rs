@@ -54,6 +54,7 @@ impl Contact {
         // <exercise 4.2 pinged>
         todo!("lab 4.2: What proves life")
         // </exercise>
+        // Core exercise. See chapter 4, "Valid PING replies".
     }
 
     /// Records a reply to a `PING` at `now`. The chapter's section on `PING` replies explains which are
@@ -65,6 +66,7 @@ impl Contact {
         // <exercise 4.2 answered>
         todo!("lab 4.2: What proves life")
         // </exercise>
+        // Core exercise. See chapter 4, "Valid PING replies".
     }
 
     /// Records a reply to `INFO`.

@@ -36,4 +36,5 @@ pub fn sighting(me: &RunId, known: &[Peer], id: &RunId, from: &Endpoint) -> Sigh
     // <exercise 4.4>
     todo!("lab 4.4: Who says hello")
     // </exercise>
+    // Optional extra. See chapter 4, "Sentinel discovery and SENTINEL RESET".
 }

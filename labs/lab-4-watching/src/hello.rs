@@ -79,5 +79,6 @@ impl Hello {
         // <exercise 4.3>
         todo!("lab 4.3: Reading a hello")
         // </exercise>
+        // Optional extra. See chapter 4, "Hello messages".
     }
 }

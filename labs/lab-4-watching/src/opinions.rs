@@ -38,6 +38,7 @@ impl Opinions {
         // <exercise 4.7 heard>
         todo!("lab 4.7: Objectively down")
         // </exercise>
+        // Core exercise. See chapter 4, "ODOWN: objectively down by quorum".
     }
 
     /// Drops the opinion of `who`, which was removed from the list of sentinels.
@@ -61,6 +62,7 @@ impl Opinions {
         // <exercise 4.7 down>
         todo!("lab 4.7: Objectively down")
         // </exercise>
+        // Core exercise. See chapter 4, "ODOWN: objectively down by quorum".
     }
 }
 
@@ -72,6 +74,7 @@ pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> 
     // <exercise 4.7 objectively_down>
     todo!("lab 4.7: Objectively down")
     // </exercise>
+    // Core exercise. See chapter 4, "ODOWN: objectively down by quorum".
 }
 
 /// Another sentinel that could be asked about a master.
@@ -99,6 +102,7 @@ pub fn whom_to_ask(
     // <exercise 4.8 whom_to_ask>
     todo!("lab 4.8: Asking, and answering")
     // </exercise>
+    // Optional extra. See chapter 4, "SENTINEL is-master-down-by-addr".
 }
 
 /// Returns the reply to another sentinel that asks whether an instance is down.
@@ -109,4 +113,5 @@ pub fn answer(kind: Option<Kind>, own: bool, tilt: bool) -> bool {
     // <exercise 4.8 answer>
     todo!("lab 4.8: Asking, and answering")
     // </exercise>
+    // Optional extra. See chapter 4, "SENTINEL is-master-down-by-addr".
 }

@@ -57,4 +57,5 @@ pub fn due(
     // <exercise 4.1>
     todo!("lab 4.1: The three timers")
     // </exercise>
+    // Optional extra. See chapter 4, "Scheduling INFO, PING and hello".
 }

@@ -23,6 +23,7 @@ pub fn subjectively_down(
     // <exercise 4.5>
     todo!("lab 4.5: Subjectively down")
     // </exercise>
+    // Core exercise. See chapter 4, "SDOWN: subjectively down".
 }
 
 /// Should the sentinel close the command connection and open a new one?
@@ -36,6 +37,7 @@ pub fn command_link_is_dead(now: Millis, contact: &Contact, down_after: Millis, 
     // <exercise 4.6 commands>
     todo!("lab 4.6: Is the connection to blame?")
     // </exercise>
+    // Optional extra. See chapter 4, "Detecting dead connections".
 }
 
 /// Should the sentinel replace the connection on which it receives hellos?
@@ -46,4 +48,5 @@ pub fn hello_link_is_dead(now: Millis, connected_at: Millis, heard_at: Millis, p
     // <exercise 4.6 hellos>
     todo!("lab 4.6: Is the connection to blame?")
     // </exercise>
+    // Optional extra. See chapter 4, "Detecting dead connections".
 }

@@ -49,5 +49,6 @@ impl Tilt {
         // <exercise 4.9>
         todo!("lab 4.9: TILT")
         // </exercise>
+        // Optional extra. See chapter 4, "TILT mode".
     }
 }

@@ -33,6 +33,7 @@ impl Attempt {
         // <exercise 5.3 begins>
         todo!("lab 5.3: When to try")
         // </exercise>
+        // Optional extra. See chapter 5, "Split votes and failover retries".
     }
 }
 
@@ -51,6 +52,7 @@ pub fn may_start(
     // <exercise 5.3 may_start>
     todo!("lab 5.3: When to try")
     // </exercise>
+    // Optional extra. See chapter 5, "Split votes and failover retries".
 }
 
 /// Returns whether the election has timed out: more than [`Periods::election_timeout`] has passed since
@@ -62,4 +64,5 @@ pub fn election_is_over(now: Millis, attempt: Attempt, timing: &Timing) -> bool 
     // <exercise 5.3 election_is_over>
     todo!("lab 5.3: When to try")
     // </exercise>
+    // Optional extra. See chapter 5, "Split votes and failover retries".
 }

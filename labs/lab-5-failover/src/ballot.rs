@@ -53,5 +53,6 @@ impl Ballot {
         // <exercise 5.1>
         todo!("lab 5.1: One vote an epoch")
         // </exercise>
+        // Core exercise. See chapter 5, "Leader election: one vote per epoch".
     }
 }

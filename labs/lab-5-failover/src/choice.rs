@@ -59,4 +59,5 @@ pub fn choose(
     // <exercise 5.4>
     todo!("lab 5.4: Which replica takes over")
     // </exercise>
+    // Optional extra. See chapter 5, "Selecting the replica to promote".
 }

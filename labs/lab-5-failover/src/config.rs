@@ -22,6 +22,7 @@ pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
     // <exercise 5.7>
     todo!("lab 5.7: The newer configuration")
     // </exercise>
+    // Optional extra. See chapter 5, "Configuration epochs".
 }
 
 /// The role reported by an instance that is a replica in our configuration.
@@ -86,4 +87,5 @@ pub fn correction(now: Millis, reported: &Reported, standing: &Standing) -> Corr
     // <exercise 5.8>
     todo!("lab 5.8: Who does not live up to it")
     // </exercise>
+    // Optional extra. See chapter 5, "Reconfiguring a node with the wrong role".
 }

@@ -12,6 +12,7 @@ pub fn votes_needed(known: usize, quorum: usize) -> usize {
     // <exercise 5.2 votes_needed>
     todo!("lab 5.2: Who leads")
     // </exercise>
+    // Core exercise. See chapter 5, "Leader election: quorum and majority".
 }
 
 /// Returns how many of `known` sentinels can fail without preventing a failover. The remaining sentinels must
@@ -29,6 +30,7 @@ pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
     // <exercise 5.2 favourite>
     todo!("lab 5.2: Who leads")
     // </exercise>
+    // Core exercise. See chapter 5, "Leader election: quorum and majority".
 }
 
 /// Returns the leader of `epoch`, if there is one.
@@ -45,4 +47,5 @@ pub fn leader(
     // <exercise 5.2 leader>
     todo!("lab 5.2: Who leads")
     // </exercise>
+    // Core exercise. See chapter 5, "Leader election: quorum and majority".
 }

@@ -39,6 +39,7 @@ pub fn rewired(state: Reconfiguration, info: ReconfigurationStep) -> Reconfigura
     // <exercise 5.6 rewired>
     todo!("lab 5.6: The other replicas")
     // </exercise>
+    // Optional extra. See chapter 5, "Reconfiguring the other replicas: parallel-syncs".
 }
 
 /// Returns the replicas to send `REPLICAOF` to now, as indexes into `replicas`. Each entry of `replicas`
@@ -59,6 +60,7 @@ pub fn next_to_rewire(
     // <exercise 5.6 next_to_rewire>
     todo!("lab 5.6: The other replicas")
     // </exercise>
+    // Optional extra. See chapter 5, "Reconfiguring the other replicas: parallel-syncs".
 }
 
 /// Returns whether every replica is `Done` or down. Each entry of `replicas` has the replica's state, and
@@ -69,4 +71,5 @@ pub fn rewire_is_over(replicas: &[(Reconfiguration, bool)]) -> bool {
     // <exercise 5.6 rewire_is_over>
     todo!("lab 5.6: The other replicas")
     // </exercise>
+    // Optional extra. See chapter 5, "Reconfiguring the other replicas: parallel-syncs".
 }

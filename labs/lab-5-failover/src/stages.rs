@@ -114,5 +114,6 @@ impl Failover {
         // <exercise 5.5>
         todo!("lab 5.5: The failover, step by step")
         // </exercise>
+        // Core exercise. See chapter 5, "The failover state machine".
     }
 }

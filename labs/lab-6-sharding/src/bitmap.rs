@@ -10,6 +10,7 @@ pub fn to_wire(slots: &SlotSet) -> [u8; WIRE_LEN] {
     // <exercise 6.6 to_wire>
     todo!("lab 6.6: A set of slots in 2048 bytes")
     // </exercise>
+    // Optional extra. See chapter 6, "The slot bitmap".
 }
 
 /// Decodes a bitmap written by [`to_wire`]. Any 2048 bytes are a valid set.
@@ -17,6 +18,7 @@ pub fn from_wire(bytes: &[u8; WIRE_LEN]) -> SlotSet {
     // <exercise 6.6 from_wire>
     todo!("lab 6.6: A set of slots in 2048 bytes")
     // </exercise>
+    // Optional extra. See chapter 6, "The slot bitmap".
 }
 
 /// Returns the set as the fewest possible ranges, in ascending order. A range may have a single slot.
@@ -24,4 +26,5 @@ pub fn ranges(slots: &SlotSet) -> Vec<SlotRange> {
     // <exercise 6.6 ranges>
     todo!("lab 6.6: A set of slots in 2048 bytes")
     // </exercise>
+    // Optional extra. See chapter 6, "The slot bitmap".
 }

@@ -16,6 +16,7 @@ pub fn batches(nodes: &[usize]) -> Vec<Batch> {
     // <exercise 6.7 batches>
     todo!("lab 6.7: A pipeline for several nodes")
     // </exercise>
+    // Core exercise. See chapter 6, "Pipelining across nodes".
 }
 
 /// Returns the replies in pipeline order, one entry per command. `None` means that the reply is unknown.
@@ -28,4 +29,5 @@ pub fn restore<T>(batches: &[Batch], replies: Vec<Vec<T>>) -> Vec<Option<T>> {
     // <exercise 6.7 restore>
     todo!("lab 6.7: A pipeline for several nodes")
     // </exercise>
+    // Core exercise. See chapter 6, "Pipelining across nodes".
 }

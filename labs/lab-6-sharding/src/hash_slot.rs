@@ -18,6 +18,7 @@ pub fn crc16_by_hand(bytes: &[u8]) -> u16 {
     // <exercise 6.4>
     todo!("lab 6.4: Sixteen bits, by hand")
     // </exercise>
+    // Optional extra. See chapter 6, "How CRC16 works".
 }
 
 /// The characters around a hash tag in Redis Cluster. The operator of a proxy may choose others.
@@ -32,6 +33,7 @@ pub fn hash_tag(key: &[u8], [open, close]: [u8; 2]) -> &[u8] {
     // <exercise 6.5 hash_tag>
     todo!("lab 6.5: A key's slot")
     // </exercise>
+    // Core exercise. See chapter 6, "Hash tags".
 }
 
 /// The slot of `key` in a cluster. Every key has a slot, even the empty one.
@@ -42,4 +44,5 @@ pub fn key_slot(key: &[u8]) -> Slot {
     // <exercise 6.5 key_slot>
     todo!("lab 6.5: A key's slot")
     // </exercise>
+    // Core exercise. See chapter 6, "Hash tags".
 }

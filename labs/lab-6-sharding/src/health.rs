@@ -45,6 +45,7 @@ impl Health {
         // <exercise 6.9 failed>
         todo!("lab 6.9: Giving a server up")
         // </exercise>
+        // Optional extra. See chapter 6, "Ejecting a failing server".
     }
 
     /// Records a reply from the server. Only consecutive failures count, so earlier ones are forgotten. An
@@ -53,6 +54,7 @@ impl Health {
         // <exercise 6.9 answered>
         todo!("lab 6.9: Giving a server up")
         // </exercise>
+        // Optional extra. See chapter 6, "Ejecting a failing server".
     }
 
     /// Readmits an ejected server as soon as `now` reaches `out_until`, and returns `true` if it does. There
@@ -61,5 +63,6 @@ impl Health {
         // <exercise 6.9 readmit>
         todo!("lab 6.9: Giving a server up")
         // </exercise>
+        // Optional extra. See chapter 6, "Ejecting a failing server".
     }
 }

@@ -9,4 +9,5 @@ pub fn modulo(hash: u32, weights: &[u32]) -> Option<usize> {
     // <exercise 6.1>
     todo!("lab 6.1: The remainder decides")
     // </exercise>
+    // Optional extra. See chapter 6, "Modulo distribution".
 }

@@ -49,6 +49,7 @@ pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route
     // <exercise 6.8 route>
     todo!("lab 6.8: One command for several servers")
     // </exercise>
+    // Optional extra. See chapter 6, "Splitting multi-key commands in a proxy".
 }
 
 /// Splits a command by server. After its name, every `step` arguments form an element that begins with a key.
@@ -59,6 +60,7 @@ pub fn split(args: Args<'_>, step: usize, mut server_of: impl FnMut(&[u8]) -> us
     // <exercise 6.8 split>
     todo!("lab 6.8: One command for several servers")
     // </exercise>
+    // Optional extra. See chapter 6, "Splitting multi-key commands in a proxy".
 }
 
 /// The error that a client gets if a server's reply does not fit the request.
@@ -78,4 +80,5 @@ pub fn join(how: Join, parts: &[Part], replies: Vec<Frame>) -> Frame {
     // <exercise 6.8 join>
     todo!("lab 6.8: One command for several servers")
     // </exercise>
+    // Optional extra. See chapter 6, "Splitting multi-key commands in a proxy".
 }

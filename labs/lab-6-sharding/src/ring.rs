@@ -49,6 +49,7 @@ pub fn points_of(name: &str, count: u32) -> Vec<u32> {
     // <exercise 6.2 points_of>
     todo!("lab 6.2: Points on a circle")
     // </exercise>
+    // Optional extra. See chapter 6, "Consistent hashing: the ring".
 }
 
 /// Returns the number of points, a multiple of 4, for a server of this `weight`. `all` holds the weights of
@@ -80,6 +81,7 @@ impl Ring {
         // <exercise 6.2 with_points>
         todo!("lab 6.2: Points on a circle")
         // </exercise>
+        // Optional extra. See chapter 6, "Consistent hashing: the ring".
     }
 
     /// Builds a ring from these points, which may be in any order.
@@ -101,5 +103,6 @@ impl Ring {
         // <exercise 6.3>
         todo!("lab 6.3: Who owns a hash")
         // </exercise>
+        // Core exercise. See chapter 6, "Ring lookup: the owner of a hash".
     }
 }

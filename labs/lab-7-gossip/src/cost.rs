@@ -37,6 +37,7 @@ impl Plan {
         // <exercise 7.9 heartbeat>
         todo!("lab 7.9: What it costs")
         // </exercise>
+        // Optional extra. See chapter 7, "Gossip bandwidth".
     }
 
     /// The maximum number of pings that one node sends per second: the extra ping, plus one to every other
@@ -45,6 +46,7 @@ impl Plan {
         // <exercise 7.9 pings>
         todo!("lab 7.9: What it costs")
         // </exercise>
+        // Optional extra. See chapter 7, "Gossip bandwidth".
     }
 
     /// The maximum number of bits that the machine sends per second. It receives the same number.
@@ -55,5 +57,6 @@ impl Plan {
         // <exercise 7.9 bits_out>
         todo!("lab 7.9: What it costs")
         // </exercise>
+        // Optional extra. See chapter 7, "Gossip bandwidth".
     }
 }

@@ -34,6 +34,7 @@ pub fn agreed(opinion: &Opinion) -> bool {
     // <exercise 7.7 agreed>
     todo!("lab 7.7: From doubt to certainty, and back")
     // </exercise>
+    // Core exercise. See chapter 7, "From PFAIL to FAIL".
 }
 
 /// Whether the `FAIL` flag is cleared from a member that has just answered a ping. `failed_for` is how long
@@ -44,4 +45,5 @@ pub fn lifted(owns_slots: bool, failed_for: Millis, timeout: Millis) -> bool {
     // <exercise 7.7 lifted>
     todo!("lab 7.7: From doubt to certainty, and back")
     // </exercise>
+    // Core exercise. See chapter 7, "From PFAIL to FAIL".
 }

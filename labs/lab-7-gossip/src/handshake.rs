@@ -44,6 +44,7 @@ pub fn welcome(greeting: Greeting, known: bool) -> Welcome {
     // <exercise 7.1 welcome>
     todo!("lab 7.1: Getting to know each other")
     // </exercise>
+    // Optional extra. See chapter 7, "CLUSTER MEET: the handshake".
 }
 
 /// The node that is expected at the other end of an outgoing connection.
@@ -74,6 +75,7 @@ pub fn introduced<N: Eq>(expected: Expected<N>, speaker: N, known: bool) -> Intr
     // <exercise 7.1 introduced>
     todo!("lab 7.1: Getting to know each other")
     // </exercise>
+    // Optional extra. See chapter 7, "CLUSTER MEET: the handshake".
 }
 
 /// Whether a node that is known only from a gossip entry becomes a member.
@@ -84,4 +86,5 @@ pub fn worth_meeting(teller_is_known: bool, no_address: bool, forgotten: bool) -
     // <exercise 7.1 worth_meeting>
     todo!("lab 7.1: Getting to know each other")
     // </exercise>
+    // Optional extra. See chapter 7, "CLUSTER MEET: the handshake".
 }

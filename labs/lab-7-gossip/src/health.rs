@@ -78,5 +78,6 @@ impl Serving {
         // <exercise 7.8>
         todo!("lab 7.8: When a node stops, and when it resumes")
         // </exercise>
+        // Optional extra. See chapter 7, "Resuming after a partition or restart".
     }
 }

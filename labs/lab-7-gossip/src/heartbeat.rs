@@ -53,6 +53,7 @@ pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
     todo!("lab 7.2: Silence")
     // </exercise>
+    // Core exercise. See chapter 7, "Pings, timeouts and PFAIL".
 }
 
 /// Chooses the member that gets the extra ping, as an index into a table of `known` members.
@@ -69,4 +70,5 @@ pub fn extra_ping(
     // <exercise 7.3>
     todo!("lab 7.3: The extra ping")
     // </exercise>
+    // Optional extra. See chapter 7, "Spreading the news faster: the extra random ping".
 }

@@ -33,6 +33,7 @@ impl<N: Ord> Reports<N> {
         // <exercise 7.6 add>
         todo!("lab 7.6: Reports grow old")
         // </exercise>
+        // Optional extra. See chapter 7, "Failure reports and their expiry".
     }
 
     /// Removes the report of `teller`, which now considers the member healthy or has left the cluster.
@@ -41,6 +42,7 @@ impl<N: Ord> Reports<N> {
         // <exercise 7.6 remove>
         todo!("lab 7.6: Reports grow old")
         // </exercise>
+        // Optional extra. See chapter 7, "Failure reports and their expiry".
     }
 
     /// Drops the reports that are older than [`HOLDS`] node timeouts, and counts the rest. A report of
@@ -49,5 +51,6 @@ impl<N: Ord> Reports<N> {
         // <exercise 7.6 count>
         todo!("lab 7.6: Reports grow old")
         // </exercise>
+        // Optional extra. See chapter 7, "Failure reports and their expiry".
     }
 }

@@ -19,6 +19,7 @@ pub fn wanted(known: usize) -> usize {
     // <exercise 7.4 wanted>
     todo!("lab 7.4: Of whom a heartbeat tells")
     // </exercise>
+    // Optional extra. See chapter 7, "Choosing gossip entries".
 }
 
 /// Draws `wanted` of the `eligible` members, each at most once. The result depends on their order.
@@ -60,6 +61,7 @@ pub fn choose<N: Copy>(rng: &mut Rng, members: impl IntoIterator<Item = (N, Cand
     // <exercise 7.4 choose>
     todo!("lab 7.4: Of whom a heartbeat tells")
     // </exercise>
+    // Optional extra. See chapter 7, "Choosing gossip entries".
 }
 
 /// What the sender of a heartbeat reports about one member.
@@ -115,4 +117,5 @@ pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: boo
     // <exercise 7.5>
     todo!("lab 7.5: What to make of a rumour")
     // </exercise>
+    // Core exercise. See chapter 7, "Processing a gossip entry".
 }

@@ -41,5 +41,6 @@ impl RoutingFlags {
         // <exercise 8.4>
         todo!("lab 8.4: ASKING is for one command")
         // </exercise>
+        // Optional extra. See chapter 8, "ASKING is for one command".
     }
 }

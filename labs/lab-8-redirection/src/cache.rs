@@ -134,5 +134,6 @@ impl Cache {
         // <exercise 8.6>
         todo!("lab 8.6: A client that learns")
         // </exercise>
+        // Core exercise. See chapter 8, "Smart clients and the slot cache".
     }
 }

@@ -91,6 +91,7 @@ pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Un
     // <exercise 8.10 close>
     todo!("lab 8.10: Closing what was left open")
     // </exercise>
+    // Optional extra. See chapter 8, "Fixing an open slot".
 }
 
 /// Returns the steps that assign an owner to a slot that has none. The caller also uses it to choose the
@@ -104,4 +105,5 @@ pub fn cover<N: Copy + Eq>(findings: &[Finding<N>], spare: N) -> Vec<Repair<N>> 
     // <exercise 8.10 cover>
     todo!("lab 8.10: Closing what was left open")
     // </exercise>
+    // Optional extra. See chapter 8, "Fixing an open slot".
 }

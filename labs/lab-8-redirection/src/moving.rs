@@ -128,5 +128,6 @@ impl<N: Copy + Eq> SlotState<N> {
         // <exercise 8.5>
         todo!("lab 8.5: SETSLOT")
         // </exercise>
+        // Optional extra. See chapter 8, "CLUSTER SETSLOT".
     }
 }

@@ -61,6 +61,7 @@ pub fn reshard<N: Copy>(sources: &[Share<N>], count: usize) -> Vec<Pick<N>> {
     // <exercise 8.8>
     todo!("lab 8.8: A reshard plan")
     // </exercise>
+    // Optional extra. See chapter 8, "Planning a reshard".
 }
 
 /// Plans how many slots move between which nodes, so that each node's share matches its weight.
@@ -79,6 +80,7 @@ pub fn rebalance<N: Copy>(shares: &[Share<N>], threshold: f32) -> Vec<Portion<N>
     // <exercise 8.9>
     todo!("lab 8.9: A rebalance plan")
     // </exercise>
+    // Optional extra. See chapter 8, "Planning a rebalance".
 }
 
 /// Chooses the slots for each portion: the lowest slots of its source.

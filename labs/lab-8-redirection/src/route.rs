@@ -168,6 +168,7 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
     // <exercise 8.1>
     todo!("lab 8.1: May this node answer at all")
     // </exercise>
+    // Optional extra. See chapter 8, "CROSSSLOT and CLUSTERDOWN".
 }
 
 /// Routes a command whose slot is not being migrated: [`Route::Serve`] or [`Route::Moved`]. The chapter gives
@@ -180,6 +181,7 @@ pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // <exercise 8.2>
     todo!("lab 8.2: Serve, or say where")
     // </exercise>
+    // Core exercise. See chapter 8, "MOVED redirection".
 }
 
 /// Routes a command whose slot is migrating from or to this node. With `None`, [`at_rest`] decides.
@@ -199,4 +201,5 @@ pub fn on_the_move<N: Copy + Eq>(
     // <exercise 8.3>
     todo!("lab 8.3: A slot on the move")
     // </exercise>
+    // Core exercise. See chapter 8, "ASK redirection during slot migration".
 }

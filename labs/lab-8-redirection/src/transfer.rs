@@ -196,5 +196,6 @@ impl<N: Copy> Transfer<N> {
         // <exercise 8.7>
         todo!("lab 8.7: Moving one slot")
         // </exercise>
+        // Optional extra. See chapter 8, "The steps of a slot migration".
     }
 }

@@ -46,4 +46,5 @@ pub fn too_old(now: Millis, link: MasterLink, validity: &Validity) -> bool {
     // <exercise 9.2>
     todo!("lab 9.2: How old is too old")
     // </exercise>
+    // Optional extra. See chapter 9, "Replicas that do not stand for election".
 }

@@ -159,6 +159,7 @@ impl Candidate {
         // <exercise 9.5 step>
         todo!("lab 9.5: Waiting, asking, counting")
         // </exercise>
+        // Core exercise. See chapter 9, "The candidate: counting a majority".
     }
 
     /// Records a vote (`FAILOVER_AUTH_ACK`) if it counts for the election in which the replica has requested
@@ -171,5 +172,6 @@ impl Candidate {
         // <exercise 9.5 hear_vote>
         todo!("lab 9.5: Waiting, asking, counting")
         // </exercise>
+        // Core exercise. See chapter 9, "The candidate: counting a majority".
     }
 }

@@ -23,6 +23,7 @@ pub fn won(
     // <exercise 9.7 won>
     todo!("lab 9.7: Whose slot it is")
     // </exercise>
+    // Core exercise. See chapter 9, "Slot claims and configuration epochs".
 }
 
 /// If the claim is out of date, returns the newer owner, so that the claimant can be sent an `UPDATE`. The
@@ -39,6 +40,7 @@ pub fn behind(
     // <exercise 9.7 behind>
     todo!("lab 9.7: Whose slot it is")
     // </exercise>
+    // Core exercise. See chapter 9, "Slot claims and configuration epochs".
 }
 
 /// The slots that a claim has taken from this node or, if this node is a replica, from its master.
@@ -59,4 +61,5 @@ pub fn follows(loss: &Loss, may_migrate: bool) -> bool {
     // <exercise 9.7 follows>
     todo!("lab 9.7: Whose slot it is")
     // </exercise>
+    // Core exercise. See chapter 9, "Slot claims and configuration epochs".
 }

@@ -12,6 +12,7 @@ pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> b
     // <exercise 9.8 yields>
     todo!("lab 9.8: Two with one epoch")
     // </exercise>
+    // Optional extra. See chapter 9, "Epoch collisions".
 }
 
 /// Returns a new configuration epoch for this node, without a vote. This is used after a slot was migrated
@@ -28,4 +29,5 @@ pub fn without_vote(mine: Epoch, current: Epoch, others: impl IntoIterator<Item 
     // <exercise 9.8 without_vote>
     todo!("lab 9.8: Two with one epoch")
     // </exercise>
+    // Optional extra. See chapter 9, "Epoch collisions".
 }

@@ -91,6 +91,7 @@ pub fn begin(way: Way, master: Master) -> Result<Start, Impossible> {
     // <exercise 9.9 begin>
     todo!("lab 9.9: By hand")
     // </exercise>
+    // Optional extra. See chapter 9, "Manual failover: CLUSTER FAILOVER".
 }
 
 /// A manual failover, as the replica sees it.
@@ -116,6 +117,7 @@ impl Manual {
         // <exercise 9.9 hear_pause>
         todo!("lab 9.9: By hand")
         // </exercise>
+        // Optional extra. See chapter 9, "Manual failover: CLUSTER FAILOVER".
     }
 
     /// Records the offset that the replica has applied. Returns whether the replica has just become ready.
@@ -126,6 +128,7 @@ impl Manual {
         // <exercise 9.9 catch_up>
         todo!("lab 9.9: By hand")
         // </exercise>
+        // Optional extra. See chapter 9, "Manual failover: CLUSTER FAILOVER".
     }
 
     /// Whether the failover has timed out. At exactly `until`, it has not.
@@ -133,6 +136,7 @@ impl Manual {
         // <exercise 9.9 is_over>
         todo!("lab 9.9: By hand")
         // </exercise>
+        // Optional extra. See chapter 9, "Manual failover: CLUSTER FAILOVER".
     }
 
     /// The state of this failover, as the election needs it.
@@ -160,4 +164,5 @@ pub fn pause(now: Millis, sender: NodeId, is_my_replica: bool) -> Option<Pause> 
     // <exercise 9.9 pause>
     todo!("lab 9.9: By hand")
     // </exercise>
+    // Optional extra. See chapter 9, "Manual failover: CLUSTER FAILOVER".
 }

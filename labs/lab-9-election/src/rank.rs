@@ -24,6 +24,7 @@ pub fn rank(mine: Offset, siblings: impl IntoIterator<Item = (Offset, bool)>) ->
     // <exercise 9.1 rank>
     todo!("lab 9.1: Who stands first")
     // </exercise>
+    // Optional extra. See chapter 9, "Replica rank and election delay".
 }
 
 /// How long a replica of this rank waits before it requests votes. The caller draws `random`, which is less
@@ -32,4 +33,5 @@ pub fn delay(rank: usize, random: Millis) -> Millis {
     // <exercise 9.1 delay>
     todo!("lab 9.1: Who stands first")
     // </exercise>
+    // Optional extra. See chapter 9, "Replica rank and election delay".
 }

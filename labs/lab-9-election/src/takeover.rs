@@ -32,4 +32,5 @@ pub fn takeover(mine: Epoch, elected: Epoch, slots: &SlotSet) -> Vec<Step> {
     // <exercise 9.6>
     todo!("lab 9.6: The winner says so")
     // </exercise>
+    // Optional extra. See chapter 9, "Promoting the winner".
 }

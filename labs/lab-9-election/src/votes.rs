@@ -144,6 +144,7 @@ pub fn answer(
     // <exercise 9.3>
     todo!("lab 9.3: The vote")
     // </exercise>
+    // Core exercise. See chapter 9, "Epochs and voting rules".
 }
 
 /// One step in handling a vote request.
@@ -168,4 +169,5 @@ pub fn steps(current: Epoch, heard: Epoch, answer: Answer) -> Vec<Step> {
     // <exercise 9.4>
     todo!("lab 9.4: On disk before it leaves")
     // </exercise>
+    // Optional extra. See chapter 9, "Saving a vote before sending it".
 }

@@ -62,6 +62,7 @@ pub fn is_orphan(shard: &Shard) -> bool {
     // <exercise 9.10 is_orphan>
     todo!("lab 9.10: A replica moves over")
     // </exercise>
+    // Optional extra. See chapter 9, "After the failover: replica migration".
 }
 
 /// Returns the master to which this replica migrates, if any. All of these conditions must hold:
@@ -82,4 +83,5 @@ pub fn destination(now: Millis, wanderer: &MigrationCandidate, shards: &[Shard])
     // <exercise 9.10 destination>
     todo!("lab 9.10: A replica moves over")
     // </exercise>
+    // Optional extra. See chapter 9, "After the failover: replica migration".
 }

@@ -15,7 +15,8 @@
 //! | [`stream`] | how commands become the stream, and the stream becomes commands | 1.5, 1.6 |
 //! | [`gate`] | which commands a node refuses, and who deletes expired keys | 1.7, 1.8 |
 //! | [`role`] | what `REPLICAOF` changes | 1.9 |
-//! | [`link`] | the replica's side as one state machine, made of the parts above | given |
+//!
+//! [`link`] is given. It combines these parts into one state machine for the replica.
 //!
 //! # Differences from Redis
 //!

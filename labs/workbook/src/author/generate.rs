@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use lessons::programs::Program;
 
-use crate::author::{catalog, shim};
+use crate::author::{catalog, route, shim};
 use crate::exercises::{self, Exercise};
 use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
@@ -79,7 +79,10 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
             ensure!(is_declared, "{location}: no exercises/{id}.toml declares this region");
             seen.push((id.clone(), path.clone()));
         }
-        files.insert(lab.lab.join("src").join(&file), starter(lab, &path, &text, exercises)?);
+        let text = starter(lab, &path, &text, exercises)?;
+        let text = route::with_notes(repo, lab, &path, &text, exercises)?;
+        let text = if file == Path::new("lib.rs") { route::with_route(&text, lab, exercises) } else { text };
+        files.insert(lab.lab.join("src").join(&file), text);
     }
     for exercise in exercises {
         let expected = lab.solution.join(&exercise.file);
@@ -93,8 +96,8 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
     Ok(files)
 }
 
-/// Turns one source file of a solution into its starter.
-pub(crate) fn starter(lab: &Lab, path: &Path, solution: &str, exercises: &[Exercise]) -> Result<String> {
+/// Turns one source file of a solution into its starter, without the comments that [`route`] adds.
+fn starter(lab: &Lab, path: &Path, solution: &str, exercises: &[Exercise]) -> Result<String> {
     let text = without_tests(solution);
     let regions = region::parse(path, &text)?;
     let text = region::replace(&text, &regions, |region| {

@@ -15,6 +15,7 @@ mod pasted_runs;
 mod patches;
 mod questions;
 mod releases;
+mod route;
 mod shim;
 mod topics;
 
