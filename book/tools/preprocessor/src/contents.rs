@@ -123,6 +123,8 @@ impl Page {
         for part in markdown::parts(text) {
             match part {
                 Part::Prose((_, line)) if include::is_tool_line(line) => {}
+                // An exercise's minutes already include reading its contract.
+                Part::Prose((_, line)) if markdown::content(line).starts_with("{{#contract ") => {}
                 Part::Prose((_, line)) => self.read_prose(line, markdown::content(line)),
                 Part::Fenced(block) => {
                     let session = block.is_terminal();

@@ -31,7 +31,7 @@ use crate::syllabus::{self, Syllabus};
 use crate::symptoms::{self, Symptoms};
 use crate::times::{self, Times};
 use crate::workspace::{normalized, read_toml};
-use crate::{defaults, differences, figure, include, session, table, transcript};
+use crate::{comments, contract, defaults, differences, figure, include, session, table, transcript};
 
 /// Matches `{{#name argument}}`, with an optional backslash in front.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
@@ -91,6 +91,9 @@ fn documents(book: &mut [Document], src: &Path, language: &dyn Language) -> Expa
         let path = Path::new(&chapter.path);
         let mut page =
             Page { file: src.join(path), src, language, whole: &whole, done: &mut all, group: String::new() };
+        for LineError { line, what } in contract::missing(chapter, &whole.catalog) {
+            page.problem(line, what);
+        }
         language.at(path, 0);
         chapter.name = language.text(&chapter.name, PAGE_NAME);
         chapter.text = page.expand(&language.document(&chapter.text));
@@ -229,15 +232,20 @@ impl Page<'_> {
                 let (file, _) = include::parse(argument);
                 self.done.sources.insert(normalized(&folder.join(file)));
                 let text = include::read(folder, argument)?;
+                if Path::new(file).extension().is_some_and(|extension| extension == "rs") {
+                    return Ok(comments::translated(&text, language));
+                }
                 let is_page = self.whole.contents.page(file).is_some();
                 if alone && is_page { self.excerpt(file, &text) } else { Ok(text) }
             }
             "transcript" | "figure" | "plot" | "table" | "mistakes" | "syllabus" | "differences"
             | "times" | "understood" | "promises" | "riddle" | "symptoms" | "troubleshooting" | "names"
+            | "contract"
                 if !alone =>
             {
                 Err(anyhow!("`{{{{#{name}}}}}` must be on a line of its own, outside code blocks"))
             }
+            "contract" => self.contract(argument),
             "default" => defaults::default(&self.whole.defaults, argument),
             "mistakes" => {
                 let evidence = read_toml(self.src, mistakes::FILE)?.unwrap_or_default();
@@ -317,6 +325,17 @@ impl Page<'_> {
             }
             _ => Err(anyhow!("there is no directive `{{{{#{name}}}}}`")),
         }
+    }
+
+    /// The listing for an exercise. `argument` is its ID, followed by the names of given items.
+    fn contract(&mut self, argument: &str) -> Result<String> {
+        let words: Vec<&str> = argument.split_whitespace().collect();
+        let (id, given) = words.split_first().context("a contract needs the ID of an exercise")?;
+        let file = contract::file(&root(self.src), &self.whole.catalog, id)?;
+        self.done.sources.insert(file.clone());
+        let source = std::fs::read_to_string(&file).with_context(|| file.display().to_string())?;
+        let listing = contract::listing(&file, &source, id, given)?;
+        Ok(format!("```rust,ignore\n{}\n```", comments::translated(&listing, self.language)))
     }
 
     /// Translates and expands a part of another page.

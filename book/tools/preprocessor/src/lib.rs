@@ -11,6 +11,7 @@
 //!   reading times. [`catalog`] lists the exercises.
 //! - [`figure`], [`transcript`], [`plot`] and [`mod@table`] render the recordings in [`data`].
 //! - [`scene`] renders `play` blocks. The player itself is in `book/src/play`.
+//! - `contract` lists an exercise's signatures and doc comments, and `comments` translates Rust comments.
 //! - `promises` renders a chapter's table of promises and its riddle.
 //! - `names` renders the glossary's other names, which the search also reads.
 //! - `quiz` inserts the questions into the chapters, and renders their overview.
@@ -18,7 +19,9 @@
 //! - `terminal` renders the terminal blocks that [`session`] parses.
 
 pub mod catalog;
+mod comments;
 pub mod contents;
+mod contract;
 pub mod data;
 pub mod defaults;
 pub mod differences;

@@ -171,6 +171,16 @@ fn an_excerpt_shares_the_translation_of_its_page_and_links_to_it() {
 }
 
 #[test]
+fn the_comments_of_a_rust_listing_are_translated() {
+    let book = Book::new(&CHINESE);
+    book.write("book.toml", &format!("[preprocessor.{}]\nbefore = ['links']\n", chapters::NAME));
+    book.write("a.rs", "/// It only grows, and each voter\n/// has one vote in it.\nstruct Epoch;\n");
+    book.write("src/a.md", "# 1. The vote\n\n```rust\n{{#include ../a.rs}}\n```\n");
+    has_all(&book.build(), &["/// 它只增不减。\nstruct Epoch;"]);
+    has_all(&book.read("book/a.html"), &["each voter\n/// has one vote"]);
+}
+
+#[test]
 fn translated_pages_keep_the_english_ids_and_link_back() {
     let book = Book::new(&CHINESE);
     has_all(
