@@ -1,4 +1,10 @@
-// 0.9: HELLO.
+//! 0.9: HELLO.
+
+use core_types::{ArgsBuf, Broken, Protocol, Rng, show_command};
+use trace::Trace;
+
+use super::lab;
+use super::support::{NOT_NUMBERS, is_refused_by_parse_integer, quoted};
 
 fn hello_row(trace: &mut Trace, words: &[impl AsRef<[u8]>]) {
     let command = ArgsBuf::from_parts(words);
@@ -24,7 +30,7 @@ fn hello_row(trace: &mut Trace, words: &[impl AsRef<[u8]>]) {
     trace.call(show_command(args.iter()), shown);
 }
 
-fn hellos(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn hellos(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("HELLO");
     for line in [
         "HELLO",
@@ -86,7 +92,7 @@ fn hellos(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn random_hellos(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn random_hellos(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("HELLO");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {

@@ -1,4 +1,10 @@
-// 0.5: inline commands.
+//! 0.5: inline commands.
+
+use core_types::{Broken, Rng};
+use trace::Trace;
+
+use super::lab;
+use super::support::quoted;
 
 fn inline_row(trace: &mut Trace, buffer: &[u8], limits: &lab::Limits) {
     let shown = match lab::find_inline(buffer, limits) {
@@ -31,7 +37,7 @@ fn show_raw(line: &[u8]) -> String {
     format!("‹{}›", shown.collect::<String>())
 }
 
-fn inline_commands(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn inline_commands(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("inline commands");
     let limits = lab::Limits { inline: 8, ..lab::Limits::DEFAULT };
     for buffer in [
@@ -95,7 +101,7 @@ fn inline_commands(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn random_inline_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn random_inline_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("inline commands");
     let mut rng = Rng::new(seed);
     for _ in 0..10 {

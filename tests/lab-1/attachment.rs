@@ -1,4 +1,11 @@
-// 1.4: what the master sends to one replica, and when.
+//! 1.4: what the master sends to one replica, and when.
+
+use bytes::Bytes;
+use core_types::{Broken, Offset, ReplId, Rng};
+use trace::Trace;
+
+use super::lab::{Attachment, Phase};
+use super::support::{ID, MARK, heading, later, random_bytes, random_offset, show_runs};
 
 /// A master with one replica. `stream` holds all written bytes, and `sent` the bytes sent to the replica.
 struct Master<'t> {
@@ -145,7 +152,7 @@ impl<'t> Master<'t> {
     }
 }
 
-fn attachments(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn attachments(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "one replica, seen by its master".into();
     for eof in [false, true] {
         heading(trace, if eof { "a snapshot with an EOF delimiter" } else { "a snapshot with a length" });
@@ -185,7 +192,7 @@ fn attachments(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut master = Master::new(trace, rng.chance(50));
     (master.id, master.mark, master.base) = (ReplId::random(&mut rng), rng.hex40(), random_offset(&mut rng));

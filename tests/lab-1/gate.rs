@@ -1,4 +1,10 @@
-// 1.7 and 1.8: the commands that a replica refuses, and expired keys.
+//! 1.7 and 1.8: the commands that a replica refuses, and expired keys.
+
+use core_types::{Broken, Endpoint, ExpiredKey, Origin, Role};
+use trace::Trace;
+
+use super::lab::{self, CommandTraits, Gate};
+use super::support::heading;
 
 const MASTER: Gate =
     Gate { role_is_replica: false, read_only: true, link_up: false, serve_stale: true, loading: false };
@@ -13,7 +19,7 @@ fn try_command(trace: &mut Trace, text: String, gate: &Gate, origin: Origin, com
     trace.call(text, answer);
 }
 
-fn gate(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn gate(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "what a node refuses".into();
     trace.timeless = true;
     let cut_off = Gate { link_up: false, ..REPLICA };
@@ -39,7 +45,7 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// The seed's bits select the case, so all possible cases are tested.
-fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let bit = |index: u32| seed >> index & 1 == 1;
     let gate = Gate {
@@ -60,7 +66,7 @@ fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn expired_keys(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn expired_keys(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "an expired key".into();
     trace.timeless = true;
     let replica = Role::Replica { of: Endpoint::new("10.0.0.1", 7000) };

@@ -1,4 +1,10 @@
-// 1.1 and 1.2: the handshake, and the reply to PSYNC.
+//! 1.1 and 1.2: the handshake, and the reply to PSYNC.
+
+use core_types::{Broken, ReplId, Rng, show_bytes, show_command};
+use trace::Trace;
+
+use super::lab::{self, LinkConfig, Next, PsyncReply, Step};
+use super::support::{ID, heading, later};
 
 /// Runs the handshake against a master that answers with `reply`, until the replica synchronises or gives up.
 fn exchange<R: AsRef<[u8]>>(
@@ -53,7 +59,7 @@ fn with_password() -> LinkConfig {
     LinkConfig { password: Some("sesame".into()), ..LinkConfig::default() }
 }
 
-fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "six steps".into();
     trace.host("replica");
     heading(trace, "a master that agrees to everything");
@@ -108,7 +114,7 @@ fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.host("replica");
     let config = LinkConfig {
@@ -157,8 +163,6 @@ fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     })
 }
 
-const ID: &str = "8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb";
-
 fn read_psync_reply(trace: &mut Trace, line: impl AsRef<[u8]>) {
     let read = match lab::parse_psync_reply(line.as_ref()) {
         PsyncReply::FullResync { id, offset } => format!("a full synchronisation: {id} at {offset}"),
@@ -171,7 +175,7 @@ fn read_psync_reply(trace: &mut Trace, line: impl AsRef<[u8]>) {
     trace.call(format!("\"{}\"", show_bytes(line.as_ref()).replace(ID, "<id>")), read.replace(ID, "<id>"));
 }
 
-fn psync_replies(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn psync_replies(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "answers to PSYNC".into();
     trace.timeless = true;
     for line in [
@@ -224,7 +228,7 @@ fn psync_replies(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn psync_replies_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn psync_replies_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let id = ReplId::random(&mut rng).to_string();

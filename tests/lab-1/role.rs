@@ -1,4 +1,9 @@
-// 1.9: what REPLICAOF changes.
+//! 1.9: what REPLICAOF changes.
+
+use core_types::{Broken, Endpoint, Rng, Role};
+use trace::Trace;
+
+use super::lab::{self, ReplicaOf, RoleStep};
 
 /// Applies the steps to a model of a node. Their order matters only where the model checks it.
 fn change_role(trace: &mut Trace, role: &Role, request: &ReplicaOf) -> Result<(), Broken> {
@@ -65,7 +70,7 @@ fn change_role(trace: &mut Trace, role: &Role, request: &ReplicaOf) -> Result<()
     Ok(())
 }
 
-fn changes_of_role(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn changes_of_role(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "REPLICAOF".into();
     trace.timeless = true;
     let here = Endpoint::new("alpha", 7000);
@@ -84,7 +89,7 @@ fn changes_of_role(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn change_of_role_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn change_of_role_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let hosts = [

@@ -1,4 +1,11 @@
-// 1.5 and 1.6: commands become the stream, and the stream becomes commands.
+//! 1.5 and 1.6: commands become the stream, and the stream becomes commands.
+
+use bytes::BytesMut;
+use core_types::{Args, ArgsBuf, Broken, Offset, Rng, show_command, write_command};
+use trace::Trace;
+
+use super::lab::{Apply, StreamReader, StreamWriter};
+use super::support::{heading, later, random_bytes, random_offset, show_runs};
 
 /// Like `show_command`, but abbreviates a large argument.
 fn show_args<'a>(args: impl IntoIterator<Item = &'a [u8]>) -> String {
@@ -61,7 +68,7 @@ fn forget_db(trace: &mut Trace, writer: &mut StreamWriter) {
     trace.call("forget_db", format!("{db}; offset {}", writer.offset()));
 }
 
-fn stream_is_written(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stream_is_written(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "commands become the stream".into();
     trace.timeless = true;
     let mut writer = StreamWriter::new(Offset(1000));
@@ -97,7 +104,7 @@ fn random_db(rng: &mut Rng) -> usize {
     *rng.pick(&[0, 0, 0, 1, 1, 9, 15, 16, 256, 70_000]).expect("it has elements")
 }
 
-fn stream_is_written_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stream_is_written_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let mut writer = StreamWriter::new(random_offset(&mut rng));
@@ -137,7 +144,7 @@ fn apply_args(trace: &mut Trace, reader: &mut StreamReader, command: Args<'_>, b
     trace.state(at, "replica", format!("offset {before} ⇨ {}: {action}", reader.offset()));
 }
 
-fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "the stream becomes commands".into();
     trace.host("master");
     trace.host("replica");
@@ -189,7 +196,7 @@ fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn stream_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stream_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut reader = StreamReader::new(random_offset(&mut rng));
     for _ in 0..15 {

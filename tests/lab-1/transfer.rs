@@ -1,4 +1,11 @@
-// 1.3: where the snapshot ends and the stream begins.
+//! 1.3: where the snapshot ends and the stream begins.
+
+use bytes::BytesMut;
+use core_types::{Broken, Rng, show_bytes};
+use trace::Trace;
+
+use super::lab::{self, Chunk, Framing, Transfer};
+use super::support::{MARK, heading, later, random_bytes, show_runs};
 
 /// Feeds `chunks` to a transfer. Only the snapshot's boundaries are checked, not how the payload is split.
 fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result<(), Broken> {
@@ -95,9 +102,7 @@ fn check_done(transfer: &mut Transfer, buffer: &mut BytesMut) -> Result<(), Brok
     ))
 }
 
-const MARK: &[u8; 40] = b"0123456789abcdef0123456789abcdef01234567";
-
-fn transfers(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "where the snapshot ends".into();
     trace.host("master");
     trace.host("replica");
@@ -144,7 +149,7 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut mark = rng.hex40();
     if rng.chance(50) {

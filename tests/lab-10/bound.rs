@@ -1,10 +1,19 @@
-// 10.2: settings that limit the loss of acknowledged writes.
+//! 10.2: settings that limit the loss of acknowledged writes.
+
+use core_types::{Broken, Frame, Millis, Rng};
+use drill::{Schedule, Settings};
+use score::with_input;
+use sim::nodes::drills::{Deployment, Drill, Exchange, Write, summary};
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::{judged, latency, only_directives, showing_settings};
 
 const BOUNDED: &str = "Only writes that were acknowledged within the bound after the break are lost. Then the old master refuses writes.";
 const OPEN: &str =
     "No write is refused while at most one replica is dead, or while the other data centre has a hiccup.";
 
-fn bounded(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn bounded(trace: &mut Trace) -> Result<(), Broken> {
     // The stall lasts over half the bound, so a `min-replicas-max-lag` of half the bound fails.
     let shop = lab::bound::Shop { replicas: 4, beside: 1, hiccup: Millis(8000), bound: Millis(13_000) };
     // This seed times the link failure so that a `min-replicas-max-lag` equal to the bound fails.
@@ -20,7 +29,7 @@ fn bounded(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn bounded_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn bounded_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     bounded_in(&shop(seed), seed + 1, trace)
 }
 
@@ -150,16 +159,4 @@ fn answer(said: &Exchange) -> String {
         Some((_, Frame::Error(text))) => text.to_string(),
         Some((_, other)) => format!("{other:?}"),
     }
-}
-
-/// Checks that the settings contain only the allowed directives.
-fn only_directives(settings: &Settings, allowed: &[&str]) -> Result<(), Broken> {
-    for (_, line) in settings.lines() {
-        let word = line.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();
-        if !allowed.contains(&word.as_str()) {
-            let rule = format!("Only these directives may be set: {}.", allowed.join(", "));
-            return Err(Broken::new(rule, format!("{line:?}")));
-        }
-    }
-    Ok(())
 }

@@ -1,8 +1,16 @@
-// 10.3: losing a write that a replica has confirmed.
+//! 10.3: losing a write that a replica has confirmed.
+
+use core_types::Broken;
+use drill::Schedule;
+use sim::trace::Trace;
+
+use super::lab;
+use super::loss::LossDrill;
+use super::support::judged;
 
 const LOST_DESPITE_WAIT: &str = "The write was acknowledged, WAIT said that a replica has it, and the master in the end does not have it.";
 
-fn lost_though_confirmed(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn lost_though_confirmed(trace: &mut Trace) -> Result<(), Broken> {
     judge_confirmed(&lab::confirmed::loses_a_confirmed_write(), 0, trace)?;
     judged(
         trace,
@@ -15,7 +23,7 @@ fn lost_though_confirmed(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn lost_though_confirmed_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn lost_though_confirmed_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_confirmed(&lab::confirmed::loses_a_confirmed_write(), seed + 1, trace)
 }
 

@@ -1,4 +1,12 @@
-// 10.9: six clusters that cannot fail over.
+//! 10.9: six clusters that cannot fail over.
+
+use core_types::{Broken, Millis};
+use drill::{ConfigTarget, Settings, StuckCluster};
+use sim::nodes::drills::cluster::fixes;
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::{in_part, judged, showing_settings};
 
 const ONE_LINE: &str = "One line in the file of one node is enough.";
 const RECOVERS: &str = "A replica is allowed to stand, has its master's data, which is not too old, reaches the masters, and gets \
@@ -17,7 +25,7 @@ fn fixes_given() -> [Settings; 6] {
     ]
 }
 
-fn fixes(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn fixes(trace: &mut Trace) -> Result<(), Broken> {
     let ward = drill::ward();
     for (stuck, fix) in ward.iter().zip(&fixes_given()) {
         fixed_by(stuck, fix, 0, trace)?;
@@ -28,7 +36,7 @@ fn fixes(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// Tests one of the clusters, with the network timing of this seed.
-fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let index = seed as usize % 6;
     fixed_by(&drill::ward()[index], &fixes_given()[index], seed + 1, trace)
 }

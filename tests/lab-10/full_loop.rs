@@ -1,4 +1,12 @@
-// 10.4: a full resynchronisation loop.
+//! 10.4: a full resynchronisation loop.
+
+use core_types::{Broken, Millis};
+use drill::{Limits, Schedule, Sort};
+use sim::nodes::drills::{Deployment, Drill, summary};
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::{full_syncs, judged, latency};
 
 const ENDLESS: &str = "A loop: within a minute at least three full synchronisations begin, and the replica is not in sync at any moment.";
 
@@ -6,7 +14,7 @@ const ENDLESS: &str = "A loop: within a minute at least three full synchronisati
 const DATA: u64 = 4 << 20;
 const WIRE: u64 = 512 << 10;
 
-fn looped(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn looped(trace: &mut Trace) -> Result<(), Broken> {
     judge_loop(&lab::full_loop::never_in_sync(), 0, trace)?;
     judged(
         trace,
@@ -15,7 +23,7 @@ fn looped(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn looped_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn looped_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_loop(&lab::full_loop::never_in_sync(), seed + 1, trace)
 }
 
@@ -64,11 +72,6 @@ pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> R
         (_, Some(_)) => "a loop had begun, and it ended",
     };
     Err(Broken::new(ENDLESS, why))
-}
-
-/// The number of full synchronisations that the master has started.
-fn full_syncs(drill: &Drill<'_>) -> u64 {
-    drill.node("master").map_or(0, |node| node.sync_counts().0)
 }
 
 fn only_small_loads(schedule: &Schedule) -> Result<(), Broken> {

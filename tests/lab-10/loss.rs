@@ -1,15 +1,23 @@
-// 10.1: losing an acknowledged write.
+//! 10.1: losing an acknowledged write.
+
+use core_types::{Broken, Millis};
+use drill::{Limits, Schedule, Sort};
+use sim::nodes::drills::{Deployment, Drill, Write, summary};
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::{judged, latency};
 
 const LOST: &str =
     "The write was acknowledged, and the master on which all agree in the end does not have it.";
 
-fn lost(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn lost(trace: &mut Trace) -> Result<(), Broken> {
     judge_loss(&lab::loss::loses_a_write(), 0, trace)?;
     judged(trace, &[("the client's write", "OK"), ("the master in the end", "does not have it")]);
     Ok(())
 }
 
-fn lost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn lost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_loss(&lab::loss::loses_a_write(), seed + 1, trace)
 }
 
@@ -22,21 +30,26 @@ pub(crate) fn judge_loss(schedule: &Schedule, seed: u64, trace: &mut Trace) -> R
 }
 
 /// A drill of 10.1 or 10.3.
-struct LossDrill {
-    kills: usize,
+pub(super) struct LossDrill {
+    pub(super) kills: usize,
     /// The client may send `WAIT`.
-    waits: bool,
-    title: &'static str,
+    pub(super) waits: bool,
+    pub(super) title: &'static str,
 }
 
-struct LossOutcome {
+pub(super) struct LossOutcome {
     /// The client's writes, and whether the final master has each of them.
-    writes: Vec<(Write, bool)>,
+    pub(super) writes: Vec<(Write, bool)>,
     lines: Vec<String>,
 }
 
 impl LossDrill {
-    fn play(&self, schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<LossOutcome, Broken> {
+    pub(super) fn play(
+        &self,
+        schedule: &Schedule,
+        seed: u64,
+        trace: &mut Trace,
+    ) -> Result<LossOutcome, Broken> {
         let deployment = Deployment::watched(2, 3, latency(seed));
         let sorts =
             vec![Sort::Cut, Sort::Mend, Sort::Kill, Sort::Restart, Sort::Pause, Sort::Slow, Sort::Say];
@@ -107,12 +120,12 @@ fn fate_of(write: &Write, master: &str, kept: bool) -> String {
 }
 
 impl LossOutcome {
-    fn logged(&self, words: &str) -> bool {
+    pub(super) fn logged(&self, words: &str) -> bool {
         self.lines.iter().any(|line| line.contains(words))
     }
 
     /// Explains why no write was lost: the first precondition that was not met.
-    fn why_kept(&self) -> String {
+    pub(super) fn why_kept(&self) -> String {
         if self.writes.is_empty() {
             return "the client never writes: there is nothing to lose".into();
         }

@@ -1,4 +1,13 @@
-// 10.8: placing nodes in racks.
+//! 10.8: placing nodes in racks.
+
+use core_types::{Broken, Rng};
+use drill::{Site, Spot};
+use score::with_input;
+use sim::nodes::drills::cluster::racks;
+use sim::nodes::drills::cluster::racks::Weakness;
+use sim::trace::Trace;
+
+use super::lab;
 
 const FITS: &str = "Each shard has its master and its replicas in racks that exist, and no rack has more nodes than it \
                     has room for.";
@@ -13,7 +22,7 @@ pub(crate) fn site(racks: usize, shards: usize, replicas: usize) -> Site {
 }
 
 /// Tests sites that are simulated, sites that are too large to simulate, and sites without a valid placement.
-fn placements(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn placements(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("sites");
     for (racks, shards, replicas) in
         [(5, 3, 2), (3, 3, 1), (4, 4, 1), (3, 5, 1), (6, 9, 2), (8, 12, 1), (3, 12, 2)]
@@ -26,7 +35,7 @@ fn placements(trace: &mut Trace) -> Result<(), Broken> {
     judge_placement(&Site { racks: 4, room: 2, shards: 5, replicas: 1 }, lab::racks::place, 0, trace)
 }
 
-fn placements_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn placements_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("sites");
     let mut rng = Rng::new(seed);
     let mut site = site(rng.between(2, 8) as usize, rng.between(2, 12) as usize, rng.between(1, 2) as usize);

@@ -1,11 +1,21 @@
-// 10.5: sizing the output buffer and the backlog.
+//! 10.5: sizing the output buffer and the backlog.
+
+use core_types::{Broken, Millis, Rng};
+use drill::Settings;
+use score::with_input;
+use sim::Fault;
+use sim::nodes::drills::{Deployment, Drill, summary};
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::{full_syncs, judged, latency, only_directives, showing_settings};
 
 const ONE: &str = "A replica without data needs one full synchronisation: what is written while the snapshot travels fits into the buffer.";
 const RESUMES: &str =
     "A replica whose link was broken continues where it was: the backlog holds what was written since.";
 const FRUGAL: &str = "No size is more than four times what it has to be.";
 
-fn sized(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn sized(trace: &mut Trace) -> Result<(), Broken> {
     // TCP retries after 1, 3 and 7 seconds. An outage that just outlasts a retry is the worst case.
     for (data, outage) in [(1 << 20, 1300), (2 << 20, 3300)] {
         let load = lab::sizes::Load { data, wire: 512 << 10, rate: 48 << 10, outage: Millis(outage) };
@@ -21,7 +31,7 @@ fn sized(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn sized_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn sized_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     sized_for(&workload(seed), seed + 1, trace)
 }
 

@@ -1,4 +1,13 @@
-// 10.10: diagnosing data skew with few commands.
+//! 10.10: diagnosing data skew with few commands.
+
+use core_types::{Broken, Frame, Slot};
+use drill::{Move, Probe, Survey};
+use sim::nodes::drills::cluster::survey;
+use sim::nodes::drills::cluster::survey::{Asker, SkewedCluster, Truth};
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::judged;
 
 const HARMLESS: &str = "Send only commands that block no other client, and no more of them than are allowed.";
 const FOUND: &str = "The slots with the most keys, the key with the most memory and the key that is used most are three \
@@ -8,14 +17,14 @@ const MOVABLE: &str =
 const EVEN: &str = "After the moves no master holds more memory than 110 % of an equal part, or of the heaviest slot if that \
                     is more.";
 
-fn surveys(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn surveys(trace: &mut Trace) -> Result<(), Broken> {
     judge_survey(lab::skew::survey, 0, true, trace)?;
     trace.title = "uneven data".into();
     judged(trace, &[("slots, big key, hot key", "are found"), ("the memory, after the moves", "is even")]);
     Ok(())
 }
 
-fn surveys_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn surveys_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_survey(lab::skew::survey, seed + 1, false, trace)
 }
 

@@ -1,4 +1,12 @@
-// 10.6: a stale read from a replica that reports its link as up.
+//! 10.6: a stale read from a replica that reports its link as up.
+
+use core_types::{Broken, Millis};
+use drill::Schedule;
+use sim::nodes::drills::stale;
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::{in_part, judged};
 
 const STALE: &str = "The reader gets a price that the master replaced at least ten seconds ago, while the replica says \
                      master_link_status:up.";
@@ -8,7 +16,7 @@ const THROUGHOUT: &str =
 /// The minimum age of a stale read.
 const OLD: Millis = Millis::from_secs(10);
 
-fn stale_reads(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stale_reads(trace: &mut Trace) -> Result<(), Broken> {
     both_schedules(0, trace)?;
     trace.title = "a read at a replica".into();
     judged(
@@ -18,7 +26,7 @@ fn stale_reads(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn stale_reads_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stale_reads_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     both_schedules(seed + 1, trace)
 }
 

@@ -1,4 +1,13 @@
-// 10.7: a partition that stops a whole cluster.
+//! 10.7: a partition that stops a whole cluster.
+
+use core_types::{Broken, Millis, Rng};
+use drill::{Limits, Map, Schedule, Sort};
+use score::with_input;
+use sim::nodes::drills::cluster::stop;
+use sim::trace::Trace;
+
+use super::lab;
+use super::support::judged;
 
 const MOST_LIVE: &str =
     "At least two thirds of the nodes still hear each other: each of them hears all the others.";
@@ -8,7 +17,7 @@ const HEALS: &str = "Only the cables were broken: after their repair, all slots 
 /// The seed of the first random run, which `cargo workbook show` replays if the answer passes.
 const SHOWN: u64 = 1;
 
-fn stops(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stops(trace: &mut Trace) -> Result<(), Broken> {
     for replicas in [&[2, 2, 2][..], &[1, 1, 1, 1]] {
         judge_stop(&Map::new(replicas), lab::stop::stops_the_cluster, 0, trace)?;
     }
@@ -20,7 +29,7 @@ fn stops(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn stops_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn stops_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let shards = [3, 4, 5, 3, 4, 7][seed as usize % 6];
     // Every node pings every other one, so a large cluster is slow to simulate.

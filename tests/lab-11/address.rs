@@ -1,13 +1,18 @@
-// Exercise 11.3: the master A restarts. R is its replica, and B is the master of another shard.
+//! 11.3: the master A restarts. R is its replica, and B is the master of another shard.
 
-use lab::address::{Entry, Event, is_watched, starts_sync};
+use core_types::{Broken, Millis, NodeId, Rng};
+use score::with_input;
+use trace::Trace;
+
+use super::lab::address::{Entry, Event, is_watched, starts_sync};
+use super::support::{NODE_TIMEOUT, broken, play_cases};
 
 const ONLY_ITS_MASTER: &str = "Keep the data: a replica copies no node other than its master.";
 const RESUMES: &str = "Resume replication: a replica synchronises with its master when that is back.";
 const FLAGS_THE_SILENT: &str =
     "Know the members: every member that stays silent is flagged PFAIL, and nothing else is.";
 
-fn restarts(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn restarts(trace: &mut Trace) -> Result<(), Broken> {
     play_cases(
         trace,
         &[
@@ -19,7 +24,7 @@ fn restarts(trace: &mut Trace) -> Result<(), Broken> {
     )
 }
 
-fn restart_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn restart_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let (is_wiped, other_packets) = (rng.chance(50), rng.below(4));
     restart(trace, &mut rng, is_wiped, other_packets)

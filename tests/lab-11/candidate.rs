@@ -1,6 +1,11 @@
-// Exercise 11.1: A, the master of a shard, fails. The first of its replicas to ask for votes wins.
+//! 11.1: A, the master of a shard, fails. The first of its replicas to ask for votes wins.
 
-use lab::candidate::{Replica, election_offset, may_stand};
+use core_types::{Broken, Millis, Offset, Rng};
+use score::with_input;
+use trace::Trace;
+
+use super::lab::candidate::{Replica, election_offset, may_stand};
+use super::support::{broken, one_of, play_cases};
 
 const KEEP_THE_DATA: &str =
     "Keep the data: no election replaces a shard's data with an older, empty or foreign copy.";
@@ -16,7 +21,7 @@ fn sibling(synced_in: u64, offset: u64) -> Sibling {
     (Replica { shard: 1, synced_in, offset, link_is_up: false, no_failover: false, validity_factor: 10 }, 0)
 }
 
-fn elections(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
     let (moved, good) = (sibling(2, 9000), sibling(1, 900));
     let (late, barred) = ((good.0, 2000), (Replica { no_failover: true, ..good.0 }, 0));
     play_cases(
@@ -40,7 +45,7 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
     )
 }
 
-fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let (factor, count) = (one_of(&mut rng, &[0, 0, 0, 1, 10, 100]), rng.between(1, 4));
     let (shard, base) = (rng.between(1, 3), one_of(&mut rng, &[0, 0, 5000, (1 << 32) - 2]));

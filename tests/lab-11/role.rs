@@ -1,6 +1,11 @@
-// Exercise 11.4: R, a replica of A, wins an election. B receives R's heartbeats.
+//! 11.4: R, a replica of A, wins an election. B receives R's heartbeats.
 
-use lab::role::{Epochs, Known, applies};
+use core_types::{Broken, Epoch, Millis, Rng};
+use score::with_input;
+use trace::Trace;
+
+use super::lab::role::{Epochs, Known, applies};
+use super::support::{NODE_TIMEOUT, broken, one_of, play_cases, random_timeout};
 
 const NO_STEP_BACK: &str =
     "Never step back: a receiver does not return to a role that the sender has given up.";
@@ -25,7 +30,7 @@ const MOVED: usize = 4;
 /// The time at which a heartbeat arrives, its connection, and its index in [`Heartbeats`].
 type Arrival = (u64, usize, usize);
 
-fn heartbeats(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn heartbeats(trace: &mut Trace) -> Result<(), Broken> {
     let receive = |trace: &mut Trace, others: &[Arrival]| deliver(trace, NODE_TIMEOUT, &HEARTBEATS, others);
     let moved = [(3000, 1, DEMOTED), (5000, 3, MOVED), (13_000, 3, MOVED), (21_000, 3, MOVED)];
     play_cases(
@@ -42,7 +47,7 @@ fn heartbeats(trace: &mut Trace) -> Result<(), Broken> {
     )
 }
 
-fn heartbeats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn heartbeats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let rng = &mut Rng::new(seed);
     let timeout = random_timeout(rng, trace);
     let [old, other] = one_of(rng, &[[0, 1], [1, 0], [3, 2], [2, 40], [900, 5]]);

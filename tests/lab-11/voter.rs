@@ -1,6 +1,11 @@
-// Exercise 11.2: the voter B votes for R1, a replica of A. Then R2, another replica of A, asks for a vote.
+//! 11.2: the voter B votes for R1, a replica of A. Then R2, another replica of A, asks for a vote.
 
-use lab::voter::{LastVote, Request, TAKEOVER_TIME, is_too_soon};
+use core_types::{Broken, Millis, Rng};
+use score::with_input;
+use trace::Trace;
+
+use super::lab::voter::{LastVote, Request, TAKEOVER_TIME, is_too_soon};
+use super::support::{NODE_TIMEOUT, broken, one_of, play_cases, random_timeout};
 
 const ONE_WINNER: &str =
     "One at a time: an automatic failover gets no vote while the last candidate may be taking over.";
@@ -17,7 +22,7 @@ enum News {
     HandedBack,
 }
 
-fn votes(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     play_cases(
         trace,
         &[
@@ -44,7 +49,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     )
 }
 
-fn vote_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn vote_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let rng = &mut Rng::new(seed);
     let timeout = random_timeout(rng, trace);
     // A node passes Unix time, which does not fit into 32 bits.

@@ -1,4 +1,10 @@
-// 2.1 and 2.2: how much of the stream is kept, and how it is read again.
+//! 2.1 and 2.2: how much of the stream is kept, and how it is read again.
+
+use core_types::{Broken, Offset, Rng};
+use trace::Trace;
+
+use super::lab::{BLOCK, Backlog};
+use super::support::{any_of, any_offset, heading};
 
 /// The period of the test stream in bytes: a prime, so that no two blocks are equal.
 const PERIOD: usize = 65_521;
@@ -72,7 +78,7 @@ fn trim(trace: &mut Trace, backlog: &mut Backlog, end: Offset, needed: Option<Of
     check_pieces(backlog, end)
 }
 
-fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "what the backlog keeps".into();
     trace.timeless = true;
     let mut backlog = Backlog::new(2 * BLOCK, Offset(1000));
@@ -110,7 +116,7 @@ fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
     trim(trace, &mut backlog, end, None)
 }
 
-fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     // The node raises `repl-backlog-size` to at least one block.
@@ -163,7 +169,7 @@ fn read(trace: &mut Trace, backlog: &Backlog, at: Offset) -> Result<usize, Broke
     Ok(piece.len())
 }
 
-fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "what can be read again".into();
     trace.timeless = true;
     let start = Offset(5000);
@@ -195,7 +201,7 @@ fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn backlog_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn backlog_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let start = Offset(any_offset(&mut rng));

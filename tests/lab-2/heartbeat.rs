@@ -1,4 +1,10 @@
-// 2.5 and 2.6: heartbeats and timeouts of master and replica.
+//! 2.5 and 2.6: heartbeats and timeouts of master and replica.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{self, Keepalive, MasterBeat, Peer, PeerState, ReplicaBeat, Timers};
+use super::support::{any_of, any_time, heading, later, recorded_time, secs, show_age};
 
 const TIMERS: Timers = Timers { ping_period: Millis::from_secs(10), timeout: Millis::from_secs(60) };
 
@@ -44,7 +50,7 @@ fn peer(replica: &'static str, state: PeerState, heard: Millis) -> Peer<&'static
     Peer { replica, state, heard }
 }
 
-fn master_beats(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn master_beats(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a master and its replicas, second by second".into();
     trace.host("master");
     trace.note(secs(0), None, "no replicas yet; they come one after the other");
@@ -140,7 +146,7 @@ fn single_master_beat(
     trace.call(last_ping, format!("{}; pinged_at is {}", actions(None), show_age(now, pinged_at)));
 }
 
-fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     const NAMES: [&str; 4] = ["alpha", "bravo", "charlie", "delta"];
     const STATES: [PeerState; 4] =
         [PeerState::Waiting, PeerState::Sending, PeerState::Online, PeerState::Mute];
@@ -315,7 +321,7 @@ fn single_beats(trace: &mut Trace) -> bool {
     is_correct
 }
 
-fn replica_beats(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn replica_beats(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a replica and its master's silence".into();
     trace.host("replica");
     trace.host("master");
@@ -346,7 +352,7 @@ fn replica_resumes(rng: &mut Rng, trace: &mut Trace, timers: Timers) -> Result<(
     Ok(())
 }
 
-fn replica_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn replica_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.host("replica");
     let timers = any_timers(&mut rng);

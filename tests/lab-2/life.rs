@@ -1,4 +1,10 @@
-// 2.9: when a backlog is created and freed, and with which replication ID.
+//! 2.9: when a backlog is created and freed, and with which replication ID.
+
+use core_types::{Broken, History, Millis, Offset, Position, Rng};
+use trace::Trace;
+
+use super::lab::{self, Holder, Life};
+use super::support::{any_of, any_time, heading, id, recorded_time, secs, show_age};
 
 fn show_history(history: &History) -> String {
     let past = history.earlier.map_or(String::new(), |past| {
@@ -16,7 +22,7 @@ fn step(trace: &mut Trace, text: String, now: Millis, ttl: Millis, holder: &Hold
     trace.call(text, outcome);
 }
 
-fn lives(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn lives(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "the life of a backlog".into();
     trace.timeless = true;
     let history = History { id: id('a'), earlier: Some(Position { id: id('e'), offset: Offset(400) }) };
@@ -43,7 +49,7 @@ fn lives(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn lives_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn lives_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let past = Position { id: id('e'), offset: Offset(rng.below(1000)) };

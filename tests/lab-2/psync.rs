@@ -1,4 +1,10 @@
-// 2.3 and 2.4: the master's PSYNC decision and the replica's request.
+//! 2.3 and 2.4: the master's PSYNC decision and the replica's request.
+
+use core_types::{Broken, History, Offset, Position, ReplId, Rng, show_bytes, show_command};
+use trace::Trace;
+
+use super::lab::{self, Held, Verdict, Why, Window};
+use super::support::{any_of, any_offset, heading, id};
 
 fn show_verdict(verdict: Verdict) -> String {
     match verdict {
@@ -39,7 +45,7 @@ fn show_id(asked: &[u8]) -> String {
     }
 }
 
-fn decisions(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PSYNC at a master".into();
     trace.timeless = true;
     let (present, earlier, other) = (id('a').to_string(), id('e').to_string(), id('0').to_string());
@@ -104,7 +110,7 @@ fn requested_id(rng: &mut Rng) -> Vec<u8> {
     asked
 }
 
-fn decisions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn decisions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let base = any_offset(&mut rng);
@@ -137,7 +143,7 @@ fn question(trace: &mut Trace, text: String, held: Option<&Held>) {
     trace.call(text, show_command(asked.as_args().iter()));
 }
 
-fn questions(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn questions(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "what a replica asks for".into();
     trace.timeless = true;
     question(trace, "it has no data".into(), None);
@@ -153,7 +159,7 @@ fn questions(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     trace.timeless = true;
     let digits = any_of(&mut rng, &[1, 8, 40]);

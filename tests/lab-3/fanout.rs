@@ -1,4 +1,11 @@
-// 3.1 and 3.2: what the log must keep, and what each replica is sent next.
+//! 3.1 and 3.2: what the log must keep, and what each replica is sent next.
+
+use bytes::Bytes;
+use core_types::{Broken, Offset, Rng, StreamLog, show_bytes};
+use trace::Trace;
+
+use super::lab::Fanout;
+use super::support::{any_of, any_offset, given, heading};
 
 /// Traces one row: what the log must keep now, and how far the replicas a, b and c are behind.
 fn show_cursors(trace: &mut Trace, event: String, fanout: &Fanout<char>, end: Offset) {
@@ -9,7 +16,7 @@ fn show_cursors(trace: &mut Trace, event: String, fanout: &Fanout<char>, end: Of
     }
 }
 
-fn cursors(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn cursors(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("cursors in one log");
     let mut fanout = Fanout::new();
     show_cursors(trace, "nobody reads, the stream ends at 100".into(), &fanout, Offset(100));
@@ -33,7 +40,7 @@ fn cursors(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn cursors_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn cursors_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("cursors in one log");
     let mut rng = Rng::new(seed);
     let (mut fanout, mut end) = (Fanout::new(), any_offset(&mut rng));
@@ -153,7 +160,7 @@ fn take(
     Ok(())
 }
 
-fn pieces(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn pieces(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pieces of one log, for three replicas");
     let mut log = TestLog::new(0, &[10, 4, 10]);
     let mut fanout = Fanout::new();
@@ -188,7 +195,7 @@ fn pieces(trace: &mut Trace) -> Result<(), Broken> {
     take(trace, &mut fanout, 'a', &TestLog::new(0, &[1; 1100]), usize::MAX)
 }
 
-fn pieces_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn pieces_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pieces of one log");
     let mut rng = Rng::new(seed);
     let begin = any_offset(&mut rng);

@@ -1,4 +1,10 @@
-// 3.6 and 3.7: replication IDs, and the position that a node offers a new master.
+//! 3.6 and 3.7: replication IDs, and the position that a node offers a new master.
+
+use core_types::{Broken, History, Offset, Position, Rng};
+use trace::Trace;
+
+use super::lab::{self, Past};
+use super::support::{any_of, any_offset, named, show_history, show_position};
 
 fn at(id: char, offset: u64) -> Position {
     Position { id: named(id), offset: Offset(offset) }
@@ -25,7 +31,7 @@ fn receive_continue(trace: &mut Trace, history: History, offset: u64, new_id: Op
     );
 }
 
-fn promotions(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn promotions(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the names of a history");
     let a = History::new(named('A'));
     promote(trace, a, 100, 'B');
@@ -73,7 +79,7 @@ impl Peer {
 
 /// Nodes write, are promoted, and change masters. Checks that a node whose `PSYNC` is accepted holds a prefix
 /// of its master's data. If it does not, two histories share one replication ID.
-fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("promotions");
     let mut rng = Rng::new(seed);
     let mut names = 'A'..='Z';
@@ -153,7 +159,7 @@ fn restart(trace: &mut Trace, saved: Option<Position>, new: char) {
     );
 }
 
-fn offers(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn offers(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a node can offer");
     let a = History::new(named('A'));
     let b = after('B', at('A', 100));
@@ -172,7 +178,7 @@ fn offers(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn offer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn offer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a node can offer");
     let mut rng = Rng::new(seed);
     let past = at(any_of(&mut rng, &['A', 'Z']), any_offset(&mut rng));

@@ -1,4 +1,10 @@
-// 3.4: when a slow reader is disconnected.
+//! 3.4: when a slow reader is disconnected.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{Exceeded, OutputLimit, OverLimit};
+use super::support::{any_of, given, heading};
 
 fn show_limit(limit: &OutputLimit) -> String {
     format!("hard {}, soft {} for {}", limit.hard, limit.soft, limit.patience)
@@ -42,7 +48,7 @@ fn changed_limits(trace: &mut Trace, limit: &OutputLimit) {
     }
 }
 
-fn limits(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn limits(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("output-buffer limits");
     let limit = OutputLimit { hard: 1000, soft: 200, patience: Millis(60) };
     cases(trace, "the hard limit", &limit, &[(0, 0), (1, 199), (2, 999), (3, 1000)]);
@@ -89,7 +95,7 @@ fn any_limit(rng: &mut Rng, unit: u64) -> OutputLimit {
     OutputLimit { hard: bound(5, 12), soft: bound(1, 7), patience }
 }
 
-fn limits_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn limits_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("output-buffer limits");
     let mut rng = Rng::new(seed);
     let unit = any_of(&mut rng, &[100_000, 1_000_000_000]);

@@ -1,4 +1,11 @@
-// 3.5: what a replica forwards to its own replicas.
+//! 3.5: what a replica forwards to its own replicas.
+
+use bytes::BytesMut;
+use core_types::{Broken, Millis, Rng, Role, show_bytes};
+use trace::Trace;
+
+use super::lab::{self, Own, Relay};
+use super::support::{any_of, replica};
 
 /// Formats a part of the stream. A long part is abbreviated.
 fn show_stream(bytes: &[u8]) -> String {
@@ -81,7 +88,7 @@ impl<'t> Middle<'t> {
     }
 }
 
-fn relays(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn relays(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a replica that feeds replicas".into();
     let mut middle = Middle::new(trace);
     middle.receives("[SET a 1]", false);
@@ -123,7 +130,7 @@ fn any_command(rng: &mut Rng, number: u64) -> Vec<u8> {
     }
 }
 
-fn relay_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn relay_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut middle = Middle::new(trace);
     let mut open = false;

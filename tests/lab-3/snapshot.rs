@@ -1,4 +1,10 @@
-// 3.3: one snapshot for many waiters.
+//! 3.3: one snapshot for many waiters.
+
+use core_types::{Broken, Millis, Offset, Rng};
+use trace::Trace;
+
+use super::lab::{self, Running, SnapshotPolicy, Start, Waiter};
+use super::support::{any_of, any_offset, given, heading};
 
 /// `repl-diskless-sync yes`, a delay of five seconds.
 const STREAMED: SnapshotPolicy =
@@ -48,7 +54,7 @@ fn join(trace: &mut Trace, running: &Running) {
     );
 }
 
-fn snapshots(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn snapshots(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("one snapshot for many");
     given(trace, "repl-diskless-sync yes", "delay 5 s");
     let (a, b) = (waits('a', 1000, true), waits('b', 4500, true));
@@ -98,7 +104,7 @@ fn snapshots(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn snapshot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn snapshot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("one snapshot for many");
     let mut rng = Rng::new(seed);
     let policy = SnapshotPolicy {

@@ -1,6 +1,12 @@
-// 3.8: what happens to a node's replicas when its own master changes.
+//! 3.8: what happens to a node's replicas when its own master changes.
 
-fn subtrees(trace: &mut Trace) -> Result<(), Broken> {
+use core_types::{Broken, Role};
+use trace::Trace;
+
+use super::lab::{self, Fate, Upstream};
+use super::support::replica;
+
+pub(super) fn subtrees(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a node and the replicas below it");
     for (event, upstream) in [
         ("the link to its master breaks", Upstream::Lost),

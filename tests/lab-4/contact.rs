@@ -1,4 +1,10 @@
-// 4.2: which replies show that an instance is alive.
+//! 4.2: which replies show that an instance is alive.
+
+use core_types::{Broken, Frame, Millis, Rng};
+use trace::Trace;
+
+use super::lab::Contact;
+use super::support::{one_of, random_period, when};
 
 fn show_contact(now: Millis, contact: &Contact) -> String {
     let waits = match contact.unanswered_since {
@@ -42,7 +48,7 @@ fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Fr
     Ok(())
 }
 
-fn answers(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn answers(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PING and its replies".into();
     let mut contact = Contact::new(Millis::ZERO);
     contact.connected(Millis(100));
@@ -97,7 +103,7 @@ fn random_reply(rng: &mut Rng) -> Frame {
     }
 }
 
-fn answers_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn answers_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PING and its replies".into();
     let rng = &mut Rng::new(seed);
     let mut contact = Contact::new(Millis::ZERO);

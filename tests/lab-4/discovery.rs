@@ -1,4 +1,10 @@
-// 4.4: identifying the sender of a hello.
+//! 4.4: identifying the sender of a hello.
+
+use core_types::{Broken, Endpoint, Millis, Rng, RunId};
+use trace::Trace;
+
+use super::lab::{self, Peer, Sighting};
+use super::support::{id, letter, one_of};
 
 /// Traces the list of known sentinels for the following rows.
 fn note_known(trace: &mut Trace, known: &[Peer]) {
@@ -32,7 +38,7 @@ fn peer(letter: char, index: u64) -> Peer {
     Peer { id: Some(id(letter)), at: at(index) }
 }
 
-fn sightings(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn sightings(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("who says hello");
     let two = [peer('a', 1), peer('b', 2)];
     note_known(trace, &[]);
@@ -57,7 +63,7 @@ fn sightings(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn sighting_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn sighting_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("who says hello");
     let rng = &mut Rng::new(seed);
     let address = |rng: &mut Rng| {

@@ -1,4 +1,10 @@
-// 4.3: reading a hello.
+//! 4.3: reading a hello.
+
+use core_types::{Broken, Endpoint, Epoch, Rng};
+use trace::Trace;
+
+use super::lab::Hello;
+use super::support::{id, letter, one_of};
 
 fn read_hello(trace: &mut Trace, text: &str) {
     let answer = match Hello::parse(text) {
@@ -25,7 +31,7 @@ fn abbreviated(text: &str) -> String {
     text.replace(&"a".repeat(40), "<40 × a>").replace(&"a".repeat(38), "<38 × a>")
 }
 
-fn hellos(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn hellos(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("hellos");
     let a = "a".repeat(40);
     for text in [
@@ -58,7 +64,7 @@ fn hellos(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn hello_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn hello_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("hellos");
     let rng = &mut Rng::new(seed);
     let [from, master] = [(); 2].map(|()| {

@@ -1,4 +1,10 @@
-// 4.7 and 4.8: objectively down, and asking other sentinels.
+//! 4.7 and 4.8: objectively down, and asking other sentinels.
+
+use core_types::{Broken, Millis, Periods, Rng};
+use trace::Trace;
+
+use super::lab::{self, Kind, Opinions, Question};
+use super::support::{KINDS, NOW, ago, id, near, one_of, random_now, random_period, show_sdown, when};
 
 fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, periods: &Periods) {
     let others = score::with_input(format_args!("`down` at {now}ms"), || opinions.down(Millis(now), periods));
@@ -39,7 +45,7 @@ fn hear(
     Ok(())
 }
 
-fn agreement(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn agreement(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "how many others say down?".into();
     let periods = Periods::default();
     let mut opinions = Opinions::new();
@@ -87,7 +93,7 @@ fn check_odown(trace: &mut Trace, kind: Kind, own: bool, others: usize, quorum: 
     trace.note(at, None, format!("{text}: {}", if down { "yes" } else { "no" }));
 }
 
-fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "how many others say down?".into();
     let rng = &mut Rng::new(seed);
     let periods = Periods { ask: random_period(rng), ..Periods::default() };
@@ -131,7 +137,7 @@ fn ask(trace: &mut Trace, now: Millis, own: bool, at_once: bool, others: &[Quest
     trace.call(text, if asked.is_empty() { "ask nobody".into() } else { format!("ask {asked:?}") });
 }
 
-fn questions(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn questions(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("whom to ask, and what to answer");
     let periods = Periods::default();
     let others = [(true, None), (true, Some(999)), (true, Some(1000)), (false, Some(5000))]
@@ -155,7 +161,7 @@ fn questions(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let periods = Periods { ask: random_period(&mut rng), ..Periods::default() };
     *trace = Trace::table(format!("whom to ask, and what to answer (ask period {})", periods.ask));

@@ -1,4 +1,13 @@
-// 4.1: when INFO, PING and hello are due.
+//! 4.1: when INFO, PING and hello are due.
+
+use core_types::{Broken, Millis, Periods, Rng};
+use trace::Trace;
+
+use super::lab::{self, Contact, Kind, Probe};
+use super::support::{
+    KINDS, NOW, ago, good, near, note_contact, one_of, random_contact, random_now, random_period, silent,
+    when,
+};
 
 fn show_probes(mut probes: Vec<Probe>) -> String {
     // The order in which the probes are sent does not matter.
@@ -19,7 +28,7 @@ fn pinged_ago(contact: &mut Contact, heard: u64, pinged: u64) {
     *contact = silent((pinged < heard).then_some(pinged), heard);
 }
 
-fn probes(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn probes(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what is due");
     let periods = Periods::default();
     let with = |change: fn(&mut Contact)| {
@@ -155,7 +164,7 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn probes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn probes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what is due");
     let rng = &mut Rng::new(seed);
     let [ping, info, hello, down_after] = [(); 4].map(|()| random_period(rng));

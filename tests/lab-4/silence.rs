@@ -1,10 +1,15 @@
-// 4.5 and 4.6: subjectively down, and dead connections.
+//! 4.5 and 4.6: subjectively down, and dead connections.
 
-fn show_sdown(is_down: bool) -> &'static str {
-    if is_down { "down" } else { "up" }
-}
+use core_types::{Broken, Millis, Periods, Rng};
+use trace::Trace;
 
-fn silences(trace: &mut Trace) -> Result<(), Broken> {
+use super::lab::{self, Contact, Kind};
+use super::support::{
+    KINDS, NOW, ago, good, near, note_contact, one_of, random_contact, random_now, random_period, show_sdown,
+    silent, when,
+};
+
+pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("subjectively down? (down-after is 5000 ms)");
     let periods = Periods::default();
     let unanswered = |millis: u64, alive: u64| silent(Some(millis), alive);
@@ -64,7 +69,7 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn silence_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn silence_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("subjectively down?");
     let rng = &mut Rng::new(seed);
     let (down_after, info) = (random_period(rng), random_period(rng));
@@ -92,7 +97,7 @@ fn show_link(is_dead: bool) -> &'static str {
     if is_dead { "replace it" } else { "keep it" }
 }
 
-fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is the connection the cause? (down-after is 10000 ms)");
     let periods = Periods::default();
     for (age, unanswered, heard) in [
@@ -122,7 +127,7 @@ fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn dead_link_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn dead_link_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is the connection the cause?");
     let rng = &mut Rng::new(seed);
     let [link_min_age, hello, down_after] = [(); 3].map(|()| random_period(rng));

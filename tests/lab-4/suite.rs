@@ -1,141 +1,29 @@
-// The scored suite of lab 4. Each `tests/score.rs` includes it twice, with `lab` as the answers under test
-// and as the reference. A scenario calls only its own exercise, so one wrong answer fails one exercise.
+// The scored suite of lab 4. An exercise is tested in the module that is named after its source file. Each
+// `tests/score.rs` includes this list twice, with `lab` as the answers under test and as the reference.
+//
+// A scenario calls only its own exercise, so one wrong answer fails one exercise.
 
-use core_types::{Broken, Endpoint, Epoch, Frame, Millis, Periods, Rng, RunId};
-use lab::{Contact, Hello, Kind, Opinions, Peer, Probe, Question, Sighting, Tilt, TiltStep};
+mod contact;
+mod discovery;
+mod hello;
+mod opinions;
+mod schedule;
+mod silence;
+mod support;
+mod tilt;
+
 use score::Check;
-use trace::Trace;
-
-include!("schedule.rs");
-include!("contact.rs");
-include!("hello.rs");
-include!("discovery.rs");
-include!("silence.rs");
-include!("opinions.rs");
-include!("tilt.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        Check::seeded("4.1", probes, probes_from_seed, 600),
-        Check::seeded("4.2", answers, answers_from_seed, 300),
-        Check::seeded("4.3", hellos, hello_from_seed, 300),
-        Check::seeded("4.4", sightings, sighting_from_seed, 300),
-        Check::seeded("4.5", silences, silence_from_seed, 800),
-        Check::seeded("4.6", dead_links, dead_link_from_seed, 800),
-        Check::seeded("4.7", agreement, agreement_from_seed, 300),
-        Check::seeded("4.8", questions, questions_from_seed, 300),
-        Check::seeded("4.9", tilts, tilt_from_seed, 300),
+        Check::seeded("4.1", schedule::probes, schedule::probes_from_seed, 600),
+        Check::seeded("4.2", contact::answers, contact::answers_from_seed, 300),
+        Check::seeded("4.3", hello::hellos, hello::hello_from_seed, 300),
+        Check::seeded("4.4", discovery::sightings, discovery::sighting_from_seed, 300),
+        Check::seeded("4.5", silence::silences, silence::silence_from_seed, 800),
+        Check::seeded("4.6", silence::dead_links, silence::dead_link_from_seed, 800),
+        Check::seeded("4.7", opinions::agreement, opinions::agreement_from_seed, 300),
+        Check::seeded("4.8", opinions::questions, opinions::questions_from_seed, 300),
+        Check::seeded("4.9", tilt::tilts, tilt::tilt_from_seed, 300),
     ]
-}
-
-/// The run ID that a trace shows as `letter`. The IDs differ only in this last character.
-fn id(letter: char) -> RunId {
-    RunId::parse(format!("{letter:a>40}").as_bytes()).expect("forty characters")
-}
-
-fn letter(id: &RunId) -> char {
-    id.as_str().chars().last().unwrap_or('?')
-}
-
-/// The current time. A node passes Unix time, which does not fit into 32 bits.
-const NOW: Millis = Millis(1_800_000_000_000);
-
-const KINDS: [Kind; 3] = [Kind::Master, Kind::Replica, Kind::Sentinel];
-
-fn one_of<T: Clone>(rng: &mut Rng, items: &[T]) -> T {
-    rng.pick(items).expect("the list is not empty").clone()
-}
-
-/// A period or a timeout. `SENTINEL SET` and `SENTINEL DEBUG` accept any positive value.
-fn random_period(rng: &mut Rng) -> Millis {
-    let max = one_of(rng, &[100, 2000, 2000, 30_000, 200_000]);
-    Millis(rng.between(1, max))
-}
-
-/// An age that is usually within a millisecond of `limit`.
-fn near(rng: &mut Rng, limit: Millis) -> u64 {
-    if rng.chance(60) { (limit.0 + rng.below(3)).saturating_sub(1) } else { rng.below(limit.0 * 4 + 2) }
-}
-
-/// Usually [`NOW`], but sometimes the clock has been set back, so that stored times lie in the future.
-fn random_now(rng: &mut Rng) -> Millis {
-    if rng.chance(10) { NOW - random_period(rng) } else { NOW }
-}
-
-fn when(now: Millis, at: impl Into<Option<Millis>>) -> String {
-    match at.into() {
-        None => "never".into(),
-        Some(at) if at > now => format!("{} ahead", at - now),
-        Some(at) => format!("{} ago", now - at),
-    }
-}
-
-fn ago(millis: u64) -> Millis {
-    Millis(NOW.0 - millis)
-}
-
-/// An instance that was connected long ago and has just answered everything.
-fn good() -> Contact {
-    Contact {
-        connected_at: Some(ago(100_000)),
-        unanswered_since: None,
-        pinged_at: NOW,
-        heard_at: NOW,
-        alive_at: NOW,
-        info_at: Some(NOW),
-        hello_at: NOW,
-    }
-}
-
-/// An instance whose last valid reply came `alive` ms ago. Its only pending `PING`, if any, was sent
-/// `unanswered` ms ago, which cannot be before that reply.
-fn silent(unanswered: Option<u64>, alive: u64) -> Contact {
-    Contact {
-        unanswered_since: unanswered.map(ago),
-        pinged_at: ago(unanswered.unwrap_or(alive)),
-        heard_at: ago(alive),
-        alive_at: ago(alive),
-        ..good()
-    }
-}
-
-/// A connected instance whose times are each near one of `limits`, in an order that can occur: a valid reply
-/// clears all earlier `PING`s, and every new connection begins with a `PING`.
-fn random_contact(rng: &mut Rng, limits: &[Millis]) -> Contact {
-    let mut times = [(); 6].map(|()| {
-        let limit = one_of(rng, limits);
-        ago(near(rng, limit))
-    });
-    times[..3].sort_unstable();
-    let [first, second, third, heard_at, connected_at, other] = times;
-    let (alive_at, unanswered_since, pinged_at) = match rng.below(3) {
-        0 => (second, None, first),
-        1 => (first, Some(second), second),
-        _ => (first, Some(second), third),
-    };
-    Contact {
-        connected_at: Some(connected_at.min(pinged_at)),
-        unanswered_since,
-        pinged_at,
-        heard_at: heard_at.max(alive_at),
-        alive_at,
-        info_at: rng.chance(70).then_some(other),
-        hello_at: other,
-    }
-}
-
-/// Traces the fields of `contact` that concern `PING`s, as the heading of the next row.
-fn note_contact(trace: &mut Trace, now: Millis, contact: &Contact) {
-    let link =
-        contact.connected_at.map_or("no connection".into(), |at| format!("connected {}", when(now, at)));
-    let pending = contact
-        .unanswered_since
-        .map_or("none pending".into(), |at| format!("oldest pending {}", when(now, at)));
-    let [pinged, heard, alive] =
-        [contact.pinged_at, contact.heard_at, contact.alive_at].map(|at| when(now, at));
-    trace.note(
-        Millis::ZERO,
-        None,
-        format!("{link}; last PING {pinged}, {pending}; last reply {heard}, valid {alive}"),
-    );
 }

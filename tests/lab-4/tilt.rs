@@ -1,4 +1,10 @@
-// 4.9: when a sentinel must not trust its own clock.
+//! 4.9: when a sentinel must not trust its own clock.
+
+use core_types::{Broken, Millis, Periods, Rng};
+use trace::Trace;
+
+use super::lab::{Tilt, TiltStep};
+use super::support::{NOW, one_of, random_period};
 
 fn tick(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
     let step =
@@ -12,7 +18,7 @@ fn tick(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
     trace.call(format!("the timer runs at {now} ms"), format!("{step}, {state}"));
 }
 
-fn tilts(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn tilts(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is the timer regular?");
     let periods = Periods::default();
     let mut tilt = Tilt::new(Millis(10_000));
@@ -26,7 +32,7 @@ fn tilts(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let periods = Periods {
         tilt_trigger: random_period(&mut rng),

@@ -1,8 +1,10 @@
-// 5.3: when to start, abort and retry a failover.
+//! 5.3: when to start, abort and retry a failover.
 
-fn timing(failover_timeout: u64) -> Timing {
-    Timing { failover_timeout: Millis(failover_timeout), periods: Periods::default() }
-}
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{self, Attempt, Timing};
+use super::support::{NOW, ago, random_period, random_periods, random_time, timing};
 
 fn start(trace: &mut Trace, down: bool, busy: bool, last: Option<Millis>, timing: &Timing) {
     let text = format!(
@@ -69,7 +71,7 @@ fn delays(seed: u64) -> Result<(), Broken> {
     Ok(())
 }
 
-fn attempts(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn attempts(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("attempts");
     let usual = timing(180_000);
     start(trace, true, false, None, &usual);
@@ -91,7 +93,7 @@ fn attempts(trace: &mut Trace) -> Result<(), Broken> {
     delays(1)
 }
 
-fn attempt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn attempt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("attempts");
     let mut rng = Rng::new(seed);
     let timing = Timing { failover_timeout: random_period(&mut rng), periods: random_periods(&mut rng) };

@@ -1,4 +1,10 @@
-// 5.1: one vote per epoch, saved before the reply.
+//! 5.1: one vote per epoch, saved before the reply.
+
+use core_types::{Broken, Epoch, Millis, Rng, RunId};
+use trace::Trace;
+
+use super::lab::{Ballot, Vote};
+use super::support::{id, letter, one_of, random_base_epoch};
 
 fn show_last_vote(leader: Option<RunId>, epoch: Epoch) -> String {
     let candidate = match leader {
@@ -41,7 +47,7 @@ fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: c
     trace.call(format!("{candidate} asks for the vote of epoch {epoch}"), text);
 }
 
-fn votes(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("votes");
     let mut ballot = Ballot { current: Epoch(3), ..Ballot::default() };
     for (epoch, candidate) in
@@ -65,7 +71,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let base = random_base_epoch(&mut rng);
     let leader_epoch = if rng.chance(25) { 0 } else { base + rng.below(3) };

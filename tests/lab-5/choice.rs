@@ -1,4 +1,13 @@
-// 5.4: which replica is promoted.
+//! 5.4: which replica is promoted.
+
+use core_types::{Broken, Millis, Offset, Periods, Rng};
+use trace::Trace;
+
+use super::lab::{self, Candidate, Situation};
+use super::support::{
+    NOW, ago, fit_verdict, id, letter, list_replicas, near, one_of, random_period, random_periods,
+    random_time, show_time,
+};
 
 fn good(letter: char) -> Candidate {
     Candidate {
@@ -44,7 +53,7 @@ fn pick(trace: &mut Trace, situation: &Situation, candidates: &[Candidate], peri
     trace.call(shown, chosen.map_or("nobody".into(), |index| format!("number {index}")));
 }
 
-fn choices(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn choices(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("which replica? (down-after 1000 ms, the master has been down for 5000 ms)");
     let periods = Periods::default();
     let down = Situation { master_down_since: Some(ago(5000)), down_after: Millis(1000) };
@@ -96,7 +105,7 @@ fn vary_health(rng: &mut Rng, candidate: &mut Candidate, situation: &Situation, 
     }
 }
 
-fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let periods = random_periods(&mut rng);
     let outage = random_period(&mut rng);

@@ -1,4 +1,10 @@
-// 5.7 and 5.8: configuration epochs, and reconfiguring instances with the wrong role or master.
+//! 5.7 and 5.8: configuration epochs, and reconfiguring instances with the wrong role or master.
+
+use core_types::{Broken, Endpoint, Epoch, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{self, AdvertisedConfig, Correction, Reported, Standing};
+use super::support::{NOW, ago, one_of, random_base_epoch, random_period, random_time, show_time};
 
 /// One of a few addresses, so that two of them often share the host, the port or both.
 fn random_endpoint(rng: &mut Rng) -> Endpoint {
@@ -16,7 +22,7 @@ fn compare_configs(trace: &mut Trace, ours: &AdvertisedConfig, theirs: &Advertis
     );
 }
 
-fn claims(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn claims(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is theirs newer?");
     let config =
         |name: &str, epoch: u64| AdvertisedConfig { master: Endpoint::new(name, 6379), epoch: Epoch(epoch) };
@@ -33,7 +39,7 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is theirs newer?");
     let mut rng = Rng::new(seed);
     let base = random_base_epoch(&mut rng);
@@ -81,7 +87,7 @@ fn judge(trace: &mut Trace, reported: &Reported, standing: &Standing) {
     trace.call(text, answer);
 }
 
-fn corrections(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn corrections(trace: &mut Trace) -> Result<(), Broken> {
     *trace =
         Trace::table("which instances need a correction? (hello every 2000 ms, failover-timeout 20000 ms)");
     let usual = standing();
@@ -110,7 +116,7 @@ fn corrections(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn correction_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn correction_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("which instances need a correction?");
     let mut rng = Rng::new(seed);
     let (failover_timeout, hello_period) = (random_period(&mut rng), random_period(&mut rng));

@@ -1,6 +1,12 @@
-// 5.2: counting votes in a leader election.
+//! 5.2: counting votes in a leader election.
 
-fn tallies(trace: &mut Trace) -> Result<(), Broken> {
+use core_types::{Broken, Epoch, Rng, RunId};
+use trace::Trace;
+
+use super::lab;
+use super::support::{id, letter, one_of};
+
+pub(super) fn tallies(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("votes, counted");
     // Test four sentinels first, because each common mistake gives a different result there.
     for known in [4, 1, 2, 3, 5, 6, 7] {
@@ -113,7 +119,7 @@ fn random_election(rng: &mut Rng, trace: &mut Trace) {
     offer(trace, epoch, one_of(rng, candidates), &others);
 }
 
-fn tally_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn tally_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("votes, counted");
     let mut rng = Rng::new(seed);
     needed(trace, rng.between(1, 30) as usize, rng.below(30) as usize);

@@ -1,4 +1,10 @@
-// 5.6: reconfiguring the other replicas, a few at a time.
+//! 5.6: reconfiguring the other replicas, a few at a time.
+
+use core_types::{Broken, Periods, Rng};
+use trace::Trace;
+
+use super::lab::{self, Reconfiguration, ReconfigurationStep};
+use super::support::{NOW, ago, fit_verdict, list_replicas, one_of, random_periods, random_time, show_time};
 
 fn show_reconfiguration(state: Reconfiguration) -> String {
     match state {
@@ -41,7 +47,7 @@ fn finished(trace: &mut Trace, replicas: &[(Reconfiguration, bool)]) {
     trace.call(format!("over? {shown}"), if over { "yes" } else { "no" });
 }
 
-fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the other replicas");
     let periods = Periods::default();
     let sent = |millis: u64| Reconfiguration::Sent(ago(millis));
@@ -88,7 +94,7 @@ fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn reconfiguration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn reconfiguration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the other replicas");
     let mut rng = Rng::new(seed);
     let periods = random_periods(&mut rng);

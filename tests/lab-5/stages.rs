@@ -1,4 +1,10 @@
-// 5.5: the failover state machine.
+//! 5.5: the failover state machine.
+
+use core_types::{Broken, Epoch, Millis};
+use trace::Trace;
+
+use super::lab::{Act, Facts, Failover, Stage, Timing};
+use super::support::{NOW, ago, timing};
 
 fn show_act(act: Act) -> String {
     match act {
@@ -91,7 +97,7 @@ fn begin(trace: &mut Trace, title: &str, at: u64, forced: bool) -> FailoverRun {
     FailoverRun::new(Failover::new(NOW + Millis(at), Epoch(7), forced))
 }
 
-fn failovers(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     let timing = timing(5000);
     trace.title = format!("a failover, step by step (failover_timeout is {})", timing.failover_timeout);
     let none = Facts::default();
@@ -182,7 +188,7 @@ fn possible_facts(stage: Stage) -> Vec<Facts> {
 }
 
 /// Tries each possible step from one stage. The seeds cycle through the stages, with and without `forced`.
-fn steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     use Stage::{ChooseReplica, Rewire, SendNoOne, SwitchOver, WaitElection, WaitPromotion};
     let stage =
         [WaitElection, ChooseReplica, SendNoOne, WaitPromotion, Rewire, SwitchOver][(seed % 6) as usize];

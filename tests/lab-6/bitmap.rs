@@ -1,4 +1,10 @@
-// 6.6: a set of slots as bytes and as ranges.
+//! 6.6: a set of slots as bytes and as ranges.
+
+use core_types::{Broken, Rng, Slot, SlotSet};
+use trace::Trace;
+
+use super::lab;
+use super::support::{abridged, one_of};
 
 fn set(slots: &[u16]) -> SlotSet {
     slots.iter().filter_map(|&number| Slot::new(number)).collect()
@@ -47,7 +53,7 @@ fn in_ranges(trace: &mut Trace, slots: &SlotSet) {
     trace.call(format!("ranges of {}", slots_shown(slots)), answer);
 }
 
-fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("sets of slots");
     for slots in [&[][..], &[0], &[1], &[7], &[8], &[0, 7, 8, 15], &[5460, 5461], &[16383]] {
         write(trace, &set(slots));
@@ -81,7 +87,7 @@ fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn bitmaps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn bitmaps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("sets of slots");
     let mut rng = Rng::new(seed);
     let mut slots = SlotSet::new();

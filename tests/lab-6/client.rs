@@ -1,4 +1,10 @@
-// 6.7: splitting a pipeline by node, and restoring the order of the replies.
+//! 6.7: splitting a pipeline by node, and restoring the order of the replies.
+
+use core_types::{Broken, Rng};
+use trace::Trace;
+
+use super::lab::{self, Batch};
+use super::support::{abridged, one_of};
 
 fn batches_shown(batches: &[Batch]) -> String {
     let shown: Vec<String> =
@@ -55,7 +61,7 @@ fn restore_long(trace: &mut Trace, each: usize, sent: [usize; 2]) {
     );
 }
 
-fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pipelines");
     for nodes in [&[][..], &[2], &[0, 0, 0], &[0, 1, 2], &[0, 0, 1, 1], &[2, 0, 2, 1, 0, 2], &[9, 9, 0]] {
         divide(trace, nodes);
@@ -76,7 +82,7 @@ fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pipelines");
     let mut rng = Rng::new(seed);
     let node_limit = one_of(&mut rng, &[5, 1000]);

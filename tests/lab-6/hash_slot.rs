@@ -1,10 +1,16 @@
-// 6.4 and 6.5: CRC16, hash tags and the slot of a key.
+//! 6.4 and 6.5: CRC16, hash tags and the slot of a key.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab;
+use super::support::{MEGABYTE, one_of, shown};
 
 fn checksum(trace: &mut Trace, bytes: &[u8]) {
     trace.call(format!("crc16 of {}", shown(bytes)), format!("{:#06x}", lab::crc16_by_hand(bytes)));
 }
 
-fn checksums(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn checksums(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("checksums");
     for bytes in [&b""[..], b"\0", b"\x01", b"\x80", b"\xff", b"\x01\0", b"\0\x01", b"A", b"AA", b"123456789"]
     {
@@ -15,7 +21,7 @@ fn checksums(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn checksums_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn checksums_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("checksums");
     let mut rng = Rng::new(seed);
     let bytes: Vec<u8> = (0..rng.below(28)).map(|_| rng.below(256) as u8).collect();
@@ -39,7 +45,7 @@ fn tagged_with(trace: &mut Trace, key: &[u8], characters: [u8; 2]) {
     trace.call(call, shown(lab::hash_tag(key, characters)));
 }
 
-fn slots(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn slots(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("slots");
     for key in
         ["key:test:2", "num", "{itcast}num", "", "cart:{7}:lines", "{7}", "{}", "{}{x}", "{x}{y}", "{a}b}"]
@@ -68,7 +74,7 @@ fn slots(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn slots_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn slots_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("slots");
     let mut rng = Rng::new(seed);
     for _ in 0..4 {

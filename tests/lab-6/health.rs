@@ -1,4 +1,10 @@
-// 6.9: ejecting a failing server, and retrying it.
+//! 6.9: ejecting a failing server, and retrying it.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{Health, HealthSettings};
+use super::support::one_of;
 
 fn health_note(trace: &mut Trace, now: u64, what: &str, health: &Health, settings: &HealthSettings) {
     let state = match health.out_until {
@@ -50,7 +56,7 @@ fn ejecting(failure_limit: u32, retry_timeout: u64) -> HealthSettings {
     HealthSettings { auto_eject: true, failure_limit, retry_timeout: Millis(retry_timeout) }
 }
 
-fn failures(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn failures(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a server and its failures".into();
     trace.note(Millis(0), None, "limit 3, retry after 1000ms");
     run_events(
@@ -92,7 +98,7 @@ fn failures(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn failures_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn failures_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a server and its failures".into();
     let mut rng = Rng::new(seed);
     let retry_limit = one_of(&mut rng, &[300, 300, 3_600_000]);

@@ -1,11 +1,17 @@
-// 6.1: modulo distribution.
+//! 6.1: modulo distribution.
+
+use core_types::{Broken, Rng};
+use trace::Trace;
+
+use super::lab;
+use super::support::one_of;
 
 fn remainder(trace: &mut Trace, hash: u32, weights: &[u32]) {
     let owner = lab::modulo(hash, weights).map_or("nobody".to_string(), |owner| format!("server {owner}"));
     trace.call(format!("hash {hash}, weights {weights:?}"), owner);
 }
 
-fn remainders(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn remainders(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("remainders");
     for hash in [0, 1, 2, 3, 4, u32::MAX] {
         remainder(trace, hash, &[1, 1, 1]);
@@ -26,7 +32,7 @@ fn remainders(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn remainders_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn remainders_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("remainders");
     let mut rng = Rng::new(seed);
     let (servers, weight_limit) = one_of(&mut rng, &[(6, 4), (24, 4), (12, 1000), (6, 1 << 32)]);

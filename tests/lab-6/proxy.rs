@@ -1,4 +1,10 @@
-// 6.8: splitting a multi-key command, and merging the replies.
+//! 6.8: splitting a multi-key command, and merging the replies.
+
+use core_types::{ArgsBuf, Broken, Frame, Rng, show_bytes};
+use trace::Trace;
+
+use super::lab::{self, Join, Part, Route};
+use super::support::{abridged, digest, one_of};
 
 /// In these scenarios, a key's server is the number that it ends with when displayed: 12 for `k12`, and 1 for
 /// `\xf1`. Any other key is on server 0.
@@ -107,7 +113,7 @@ fn reply(trace: &mut Trace, how: Join, elements: &[&[usize]], replies: Vec<Frame
     trace.call(format!("join {how:?}: {}; servers {servers:?}", shown.join(", ")), answer);
 }
 
-fn routes(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn routes(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("routes");
     for text in ["GET user1", "set user2 x", "PING", "KEYS *", "MULTI", "BLPOP list1 0", "GET", "NOSUCH key1"]
     {
@@ -207,7 +213,7 @@ fn values(elements: &[usize]) -> Frame {
     list(&elements.iter().map(|element| format!("v{element}")).collect::<Vec<_>>().join(" "))
 }
 
-fn routes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn routes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("routes");
     let mut rng = Rng::new(seed);
     let name = one_of(&mut rng, &["MGET", "DEL", "MSET", "mset", "TOUCH", "Unlink", "SUNION", "BITOP OR"]);

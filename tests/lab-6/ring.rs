@@ -1,4 +1,10 @@
-// 6.2 and 6.3: building the ring, and finding the owner of a hash.
+//! 6.2 and 6.3: building the ring, and finding the owner of a hash.
+
+use core_types::{Broken, Rng};
+use trace::Trace;
+
+use super::lab::{self, Point, Ring, Server};
+use super::support::{digest, one_of};
 
 fn points(trace: &mut Trace, name: &str, count: u32) {
     let points: Vec<String> =
@@ -41,7 +47,7 @@ fn circle(trace: &mut Trace, servers: &[(&str, u32)], average: u32) {
     trace.call(format!("{text}; all points"), format!("{order}, {}", digest(&all)));
 }
 
-fn circles(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn circles(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("points");
     points(trace, "10.0.0.1:6379", 4);
     points(trace, "10.0.0.1:6379", 8);
@@ -73,7 +79,7 @@ fn circles(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn circles_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn circles_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("points");
     let mut rng = Rng::new(seed);
     // A proxy refuses two servers with the same name, so each name ends with its index.
@@ -98,7 +104,7 @@ fn show_owner(trace: &mut Trace, points: &[(u32, usize)], hash: u32) {
     trace.call(format!("points {circle}; hash {hash}"), answer);
 }
 
-fn owners(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn owners(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("owners");
     let circle = [(100, 0), (200, 1), (300, 2), (400, 1)];
     for hash in [182, 220, 200, 201, 350, 99, 100, 0] {
@@ -122,7 +128,7 @@ fn owners(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn owners_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn owners_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("owners");
     let mut rng = Rng::new(seed);
     let span = [10, 1000, u64::from(u32::MAX)][rng.below(3) as usize];

@@ -1,4 +1,10 @@
-// 7.9: the bandwidth of gossip.
+//! 7.9: the bandwidth of gossip.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::Plan;
+use super::support::one_of;
 
 /// Moves a result away from a rounding boundary such as 0.125. Otherwise the order of an answer's
 /// floating-point operations could change the last digit that is shown.
@@ -14,7 +20,7 @@ fn show_cost(trace: &mut Trace, plan: &Plan) {
     trace.call(format!("{what}: out"), format!("{:.3} Mb a second", off_boundary(plan.bits_out() / 1e6)));
 }
 
-fn costs(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn costs(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the cost of gossip");
     let plan = |nodes, here, entries, timeout| Plan { nodes, here, told: entries, timeout: Millis(timeout) };
     for plan in [
@@ -36,7 +42,7 @@ fn costs(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn cost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn cost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the cost of gossip");
     let mut rng = Rng::new(seed);
     let node_limit = one_of(&mut rng, &[10, 1000]);

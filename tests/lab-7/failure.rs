@@ -1,4 +1,12 @@
-// 7.7: when PFAIL becomes FAIL, and when FAIL is cleared.
+//! 7.7: when PFAIL becomes FAIL, and when FAIL is cleared.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{self, Opinion};
+use super::support::{name, names, near, node_timeout};
 
 fn decide(trace: &mut Trace, opinion: Opinion) {
     let mine = if opinion.suspected { "I suspect it" } else { "it answers me" };
@@ -20,7 +28,7 @@ fn lift(trace: &mut Trace, owns_slots: bool, failed_for: u64, timeout: u64) {
     );
 }
 
-fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("from PFAIL to FAIL (the node timeout is 1000 ms)");
     let sure = Opinion { suspected: true, reports: 2, i_vote: true, voters: 5, already: false };
     for opinion in [
@@ -143,7 +151,7 @@ fn watch(trace: &mut Trace, outage: &Outage) -> Result<(), Broken> {
     Ok(())
 }
 
-fn verdict_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn verdict_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let timeout = node_timeout(&mut rng);
     *trace = Trace::table(format!("from PFAIL to FAIL (the node timeout is {timeout} ms)"));

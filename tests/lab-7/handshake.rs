@@ -1,4 +1,12 @@
-// 7.1: the handshake between two nodes, and how the others learn of a new member.
+//! 7.1: the handshake between two nodes, and how the others learn of a new member.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{self, Expected, Greeting, Introduction, Welcome};
+use super::support::{name, names};
 
 fn greet(trace: &mut Trace, greeting: Greeting, known: bool) {
     let Welcome { answer, handshake, listen } = lab::welcome(greeting, known);
@@ -28,7 +36,7 @@ fn introduce(trace: &mut Trace, expected: Expected<char>, speaker: char, known: 
     );
 }
 
-fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("getting to know each other");
     for (greeting, known) in [
         (Greeting::Ping, true),
@@ -162,7 +170,7 @@ impl Cluster {
     }
 }
 
-fn handshakes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn handshakes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a cluster grows, and packets get lost");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(3, 8) as usize;

@@ -1,4 +1,12 @@
-// 7.6: failure reports, and when they expire.
+//! 7.6: failure reports, and when they expire.
+
+use std::collections::BTreeMap;
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::Reports;
+use super::support::{NOW, name, node_timeout, one_of};
 
 fn add(trace: &mut Trace, reports: &mut Reports<char>, at: u64, master: char) {
     let news = reports.add(master, Millis(at));
@@ -15,7 +23,7 @@ fn tally(trace: &mut Trace, reports: &mut Reports<char>, at: u64, timeout: u64) 
     trace.call(format!("{at}: how many reports?"), count.to_string());
 }
 
-fn reporting(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("reports (milliseconds; the node timeout is 1000)");
     let all = &mut Reports::new();
     // Test `add` and `remove` first, because their mistakes would also make a count wrong.
@@ -86,7 +94,7 @@ fn suspicions(trace: &mut Trace, apart: u64, last: u64) {
     }
 }
 
-fn reports_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn reports_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut timeout = node_timeout(&mut rng);
     *trace = Trace::table(format!("reports (the node timeout is {timeout})"));

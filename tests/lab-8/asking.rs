@@ -1,4 +1,9 @@
-// 8.4: the `ASKING` and `READONLY` flags.
+//! 8.4: the `ASKING` and `READONLY` flags.
+
+use core_types::{Broken, Rng};
+use trace::Trace;
+
+use super::lab::{LastCommand, RoutingFlags};
 
 fn process(trace: &mut Trace, flags: &mut RoutingFlags, name: &str, command: LastCommand, multi: bool) {
     flags.after(command, multi);
@@ -11,7 +16,7 @@ fn process(trace: &mut Trace, flags: &mut RoutingFlags, name: &str, command: Las
     trace.call(name, shown);
 }
 
-fn asking(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn asking(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a connection has said");
     let mut flags = RoutingFlags::default();
     for (name, command, multi) in [
@@ -46,7 +51,7 @@ fn asking(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn asking_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn asking_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a connection has said");
     let mut rng = Rng::new(seed);
     let (mut flags, mut multi) = (RoutingFlags::default(), false);

@@ -1,4 +1,14 @@
-// 8.7: migrating one slot.
+//! 8.7: migrating one slot.
+
+use std::mem::discriminant;
+
+use bytes::Bytes;
+use core_types::{Broken, Millis};
+use trace::Trace;
+
+use super::lab::{Order, Progress, Stage, Told, Transfer};
+use super::support::slot;
+use super::world::World;
 
 fn names(keys: &[Bytes]) -> String {
     let show = |key: &Bytes| if key.is_empty() { "\"\"".into() } else { key.escape_ascii().to_string() };
@@ -60,7 +70,7 @@ fn keys(names: &[&str]) -> Told {
     Told::Keys(names.iter().map(|name| Bytes::copy_from_slice(name.as_bytes())).collect())
 }
 
-fn transfers(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("slot 9252 from S to T");
     let ok = || Told::Ok;
     let runs: Vec<(&str, &[char], Vec<Told>)> = vec![
@@ -186,7 +196,7 @@ fn all_steps(trace: &mut Trace, others: usize) {
 }
 
 /// The first seeds enumerate single steps, and the others simulate a whole transfer.
-fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     if let others @ 0..=4 = seed {
         all_steps(trace, others as usize);
         return Ok(());

@@ -1,5 +1,12 @@
-// The simulation for 8.7: three nodes, one slot, a client that keeps reading and writing, and an unreliable
-// network between the migration tool and the nodes.
+//! The simulation for 8.7: three nodes, one slot, a client that keeps reading and writing, and an unreliable
+//! network between the migration tool and the nodes.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use core_types::{Broken, Rng};
+
+use super::lab::{Order, Told};
 
 /// A node's state for the one slot.
 struct Peer {
@@ -16,12 +23,12 @@ struct Peer {
     replica: bool,
 }
 
-struct World {
+pub(super) struct World {
     peers: Vec<Peer>,
     /// The last value that the client has written to each key.
     truth: BTreeMap<String, u64>,
     writes: u64,
-    rng: Rng,
+    pub(super) rng: Rng,
 }
 
 /// The key names that clients use.
@@ -29,7 +36,7 @@ const NAMES: [&str; 10] = ["k0", "k1", "k2", "k3", "k4", "k5", "k6", "k7", "k8",
 
 impl World {
     /// The source S has the slot and some keys; T and O are other masters.
-    fn new(seed: u64) -> World {
+    pub(super) fn new(seed: u64) -> World {
         let mut rng = Rng::new(seed);
         let last_slot = rng.chance(30);
         let peer = |name, epoch| Peer {
@@ -62,7 +69,7 @@ impl World {
     }
 
     /// Executes a command as a Redis node would.
-    fn execute(&mut self, order: &Order<char>, times_out: bool) -> Told {
+    pub(super) fn execute(&mut self, order: &Order<char>, times_out: bool) -> Told {
         match order {
             Order::Importing { at, from } => {
                 let peer = self.peer(*at);
@@ -133,7 +140,7 @@ impl World {
     }
 
     /// Delivers the target's claim to a node. A node that loses the slot deletes its remaining keys.
-    fn gossip(&mut self, to: char) {
+    pub(super) fn gossip(&mut self, to: char) {
         let target = self.peer('T');
         let (claims, epoch) = (target.owner == 'T', target.epoch);
         let peer = self.peer(to);
@@ -149,7 +156,7 @@ impl World {
     }
 
     /// Runs one client request, which starts at a random node and follows redirections.
-    fn client(&mut self) -> Result<(), Broken> {
+    pub(super) fn client(&mut self) -> Result<(), Broken> {
         let key = NAMES[self.rng.below(NAMES.len() as u64) as usize];
         let write = self.rng.chance(50);
         let (mut at, mut asking) = (*self.rng.pick(&['S', 'T', 'O']).unwrap_or(&'S'), false);
@@ -185,7 +192,7 @@ impl World {
     }
 
     /// Checks that at most one node serves each key to a client without `ASKING`.
-    fn one_owner(&self) -> Result<(), Broken> {
+    pub(super) fn one_owner(&self) -> Result<(), Broken> {
         for key in NAMES {
             let serves = |peer: &&Peer| {
                 peer.owner == peer.name && !peer.replica && (peer.to.is_none() || peer.keys.contains_key(key))
@@ -202,7 +209,7 @@ impl World {
     }
 
     /// Checks that after the transfer every key is on the target, and on no other node.
-    fn all_arrived(&self) -> Result<(), Broken> {
+    pub(super) fn all_arrived(&self) -> Result<(), Broken> {
         for peer in &self.peers {
             let (there, empty) = (peer.name == 'T', BTreeMap::new());
             let expected = if there { &self.truth } else { &empty };

@@ -1,4 +1,10 @@
-// 9.2: whether a replica's data is fresh enough.
+//! 9.2: whether a replica's data is fresh enough.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::age::{MasterLink, Validity, too_old};
+use super::support::{CLOCK_SET_BACK, FUTURE_TIMES, NOW, ago, near, one_of, random_node_timeout};
 
 fn show_age(trace: &mut Trace, link: MasterLink, validity: &Validity) {
     show_age_at(trace, NOW, link, validity);
@@ -25,7 +31,7 @@ fn show_age_at(trace: &mut Trace, now: Millis, link: MasterLink, validity: &Vali
     );
 }
 
-fn ages(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn ages(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the age of a replica's data");
     let validity = |factor| Validity { node_timeout: Millis(15_000), ping_period: Millis(10_000), factor };
     let down = |millis| MasterLink::Down { since: ago(millis) };
@@ -56,7 +62,7 @@ fn ages(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn age_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn age_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the age of a replica's data");
     let mut rng = Rng::new(seed);
     let validity = Validity {

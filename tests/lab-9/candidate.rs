@@ -1,4 +1,13 @@
-// 9.5: scheduling an election, requesting votes and counting them.
+//! 9.5: scheduling an election, requesting votes and counting them.
+
+use core_types::{Broken, Epoch, Millis, Rng};
+use trace::Trace;
+
+use super::adapters::{NODE_TIMEOUT, UnderTest};
+use super::lab;
+use super::lab::candidate::{Act, ByHand, Candidate, View, auth_timeout, retry_time};
+use super::support::{counter_base, id, one_of, random_node_timeout, start_time};
+use super::world::run_world;
 
 fn show_reason(reason: lab::candidate::Reason) -> &'static str {
     use lab::candidate::Reason;
@@ -82,7 +91,7 @@ fn vote(trace: &mut Trace, candidate: &mut Candidate, now: u64, voter: char, has
     trace.note(Millis(now), None, format!("{input}: {result}"));
 }
 
-fn elections(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a replica stands for election".into();
     let view = View {
         has_cause: true,
@@ -241,7 +250,7 @@ fn with_an_operator(trace: &mut Trace, view: &View) {
 }
 
 /// Tests one candidate with random inputs or, for every fourth seed, simulates a whole election.
-fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     if seed % 4 == 3 {
         return run_world(seed, trace, UnderTest::Candidates);
     }

@@ -1,4 +1,15 @@
-// 9.7: conflicting slot claims.
+//! 9.7: conflicting slot claims.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use core_types::{Broken, Epoch, Rng, Slot};
+use trace::Trace;
+
+use super::lab::claims::{Loss, behind, follows, won};
+use super::support::{
+    counter_base, id, list, one_of, random_ranges, short_id, show_range, show_slots, slot_set,
+};
 
 /// Slot owners, as (slots, owner, the owner's configuration epoch).
 type Owners<'a> = &'a [(RangeInclusive<u16>, char, u64)];
@@ -55,7 +66,7 @@ fn show_loss(trace: &mut Trace, loss: Loss, may_migrate: bool) {
     trace.call(text, if follows(&loss, may_migrate) { "follow it" } else { "stay" });
 }
 
-fn claims(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn claims(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("claims");
     let owners: Owners<'_> = &[(1..=1, 'a', 4), (2..=2, 'b', 9), (3..=3, 'c', 1)];
     for (by, epoch, claimed, moving) in [
@@ -92,7 +103,7 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// Tests random claims, and then checks that the order of claims does not affect the final owners.
-fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("claims");
     let mut rng = Rng::new(seed);
     for _ in 0..3 {

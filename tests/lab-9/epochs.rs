@@ -1,4 +1,12 @@
-// 9.8: epoch collisions.
+//! 9.8: epoch collisions.
+
+use std::collections::BTreeSet;
+
+use core_types::{Broken, Epoch, NodeId, Rng};
+use trace::Trace;
+
+use super::lab::epochs::{without_vote, yields};
+use super::support::{counter_base, id, list, one_of};
 
 fn show_yields(trace: &mut Trace, me: char, mine: u64, other: char, its: u64) {
     let result = yields(id(me), Epoch(mine), id(other), Epoch(its));
@@ -16,7 +24,7 @@ fn show_fresh(trace: &mut Trace, mine: u64, current: u64, others: &[u64]) {
     );
 }
 
-fn collisions(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn collisions(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("epochs");
     for (me, mine, other, its) in [
         ('a', 5, 'b', 5),
@@ -43,7 +51,7 @@ fn collisions(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// Tests single decisions, and then checks that masters exchanging random heartbeats end with unique epochs.
-fn collision_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn collision_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("epochs");
     let mut rng = Rng::new(seed);
     let (me, other) = one_of(&mut rng, &[('a', 'b'), ('b', 'a'), ('9', 'c'), ('c', '9')]);

@@ -1,4 +1,12 @@
-// 9.9: manual failover.
+//! 9.9: manual failover.
+
+use core_types::{Broken, Millis, Offset, Rng};
+use trace::Trace;
+
+use super::lab;
+use super::lab::candidate::ByHand;
+use super::lab::manual::{Manual, Master, Way, begin, pause};
+use super::support::{counter_base, id, near, one_of, short_id, start_time};
 
 fn command_text(way: Way) -> &'static str {
     match way {
@@ -84,7 +92,7 @@ fn over(trace: &mut Trace, at: u64, manual: &Manual) {
     trace.note(Millis(at), None, text);
 }
 
-fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "manual failovers".into();
     for master in [
         Master::Known { reachable: true },
@@ -143,7 +151,7 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn by_hand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn by_hand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a manual failover".into();
     let mut rng = Rng::new(seed);
     let way = [Way::Plain, Way::Plain, Way::Force, Way::Takeover][rng.below(4) as usize];

@@ -1,4 +1,10 @@
-// 9.1: replica rank and election delay.
+//! 9.1: replica rank and election delay.
+
+use core_types::{Broken, Millis, Offset, Rng};
+use trace::Trace;
+
+use super::lab::rank::{delay, rank};
+use super::support::{counter_base, list};
 
 fn show_rank(trace: &mut Trace, mine: u64, siblings: &[(u64, bool)]) {
     let result = rank(Offset(mine), siblings.iter().map(|&(offset, abstains)| (Offset(offset), abstains)));
@@ -12,7 +18,7 @@ fn show_delay(trace: &mut Trace, rank: usize, random: u64) {
     trace.call(format!("rank {rank}, random {random}ms"), format!("wait {}", delay(rank, Millis(random))));
 }
 
-fn ranks(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn ranks(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("ranks and delays");
     show_rank(trace, 100, &[]);
     show_rank(trace, 100, &[(90, false), (80, false)]);
@@ -28,7 +34,7 @@ fn ranks(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn rank_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn rank_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("ranks and delays");
     let mut rng = Rng::new(seed);
     let base = counter_base(seed);

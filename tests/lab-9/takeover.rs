@@ -1,4 +1,10 @@
-// 9.6: promoting the winner.
+//! 9.6: promoting the winner.
+
+use core_types::{Broken, Epoch, Rng, Slot, SlotSet};
+use trace::Trace;
+
+use super::lab::takeover::{Step as TakeoverStep, takeover};
+use super::support::{counter_base, random_ranges, show_slots, slot_set};
 
 /// The state of a promoted replica that other nodes can observe.
 #[derive(Clone, PartialEq, Eq)]
@@ -44,7 +50,7 @@ fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
     );
 }
 
-fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the winner");
     show_takeover(trace, 3, 8, &slot_set([1, 2, 16_383]));
     show_takeover(trace, 8, 8, &slot_set([1]));
@@ -56,7 +62,7 @@ fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn takeover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn takeover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the winner");
     let mut rng = Rng::new(seed);
     let (count, base) = (rng.below(4), counter_base(seed));

@@ -1,4 +1,12 @@
-// 9.10: replica migration.
+//! 9.10: replica migration.
+
+use core_types::{Broken, Millis, NodeId, Rng};
+use trace::Trace;
+
+use super::lab::wander::{MigrationCandidate, Replica, Shard, destination, is_orphan};
+use super::support::{
+    CLOCK_SET_BACK, FUTURE_TIMES, NOW, ago, id, list, near, one_of, short_id, wrapped_call,
+};
 
 /// Parses a shard from `master:replicas`, with one letter per node. Suffixes of the master: `!` failed, `-`
 /// no slots, `1` never had replicas, `~N` an orphan for N ms. Suffixes of a replica: `!` failed, `?`
@@ -76,7 +84,7 @@ fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Sha
     target
 }
 
-fn migrations(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     for spec in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:", "P~9000:a", "P!~9000:"]
     {
@@ -181,7 +189,7 @@ fn small_cluster(trace: &mut Trace, index: usize) {
 }
 
 /// Tests random clusters in which all replicas have the same view. At most one replica may migrate.
-fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     let mut rng = Rng::new(seed);
     let shards = random_shards(&mut rng);

@@ -1,5 +1,16 @@
-// An election simulation for 9.3 and 9.5, with the replicas of a dead master and the masters that vote.
-// Packets are delayed or lost, and voters crash and restart from their saved state.
+//! An election simulation for 9.3 and 9.5, with the replicas of a dead master and the masters that vote.
+//! Packets are delayed or lost, and voters crash and restart from their saved state.
+
+use std::collections::BTreeMap;
+
+use core_types::{Broken, Epoch, Millis, Offset, Rng};
+use trace::Trace;
+
+use super::adapters::{
+    AnyCandidate, Ballot, CandidateView, Move, OLD_EPOCH, UnderTest, reference_adapter, subject_adapter,
+};
+use super::lab::votes::Step;
+use super::support::{VoterEpochs, id, list, short_id};
 
 struct Elector {
     name: char,
@@ -13,9 +24,9 @@ struct Elector {
 }
 
 /// A replica of the dead master.
-struct Contender {
-    name: char,
-    offset: u64,
+pub(super) struct Contender {
+    pub(super) name: char,
+    pub(super) offset: u64,
     /// The last known offsets of its siblings.
     siblings: BTreeMap<usize, u64>,
     candidate: Box<dyn AnyCandidate>,
@@ -27,7 +38,7 @@ struct Contender {
 
 /// A scheduled event: a packet's arrival, a tick or a restart.
 #[derive(Clone, Copy)]
-enum Event {
+pub(super) enum Event {
     Tick { contender: usize },
     Offset { from: usize, to: usize, offset: u64 },
     Request { contender: usize, elector: usize, epoch: Epoch },
@@ -37,22 +48,22 @@ enum Event {
     Restart { elector: usize },
 }
 
-struct Election {
+pub(super) struct Election {
     under_test: UnderTest,
     rng: Rng,
     /// Whether packets are lost and voters crash.
-    has_faults: bool,
-    queue: BTreeMap<(Millis, u64), Event>,
+    pub(super) has_faults: bool,
+    pub(super) queue: BTreeMap<(Millis, u64), Event>,
     sequence: u64,
     electors: Vec<Elector>,
-    contenders: Vec<Contender>,
+    pub(super) contenders: Vec<Contender>,
     /// The candidate that each voter voted for in each epoch.
     votes: BTreeMap<(char, Epoch), char>,
-    winners: BTreeMap<Epoch, char>,
+    pub(super) winners: BTreeMap<Epoch, char>,
 }
 
 impl Election {
-    fn new(seed: u64, under_test: UnderTest) -> Election {
+    pub(super) fn new(seed: u64, under_test: UnderTest) -> Election {
         let mut rng = Rng::new(seed);
         let has_faults = rng.chance(70);
         let epochs = VoterEpochs { current: Epoch(5), voted: Epoch(4) };
@@ -122,12 +133,12 @@ impl Election {
         let random = Millis(self.rng.below(500));
         let contender = &mut self.contenders[index];
         let siblings = contender.siblings.values().map(|&offset| (Offset(offset), false));
-        let rank = reference_rules::rank::rank(Offset(contender.offset), siblings);
+        let rank = solution_9::rank::rank(Offset(contender.offset), siblings);
         let inputs = CandidateView {
             master_failed: now >= contender.knows_at,
             gone: contender.gone,
             rank,
-            delay: reference_rules::rank::delay(rank, random),
+            delay: solution_9::rank::delay(rank, random),
             current: contender.current,
             // The dead master still counts when the majority is computed.
             voters: self.electors.len() + 1,
@@ -229,7 +240,7 @@ impl Election {
         Ok(())
     }
 
-    fn handle(&mut self, trace: &mut Trace, now: Millis, event: Event) -> Result<(), Broken> {
+    pub(super) fn handle(&mut self, trace: &mut Trace, now: Millis, event: Event) -> Result<(), Broken> {
         match event {
             Event::Tick { contender } => {
                 self.push(now + Millis(100), Event::Tick { contender });
@@ -275,7 +286,7 @@ impl Election {
 }
 
 /// Runs one election, until three seconds after the first win or for at most twenty seconds.
-fn run_world(seed: u64, trace: &mut Trace, under_test: UnderTest) -> Result<(), Broken> {
+pub(super) fn run_world(seed: u64, trace: &mut Trace, under_test: UnderTest) -> Result<(), Broken> {
     let mut election = Election::new(seed, under_test);
     trace.title = "an election".into();
     let contenders = election.contenders.iter().map(|contender| contender.name);

@@ -1,5 +1,7 @@
 //! Property tests for elections, with reordered, lost and duplicated packets, and crashes between any steps.
 
+#![allow(clippy::duplicate_mod, reason = "the suite is compiled once for each set of answers")]
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Epoch, Millis, NodeId, Offset, Rng, Slot, SlotSet};
@@ -15,7 +17,13 @@ mod other_answers;
 
 /// The lab's suite, included for its election simulation.
 mod suite {
+    use core_types::Millis;
     use solution_9 as lab;
+    use trace::Trace;
+
+    use self::adapters::UnderTest;
+    use self::world::Election;
+
     include!("../../../tests/lab-9/suite.rs");
 
     /// Whether the first winner is the replica with the most data, despite lost packets and voter crashes.

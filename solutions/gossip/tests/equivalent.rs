@@ -1,40 +1,15 @@
 //! The suite of 7.5 judges the effect of an answer, so it accepts answers that differ only in updates that
 //! change nothing.
 
-use core_types::{Broken, Millis, Rng};
-use solution_7::{Belief, GossipEntry, Known};
+#![allow(clippy::duplicate_mod, reason = "the suite is compiled once for each set of answers")]
+
+use score::Check;
 use trace::Trace;
-
-include!("../../../tests/lab-7/time.rs");
-
-/// The lines of the suite's scenarios, for the answer in the module `$answer`.
-macro_rules! transcript {
-    ($answer:path) => {{
-        mod suite {
-            use $answer as lab;
-
-            use super::*;
-
-            include!("../../../tests/lab-7/belief.rs");
-
-            pub(super) fn lines() -> Result<Vec<String>, Broken> {
-                let mut trace = Trace::table("");
-                beliefs(&mut trace)?;
-                let mut lines = trace.lines();
-                for seed in 0..BELIEF_CASES {
-                    belief_from_seed(seed, &mut trace)?;
-                    lines.extend(trace.lines());
-                }
-                Ok(lines)
-            }
-        }
-        suite::lines().expect("no rule is broken")
-    }};
-}
 
 /// Withdraws only a report that exists, and returns the known timestamp instead of none.
 mod equivalent {
-    use super::*;
+    use core_types::Millis;
+    pub(super) use solution_7::*;
 
     pub(super) fn merge(now: Millis, entry: &GossipEntry, known: &Known, votes: bool) -> Belief {
         let belief = solution_7::merge(now, entry, known, votes);
@@ -46,9 +21,33 @@ mod equivalent {
     }
 }
 
+mod subject {
+    use crate::equivalent as lab;
+    include!("../../../tests/lab-7/suite.rs");
+}
+
+mod reference {
+    use solution_7 as lab;
+    include!("../../../tests/lab-7/suite.rs");
+}
+
+/// The lines of all scenarios of 7.5.
+fn transcript(suite: &[Check]) -> Vec<String> {
+    let check = suite.iter().find(|check| check.id == "7.5").expect("the suite has this exercise");
+    let family = check.family.as_ref().expect("the exercise has seeds");
+    let mut trace = Trace::table("");
+    (check.scenario)(&mut trace).expect("no rule is broken");
+    let mut lines = trace.lines();
+    for seed in 0..family.seeds {
+        (family.run)(seed, &mut trace).expect("no rule is broken");
+        lines.extend(trace.lines());
+    }
+    lines
+}
+
 #[test]
 fn updates_without_an_effect_are_not_judged() {
-    for (line, expected) in transcript!(crate::equivalent).into_iter().zip(transcript!(solution_7)) {
+    for (line, expected) in transcript(&subject::suite()).into_iter().zip(transcript(&reference::suite())) {
         assert_eq!(line, expected);
     }
 }

@@ -12,6 +12,17 @@ mod cluster;
 mod suite {
     use solution_10 as lab;
     include!("../../../tests/lab-10/suite.rs");
+
+    pub(crate) use bound::{judge_bound, shop};
+    pub(crate) use confirmed::judge_confirmed;
+    pub(crate) use cures::judge_fix;
+    pub(crate) use full_loop::judge_loop;
+    pub(crate) use loss::judge_loss;
+    pub(crate) use racks::{judge_placement, site};
+    pub(crate) use sizes::{judge_sizes, workload};
+    pub(crate) use skew::judge_survey;
+    pub(crate) use stale::judge_stale;
+    pub(crate) use stop::judge_stop;
 }
 
 /// Asserts that `judge` accepts the answer for several seeds.

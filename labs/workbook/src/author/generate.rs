@@ -47,7 +47,7 @@ pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
     let task = exercises::task(repo, lab)?;
     let mut files = starters(repo, lab, &exercises::load_all(repo, lab)?)?;
     files.insert(lab.lab.join("tests/score.rs"), shim::text(lab, &lab.package(), task.as_ref()));
-    let score = shim::text(lab, &lab.solution_package(), task.as_ref()) + &shim::formatted(repo, lab)?;
+    let score = shim::text(lab, &lab.solution_package(), task.as_ref()) + &shim::for_rustfmt(lab);
     files.insert(lab.solution.join("tests/score.rs"), score);
     files.insert(lab.suite().join("catalog.json"), catalog::text(repo, lab)?);
     Ok(files)

@@ -1,4 +1,10 @@
-// 0.6 and 0.7: encoding replies.
+//! 0.6 and 0.7: encoding replies.
+
+use core_types::{Broken, Protocol, Reply, Rng};
+use trace::Trace;
+
+use super::lab;
+use super::support::{earlier_answer_passes, quoted, random_bytes, show_runs};
 
 const PROTOCOLS: [(Protocol, &str); 2] = [(Protocol::Resp2, "RESP2"), (Protocol::Resp3, "RESP3")];
 
@@ -21,7 +27,7 @@ fn reply_row(
     trace.call(shown, shown_bytes);
 }
 
-fn five_types(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn five_types(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the five types of RESP2");
     let mut row = |shown: &str, write: Write| {
         reply_row(trace, shown.to_string(), Protocol::Resp2, write);
@@ -56,7 +62,7 @@ fn five_types(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn random_five_types(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn random_five_types(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the five types of RESP2");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {
@@ -76,7 +82,7 @@ fn random_five_types(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn both_protocols(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn both_protocols(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("RESP3, and how it looks in RESP2");
     let calls: [(&str, Write); 26] = [
         ("null", |e| e.null()),
@@ -140,7 +146,7 @@ fn verbatim_row(trace: &mut Trace, text: &[u8], (protocol, name): (Protocol, &st
     }
 }
 
-fn random_both_protocols(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn random_both_protocols(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("RESP3, and how it looks in RESP2");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {

@@ -1,4 +1,13 @@
-// 0.4: decoding commands from a growing buffer.
+//! 0.4: decoding commands from a growing buffer.
+
+use core_types::{Broken, Millis, Rng, show_command};
+use trace::Trace;
+
+use super::lab;
+use super::limits::ReadLength;
+use super::support::{
+    NO_PANIC, NOT_NUMBERS, broken, cut, earlier_answer_passes, head, quoted, random_bytes, show_runs,
+};
 
 /// The server's end of one connection: a decoder, its buffer, and a trace of the results.
 struct Server<'a> {
@@ -101,7 +110,7 @@ impl<'a> Server<'a> {
     }
 }
 
-fn commands(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn commands(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::new("commands");
     trace.host("client");
     trace.host("server");
@@ -289,7 +298,7 @@ fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
     server.receive_as(r#""$1\r\nk\r\n" 5000 times"#.into(), &b"$1\r\nk\r\n".repeat(5000))
 }
 
-fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::new("commands");
     let mut rng = Rng::new(seed);
     let mut bytes = Vec::new();
@@ -311,12 +320,4 @@ fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         server.receive(piece)?;
     }
     malformed_command(seed, trace)
-}
-
-/// Writes a line such as `*3`, and records where it may be split.
-fn head(bytes: &mut Vec<u8>, cuts: &mut Vec<usize>, kind: u8, number: u64) {
-    let line = format!("{}{number}", char::from(kind));
-    cuts.extend(bytes.len()..=bytes.len() + line.len());
-    bytes.extend_from_slice(line.as_bytes());
-    bytes.extend_from_slice(b"\r\n");
 }

@@ -1,4 +1,12 @@
-// 8.8 and 8.9: which slots move.
+//! 8.8 and 8.9: which slots move.
+
+use std::collections::BTreeMap;
+
+use core_types::{Broken, Millis, Rng, Slot, SlotSet};
+use trace::Trace;
+
+use super::lab::{self, Pick, Portion, Share};
+use super::support::{one_of, slot};
 
 /// Formats slots as ranges.
 fn show_slots(slots: &[Slot]) -> String {
@@ -71,7 +79,7 @@ fn plan_reshard(trace: &mut Trace, shares: &[Share<char>], count: usize) -> Resu
     Ok(())
 }
 
-fn reshards(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn reshards(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a reshard plan");
     for (counts, count) in [
         (&[5462, 5461, 5461][..], 4096),
@@ -98,7 +106,7 @@ fn reshards(trace: &mut Trace) -> Result<(), Broken> {
     plan_reshard(trace, &[odd, even], 5)
 }
 
-fn reshard_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn reshard_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a reshard plan");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(1, 5);
@@ -149,7 +157,7 @@ fn weighted(counts: &[u16], weights: &[f32]) -> Vec<Share<char>> {
     shares
 }
 
-fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a rebalance plan");
     let even = [1.0; 6];
     for (counts, weights, threshold) in [
@@ -203,7 +211,7 @@ fn any_weights(rng: &mut Rng) -> (Vec<f32>, Vec<u16>) {
     }
 }
 
-fn rebalance_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn rebalance_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a rebalance plan");
     let mut rng = Rng::new(seed);
     let (weights, parts) = any_weights(&mut rng);

@@ -1,4 +1,10 @@
-// 8.10: repairing a slot that was left open or has no owner.
+//! 8.10: repairing a slot that was left open or has no owner.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{self, Finding, Repair};
+use super::support::one_of;
 
 fn finding(node: char) -> Finding<char> {
     Finding { node, owns: false, migrating: None, importing: None, keys: 0 }
@@ -206,7 +212,7 @@ fn cover(trace: &mut Trace, findings: &[Finding<char>], spare: char) -> Result<(
     }
 }
 
-fn repairs(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn repairs(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("an open slot");
     let (a, b, c) = (finding('A'), finding('B'), finding('C'));
     let owner = Finding { owns: true, ..a };
@@ -272,7 +278,7 @@ fn any_findings(rng: &mut Rng) -> Vec<Finding<char>> {
 }
 
 /// Calls `close` and `cover` in the states in which `ha-cli --cluster fix` calls them.
-fn repair_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn repair_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     /// A verdict would cut a longer input.
     const MAX_WIDTH: usize = 115;
 

@@ -1,4 +1,10 @@
-// 8.5: CLUSTER SETSLOT.
+//! 8.5: CLUSTER SETSLOT.
+
+use core_types::{Broken, Millis};
+use trace::Trace;
+
+use super::lab::{Moving, SetSlot, SlotState};
+use super::support::master_states;
 
 fn show_state(state: &SlotState<char>) -> String {
     let mut text = match state.owner {
@@ -57,7 +63,7 @@ fn set(trace: &mut Trace, state: &mut SlotState<char>, command: SetSlot<char>) -
     Ok(())
 }
 
-fn set_slots(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn set_slots(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("CLUSTER SETSLOT at node A");
     let mine = SlotState { me: 'A', owner: Some('A'), moving: Moving::STABLE, keys: 3 };
     let theirs = SlotState { owner: Some('B'), keys: 0, ..mine };
@@ -100,7 +106,7 @@ fn set_slots(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// Tries every command in one state. The seeds enumerate the states.
-fn set_slot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn set_slot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("CLUSTER SETSLOT at node A");
     let states = master_states();
     let (owner, moving) = states[seed as usize % states.len()];

@@ -1,4 +1,10 @@
-// 7.8: when a node stops serving, and when it resumes.
+//! 7.8: when a node stops serving, and when it resumes.
+
+use core_types::{Broken, Millis, Rng};
+use trace::Trace;
+
+use super::lab::{DownReason, Seen, Serving};
+use super::support::{NOW, name, near, node_timeout};
 
 /// The view of one of five masters in a healthy cluster.
 fn healthy() -> Seen {
@@ -34,7 +40,7 @@ fn look(trace: &mut Trace, node: &mut Serving, at: u64, timeout: u64, seen: Seen
     trace.call(format!("{at}: {}", show_seen(&seen)), state + change);
 }
 
-fn serving(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn serving(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("does it serve? (milliseconds; the node timeout is 1000)");
     let seen = healthy();
     let replica = Seen { i_am_master: false, ..seen };
@@ -170,7 +176,7 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
     }
 }
 
-fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut timeout = node_timeout(&mut rng);
     let is_split = rng.chance(15);

@@ -1,34 +1,40 @@
-// Adapters for the election simulation in world.rs. Either the voters (9.3) or the candidates (9.5) use the
-// answer under test, and the other side uses the reference.
+//! Adapters for the election simulation in world.rs. Either the voters (9.3) or the candidates (9.5) use the
+//! answer under test, and the other side uses the reference.
+
+use core_types::{Epoch, Millis, NodeId};
+use solution_9 as reference_rules;
+
+use super::lab;
+use super::support::{VoterEpochs, short_id, slot_set};
 
 /// Which side uses the answer under test.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum UnderTest {
+pub(super) enum UnderTest {
     Votes,
     Candidates,
 }
 
 /// The inputs of a voter's decision.
-struct Ballot {
-    epochs: VoterEpochs,
-    master_failed: bool,
-    voted_at: Option<Millis>,
+pub(super) struct Ballot {
+    pub(super) epochs: VoterEpochs,
+    pub(super) master_failed: bool,
+    pub(super) voted_at: Option<Millis>,
     /// The epoch of the slots' owner, as the voter knows it.
-    held: Epoch,
+    pub(super) held: Epoch,
 }
 
 /// The inputs of a candidate's step.
-struct CandidateView {
-    master_failed: bool,
-    gone: bool,
-    rank: usize,
-    delay: Millis,
-    current: Epoch,
-    voters: usize,
+pub(super) struct CandidateView {
+    pub(super) master_failed: bool,
+    pub(super) gone: bool,
+    pub(super) rank: usize,
+    pub(super) delay: Millis,
+    pub(super) current: Epoch,
+    pub(super) voters: usize,
 }
 
 /// An action of a candidate.
-enum Move {
+pub(super) enum Move {
     Schedule(Millis, usize),
     Postpone(Millis, usize),
     Ask(Epoch),
@@ -36,26 +42,28 @@ enum Move {
 }
 
 /// A candidate, from either crate.
-trait AnyCandidate {
+pub(super) trait AnyCandidate {
     fn step(&mut self, now: Millis, inputs: &CandidateView) -> Option<Move>;
     fn hear_vote(&mut self, voter: NodeId, epoch: Epoch) -> bool;
 }
 
-const NODE_TIMEOUT: Millis = Millis(1000);
+pub(super) const NODE_TIMEOUT: Millis = Millis(1000);
 
 /// The epoch of the dead master's configuration.
-const OLD_EPOCH: Epoch = Epoch(3);
+pub(super) const OLD_EPOCH: Epoch = Epoch(3);
 
 /// Generates the same adapter for the crate under test and for the reference.
 macro_rules! rules {
     ($name:ident, $lab:ident) => {
-        mod $name {
+        pub(super) mod $name {
             use super::$lab::candidate::{Act, ByHand, Candidate, View};
             use super::$lab::votes::{Answer, Asker, Request, Voter, answer};
-            use super::{AnyCandidate, Ballot, CandidateView, Move, NODE_TIMEOUT, OLD_EPOCH, slot_set};
+            use super::{
+                AnyCandidate, Ballot, CandidateView, Move, NODE_TIMEOUT, OLD_EPOCH, short_id, slot_set,
+            };
             use core_types::{Epoch, Millis, NodeId};
 
-            pub(super) fn vote(now: Millis, asked: Epoch, ballot: &Ballot) -> Option<Epoch> {
+            pub(crate) fn vote(now: Millis, asked: Epoch, ballot: &Ballot) -> Option<Epoch> {
                 let slots = slot_set([1, 2]);
                 let request = Request { epoch: asked, config_epoch: OLD_EPOCH, slots: &slots, forced: false };
                 let voter = Voter {
@@ -75,7 +83,7 @@ macro_rules! rules {
                 }
             }
 
-            pub(super) struct Adapter(pub(super) Candidate);
+            pub(crate) struct Adapter(pub(crate) Candidate);
 
             impl AnyCandidate for Adapter {
                 fn step(&mut self, now: Millis, inputs: &CandidateView) -> Option<Move> {
@@ -102,7 +110,7 @@ macro_rules! rules {
                 }
 
                 fn hear_vote(&mut self, voter: NodeId, epoch: Epoch) -> bool {
-                    let name = super::short_id(&voter);
+                    let name = short_id(&voter);
                     let hear_vote = || self.0.hear_vote(voter, true, epoch);
                     score::with_input(format_args!("a vote of {name}, epoch {epoch}"), hear_vote)
                 }

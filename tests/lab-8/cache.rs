@@ -1,4 +1,10 @@
-// 8.6: a smart client's slot cache.
+//! 8.6: a smart client's slot cache.
+
+use core_types::{Broken, Endpoint, Millis, Rng, Slot, SlotRange};
+use trace::Trace;
+
+use super::lab::{Answer, Cache, InFlightRequest, MAX_ATTEMPTS, Next, Shard, Topology};
+use super::support::{endpoint, one_of, slot};
 
 /// Three masters with a third of the slots each.
 fn three() -> Topology {
@@ -85,7 +91,7 @@ fn start_without_slot(trace: &mut Trace, to: Endpoint) -> InFlightRequest {
     InFlightRequest { slot: None, to, asking: false, again: 0 }
 }
 
-fn requests(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn requests(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a smart client");
     let at = endpoint;
     let s = slot(9252);
@@ -157,7 +163,7 @@ fn load_table(trace: &mut Trace, cache: &mut Cache, rng: &mut Rng) {
     trace.note(Millis::ZERO, None, format!("a new table, with the nodes {}", show_nodes(&cache.places)));
 }
 
-fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a smart client");
     let mut rng = Rng::new(seed);
     let mut cache = Cache::new([any_node(&mut rng)]);

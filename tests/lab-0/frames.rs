@@ -1,4 +1,10 @@
-// 0.8: decoding replies from a growing buffer.
+//! 0.8: decoding replies from a growing buffer.
+
+use core_types::{Broken, Frame, Millis, Rng, show_bytes};
+use trace::Trace;
+
+use super::lab;
+use super::support::{NO_PANIC, broken, cut, head, quoted, random_bytes};
 
 /// A client's end of one connection.
 struct Client<'a> {
@@ -83,7 +89,7 @@ fn show_frame(frame: &Frame) -> String {
     }
 }
 
-fn replies(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn replies(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::new("replies");
     trace.host("client");
     trace.host("server");
@@ -158,7 +164,7 @@ fn unusual_replies(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn random_replies(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn random_replies(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::new("replies");
     let mut rng = Rng::new(seed);
     let (mut bytes, mut cuts) = (Vec::new(), Vec::new());

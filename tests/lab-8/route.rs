@@ -1,4 +1,12 @@
-// 8.1 to 8.3: serving, redirecting or refusing a command.
+//! 8.1 to 8.3: serving, redirecting or refusing a command.
+
+use std::cell::Cell;
+
+use core_types::Broken;
+use trace::Trace;
+
+use super::lab::{self, Asked, KeyCounts, Moving, Serving, View};
+use super::support::{master_states, slot};
 
 /// A read of one key.
 fn read() -> Asked {
@@ -62,7 +70,7 @@ fn refuse(trace: &mut Trace, asked: &Asked, view: &View<char>) {
     trace.call(format!("{}; {}", show_asked(asked), show_view(view)), shown);
 }
 
-fn refusals(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn refusals(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("may this node answer at all?");
     let (read, write, mine) = (read(), write(), view());
     let two = Asked { several: true, crosses: true, ..read };
@@ -102,7 +110,7 @@ fn all_commands() -> Vec<Asked> {
 }
 
 /// Every view that node A can have. As a replica, it has neither slots nor migration flags.
-fn all_views() -> Vec<View<char>> {
+pub(super) fn all_views() -> Vec<View<char>> {
     let masters = master_states().into_iter().map(|(owner, moving)| View { owner, moving, ..view() });
     let replicas = [Some('B'), Some('C'), None].map(|owner| View { owner, my_master: Some('B'), ..view() });
     let states = [Serving::All, Serving::Reads, Serving::Nothing];
@@ -124,7 +132,7 @@ fn admitted_commands(view: &View<char>) -> Vec<Asked> {
     all_commands().into_iter().filter(|asked| !asked.crosses && (is_up || !asked.write)).collect()
 }
 
-fn refusal_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn refusal_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("may this node answer at all?");
     let view = view_from_seed(seed);
     for asked in all_commands() {
@@ -138,7 +146,7 @@ fn rest(trace: &mut Trace, asked: &Asked, view: &View<char>) {
     trace.call(format!("{}; {}", show_asked(asked), show_view(view)), route.to_string());
 }
 
-fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("who serves a slot that is at rest?");
     let mine = view();
     let theirs = View { owner: Some('B'), ..mine };
@@ -166,7 +174,7 @@ fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn at_rest_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn at_rest_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("who serves a slot that is at rest?");
     let view = view_from_seed(seed);
     for asked in admitted_commands(&view) {
@@ -207,7 +215,7 @@ fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: KeyCoun
     Ok(())
 }
 
-fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a slot on the move");
     let here = KeyCounts { present: 1, missing: 0 };
     let gone = KeyCounts { present: 0, missing: 1 };
@@ -248,7 +256,7 @@ fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(super) fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a slot on the move");
     let view = view_from_seed(seed);
     for asked in admitted_commands(&view) {
