@@ -47,6 +47,7 @@ mod settings;
 mod snapshot;
 mod source;
 mod task;
+mod test_file;
 mod verdict;
 mod watchdog;
 

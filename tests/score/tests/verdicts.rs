@@ -417,10 +417,12 @@ fn paths_from_the_shells_folder() -> Result<(), Failed> {
     fs::create_dir_all(&scratch)?;
     fs::create_dir_all(root.path().join("tests/score/tests"))?;
     fs::write(root.path().join("tests/score/tests/verdicts.rs"), "")?;
+    fs::write(root.path().join("tests/lab-9/twice.rs"), "")?;
     let report = root.path().join("score.json");
     for (kind, tools_folder, expected) in [
         ("untouched", None, "Open      ../../labs/lab-9-tiny/src/twice.rs,"),
         ("untouched", Some(root.path()), "Open      labs/lab-9-tiny/src/twice.rs,"),
+        ("squares", None, "Test      ../../tests/lab-9/twice.rs"),
         ("panics", None, "panicked at ../../tests/score/tests/verdicts.rs:"),
     ] {
         let mut command = command(kind)?;

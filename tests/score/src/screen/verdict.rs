@@ -8,6 +8,7 @@ use formats::catalog::{Exercise, Promise, stage_section};
 use super::{Layout, Screen, field, indented};
 use crate::compare::{Gutter, Timeline};
 use crate::printed::{Case, Printed};
+use crate::test_file;
 use crate::verdict::Verdict;
 
 /// With the header and the result line, a verdict of this many rows fits a terminal of 24.
@@ -34,15 +35,18 @@ impl Screen<'_> {
             true => (verdict, MAX_DESIGN_ROWS, MAX_DESIGN_ROWS),
             false => (&silent, MAX_ROWS, MAX_CONTEXT),
         };
-        let fits = |context: &usize| {
-            terminal::fit(&render(measured, *context), Some(self.columns)).trim_end().lines().count()
-                <= max_rows
-        };
+        let fits =
+            |text: &str| terminal::fit(text, Some(self.columns)).trim_end().lines().count() <= max_rows;
+        // A line of context is worth more than the empty line below the rule.
+        let without_gap = |text: String| text.replacen("\n\n", "\n", 1);
+        let context_fits = |context: &usize| fits(&without_gap(render(measured, *context)));
         let context = match layout {
             Layout::Compact(lines) => lines,
-            Layout::Full => (1..=max_context).rev().find(fits).unwrap_or(0),
+            Layout::Full => (1..=max_context).rev().find(context_fits).unwrap_or(0),
         };
-        out.push_str(&render(verdict, context));
+        let text = render(verdict, context);
+        let gap_fits = layout == Layout::Full && fits(&render(measured, context));
+        out.push_str(&if gap_fits { text } else { without_gap(text) });
     }
 
     fn is_task(&self, exercise: &Exercise) -> bool {
@@ -128,8 +132,13 @@ impl Screen<'_> {
             self.paragraph(out, "Differs", &verdict.difference, &verdict.difference);
         }
         let helps = !verdict.blames_workbook();
-        if helps && !exercise.chapter.is_empty() && (layout == Layout::Full || context > 2) {
-            field(out, "Read", &format!("the book, {section}"));
+        if helps && (layout == Layout::Full || context > 2) {
+            if !exercise.chapter.is_empty() {
+                field(out, "Read", &format!("the book, {section}"));
+            }
+            if let Some(file) = test_file::find(self.catalog, exercise, self.has_programs) {
+                field(out, "Test", &self.folder.convert(&file));
+            }
         }
         // The command that the learner has just typed would only show this screen again.
         if verdict.seed != self.seed || layout == Layout::Full && !self.is_alone() {
