@@ -31,9 +31,11 @@ impl Screen<'_> {
             text
         };
         let silent = Verdict { printed: Printed::default(), backtrace: Vec::new(), ..verdict.clone() };
+        // The verdict on a bug's starter is followed by a row that names the file to fix.
+        let is_unfixed = self.rows.iter().any(|row| row.exercise.id == exercise.id && row.bug.is_some());
         let (measured, max_rows, max_context) = match self.is_task(exercise) {
             true => (verdict, MAX_DESIGN_ROWS, MAX_DESIGN_ROWS),
-            false => (&silent, MAX_ROWS, MAX_CONTEXT),
+            false => (&silent, MAX_ROWS - usize::from(is_unfixed), MAX_CONTEXT),
         };
         let fits =
             |text: &str| terminal::fit(text, Some(self.columns)).trim_end().lines().count() <= max_rows;
