@@ -5,12 +5,12 @@
 //! show how far it got.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{self, Write};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, OnceLock, mpsc};
-use std::{env, thread};
+use std::{env, fs, thread};
 
 use serde::{Deserialize, Serialize};
 
@@ -65,6 +65,7 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
         eprintln!("{} is set without a job whose report can be written", settings::CHILD);
         return ExitCode::from(2);
     };
+    exit_with_parent(job.report.clone());
     let report = Arc::new(report);
     if job.log_events {
         EVENT_LOG.get_or_init(|| Arc::clone(&report));
@@ -75,6 +76,17 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     line(&report, &format!("end {}", serde_json::to_string(&end).unwrap_or_default()));
     // Exit instead of returning: the answer's thread may be in an endless loop.
     std::process::exit(0)
+}
+
+/// Standard input is a pipe from the parent, which the system closes even if the parent is killed.
+fn exit_with_parent(report: PathBuf) {
+    // Allocate the input's buffer now, so that it does not count as the answer's memory.
+    let mut input = io::stdin();
+    thread::spawn(move || {
+        let _ = io::copy(&mut input, &mut io::sink());
+        let _ = fs::remove_file(report);
+        std::process::exit(2)
+    });
 }
 
 /// Does a child's work in the calling process, because a debugger does not follow child processes. There is

@@ -186,7 +186,8 @@ fn attempt(lab: &Lab, id: &str, job: Job, echo: bool) -> Result<Attempt, Error> 
         .env("INSTA_FORCE_PASS", "0")
         // Keep the runtime's output before an abort short. The panic hook itself prints nothing.
         .env("RUST_BACKTRACE", "0")
-        .stdin(Stdio::null())
+        // The child exits when this pipe closes.
+        .stdin(Stdio::piped())
         .stdout(writer.try_clone().map_err(spawn_error)?)
         .stderr(writer);
     if let Some(root) = snapshot::root(lab.id) {
@@ -220,10 +221,12 @@ fn wait(
     }
 }
 
-/// `cargo workbook` recognises this line by its first two words, and forwards it at once.
+/// `cargo workbook` recognises this line by its first two words, and forwards it at once. If that reader
+/// has been killed, nobody waits for the score, so the harness exits.
 fn show_progress(id: &str, report: &Path) {
-    if settings::shows_progress() {
-        let _ = writeln!(io::stderr(), "  Still scoring {id}, now in run {} …", Report::read(report).runs);
+    let show = || writeln!(io::stderr(), "  Still scoring {id}, now in run {} …", Report::read(report).runs);
+    if settings::shows_progress() && show().is_err_and(|error| error.kind() == io::ErrorKind::BrokenPipe) {
+        std::process::exit(2);
     }
 }
 

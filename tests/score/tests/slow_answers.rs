@@ -1,8 +1,9 @@
 //! A score goes on for as long as it makes progress. With `SCORE_FAKE`, this program is also the fake lab.
 
-use std::io::{BufRead, BufReader};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::process::{self, Command, ExitCode, Output, Stdio};
+use std::process::{self, Child, Command, ExitCode, Output, Stdio};
 use std::time::Duration;
 use std::{env, fs, thread};
 
@@ -36,7 +37,7 @@ impl Member for Idle {
     fn message(&mut self, _: Id, (): (), _: &mut Io<Self>) {}
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        // The test removes this folder when it has seen enough.
+        // The test removes this folder, so that even a failing test leaves no process behind.
         if !env::var_os("SCORE_HISTORY").is_some_and(|folder| Path::new(&folder).exists()) {
             process::exit(0);
         }
@@ -68,9 +69,14 @@ fn main() -> ExitCode {
             Trial::test("a_long_score_is_not_stopped_and_says_that_it_runs", slow),
             Trial::test("a_run_without_end_is_stopped_although_its_calls_return", never_ends),
             Trial::test("a_test_that_cannot_start_stores_no_score", never_starts),
+            Trial::test("the_child_ends_when_the_harness_is_killed", || ends_after(Child::kill)),
+            Trial::test("a_long_score_ends_when_the_tool_that_reads_it_is_gone", || ends_after(close_pipe)),
         ];
         return libtest_mimic::run(&Arguments::from_args(), trials).exit_code();
     }
+    // The system closes this connection when the child ends.
+    let address = env::var("SCORE_CHILD").and(env::var("SCORE_FAKE_OBSERVER"));
+    let _connection = address.map(|address| TcpStream::connect(address).expect("the test listens"));
     // This repeats the storms, so the score outlasts the test on any machine.
     let judge = |request, begin: &mut dyn FnMut(u64)| loop {
         storm::judge::<Sentinels>(launch::<Idle>, request, begin);
@@ -112,6 +118,27 @@ fn slow() -> Result<(), Failed> {
     score.kill()?;
     score.wait()?;
     assert_eq!(notices, NOTICES);
+    Ok(())
+}
+
+/// Checks that the child of an endless score ends after `action` on the harness.
+fn ends_after(action: fn(&mut Child) -> io::Result<()>) -> Result<(), Failed> {
+    let (folder, observer) = (tempfile::tempdir()?, TcpListener::bind("127.0.0.1:0")?);
+    let mut command = command("slow", folder.path(), TIMEOUT)?;
+    command.env("SCORE_FAKE_OBSERVER", observer.local_addr()?.to_string());
+    let mut score = command.arg("9.3").stderr(Stdio::piped()).spawn()?;
+    let (mut connection, _) = observer.accept()?;
+    connection.set_read_timeout(Some(30 * TIMEOUT))?;
+    action(&mut score)?;
+    let end = connection.read(&mut [0]).map_err(|error| error.kind());
+    score.kill()?;
+    score.wait()?;
+    assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "the child is still running: {end:?}");
+    Ok(())
+}
+
+fn close_pipe(score: &mut Child) -> io::Result<()> {
+    score.stderr = None;
     Ok(())
 }
 
