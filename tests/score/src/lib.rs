@@ -44,6 +44,7 @@ mod report;
 mod runs;
 mod screen;
 mod settings;
+mod sleep;
 mod snapshot;
 mod source;
 mod task;

@@ -10,7 +10,7 @@ use crate::child::Job;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::Panic;
 use crate::verdict::Verdict;
-use crate::{runs, settings, source};
+use crate::{runs, settings, sleep, source};
 
 /// How a design is judged.
 pub struct Task {
@@ -43,6 +43,9 @@ pub(crate) fn judge(
     job: &Job,
     begin: &mut dyn FnMut(u64),
 ) -> (Stars, Option<Verdict>) {
+    if sleep::is_called(task.yours) {
+        return (Stars::default(), Some(sleep_verdict()));
+    }
     let request =
         Request { seeds: settings::storms(), only: job.seed, until: job.until.map(|call| call as u64) };
     let judgement = (task.judge)(request, begin);
@@ -66,6 +69,20 @@ pub(crate) fn judge(
         Verdict { progress, is_nondeterministic: !is_repeatable, ..verdict }
     });
     (stars, verdict)
+}
+
+fn sleep_verdict() -> Verdict {
+    Verdict {
+        progress: "not run: wait with `io.alarm(…)` instead of `thread::sleep`".into(),
+        rule: "A process waits by setting an alarm.".into(),
+        happened: "Your design calls `thread::sleep`, so it was not run.".into(),
+        details: vec![
+            "Time is simulated, so sleeping does not advance `io.now()`.".into(),
+            "To wait 100 ms, call `io.alarm(Millis(100))` and return.".into(),
+            "Your `alarm` method is called when that time has passed.".into(),
+        ],
+        ..Verdict::default()
+    }
 }
 
 /// The verdict on a design that is not lean. No single event is at fault, so the timeline has no arrow.

@@ -57,7 +57,7 @@ pub(crate) struct Verdict {
     pub(crate) case: Case,
     /// What the answer printed during `case`.
     pub(crate) printed: Printed,
-    /// How many random storms a design passes, while it is not safe or not live.
+    /// How many random storms a design passes, while it is not safe or not live, or why none was run.
     pub(crate) progress: String,
     /// Whether a design did different things in two runs of one storm.
     pub(crate) is_nondeterministic: bool,

@@ -237,6 +237,9 @@ fn fake(kind: &str) -> ExitCode {
         "design_remembers" => {
             task::<Design<REMEMBERS>>().map(|task| score::Task { yours: "static EVER: AtomicU32", ..task })
         }
+        "design_sleeps" => {
+            task::<Turns<50>>().map(|task| score::Task { yours: "std::thread::sleep(pause)", ..task })
+        }
         "design_is_chatty" => task::<Turns<50>>(),
         "design_is_slow" => task::<Turns<400>>(),
         "design_dives" => task::<Design<DIVES>>(),
@@ -294,6 +297,7 @@ fn main() -> ExitCode {
         ("design_talks_without_end", "design_talks", &["9.3"], 101),
         ("design_writes_too_much", "design_hoards", &["9.3"], 101),
         ("design_keeps_a_static", "design_remembers", &["9.3"], 101),
+        ("design_sleeps", "design_sleeps", &["9.3"], 101),
         ("design_overflows_the_stack", "design_dives", &["9.3"], 101),
         ("design_sends_too_much", "design_is_chatty", &["9.3"], 101),
         ("design_waits_too_long", "design_is_slow", &["9.3"], 101),

@@ -133,7 +133,8 @@ impl Screen<'_> {
         } else if !verdict.difference.is_empty() {
             self.paragraph(out, "Differs", &verdict.difference, &verdict.difference);
         }
-        let helps = !verdict.blames_workbook();
+        // A design without a seed was not run, so there is no run to show or to give hints about.
+        let helps = !verdict.blames_workbook() && (verdict.seed.is_some() || !self.is_task(exercise));
         if helps && (layout == Layout::Full || context > 2) {
             if !exercise.chapter.is_empty() {
                 field(out, "Read", &format!("the book, {section}"));
