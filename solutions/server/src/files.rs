@@ -145,6 +145,12 @@ pub(crate) fn enter_dir(config: &mut Config) -> Result<()> {
     Ok(())
 }
 
+/// The names of the files in a directory, if it can be read.
+pub(crate) fn names_in(dir: &str) -> Vec<String> {
+    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
+}
+
 /// Writes the PID file, if one is configured, and returns its absolute path. As in Redis, a failure is not
 /// fatal.
 pub(crate) fn write_pid_file(config: &Config) -> Option<PathBuf> {

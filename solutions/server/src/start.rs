@@ -159,6 +159,7 @@ async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i
     }
     let seed = RandomState::new().build_hasher().finish();
     let mut node = Node::with_files(config, seed, clock::now());
+    node.set_aof_files(files::names_in(&node.config().appenddirname));
     node.defer_files();
     node.defer_feeding();
     node.set_process_id(std::process::id());

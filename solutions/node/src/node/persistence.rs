@@ -130,6 +130,12 @@ impl Node {
         self.files.deferred = true;
     }
 
+    /// Names the files in `appenddirname`, so that they are kept if the manifest is lost. Call it before the
+    /// first `file_event`.
+    pub fn set_aof_files(&mut self, names: Vec<String>) {
+        self.persistence.aof_files = names;
+    }
+
     /// Does `flush_files` have work to do?
     pub fn wants_flush(&self) -> bool {
         self.persistence.aof.wants_flush()

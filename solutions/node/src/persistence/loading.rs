@@ -316,7 +316,7 @@ impl Context<'_> {
         true
     }
 
-    pub(super) fn read_next(&mut self, loading: &mut Loading, name: String) {
+    fn read_next(&mut self, loading: &mut Loading, name: String) {
         loading.file = self.file_ids.allocate();
         loading.name.clone_from(&name);
         self.file(FileEffect::Read { file: loading.file, name });
@@ -440,6 +440,7 @@ impl Context<'_> {
             self.warn("Append Only File loaded by DEBUG LOADAOF");
             return self.emit(Output::Answer(client, Ok(())));
         }
+        self.skip_unlisted(&mut loading.manifest);
         let seconds = self.now.since(loading.begun).0 as f64 / 1000.0;
         if loading.aof {
             if loading.bytes > 0 {

@@ -25,8 +25,8 @@
 //! - With save points, `FLUSHALL` saves the RDB file after the commands that arrived together with it, so the
 //!   file can hold their keys. Redis saves an empty file at once, with the replication offset from before the
 //!   `FLUSHALL`.
-//! - If an increment exists at startup but no manifest lists one, the new increment gets the next free
-//!   number. Redis appends to the existing file, and loads its old commands at the next start.
+//! - If the AOF's manifest is lost, new parts get higher numbers than the old ones. Redis reuses their names.
+//! - A torn last command is truncated however many zeros follow it. Redis accepts only some such files.
 //! - Clients are accepted once loading is complete, or has found data and has lasted 100 ms. Redis accepts
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 
@@ -71,6 +71,8 @@ pub(crate) struct Persistence {
     /// The copy on disk of the snapshot that our master is sending.
     sync_file: Option<sync_file::SyncFile>,
     pub(crate) aof: Aof,
+    /// The names of the files in `appenddirname` at startup.
+    pub(crate) aof_files: Vec<String>,
     /// The number of changes to the data set since the start.
     pub(crate) changes: u64,
     /// `BGSAVE SCHEDULE` waits for the snapshot in progress.

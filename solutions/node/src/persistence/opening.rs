@@ -3,10 +3,10 @@
 //! Each step waits for the result of the one before, so a crash or a full disk leaves files that the next
 //! start can load.
 
-use super::error::{LoadError, file_name};
+use super::error::LoadError;
 use super::loading::{Loading, Stage};
 use super::machine::Context;
-use super::manifest::Part;
+use super::manifest::{Manifest, Part};
 use crate::effect::{FileEffect, FileEvent};
 
 /// What the node is waiting for. Steps that are not needed are skipped.
@@ -16,8 +16,6 @@ pub(super) enum Step {
     ListOldStyle,
     /// Moving that file into the AOF directory. Until then, loading finds it at its old path.
     MoveOldStyle,
-    /// Checking whether a file already has the name of the first increment.
-    CheckName,
     /// Opening the increment, and writing the manifest if it has changed.
     OpenIncrement,
 }
@@ -27,8 +25,6 @@ impl Context<'_> {
     pub(super) fn begin_opening(&mut self, loading: &mut Loading) {
         if loading.old_style {
             self.list_old_style(loading);
-        } else if loading.manifest.increments.is_empty() {
-            self.check_increment_name(loading);
         } else {
             self.open_increment(loading);
         }
@@ -48,14 +44,11 @@ impl Context<'_> {
                 self.notice(format!(
                     "Successfully migrated an old-style AOF file ({name}) into the AOF directory ({folder})."
                 ));
-                self.check_increment_name(loading);
+                self.open_increment(loading);
             }
             (Step::ListOldStyle | Step::MoveOldStyle, FileEvent::Failed(why)) => {
                 return Err(LoadError::Upgrade(why));
             }
-            (Step::CheckName, FileEvent::Missing) => self.open_increment(loading),
-            (Step::CheckName, FileEvent::End) => self.skip_unlisted(loading),
-            (Step::CheckName, FileEvent::Failed(why)) => return Err(LoadError::Read(why)),
             _ => {}
         }
         Ok(())
@@ -63,8 +56,9 @@ impl Context<'_> {
 
     fn list_old_style(&mut self, loading: &mut Loading) {
         loading.stage = Stage::Opening(Step::ListOldStyle);
-        loading.manifest.last_base = 1;
-        loading.manifest.base = Some(Part { name: self.config.appendfilename.clone(), number: 1 });
+        let number = loading.manifest.last_base.max(1);
+        loading.manifest.last_base = number;
+        loading.manifest.base = Some(Part { name: self.config.appendfilename.clone(), number });
         loading.file = self.replace_file(self.manifest_path(), loading.manifest.to_text().into());
     }
 
@@ -77,22 +71,24 @@ impl Context<'_> {
         self.file(FileEffect::Commit { file: loading.file, to });
     }
 
-    fn check_increment_name(&mut self, loading: &mut Loading) {
-        loading.stage = Stage::Opening(Step::CheckName);
-        let part = loading.manifest.clone().next_increment(&self.config.appendfilename);
-        self.read_next(loading, self.aof_path(&part.name));
-    }
-
-    /// Skips the number of an increment that exists, but is not in the manifest. If the manifest was lost,
-    /// that file has the only copy of the data, so we must not replace it, or the base that belongs to it.
-    /// We cannot append to it either, because it may be left from a first rewrite that never finished.
-    fn skip_unlisted(&mut self, loading: &mut Loading) {
-        let name = file_name(&loading.name);
-        self.warn(format!("No AOF manifest lists the file {name}: it is not loaded, and is left as it is"));
-        let manifest = &mut loading.manifest;
-        manifest.last_increment += 1;
-        manifest.last_base = manifest.last_base.max(manifest.last_increment);
-        self.check_increment_name(loading);
+    /// Makes new parts skip the numbers of those that exist, but are not in the manifest. If the manifest was
+    /// lost, these files have the only copy of the data, so we must not replace them. We cannot append to
+    /// them either, because they may be left from a first rewrite that never finished.
+    pub(super) fn skip_unlisted(&mut self, manifest: &mut Manifest) {
+        // Beside a complete AOF, an unlisted part is left from an interrupted rewrite, and may be replaced.
+        if !manifest.increments.is_empty() {
+            return;
+        }
+        for name in std::mem::take(&mut self.persistence.aof_files) {
+            let is_listed = manifest.base.iter().chain(&manifest.history).any(|part| part.name == name);
+            if !is_listed && let Some(number) = part_number(&name, &self.config.appendfilename) {
+                self.warn(format!(
+                    "No AOF manifest lists the file {name}: it is not loaded, and is left as it is"
+                ));
+                manifest.last_base = manifest.last_base.max(number.into());
+                manifest.last_increment = manifest.last_increment.max(number.into());
+            }
+        }
     }
 
     fn open_increment(&mut self, loading: &mut Loading) {
@@ -100,4 +96,9 @@ impl Context<'_> {
         let sizes = (loading.base_bytes, loading.bytes - loading.base_bytes);
         self.open_aof_after_load(std::mem::take(&mut loading.manifest), sizes);
     }
+}
+
+/// The number in a name such as `appendonly.aof.2.incr.aof`.
+fn part_number(name: &str, appendfilename: &str) -> Option<u32> {
+    name.strip_prefix(appendfilename)?.strip_prefix('.')?.split_once('.')?.0.parse().ok()
 }

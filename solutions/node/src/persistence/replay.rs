@@ -52,9 +52,12 @@ impl Context<'_> {
         let Stage::Commands(commands) = &mut loading.stage else { return Ok(()) };
         let Commands { decoder, pending, db, transaction, read, whole } = &mut **commands;
         pending.extend_from_slice(bytes);
+        // After a power failure, a file can end in zeros that were never written. So zeros are decoded only
+        // once another byte follows them.
+        let Some(zeros) = bytes.iter().rev().position(|byte| *byte != 0) else { return Ok(()) };
         let (mut used, mut count) = (0, 0);
-        while let Some(first) = pending.get(used) {
-            let (rest, at) = (&pending[used..], *read);
+        while let rest @ [first, ..] = &pending[used..pending.len() - zeros] {
+            let at = *read;
             let malformed = |why: String| LoadError::Format { why, at };
             let length = match first {
                 // An annotation, such as a timestamp.
@@ -63,6 +66,9 @@ impl Context<'_> {
                     None => break,
                 },
                 b'*' => match decoder.decode(rest, &LIMITS) {
+                    Ok(Some(length)) if rest[length - 1] == 0 => {
+                        return Err(malformed("a command ends in zeros".into()));
+                    }
                     Ok(Some(length)) => {
                         let args = decoder.args(rest);
                         if args.is_empty() {

@@ -12,8 +12,10 @@ pub(super) enum Damage {
     Syntax,
 }
 
-/// Checks that `tail` starts with a well-formed command or annotation, which may be cut off at any byte.
-pub(super) fn check(mut tail: &[u8]) -> Result<(), Damage> {
+/// Checks that `tail` starts with a well-formed command or annotation, which may be cut off at any byte and
+/// followed by zeros.
+pub(super) fn check(tail: &[u8]) -> Result<(), Damage> {
+    let mut tail = tail.iter().rposition(|byte| *byte != 0).map_or(tail, |last| &tail[..=last]);
     if tail.starts_with(b"#") {
         let end = tail.iter().position(|byte| *byte == b'\r').unwrap_or(tail.len());
         return skip_line_end(&mut &tail[end..]);

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use core_types::{Frame, Rng};
 use system::compare::alike;
 use system::reply::{bulk, ok};
-use system::topology::each_pair;
-use system::{Kind, Server, ask, both, wait};
+use system::topology::{each_pair, together};
+use system::{Kind, Server, ask, both, newer_or_skip, wait};
 
 const AOF: [&str; 2] = ["--appendonly", "yes"];
 
@@ -17,7 +17,7 @@ fn increment(dir: &Path) -> PathBuf {
     let manifest = wait::find("a manifest", || {
         std::fs::read_to_string(dir.join("appendonlydir/appendonly.aof.manifest")).ok()
     });
-    let last = manifest.lines().rfind(|line| line.ends_with("type i")).expect("an increment");
+    let last = manifest.lines().rfind(|line| line.contains(" type i")).expect("an increment");
     dir.join("appendonlydir").join(last.split(' ').nth(1).expect("its name"))
 }
 
@@ -203,6 +203,48 @@ fn an_aof_with_lf_line_ends_is_refused_as_in_redis() {
         assert_eq!(server.wait_for_exit().code(), Some(1), "{kind:?}");
         assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}");
         assert!(server.log().contains("Bad file format reading the append only file"), "{kind:?}");
+    }
+}
+
+#[test]
+fn a_torn_command_that_ends_in_zeros_is_truncated_as_in_redis() {
+    together([both(), newer_or_skip()].concat(), |&kind| {
+        let mut server = with_one_write(kind);
+        let path = increment(server.dir());
+        let intact = std::fs::read(&path).expect("the file");
+        for torn in
+            ["*", "*2", "*2\r\n$", "*2\r\n$3\r\nDEL\r\n$5", "*2\r\n$3\r\nDEL\r\n$5\r", "*2\r\n$99\r\nD"]
+        {
+            server.kill();
+            std::fs::write(&path, [&intact, torn.as_bytes(), &[0; 16]].concat()).expect("the file");
+            assert!(server.try_restart_with(&AOF), "{torn:?}");
+            assert_eq!(server.run("GET whole"), bulk("1"), "{torn:?}");
+            wait::until("the truncation", || std::fs::read(&path).is_ok_and(|bytes| bytes == intact));
+        }
+    });
+}
+
+#[test]
+fn parts_with_any_number_survive_rewrites_after_their_manifest_is_lost() {
+    let old = ["appendonly.aof.2.base.rdb", "appendonly.aof.3.incr.aof", "appendonly.aof.5.incr.aof"];
+    for appendonly in ["yes", "no"] {
+        let mut server = Server::start(Kind::Ours, &[]);
+        let folder = server.dir().join("appendonlydir");
+        std::fs::create_dir(&folder).expect("the folder");
+        for name in old {
+            std::fs::write(folder.join(name), name).expect("the file");
+        }
+        assert!(server.try_restart_with(&["--appendonly", appendonly]));
+        for _ in 0..5 {
+            server.run("BGREWRITEAOF");
+            server.wait_for_info("aof_rewrite_in_progress", "0");
+            server.shut_down("NOSAVE");
+            assert!(server.try_restart_with(&AOF));
+        }
+        for name in old {
+            assert_eq!(std::fs::read(folder.join(name)).ok(), Some(name.into()), "appendonly {appendonly}");
+            assert!(server.log().contains(&format!("No AOF manifest lists the file {name}")));
+        }
     }
 }
 

@@ -53,8 +53,13 @@ impl Process {
 
     /// Creates a node that has not read its files yet.
     pub(crate) fn new(config: Config, disk: Disk, seed: u64, now: Millis) -> Process {
+        let folder = format!("{}/", config.appenddirname);
+        let mut node = Node::with_files(config, seed, now);
+        node.set_aof_files(
+            disk.files.keys().filter_map(|path| path.strip_prefix(&folder)).map(Into::into).collect(),
+        );
         Process {
-            node: Node::with_files(config, seed, now),
+            node,
             now,
             disk,
             queue: Vec::new(),

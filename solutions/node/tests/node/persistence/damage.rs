@@ -34,6 +34,7 @@ fn an_aof_with_converted_line_ends_is_refused_and_left_unchanged() {
             for annotation in ["", "#TS:1700000000\r\n"] {
                 let converted = format!("{annotation}{set}{set}").replace("\r\n", line_end);
                 assert_refused(&format!("{intact}{converted}"), "does not end with CR LF");
+                assert_refused(&format!("{intact}{converted}\0\0"), "does not end with CR LF");
             }
         }
     }
@@ -45,6 +46,16 @@ fn an_aof_with_converted_line_ends_is_refused_and_left_unchanged() {
 fn a_tail_that_cannot_begin_a_command_is_refused_and_left_unchanged() {
     for tail in ["* notes", "*-", "*3x", "*3\r\nSET a 1\n", "*3\r\n$x", "*3\r\n$\r", "*3\r\n$2\r\nSET"] {
         assert_refused(&(command(&["SET", "a", "1"]) + tail), "at byte 27");
+    }
+}
+
+#[test]
+fn zeros_that_do_not_end_a_torn_command_are_refused_and_left_unchanged() {
+    let set = command(&["SET", "a", "1"]);
+    assert_refused("\0\0", "at byte 0");
+    assert_refused(&format!("{set}\0\0"), "at byte 27");
+    for cut in 0..set.len() {
+        assert_refused(&[&set, &set[..cut], &"\0".repeat(set.len() - cut), &set].concat(), "at byte 27");
     }
 }
 
@@ -60,12 +71,17 @@ fn an_aof_that_is_cut_at_any_byte_loads_every_complete_write() {
     for seed in 0..4 {
         let rng = &mut Rng::new(seed);
         let transaction = [command(&["MULTI"]), random_push(rng), random_push(rng), command(&["EXEC"])];
+        let ends = [1, 2, 3].map(|count| transaction[..count].concat());
         let mut units = [random_push(rng), "#TS:1700000000\r\n".into(), transaction.concat()];
         units.rotate_left(seed as usize % 3);
         let mut complete = String::new();
         for unit in units {
-            for cut in 0..unit.len() {
-                let text = [&complete, &unit[..cut]].concat();
+            for (cut, zeros) in (0..unit.len()).flat_map(|cut| [(cut, 0), (cut, 1), (cut, 4096)]) {
+                let is_between_commands = cut == 0 || ends.iter().any(|end| unit[..cut] == *end);
+                if zeros > 0 && is_between_commands {
+                    continue;
+                }
+                let text = [&complete, &unit[..cut], &"\0".repeat(zeros)].concat();
                 let mut process = Process::start(append_only(), with_increment(&text));
                 assert_eq!(process.exit, None, "seed {seed}, {text:?}: {:#?}", process.log);
                 assert_eq!(process.disk.text(INCREMENT), complete, "seed {seed}, {text:?}");
