@@ -20,65 +20,60 @@ fn rust_files(folder: &Path) -> Vec<PathBuf> {
     files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
 }
 
-/// The workspace crates that the crate in `folder` depends on. Dev-dependencies are not included.
+/// The name and folder of each crate that other crates can depend on.
+fn workspace_crates() -> BTreeMap<String, String> {
+    let manifest = read("Cargo.toml");
+    let entries = manifest.lines().filter_map(|line| line.split_once(" = { path = \""));
+    entries.map(|(name, rest)| (name.into(), rest.split('"').next().unwrap().into())).collect()
+}
+
+/// The folders of the workspace crates that a crate or its build script depends on, on any platform.
 fn dependencies(folder: &str) -> Vec<String> {
-    let manifest = read(Path::new(folder).join("Cargo.toml"));
-    let own = manifest.split("\n[dependencies]\n").nth(1).unwrap_or_default();
-    let own = own.split("\n[").next().unwrap_or_default();
-    let ours = read("Cargo.toml");
-    let is_ours = |name: &&str| ours.contains(&format!("\n{name} = {{ path = "));
-    let names = own.lines().filter_map(|line| line.split(['.', ' ', '=']).next());
-    names.filter(is_ours).map(str::to_owned).collect()
+    let (manifest, crates) = (read(Path::new(folder).join("Cargo.toml")), workspace_crates());
+    let tables = manifest.split("\n[").filter_map(|table| table.split_once("dependencies]\n"));
+    let lines = tables.filter(|(kind, _)| !kind.ends_with("dev-")).flat_map(|(_, lines)| lines.lines());
+    lines.filter_map(|line| crates.get(line.split(['.', ' ', '=']).next()?).cloned()).collect()
+}
+
+/// The folders of all crates in and below `folder`.
+fn crates_below(folder: &str) -> Vec<String> {
+    let entries = fs::read_dir(root().join(folder)).into_iter().flatten();
+    let below =
+        entries.flat_map(|entry| crates_below(&format!("{folder}/{}", entry.unwrap().file_name().display())));
+    below.chain(root().join(folder).join("Cargo.toml").exists().then(|| folder.into())).collect()
+}
+
+/// The order in `ARCHITECTURE.md`, for the folders of crates.
+fn may_depend(user: &str, used: &str) -> bool {
+    let order = ["server", "server/processes", "sim", "sim/trace", "proxy", "node"];
+    let rank = |folder: &str| {
+        order.iter().position(|name| folder == format!("solutions/{name}")).unwrap_or(order.len())
+    };
+    match used {
+        // `kit` has sockets, so only whole programs may use it.
+        _ if user.ends_with("from-scratch") => used == "labs/given/kit",
+        "labs/given/core" => true,
+        "labs/given/design" | "labs/given/drill" => {
+            !["solutions/node", "solutions/keyspace", "solutions/bus"].contains(&user)
+        }
+        "labs/course/lessons" | "labs/course/regions" => user == "solutions/switch",
+        _ if used.starts_with("labs/lab-") => user == "solutions/node",
+        _ => used.starts_with("solutions/") && rank(user) < rank(used),
+    }
 }
 
 #[test]
 fn crates_depend_only_on_lower_layers() {
-    // `switch` is a copy of the solutions, with their known wrong answers.
-    let decisions = |name: &str| {
-        name.starts_with("solution-") || name.starts_with("lab-") || ["safeguards", "switch"].contains(&name)
-    };
-    let shared = ["core-types"];
-    // The crates that a lab, and therefore its solution, may depend on.
-    let given = ["core-types", "design", "drill"];
-    let chapters = [
-        "wire",
-        "one-replica",
-        "offsets",
-        "trees",
-        "watching",
-        "failover",
-        "sharding",
-        "gossip",
-        "redirection",
-        "election",
-        "running-it",
-        "fix-the-bug",
-        "safeguards",
-    ];
-    for chapter in chapters {
-        let allowed = |name: &String| given.contains(&name.as_str());
-        let others: Vec<String> =
-            dependencies(&format!("solutions/{chapter}")).into_iter().filter(|name| !allowed(name)).collect();
-        assert!(others.is_empty(), "solutions/{chapter} decides without {others:?}");
-    }
-    for entry in fs::read_dir(root().join("labs")).expect("there are labs") {
-        let name = entry.expect("a folder").file_name().into_string().expect("a plain name");
-        if name.starts_with("lab-") {
-            let others = dependencies(&format!("labs/{name}"));
-            // `kit` has sockets, so only whole programs may use it.
-            let given = if name == "lab-12-from-scratch" { &["kit"][..] } else { &given };
-            let allowed = |name: &String| given.contains(&name.as_str());
-            assert!(others.iter().all(allowed), "labs/{name} is built with {others:?}");
+    let labs = fs::read_dir(root().join("labs")).expect("there are labs");
+    let labs = labs.map(|entry| format!("labs/{}", entry.unwrap().file_name().display()));
+    for user in labs.filter(|folder| folder.starts_with("labs/lab-")).chain(crates_below("solutions")) {
+        for used in dependencies(&user) {
+            assert!(may_depend(&user, &used), "{user} depends on {used}");
         }
     }
-    for (folder, allowed) in
-        [("keyspace", &shared[..]), ("bus", &shared[..]), ("node", &["core-types", "keyspace", "bus"][..])]
-    {
-        for name in dependencies(&format!("solutions/{folder}")) {
-            let is_allowed = allowed.contains(&name.as_str()) || (folder == "node" && decisions(&name));
-            assert!(is_allowed, "solutions/{folder} is built with {name}");
-        }
-    }
+    // A build dependency, and a dependency on one platform.
+    assert!(dependencies("solutions/switch").contains(&"labs/course/regions".into()));
+    assert!(dependencies("solutions/server").contains(&"solutions/server/processes".into()));
 }
 
 /// The top-level modules of `node`, each with the other modules that it uses.
