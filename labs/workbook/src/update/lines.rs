@@ -1,12 +1,14 @@
-//! A three-way merge of lines that leaves no conflict for the learner to resolve.
+//! A three-way merge of a lab's file that leaves no conflict for the learner to resolve.
 //!
-//! Git reports a conflict when two edits are next to each other. Here they conflict only if they change the
-//! same line. The release's version then wins, because the tests and the node depend on it. If both sides
-//! added lines at the same place, all are kept.
+//! Git reports a conflict when two edits are next to each other, but answers may need the learner's helpers
+//! and derives. So here an edit conflicts only if the release changes the same lines, or deletes the code
+//! that the edit belongs to. The release's version then wins, because the tests and the node depend on it.
 
 use std::ops::Range;
 
 use diffy::{DiffOptions, Line};
+
+use crate::code::function;
 
 /// The merged text, and the learner's lines that were dropped.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -16,6 +18,7 @@ pub(super) struct Merged {
 }
 
 /// Replaces a range of the base's lines. The range of an insertion is empty.
+#[derive(PartialEq)]
 struct Edit<'t> {
     range: Range<usize>,
     lines: Vec<&'t str>,
@@ -27,20 +30,28 @@ pub(super) fn merge(base: &str, learners: &str, release: &str) -> Merged {
     let [base, learners, release] =
         [base, learners, release].map(|text| text.lines().flat_map(|line| [line, "\n"]).collect::<String>());
     let released = edits(&base, &release);
+    let [old, new] = [&base, &release].map(|text| Vec::from_iter(text.lines().map(str::trim)));
+    let mut own = edits(&base, &learners);
+    own.retain(|edit| !released.contains(edit));
+    // Edits of one function may depend on each other, so they are dropped together.
+    let conflicts = own.iter().filter(|edit| edit.range_in_release(&released, &old, &new).is_none());
+    let functions = Vec::from_iter(conflicts.filter_map(|edit| edit.enclosing_function(&old)));
     let (mut kept, mut dropped) = (Vec::new(), Vec::new());
-    for mut edit in edits(&base, &learners) {
+    for mut edit in own {
         let nearby = released.iter().filter(|other| edit.touches(other));
         let given = Vec::from_iter(nearby.flat_map(|other| other.lines.iter().copied()));
-        if edit.range.is_empty() {
-            remove_duplicates(&mut edit.lines, &given);
-        } else if released.iter().any(|other| edit.overlaps(other)) {
-            let own = edit.lines.iter().filter(|line| !given.contains(line)).map(|line| line.trim());
-            dropped.extend(own.filter(|line| !line.is_empty()).map(str::to_string));
+        let is_intact = edit.enclosing_function(&old).is_none_or(|line| !functions.contains(&line));
+        let Some(range) = edit.range_in_release(&released, &old, &new).filter(|_| is_intact) else {
+            let lines = edit.lines.iter().filter(|line| !given.contains(line)).map(|line| line.trim());
+            dropped.extend(lines.filter(|line| !line.is_empty()).map(str::to_string));
             continue;
+        };
+        if range.is_empty() {
+            remove_duplicates(&mut edit.lines, &given);
         }
-        kept.push(edit);
+        kept.push(Edit { range, ..edit });
     }
-    Merged { text: apply(&base, released.into_iter().chain(kept).collect()), dropped }
+    Merged { text: apply(&release, kept), dropped }
 }
 
 /// The edits that turn `base` into `changed`.
@@ -69,8 +80,39 @@ fn edits<'t>(base: &str, changed: &'t str) -> Vec<Edit<'t>> {
 }
 
 impl Edit<'_> {
-    fn overlaps(&self, other: &Self) -> bool {
-        self.range.start < other.range.end && other.range.start < self.range.end
+    /// Where this edit of the `old` lines belongs in the `new` ones, or `None` if it conflicts.
+    fn range_in_release(&self, released: &[Self], old: &[&str], new: &[&str]) -> Option<Range<usize>> {
+        let Range { start, end } = self.range;
+        let annotates = start == end && self.lines.iter().all(|line| is_annotation(line));
+        let annotated = (start..old.len()).find(|&line| annotates && !old[line].starts_with(['/', '#']));
+        // A new item, such as a helper, does not depend on the lines around it.
+        let is_item = start == end && !annotates && self.enclosing_function(old).is_none();
+        let mut at = start;
+        for Edit { range, lines } in released {
+            let overlaps = start < range.end && range.start < end;
+            let is_orphaned = lines.is_empty() && annotated.is_some_and(|line| range.contains(&line));
+            if (overlaps && !is_item) || is_orphaned {
+                return None;
+            } else if overlaps || range.end <= start {
+                at = at + lines.len() - (range.end.min(start) - range.start);
+            }
+        }
+        let old_scope = scope(&old[..start]);
+        let is_adjacent = released.iter().any(|other| self.touches(other));
+        if is_item && is_adjacent {
+            let follows_annotation = |at: usize| new[..at].last().is_some_and(|line| is_annotation(line));
+            at = (at..=new.len())
+                .find(|&at| scope(&new[..at]).len() <= old_scope.len() && !follows_annotation(at))?;
+        }
+        // If the lines around the edit are unchanged, a function with another name has only been renamed.
+        let new_scope = scope(&new[..at]);
+        let fits = if is_adjacent { new_scope == old_scope } else { new_scope.len() == old_scope.len() };
+        fits.then_some(at..at + self.range.len())
+    }
+
+    /// The first line of the function in which this edit starts.
+    fn enclosing_function(&self, base: &[&str]) -> Option<usize> {
+        open_blocks(&base[..self.range.start]).into_iter().find(|line| function(base[*line]).is_some())
     }
 
     fn touches(&self, other: &Self) -> bool {
@@ -85,6 +127,27 @@ impl Edit<'_> {
         let code = self.lines.split_off(if middle == start { 0 } else { comments(&self.lines) });
         [Edit { range: start..middle, lines: self.lines }, Edit { range: middle..end, lines: code }]
     }
+}
+
+/// Whether a line is an attribute or documentation, which belongs to the item below it.
+fn is_annotation(line: &str) -> bool {
+    line.trim().starts_with("#[") || line.trim().starts_with("///")
+}
+
+/// The first line of each block that is open after these trimmed lines of a starter, which rustfmt laid out.
+fn open_blocks(lines: &[&str]) -> Vec<usize> {
+    let mut open = Vec::new();
+    for (index, line) in lines.iter().enumerate().filter(|(_, line)| !line.starts_with("//")) {
+        let closed = open.pop_if(|_| line.starts_with(['}', ')', ']']));
+        open.extend(line.ends_with(['{', '(', '[']).then_some(closed.unwrap_or(index)));
+    }
+    open
+}
+
+/// Identifies the open blocks: a function by its name, and others by their keyword, since types get renamed.
+fn scope<'t>(lines: &[&'t str]) -> Vec<Option<&'t str>> {
+    let keyword = |line: &'t str| line.split([' ', '<', '(']).find(|word| !word.starts_with("pub"));
+    open_blocks(lines).into_iter().map(|at| function(lines[at]).or_else(|| keyword(lines[at]))).collect()
 }
 
 /// Removes from the learner's `added` lines what the release has `given` at the same place.

@@ -37,17 +37,16 @@ pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -
     merged
 }
 
-/// A three-way merge of a file outside of the labs. Returns `None` for a binary file, and if the result is
-/// likely to stop `cargo workbook` from building.
-pub(super) fn merge_other(path: &Path, base: &[u8], learners: &[u8], release: &[u8]) -> Option<Merged> {
+/// An ordinary three-way merge of a file outside of the labs. Returns `None` for a conflict or a binary file,
+/// and if Cargo may reject the result.
+pub(super) fn merge_other(path: &Path, base: &[u8], learners: &[u8], release: &[u8]) -> Option<String> {
     let text = |bytes| str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    let merged = lines::merge(text(base)?, text(learners)?, text(release)?);
+    let merged = diffy::merge(text(base)?, &crate::source::text(learners), text(release)?).ok()?;
     let is_usable = match path.extension().and_then(|extension| extension.to_str()) {
         // Cargo adds the learner's dependencies to the release's lock file at the next build.
         Some("lock") => false,
         // Both sides may have added the same key.
-        Some("toml") => toml::from_str::<toml::Table>(&merged.text).is_ok(),
-        Some("rs") => merged.dropped.is_empty(),
+        Some("toml") => toml::from_str::<toml::Table>(&merged).is_ok(),
         _ => true,
     };
     is_usable.then_some(merged)
@@ -141,11 +140,10 @@ mod tests {
 
     #[test]
     fn a_merge_that_would_break_the_build_is_rejected() {
-        let merge = |path, base, learners| merge_other(Path::new(path), base, learners, b"a = 1\n");
-        assert!(merge("config.toml", b"", b"b = 2\n").is_some());
-        assert_eq!(merge("config.toml", b"", b"a = 2\n"), None);
-        assert_eq!(merge("Cargo.lock", b"", b"b = 2\n"), None);
-        assert_eq!(merge("lib.rs", b"a = 0\n", b"a = 2\n"), None);
-        assert_eq!(merge("engine.wasm", b"", b"\0asm"), None);
+        let merge = |path, learners| merge_other(Path::new(path), b"#\n", learners, b"a = 1\n#\n");
+        assert!(merge("config.toml", b"#\nb = 2\n").is_some());
+        assert_eq!(merge("config.toml", b"#\na = 2\n"), None);
+        assert_eq!(merge("Cargo.lock", b"#\nb = 2\n"), None);
+        assert_eq!(merge_other(Path::new("engine.wasm"), b"\0\n", b"\0\nb\n", b"a\n\0\n"), None);
     }
 }

@@ -158,13 +158,9 @@ fn other_file(
         plan.back_up(path, REPLACED);
         return Some(release.clone());
     };
-    if merged.dropped.is_empty() {
-        plan.keep.insert(path.to_path_buf());
-        plan.preserved.push(path.to_path_buf());
-    } else {
-        plan.back_up(path, "has the release's version of lines that you also changed");
-    }
-    Some(File { bytes: merged.text.into_bytes(), executable: release.executable })
+    plan.keep.insert(path.to_path_buf());
+    plan.preserved.push(path.to_path_buf());
+    Some(File { bytes: merged.into_bytes(), executable: release.executable })
 }
 
 /// Whether the learner has changed a file. In a handout, sealed files always differ from the release.
@@ -257,17 +253,11 @@ fn lab_file(
         let merged = merge(&source.base, &source.learners, &given.folded, source.answered);
         if let Ok(text) = answers::unfold(&merged.text, &regions, body) {
             for line in merged.dropped {
-                plan.notes.push(format!(
-                    "{}: the release has another version of a line that you changed; yours was `{line}`",
-                    repo::slashes(path)
-                ));
+                plan.back_up(path, &format!("loses your line `{line}`, which conflicts with the release"));
             }
             return Ok(text);
         }
-        plan.notes.push(format!(
-            "{}: your changes outside of the exercises could not be merged; they are in the backup",
-            repo::slashes(path)
-        ));
+        plan.back_up(path, "loses your changes outside of the exercises, which could not be merged");
     }
     answers::unfold(&given.folded, &regions, body).with_context(|| path.display().to_string())
 }

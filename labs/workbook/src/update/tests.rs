@@ -1,6 +1,7 @@
 //! End-to-end updates of small workbooks, with and without git.
 
 mod git_states;
+mod given_code;
 mod other_files;
 
 use std::fs;

@@ -5,12 +5,12 @@ use super::*;
 const LIST: &str = "remote/tests/releases/releases.toml";
 
 impl World {
-    fn remote_tree(&self) -> Tree {
+    pub(super) fn remote_tree(&self) -> Tree {
         Tree::of_folder(&self.path("remote")).expect("a release")
     }
 
     /// Records the remote's files as a release, as an author does before working on the next one.
-    fn record_release(&self, name: &str) {
+    pub(super) fn record_release(&self, name: &str) {
         let bytes = Base::of_tree(String::new(), &self.remote_tree()).record().packed().expect("a record");
         let path = self.path(&format!("remote/tests/releases/{name}/starters.tar.gz"));
         tree::File { bytes, executable: false }.write(&path).expect("a file");
@@ -19,7 +19,7 @@ impl World {
     }
 
     /// Updates a folder as a program does that has the remote's files embedded.
-    fn update_from_program(&self, folder: &str) {
+    pub(super) fn update_from_program(&self, folder: &str) {
         let release = Release { tree: self.remote_tree(), commit: None, up_to_date: String::new() };
         let repo = Repo::open(&self.path(folder)).expect("a workbook");
         update_to(&repo, Git::of(&repo.root).as_ref(), &release, false).expect("an update");
@@ -37,29 +37,54 @@ fn committed_changes_survive_successive_updates() {
     world.commit("mine");
     world.update().expect("an update");
     assert_eq!(world.read("mine/README.md"), "Mine\nTwo\nThree\n");
-    world.write("remote/.gitignore", "/target\n/progress.toml\n/new\n");
-    for line in ["New", "Two"] {
-        world.write("remote/README.md", &format!("One\n{line}\nThree\n"));
+    world.write("remote/.gitignore", "/new\n/target\n/progress.toml\n");
+    for line in ["New", "Three"] {
+        world.write("remote/README.md", &format!("One\nTwo\n{line}\n"));
         world.commit("remote");
         world.update().expect("an update");
-        assert_eq!(world.read("mine/README.md"), format!("Mine\n{line}\nThree\n"));
+        assert_eq!(world.read("mine/README.md"), format!("Mine\nTwo\n{line}\n"));
         assert_eq!(world.git("mine", &["status", "--short"]), "");
     }
-    assert_eq!(world.read("mine/.gitignore"), "/target\n/progress.toml\n/new\n/mine\n");
+    assert_eq!(world.read("mine/.gitignore"), "/new\n/target\n/progress.toml\n/mine\n");
     let differences = world.git("mine", &["diff", "--name-only", "FETCH_HEAD", "--", ":!link"]);
     assert_eq!(differences, ".gitignore\nCargo.lock\nREADME.md");
 }
 
 #[test]
-fn the_release_wins_only_the_lines_that_both_changed() {
+fn a_file_with_a_conflict_is_backed_up_and_replaced() {
     let world = World::new();
     world.write("mine/README.md", "Mine\nTwo\nAlso mine\n");
     world.write("remote/README.md", "New\nTwo\nThree\n");
     world.commit("remote");
     world.update().expect("an update");
-    assert_eq!(world.read("mine/README.md"), "New\nTwo\nAlso mine\n");
+    assert_eq!(world.read("mine/README.md"), "New\nTwo\nThree\n");
     assert_eq!(world.read("mine/progress-backup/001/README.md"), "Mine\nTwo\nAlso mine\n");
-    assert_eq!(world.git("mine", &["status", "--short"]), "M README.md");
+    assert_eq!(world.git("mine", &["status", "--short"]), "");
+}
+
+#[test]
+fn a_line_in_a_function_that_the_release_deletes_is_a_conflict() {
+    let world = World::new();
+    world.write("remote/tests/new.rs", "fn a() {}\nfn b() {\n}\n");
+    world.commit("remote");
+    world.update().expect("an update");
+    let mine = "fn a() {}\nfn b() {\n    let debug = 1;\n}\n";
+    world.write("mine/tests/new.rs", mine);
+    world.write("remote/tests/new.rs", "fn a() {}\n");
+    world.commit("remote");
+    world.update().expect("an update");
+    assert_eq!(world.read("mine/tests/new.rs"), "fn a() {}\n");
+    assert_eq!(world.read("mine/progress-backup/001/tests/new.rs"), mine);
+}
+
+#[test]
+fn windows_line_endings_and_a_byte_order_mark_are_not_conflicts() {
+    let world = World::new();
+    world.write("mine/README.md", "\u{feff}One\r\nTwo\r\nMine\r\n");
+    world.write("remote/README.md", "New\nTwo\nThree\n");
+    world.commit("remote");
+    world.update().expect("an update");
+    assert_eq!(world.read("mine/README.md"), "New\nTwo\nMine\n");
 }
 
 #[test]
