@@ -36,21 +36,28 @@ fn stored(root: &Path) -> Option<Base> {
 
 /// The base of the files that `read` returns: those in `root`, or those of its last commit.
 pub(super) fn find(root: &Path, git: Option<&Git>, release: &Release, read: Read<'_>) -> Result<Base> {
-    let known = known_releases(read).unwrap_or_default();
+    let known = known_releases(read);
     if let (Some(git), Some(commit)) = (git, &release.commit)
         && let Some(ancestor) = git.merge_base(&git.head()?, commit)
     {
         let tree = git.tree(&ancestor)?;
-        // The files are newer than the history after an update from the release embedded in a program.
-        if !known.is_after(&Releases::of(&tree)?) {
-            return Ok(with_originals(ancestor.chars().take(7).collect(), tree, read));
+        let listed = Releases::of(&tree)?;
+        // The files are newer than the history after an update from the release embedded in a program, and
+        // older after `git revert` of an update.
+        if known.as_ref().is_none_or(|known| !known.is_after(&listed) && !listed.is_after(known)) {
+            return Ok(with_originals(Base::of_tree(ancestor.chars().take(7).collect(), &tree), tree, read));
         }
     }
+    let known = known.unwrap_or_default();
     // The record is outdated if the files have been replaced since, for example by `git reset`.
-    match stored(root) {
-        Some(base) if Releases::of(&base.texts)? == known => Ok(base),
-        _ => recognised(&release.tree, read),
-    }
+    let base = match stored(root) {
+        Some(base) if Releases::of(&base.texts)? == known => base,
+        _ => recognised(&release.tree, read)?,
+    };
+    // A release lists only earlier ones, so the next entry names the copy's own commit.
+    let tree =
+        Releases::of(&release.tree)?.all.get(known.all.len()).and_then(|own| git?.tree(&own.commit).ok());
+    Ok(with_originals(base, tree.unwrap_or_default(), read))
 }
 
 /// The copy's own list of releases, which shows how old its files are.
@@ -59,9 +66,9 @@ fn known_releases(read: Read<'_>) -> Option<Releases> {
 }
 
 /// A base that also has the original of each file that the learner has changed or deleted, for merging.
-fn with_originals(name: String, mut tree: Tree, read: Read<'_>) -> Base {
-    let mut base = Base::of_tree(name, &tree);
+fn with_originals(mut base: Base, mut tree: Tree, read: Read<'_>) -> Base {
     tree.0.retain(|path, file| read(path).as_ref() != Some(&file.bytes));
+    tree.0.retain(|path, file| base.sums.get(path) == Some(&checksum(&file.bytes)));
     base.texts.0.extend(tree.0);
     base
 }

@@ -119,10 +119,10 @@ impl Git {
         let base = self.merge_base(&head, release);
         let next = if base.as_ref() == Some(&head) {
             release.to_string()
-        } else if base.as_deref() == Some(release) {
-            head.clone()
         } else {
-            self.merge(&head, release, &plan(&self.tree(&head)?)?)?
+            let plan = plan(&self.tree(&head)?)?;
+            let is_merged = base.as_deref() == Some(release) && plan.write.0.is_empty();
+            if is_merged { head.clone() } else { self.merge(&head, release, &plan)? }
         };
         self.output_of(&["update-ref", "-m", "workbook: update", "HEAD", &next, &head])?;
         // Reset the index to the new commit, so that uncommitted work stays uncommitted.

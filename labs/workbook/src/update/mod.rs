@@ -81,6 +81,9 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> 
     let plan = plan::plan(&files, &base, handout.is_some(), &read)?;
     if plan.write.0.is_empty() && plan.remove.is_empty() && unfinished.is_none() {
         say!("  {}", release.up_to_date);
+        for path in plan.preserved.iter().map(|path| repo::here().show(path)) {
+            say!("  {path} differs from the release, because you have edited or reverted it.");
+        }
         return Ok(());
     }
     print_plan(&base, &since, &plan, check);
@@ -128,7 +131,7 @@ fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
         // The remote may be the learner's own fork, which is never updated.
         let is_behind = |carried: &Tree| anyhow::Ok(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
         if !carried.as_ref().map(is_behind).transpose()?.unwrap_or(false) {
-            let mut up_to_date = format!("{} has nothing newer.", git.describe(&remote));
+            let mut up_to_date = format!("{} has no new commits.", git.describe(&remote));
             if remote != "upstream" {
                 up_to_date += " If that is your own fork, add the workbook's repository and update again: \
                                git remote add upstream URL";

@@ -3,6 +3,7 @@
 mod git_states;
 mod given_code;
 mod other_files;
+mod reverts;
 
 use std::fs;
 use std::path::PathBuf;
@@ -146,7 +147,7 @@ fn the_up_to_date_message_names_the_remote() {
     let origin = message().expect("a release");
     assert!(origin.starts_with("origin (") && origin.ends_with("git remote add upstream URL"), "{origin}");
     world.git("mine", &["remote", "rename", "origin", "upstream"]);
-    assert!(message().expect("a release").ends_with("remote) has nothing newer."));
+    assert!(message().expect("a release").ends_with("remote) has no new commits."));
     world.git("mine", &["remote", "set-url", "upstream", "https://token@localhost/workbook"]);
     assert_eq!(
         Git::of(&root).expect("a clone").describe("upstream"),
