@@ -6,7 +6,9 @@ use std::process::{Child, Command};
 use system::cluster::{as_seen_by, manage, try_manage};
 use system::peer::{record_packet, replay_packet};
 use system::topology::together;
-use system::{Cluster, Kind, Server, both, bounded, free_port, ha_cli, redis_tool_or_skip, wait};
+use system::{
+    Cluster, Kind, Server, both, bounded, free_port, ha_cli, newer_or_skip, redis_tool_or_skip, wait,
+};
 
 /// Runs `ha-cli --cluster …`, which must succeed, and returns its output.
 pub(crate) fn succeed(line: &str) -> String {
@@ -242,7 +244,10 @@ fn resharding(nodes: &Cluster) -> Child {
 
 #[test]
 fn cluster_fix_repairs_a_killed_reshard() {
-    each_kind(|kind, _| {
+    if redis_tool_or_skip("redis-cli").is_none() {
+        return;
+    }
+    together(both().into_iter().chain(newer_or_skip()), |&kind| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let first = nodes.address(0);
         write(&nodes, 2000);

@@ -5,12 +5,25 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 use core_types::Frame;
+use system::cluster::as_seen_by;
+use system::peer::{record_packet, replay_packet};
 use system::reply::bulk;
-use system::{Cluster, Kind, bounded, ha_cli};
+use system::topology::together;
+use system::{Cluster, Kind, both, bounded, ha_cli, newer_or_skip, redis_tool_or_skip, wait};
 
 use crate::cli_cluster::{each_kind, fail, feed, run, succeed};
 
 const SEARCH: &str = "--cluster-search-multiple-owners";
+
+fn valkey_or_skip() -> Option<Kind> {
+    newer_or_skip().into_iter().find(|kind| *kind == Kind::Valkey)
+}
+
+/// Like [`each_kind`], and with Valkey, whose importing nodes can take a slot by themselves.
+fn each_kind_and_valkey(scenario: impl Fn(Kind, &Path) + Sync) {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    together(both().into_iter().chain(valkey_or_skip()), |kind| scenario(*kind, &real));
+}
 
 /// A slot of the first master, in which a test sets up a fault.
 struct Scene<'a> {
@@ -52,6 +65,13 @@ impl Scene<'_> {
         }
     }
 
+    /// Unassigns the slot on every master. Gossip may already have done so on some.
+    fn uncover(&self) {
+        for server in &self.nodes.servers {
+            server.run(&format!("CLUSTER DELSLOTS {}", self.slot));
+        }
+    }
+
     fn ask(&self, at: usize, command: &str) -> Frame {
         let mut client = self.nodes.servers[at].client();
         client.ok("ASKING");
@@ -73,6 +93,11 @@ impl Scene<'_> {
     }
 }
 
+/// Each master's own slots and flags.
+fn claims(nodes: &Cluster) -> Vec<Vec<String>> {
+    nodes.servers.iter().map(|server| as_seen_by(server, server).expect("it knows itself").slots).collect()
+}
+
 fn set_acl(nodes: &Cluster, rule: &str) {
     nodes.servers.iter().for_each(|server| server.ok(&format!("ACL SETUSER default {rule}")));
 }
@@ -80,7 +105,7 @@ fn set_acl(nodes: &Cluster, rule: &str) {
 /// A refused `MIGRATE` stops `fix` at the moment when the keys would start to move.
 #[test]
 fn fix_lets_no_master_answer_for_keys_that_it_lacks() {
-    each_kind(|kind, _| {
+    each_kind_and_valkey(|kind, _| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let fix = format!("fix {}", nodes.address(0));
         // Either side may have more keys, and the target may have lost its flag or failed over.
@@ -106,30 +131,91 @@ fn fix_lets_no_master_answer_for_keys_that_it_lacks() {
     });
 }
 
-/// The cluster is down, and refuses to move the keys of one slot until the other has an owner too.
+/// The cluster is down, and refuses to move the keys of one slot until the others have an owner too.
 #[test]
 fn fix_collects_the_keys_of_uncovered_slots_before_it_assigns_them() {
     each_kind(|kind, _| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
-        let scenes: Vec<Scene> = scenes(&nodes).take(2).collect();
+        let all: Vec<Scene> = scenes(&nodes).take(4).collect();
+        let [scenes @ .., whole, owned] = &all[..] else { unreachable!() };
         scenes.iter().for_each(|scene| scene.spread([1, 2, 1]));
-        for server in &nodes.servers {
-            server.run(&format!("CLUSTER DELSLOTS {} {}", scenes[0].slot, scenes[1].slot));
-        }
+        whole.spread([1, 0, 0]);
+        scenes.iter().chain([whole]).for_each(Scene::uncover);
+        // The second master cannot learn the owner of these two slots while it is importing them.
+        nodes.servers[1].ok(&format!("CLUSTER DELSLOTS {}", owned.slot));
+        whole.flag(1, "IMPORTING", 0);
+        owned.flag(1, "IMPORTING", 0);
         set_acl(&nodes, "-migrate");
         let (text, succeeded) = feed(&["--cluster", "fix", &nodes.address(0)], "yes\n");
         assert!(!succeeded && text.contains("NOPERM"), "{text}");
         nodes.wait_until_up();
+        assert!(text.contains("remain open"), "{text}");
         scenes.iter().for_each(|scene| scene.assert_no_key_is_denied(&[0, 1, 2]));
         set_acl(&nodes, "+migrate");
         succeed(&format!("fix {}", nodes.address(0)));
         scenes.iter().for_each(|scene| assert_eq!(scene.counts(), [0, 4, 0]));
+        assert_eq!(whole.counts(), [1, 0, 0]);
+    });
+}
+
+#[test]
+fn on_valkey_fix_refuses_a_split_uncovered_slot_before_any_change() {
+    let Some(valkey) = valkey_or_skip() else { return };
+    let nodes = Cluster::masters(&[valkey; 3], &[]);
+    let scenes: Vec<Scene> = scenes(&nodes).take(2).collect();
+    let split = &scenes[1];
+    split.spread([1, 2, 1]);
+    scenes.iter().for_each(Scene::uncover);
+    let before = claims(&nodes);
+    let fix = || feed(&["--cluster", "fix", &nodes.address(0), SEARCH], "yes\nyes\n");
+    let (text, succeeded) = fix();
+    assert!(!succeeded && text.contains("has no single owner"), "{text}");
+    assert_eq!(claims(&nodes), before);
+
+    // Follow the advice in the message.
+    let commands: Vec<&str> = text.split('`').filter(|part| part.starts_with("CLUSTER ")).collect();
+    let [stable, delete, add, bump] = commands[..] else { panic!("{text}") };
+    for server in &nodes.servers {
+        server.ok(stable);
+        server.run(delete);
+    }
+    nodes.servers[0].ok(add);
+    nodes.servers[0].run(bump);
+    nodes.wait_until_agreed();
+    let (text, succeeded) = fix();
+    assert!(succeeded, "{text}");
+    assert_eq!(split.counts(), [0, 4, 0]);
+}
+
+/// A refused `MIGRATE` stops `fix` while the third master is importing, and the packet arrives then.
+#[test]
+fn a_late_packet_of_the_target_does_not_give_the_slot_to_a_third_master() {
+    each_kind_and_valkey(|kind, _| {
+        let nodes = Cluster::masters(&[kind; 3], &[]);
+        let (fix, third) = (format!("fix {}", nodes.address(0)), &nodes.servers[2]);
+        let scene = scenes(&nodes).next().expect("a slot");
+        scene.spread([3, 1, 1]);
+        scene.flag(1, "IMPORTING", 0);
+        scene.flag(0, "MIGRATING", 1);
+        // Valkey would ignore the packet if the target's epoch rose afterwards.
+        nodes.servers[1].run("CLUSTER BUMPEPOCH");
+        let packet = record_packet(&nodes.servers[1]);
+        third.ok("ACL SETUSER default -migrate");
+        fail(&fix, "NOPERM");
+        let meets = || third.cluster_info("cluster_stats_messages_meet_received");
+        let (before, received) = (claims(&nodes), meets());
+        replay_packet(&packet, third);
+        wait::until("the late packet to arrive", || meets() != received);
+        assert_eq!(claims(&nodes), before);
+        third.ok("ACL SETUSER default +migrate");
+        succeed(&fix);
+        assert_eq!(scene.counts(), [0, 5, 0]);
     });
 }
 
 #[test]
 fn check_finds_stranded_keys_as_redis_cli_does_and_fix_collects_them() {
-    each_kind(|kind, real| {
+    each_kind_and_valkey(|kind, real| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let cases = [([2, 1, 0], [3, 0, 0]), ([0, 1, 0], [0, 1, 0]), ([1, 1, 2], [0, 0, 4])];
         scenes(&nodes).zip(cases).for_each(|(scene, (before, _))| scene.spread(before));
@@ -144,7 +230,7 @@ fn check_finds_stranded_keys_as_redis_cli_does_and_fix_collects_them() {
 
 #[test]
 fn fix_closes_slots_as_redis_cli_does() {
-    each_kind(|kind, real| {
+    each_kind_and_valkey(|kind, real| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         // The keys on each master, the importing masters, and the target in the owner's flag.
         let cases: [([i64; 3], &[usize], Option<usize>); 5] = [
@@ -176,7 +262,7 @@ fn fix_closes_slots_as_redis_cli_does() {
 
 #[test]
 fn a_key_on_two_masters_is_overwritten_only_if_the_values_are_equal() {
-    each_kind(|kind, real| {
+    each_kind_and_valkey(|kind, real| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let fix = format!("fix {}", nodes.address(0));
         // The hashes are equal, but their dumps differ. Each batch also has a key that is not a duplicate.
@@ -233,7 +319,7 @@ fn the_first_signal_finishes_the_open_slots_and_the_second_exits() {
         source.ok("CLIENT PAUSE 600000 WRITE");
         let mut child = spawn(&format!("{line} --cluster-yes"));
         let is_open = |server: &system::Server| server.text("CLUSTER NODES").contains("[0-");
-        system::wait::until("slot 0 to open", || nodes.servers.iter().any(is_open));
+        wait::until("slot 0 to open", || nodes.servers.iter().any(is_open));
         bounded::signal(child.id(), "-HUP");
         bounded::signal(child.id(), signal);
         read_until(&mut child, "Finishing the slots in progress");
@@ -251,6 +337,31 @@ fn the_first_signal_finishes_the_open_slots_and_the_second_exits() {
     let mut child = interrupt(&rebalance, &nodes.servers[1], "-TERM");
     bounded::signal(child.id(), "-INT");
     assert_eq!(bounded::status_of(&mut child).code(), Some(130));
+}
+
+#[cfg(unix)]
+#[test]
+fn an_interrupted_fix_has_cleared_stale_flags_and_lists_the_open_slots() {
+    let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
+    for (tag, slot) in [("{06S}", 0), ("{b}", 3300)] {
+        let scene = Scene { nodes: &nodes, tag: tag.into(), slot };
+        scene.spread([1, 0, 0]);
+        scene.flag(2, "IMPORTING", 0);
+        scene.flag(1, "IMPORTING", 0);
+        scene.flag(0, "MIGRATING", 1);
+    }
+    nodes.servers[0].ok("CLIENT PAUSE 600000 WRITE");
+    let mut child = spawn(&format!("fix {}", nodes.address(0)));
+    read_until(&mut child, "Moving slot 0");
+    let third = claims(&nodes).remove(2);
+    bounded::signal(child.id(), "-INT");
+    read_until(&mut child, "Finishing the slots in progress");
+    nodes.servers[0].ok("CLIENT UNPAUSE");
+    let output = bounded::end_of(child);
+    let (text, _) = bounded::printed(&output);
+    assert!(text.contains("slots are open: 3300.") && text.contains("run `fix` again"), "{text}");
+    assert_eq!(output.status.code(), Some(130));
+    assert_eq!(third, ["10923-16383"], "a third master was importing during a migration");
 }
 
 #[test]

@@ -78,6 +78,21 @@ fn create_and_reshard_survive_closed_connections_at_their_prompt() {
 }
 
 #[test]
+fn fix_survives_closed_connections_and_sees_changes_made_at_its_prompt() {
+    let nodes = Cluster::masters(&[Kind::Ours; 3], &["--cluster-require-full-coverage", "no"]);
+    nodes.servers.iter().for_each(|server| server.ok("CLUSTER DELSLOTS 0 1"));
+    let mut tool = bounded::spawn(&mut command(&ha_cli(), &format!("fix {}", nodes.address(0))));
+    wait_for_prompt(&mut tool, "accept");
+    // `fix` would have given slot 0 to the first master.
+    nodes.servers[1].ok(&format!("CLUSTER SETSLOT 0 NODE {}", nodes.id(1)));
+    nodes.servers[1].ok("SET {06S}key value");
+    nodes.servers.iter().for_each(|server| drop(server.run("CLIENT KILL TYPE normal")));
+    answer(&mut tool, b"yes");
+    assert_succeeds(tool);
+    assert_eq!(nodes.servers[1].text("GET {06S}key"), "value");
+}
+
+#[test]
 fn the_environment_answers_only_the_confirmation() {
     let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
     let start = |line: &str| bounded::spawn(command(&ha_cli(), line).env("REDISCLI_CLUSTER_YES", "1"));

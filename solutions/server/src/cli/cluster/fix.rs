@@ -3,10 +3,10 @@
 //! This module finds the slots that need a repair, and collects each master's state of them. [`repair`] plans
 //! and executes the steps.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
-use core_types::{Endpoint, NodeId, Slot};
+use core_types::{NodeId, Slot};
 use node::layers::redirection::{Finding, Repair};
 
 use super::args::{Entry, Moving};
@@ -16,7 +16,7 @@ use super::hidden;
 use super::links::Links;
 use super::member::list;
 use super::ready;
-use super::repair;
+use super::repair::{self, Plan};
 use super::stop;
 use super::view::View;
 
@@ -36,32 +36,38 @@ pub(super) struct Options {
 }
 
 pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
-    let view = &ready::load(links, &options.entry.endpoint()?)?;
-    check::info(links, view);
-    let health = check::check(links, view, false);
+    let mut view = ready::load(links, &options.entry.endpoint()?)?;
+    check::info(links, &view);
+    let health = check::check(links, &view, false);
     if !health.open.is_empty() {
-        require_reachable(view, options, "open slots")?;
+        require_reachable(&view, options, "open slots")?;
     }
-    // Coverage comes first, because a cluster that is down refuses `MIGRATE`.
-    let mut is_covered = true;
-    if !health.uncovered.is_empty() {
-        require_reachable(view, options, "slots coverage")?;
-        console::step("Fixing slots coverage...");
-        is_covered = fix_coverage(links, view, &health.uncovered)?;
-    }
-    for &slot in health.open.iter().filter(|slot| !health.uncovered.contains(slot)) {
-        console::step(format!("Fixing open slot {slot}"));
-        fix_slot(links, &view.entry, slot)?;
-    }
-    if !is_covered {
-        return Err("These slots stay uncovered.".into());
-    }
+    let mut slots = health.open.clone();
     if options.several_owners {
-        let view = View::load(links, &view.entry)?;
-        for slot in check::several_owners(links, &view, hidden::count_all)? {
-            console::step(format!("Fixing multiple owners for slot {slot}..."));
-            fix_slot(links, &view.entry, slot)?;
-        }
+        slots.extend(check::several_owners(links, &view, hidden::count_all)?);
+    }
+    if !health.uncovered.is_empty() {
+        require_reachable(&view, options, "slots coverage")?;
+        console::step("Fixing slots coverage...");
+        slots.retain(|slot| !health.uncovered.contains(slot));
+        slots.extend(confirm_coverage(&inspect(links, &view, &health.uncovered)?));
+        // The cluster may have changed during the prompts.
+        links.disconnect();
+        view = View::load(links, &view.entry)?;
+        require_reachable(&view, options, "slots coverage")?;
+    }
+    if !slots.is_empty() {
+        let plans = plan_all(links, &view, &Vec::from_iter(slots.iter().copied()))?;
+        stop::defer(|| {
+            let result = execute_all(links, &view, &plans, &health.open);
+            if result.is_err() || stop::is_requested() {
+                report_unfinished(links, &view);
+            }
+            result
+        })?;
+    }
+    if health.uncovered.iter().any(|slot| !slots.contains(slot)) {
+        return Err("These slots stay uncovered.".into());
     }
     let view = View::load(links, &view.entry)?;
     view.wait_for_agreement(links, ready::TIMEOUT);
@@ -91,13 +97,11 @@ fn require_reachable(view: &View, options: &Options, what: &str) -> Result<(), F
     Err(Failure::Reported)
 }
 
-/// Collects the state of these slots on every master.
-fn inspect(
-    links: &mut Links,
-    view: &View,
-    slots: &[Slot],
-) -> Result<BTreeMap<Slot, Vec<Finding<NodeId>>>, Failure> {
-    let mut found: BTreeMap<Slot, Vec<Finding<NodeId>>> = BTreeMap::new();
+/// Each master's state of some slots.
+type Findings = BTreeMap<Slot, Vec<Finding<NodeId>>>;
+
+fn inspect(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Findings, Failure> {
+    let mut found = Findings::new();
     for master in view.masters() {
         for (slot, keys) in slots.iter().zip(hidden::count_all(links, master, slots)?) {
             let mark =
@@ -114,11 +118,70 @@ fn inspect(
     Ok(found)
 }
 
-/// Repairs a slot that is open, or has several owners.
-fn fix_slot(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failure> {
-    // Reload the view: repairing other slots may have changed this slot's state.
-    let view = View::load(links, entry)?;
-    let findings = inspect(links, &view, &[slot])?.remove(&slot).unwrap_or_default();
+/// Plans every repair before the first one begins, so that a refusal leaves the cluster unchanged.
+fn plan_all(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Vec<(Slot, Plan)>, Failure> {
+    let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
+    let mut plans = Vec::new();
+    for (slot, findings) in inspect(links, view, slots)? {
+        describe(view, slot, &findings);
+        let plan = repair::plan(&findings, spare);
+        repair::require_safe(links, view, slot, &plan)?;
+        plans.push((slot, plan));
+    }
+    Ok(plans)
+}
+
+/// Corrects the flags of all slots first, because a Redis node ignores claims for a slot that it imports.
+/// Coverage comes next, because a node refuses keys until it knows an owner for every slot.
+fn execute_all(
+    links: &mut Links,
+    view: &View,
+    plans: &[(Slot, Plan)],
+    open: &BTreeSet<Slot>,
+) -> Result<(), Failure> {
+    // A slot that only has stray keys stays closed until its turn.
+    for (slot, plan) in plans.iter().filter(|(slot, plan)| !plan.is_online || open.contains(slot)) {
+        repair::execute(links, view, *slot, &plan.prepare)?;
+    }
+    let (online, offline): (Vec<_>, Vec<_>) =
+        plans.iter().filter(|(_, plan)| !plan.finish.is_empty()).partition(|(_, plan)| plan.is_online);
+    let (whole, split): (Vec<_>, Vec<_>) =
+        offline.into_iter().partition(|(_, plan)| matches!(plan.finish[..], [Repair::Own { .. }]));
+    whole.iter().try_for_each(|(slot, plan)| repair::execute(links, view, *slot, &plan.finish))?;
+    ready::wait_until_serving(links, view);
+    split.iter().try_for_each(|(slot, plan)| repair::execute(links, view, *slot, &plan.finish))?;
+    for &(slot, _) in online.into_iter().take_while(|_| !stop::is_requested()) {
+        // Plan again: the earlier repairs may have taken long, or turned an empty master into a replica.
+        let view = &View::load(links, &view.entry)?;
+        let findings = inspect(links, view, &[slot])?.remove(&slot).unwrap_or_default();
+        let owner = findings.iter().find(|finding| finding.owns);
+        let owner = owner.ok_or_else(|| format!("Slot {slot} has just lost its owner."))?;
+        let plan = repair::plan(&findings, owner.node);
+        repair::require_safe(links, view, slot, &plan)?;
+        repair::execute(links, view, slot, &[plan.prepare, plan.finish].concat())?;
+    }
+    Ok(())
+}
+
+/// Lists the slots that are still open after an error or Ctrl-C.
+fn report_unfinished(links: &mut Links, view: &View) {
+    // An error may have left a connection inside a transaction.
+    links.disconnect();
+    if let Ok(view) = View::load(links, &view.entry) {
+        check::open_slots(&view);
+    }
+    console::remark("Interrupted: any open slots remain open until you run `fix` again.");
+}
+
+/// Prints the flags and stray keys of a slot that is open or split.
+fn describe(view: &View, slot: Slot, findings: &[Finding<NodeId>]) {
+    if findings.iter().any(repair::is_open) {
+        console::step(format!("Fixing open slot {slot}"));
+    } else if repair::is_split(findings) {
+        console::step(format!("Fixing multiple owners for slot {slot}..."));
+    } else {
+        return;
+    }
     let which = |holds: &dyn Fn(&Finding<NodeId>) -> bool| {
         let addresses = findings
             .iter()
@@ -141,74 +204,27 @@ fn fix_slot(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failu
             view.address(finding.node)
         ));
     }
-    let owner = findings.iter().find(|finding| finding.owns);
-    let owner = owner.ok_or_else(|| format!("Slot {slot} has just lost its owner. Run `fix` again."))?;
-    stop::defer(|| repair::execute(links, &view, slot, &repair::plan(&findings, owner.node)))
 }
 
-/// Assigns uncovered slots. Asks first, because their owner may be down only temporarily, and returns false
-/// if the user declines.
-fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<bool, Failure> {
-    let findings = inspect(links, view, uncovered)?;
-    let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
+/// Returns the uncovered slots to assign. Asks first, because their owner may be down only temporarily.
+fn confirm_coverage(findings: &Findings) -> Vec<Slot> {
     let holders = |slot: &Slot| findings[slot].iter().filter(|finding| finding.keys > 0).count();
     // An open slot with keys lost its owner in a migration, so it needs no confirmation.
     let (mut accepted, uncovered): (Vec<Slot>, Vec<Slot>) =
-        uncovered.iter().partition(|slot| holders(slot) > 0 && findings[*slot].iter().any(repair::is_open));
-    for slot in &accepted {
-        console::step(format!("Fixing open slot {slot}"));
-    }
-    for (min, max, what, question) in [
-        (
-            0,
-            0,
-            "The following uncovered slots have no keys across the cluster:",
-            "Fix these slots by covering with the master that has the fewest?",
-        ),
-        (
-            1,
-            1,
-            "The following uncovered slots have keys in just one node:",
-            "Fix these slots by covering with those nodes?",
-        ),
-        (
-            2,
-            usize::MAX,
-            "The following uncovered slots have keys in multiple nodes:",
-            "Fix these slots by moving keys into a single node?",
-        ),
+        findings.keys().partition(|slot| holders(slot) > 0 && findings[*slot].iter().any(repair::is_open));
+    for (range, what, how) in [
+        (0..=0, "no keys across the cluster", "covering with the master that has the fewest"),
+        (1..=1, "keys in just one node", "covering with those nodes"),
+        (2..=usize::MAX, "keys in multiple nodes", "moving keys into a single node"),
     ] {
-        let slots: Vec<Slot> =
-            uncovered.iter().copied().filter(|slot| (min..=max).contains(&holders(slot))).collect();
+        let slots: Vec<_> = uncovered.iter().copied().filter(|slot| range.contains(&holders(slot))).collect();
         if slots.is_empty() {
             continue;
         }
-        outln!("{what}\n{}", list(slots.iter().copied()));
-        if console::confirm(false, question) {
+        outln!("The following uncovered slots have {what}:\n{}", list(slots.iter().copied()));
+        if console::confirm(false, &format!("Fix these slots by {how}?")) {
             accepted.extend(slots);
         }
     }
-    let plans = accepted.iter().map(|slot| (*slot, repair::plan(&findings[slot], spare)));
-    if !accepted.is_empty() {
-        stop::defer(|| assign(links, view, plans))?;
-    }
-    Ok(accepted.len() == findings.len())
-}
-
-/// Executes the plans of uncovered slots. Keys can move only when the nodes know an owner for every slot, so
-/// each plan first runs up to its first `MoveKeys`.
-fn assign(
-    links: &mut Links,
-    view: &View,
-    plans: impl Iterator<Item = (Slot, Vec<Repair<NodeId>>)>,
-) -> Result<(), Failure> {
-    let mut postponed = Vec::new();
-    for (slot, mut steps) in plans {
-        if let Some(index) = steps.iter().position(|step| matches!(step, Repair::MoveKeys { .. })) {
-            postponed.push((slot, steps.split_off(index)));
-        }
-        repair::execute(links, view, slot, &steps)?;
-    }
-    ready::wait_until_serving(links, view);
-    postponed.iter().try_for_each(|(slot, steps)| repair::execute(links, view, *slot, steps))
+    accepted
 }

@@ -12,7 +12,7 @@
 //! - `fix` finishes an interrupted migration, and assigns a slot only after its keys have arrived.
 //!   `redis-cli` first assigns it to the master with the most keys, which then answers for keys that it
 //!   lacks.
-//! - On Valkey, `fix` refuses a slot that is split over several masters and has no single owner.
+//! - On Valkey, `fix` refuses to begin if a slot is split over several masters and has no single owner.
 //! - `--cluster-search-multiple-owners` also notices stranded keys that Redis 8.8 leaves out of
 //!   `CLUSTER COUNTKEYSINSLOT`.
 //! - A node ID may be shortened to a unique prefix, except for `del-node`.

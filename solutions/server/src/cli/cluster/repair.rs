@@ -1,8 +1,12 @@
 //! Plans and executes the repair of one slot, while clients may be writing to it.
 //!
 //! Like `redis-cli`, chapter 8's [`close`] and [`cover`] assign a slot first and collect its keys afterwards.
-//! In between, the new owner answers for keys that it lacks, so an `INCR` would start again at 1. When a slot
-//! is split over several masters, we therefore take only their choice of owner, and order the steps here.
+//! In between, the new owner answers for keys that it lacks, so an `INCR` would start again at 1. We
+//! therefore take only their choice of owner, and change the owner last.
+//!
+//! Valkey needs that order too. A Valkey node takes a slot when a packet from the node that it imports from
+//! does not claim it, and the real owner then deletes its keys. Around a change of owner, both the old and
+//! the new owner send such packets, so no third master may be importing at that time.
 
 use core_types::{Frame, NodeId, Slot};
 use node::layers::redirection::{Finding, Move, Repair, close, cover};
@@ -24,80 +28,112 @@ fn is_holder(finding: &Finding<NodeId>) -> bool {
     finding.owns || finding.keys > 0
 }
 
-/// Returns the steps that leave a slot closed, with one owner that has all its keys. `spare` gets the slot
-/// if it needs a new owner and has no keys.
-pub(super) fn plan(findings: &[Finding<NodeId>], spare: NodeId) -> Vec<Repair<NodeId>> {
-    let closing = findings.iter().any(is_open).then(|| close(findings).ok()).flatten();
-    let owners: Vec<_> = findings.iter().filter(|finding| finding.owns).collect();
-    let is_split = findings.iter().filter(|finding| is_holder(finding)).count() > 1;
-    let mut steps = match closing {
-        Some(steps) => steps,
-        // Only a replica still shows the slot as open, or it has been closed meanwhile.
-        None if owners.len() == 1 && !is_split => return Vec::new(),
-        None => cover(findings, spare),
-    };
-    let chosen = steps.iter().find_map(|step| if let Repair::Own { at } = step { Some(*at) } else { None });
-    if is_split && let Some(chosen) = chosen {
-        steps = match owners[..] {
-            [owner] => merge_online(findings, owner, chosen),
-            _ => merge_offline(findings, chosen),
-        };
-    }
-    for finding in findings.iter().filter(|finding| is_open(finding)) {
-        let at = finding.node;
-        let is_cleared = steps.iter().any(|step| match *step {
-            Repair::Transfer { from, to } => at == from || at == to,
-            _ => *step == Repair::Stable { at },
-        });
-        if !is_cleared {
-            steps.push(Repair::Stable { at });
-        }
-    }
-    steps
+/// Whether several masters claim the slot or hold keys of it.
+pub(super) fn is_split(findings: &[Finding<NodeId>]) -> bool {
+    findings.iter().filter(|finding| is_holder(finding)).count() > 1
 }
 
-/// Merges a slot that has one owner. It changes owner only by a migration, during which `ASK` leads clients
+/// The steps that leave a slot closed, with one owner that has all its keys.
+pub(super) struct Plan {
+    /// Corrects the masters' flags. These steps work even while the cluster is down.
+    pub(super) prepare: Vec<Repair<NodeId>>,
+    /// Moves the keys and assigns the slot.
+    pub(super) finish: Vec<Repair<NodeId>>,
+    /// Whether the slot has exactly one owner, which serves clients during the repair.
+    pub(super) is_online: bool,
+}
+
+/// Plans a repair. `spare` gets the slot if it has neither an owner nor keys.
+pub(super) fn plan(findings: &[Finding<NodeId>], spare: NodeId) -> Plan {
+    let owners: Vec<_> = findings.iter().filter(|finding| finding.owns).collect();
+    let fallback = owners.first().map_or(spare, |owner| owner.node);
+    let steps = match findings.iter().any(is_open).then(|| close(findings)) {
+        Some(Ok(steps)) => steps,
+        // Only a replica still shows the slot as open, or it has been closed meanwhile.
+        _ if owners.len() == 1 && !is_split(findings) => Vec::new(),
+        _ => cover(findings, fallback),
+    };
+    let new_owner = |step| match step {
+        Repair::Own { at } | Repair::Transfer { to: at, .. } => Some(at),
+        _ => None,
+    };
+    let chosen = steps.into_iter().find_map(new_owner).unwrap_or(fallback);
+    match owners[..] {
+        [owner] => plan_online(findings, owner, chosen),
+        _ => plan_offline(findings, chosen),
+    }
+}
+
+/// Repairs a slot that has one owner. It changes owner only by a migration, during which `ASK` leads clients
 /// to every key. A migration that has begun is never undone, because `ASK` works in only one direction.
-fn merge_online(
-    findings: &[Finding<NodeId>],
-    owner: &Finding<NodeId>,
-    chosen: NodeId,
-) -> Vec<Repair<NodeId>> {
+fn plan_online(findings: &[Finding<NodeId>], owner: &Finding<NodeId>, chosen: NodeId) -> Plan {
     let others = || findings.iter().filter(|finding| !finding.owns);
-    let target = match owner.migrating {
-        Some(flagged) => others()
+    let target = owner.migrating.and_then(|flagged| {
+        others()
             .find(|other| other.node == flagged && (other.importing.is_some() || other.keys > 0))
             // The target has failed over, so another master has its keys.
-            .or_else(|| others().max_by_key(|other| other.keys)),
-        None => others().find(|other| other.node == chosen),
-    };
-    let to = target.unwrap_or(owner).node;
-    let mut steps = Vec::new();
-    if let Some(target) = target {
-        // A stale `MIGRATING` flag would take effect when the target becomes the owner.
-        steps.extend(target.migrating.map(|_| Repair::Stable { at: to }));
-        steps.push(Repair::Transfer { from: owner.node, to });
+            .or_else(|| others().filter(|other| other.keys > 0).max_by_key(|other| other.keys))
+    });
+    let to = target.map_or(chosen, |target| target.node);
+    let (mut prepare, mut finish) = (Vec::new(), Vec::new());
+    prepare.extend((is_open(owner) && target.is_none()).then_some(Repair::Stable { at: owner.node }));
+    for other in others() {
+        let at = other.node;
+        if at == to {
+            // A stale `MIGRATING` flag would take effect when the target becomes the owner.
+            prepare.extend(other.migrating.map(|_| Repair::Stable { at }));
+            prepare.push(Repair::Yield { at, to: owner.node });
+        } else if other.keys > 0 {
+            prepare.push(Repair::Yield { at, to: owner.node });
+            finish.extend([Repair::MoveKeys { from: at, to }, Repair::Stable { at }]);
+        } else {
+            prepare.extend(is_open(other).then_some(Repair::Stable { at }));
+            prepare.push(Repair::Tell { at, owner: owner.node });
+        }
     }
-    for at in others().filter(|other| other.keys > 0 && other.node != to).map(|other| other.node) {
-        steps.extend([Repair::Yield { at, to }, Repair::MoveKeys { from: at, to }, Repair::Stable { at }]);
-    }
-    steps
+    finish.extend((to != owner.node).then_some(Repair::Transfer { from: owner.node, to }));
+    Plan { prepare, finish, is_online: true }
 }
 
-/// Merges a slot that has no owner, or several. All masters redirect clients until `to` has every key. That
+/// Repairs a slot that has no owner, or several. All masters redirect clients until `to` has every key. That
 /// also protects the other claimants, which would delete their keys if the new claim reached them first.
-fn merge_offline(findings: &[Finding<NodeId>], to: NodeId) -> Vec<Repair<NodeId>> {
+fn plan_offline(findings: &[Finding<NodeId>], to: NodeId) -> Plan {
     let (holders, rest): (Vec<&Finding<NodeId>>, Vec<_>) =
-        findings.iter().filter(|finding| finding.node != to).partition(|finding| is_holder(finding));
+        findings.iter().filter(|other| other.node != to).partition(|other| is_holder(other));
     let sources = || holders.iter().map(|holder| holder.node);
-    let mut steps: Vec<_> = sources().map(|at| Repair::Yield { at, to }).collect();
-    // A node refuses keys of an unassigned slot, so `to` must take another node for the owner.
-    steps.extend(sources().next().map(|source| Repair::Yield { at: to, to: source }));
-    steps.extend(rest.iter().map(|other| Repair::Tell { at: other.node, owner: to }));
-    steps.extend(sources().map(|from| Repair::MoveKeys { from, to }));
-    steps.extend([Repair::Stable { at: to }, Repair::Own { at: to }]);
-    steps.extend(sources().map(|at| Repair::Stable { at }));
-    steps
+    let open = findings.iter().filter(|finding| is_open(finding) && !finding.owns);
+    let mut prepare: Vec<_> = open.map(|finding| Repair::Stable { at: finding.node }).collect();
+    let mut finish: Vec<_> = sources().map(|from| Repair::MoveKeys { from, to }).collect();
+    if let Some(source) = sources().next() {
+        prepare.extend(sources().map(|at| Repair::Yield { at, to }));
+        // A node refuses keys of an unassigned slot, so `to` must take another node for the owner.
+        prepare.push(Repair::Yield { at: to, to: source });
+        prepare.extend(rest.iter().map(|other| Repair::Tell { at: other.node, owner: to }));
+        finish.push(Repair::Stable { at: to });
+    }
+    finish.push(Repair::Own { at: to });
+    finish.extend(sources().map(|at| Repair::Stable { at }));
+    Plan { prepare, finish, is_online: false }
+}
+
+/// Refuses a plan in which a Valkey node would import the slot from a master that does not claim it.
+pub(super) fn require_safe(links: &mut Links, view: &View, slot: Slot, plan: &Plan) -> Result<(), Failure> {
+    for step in &plan.prepare {
+        if !plan.is_online
+            && let Repair::Yield { at, .. } = step
+            && links.text(view.address(*at), "INFO server")?.contains("valkey_version:")
+        {
+            return Err(format!(
+                "Slot {slot} has no single owner, and Valkey cannot collect its keys without one. Stop all \
+                 writes and back up the masters. Send `CLUSTER SETSLOT {slot} STABLE` and \
+                 `CLUSTER DELSLOTS {slot}` (which may fail) to every master, then `CLUSTER ADDSLOTS {slot}` \
+                 and `CLUSTER BUMPEPOCH` to one. Once `check` says that all nodes agree, run `fix` with \
+                 --cluster-search-multiple-owners."
+            )
+            .into());
+        }
+    }
+    Ok(())
 }
 
 /// Executes the steps in order, and stops at the first failure.
@@ -107,21 +143,6 @@ pub(super) fn execute(
     slot: Slot,
     steps: &[Repair<NodeId>],
 ) -> Result<(), Failure> {
-    // A Valkey node takes a slot as soon as the node that it imports from does not claim it. In
-    // `merge_offline`, several would do so, and all but one would then delete their keys.
-    let is_offline = view.masters().filter(|master| master.slots.contains(slot)).count() != 1;
-    for step in steps {
-        if is_offline
-            && let Repair::Yield { at, .. } = step
-            && links.text(view.address(*at), "INFO server")?.contains("valkey_version:")
-        {
-            return Err(format!(
-                "Slot {slot} has no single owner, and Valkey cannot collect its keys without one. Stop all \
-                 writes, back up the masters, and run `valkey-cli --cluster fix`."
-            )
-            .into());
-        }
-    }
     steps.iter().try_for_each(|step| execute_step(links, view, slot, step))
 }
 
