@@ -38,6 +38,9 @@ export function complete(act, hosts) {
     return { ...act, to: hosts.filter(host => !act.from.includes(host)) };
 }
 
+/** True if the act has all fields of `wanted`. */
+export const matches = (act, wanted) => Object.entries(wanted).every(([name, value]) => JSON.stringify(act[name]) === JSON.stringify(value));
+
 /** What the reader has done, as a sentence. */
 export function words(act) {
     const sides = () => ({ hosts: list(act.from), others: list(act.to) || t("all other hosts"), ms: act.ms });

@@ -44,6 +44,7 @@ export function highlights({ messages, moments }) {
         const [from, to] = ["from", "to"].map(end => [...new Set(messages.map(message => message[end]))].sort());
         const values = { hosts: list(from), message: kind.noun, others: list(to) };
         const text = from.length > 1 ? t("{hosts} each send {message} to {others}.", values) : t("{hosts} sends {message} to {others}.", values);
-        return { at, word: kind.word, messages, text };
+        // A message that is also a moment already has its line in the log.
+        return { at, word: kind.word, messages, text: kind.moment ? "" : text };
     });
 }

@@ -1,12 +1,11 @@
 // The steps that a scene's author offers, compared with what the reader has done.
 
+import { matches } from "./acts.js";
 import { t } from "./language.js";
 import { is } from "./story.js";
 
 /** A scene without steps has one button. */
 const START = [{ label: t("Start" /* A button. */), acts: [] }];
-
-const matches = (act, wanted) => Object.entries(wanted).every(([name, value]) => JSON.stringify(act[name]) === JSON.stringify(value));
 
 /** The next step that the reader has not done yet, with the time at which it is `due`. */
 export function pendingStep({ block, started, plan, run, at }) {

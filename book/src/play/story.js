@@ -1,8 +1,10 @@
 // The log of a scene: what the reader did, and what happened then. One line for each.
 
-import { words } from "./acts.js";
+import { matches, words } from "./acts.js";
 
 const AT_ONCE = 300;
+/** These moments are never merged, because each candidate and each voter matters. */
+const ELECTION = ["election-started", "vote-refused"];
 /** In a second run things go well. The reader sees them go well for so long before the time stops. */
 const AFTERWARDS = 3400;
 
@@ -20,15 +22,30 @@ export function settlement(run, block) {
     return moment ? { at: moment.at + (isSecond ? AFTERWARDS : 0), isSecond } : null;
 }
 
+/** One line for each act of the reader. The acts of a button share one line if the scene has words for that button. */
+function actLines(acts, block) {
+    const lines = acts.map(act => ({ at: act.at, kind: "act", text: words(act) }));
+    let next = 0;
+    for (const [index, step] of (block.steps ?? []).entries()) {
+        const isPressed = ({ at }, start) => start >= next && step.acts.every((act, offset) => matches(acts[start + offset] ?? {}, { ...act, at }));
+        const first = acts.findIndex(isPressed);
+        if (first < 0) break;
+        next = first + step.acts.length;
+        const text = block.words[`button-${index + 1}`];
+        if (text) lines.slice(first, next).forEach((line, offset) => { line.text = offset ? "" : text; });
+    }
+    return lines;
+}
+
 /** The lines of a run: `{at, kind, text}`. `kind` is `act`, `moment` or `message`. */
 export function story(run, block) {
     // Acts at time 0 belong to the scene, not to the reader.
-    const lines = run.plan.acts.filter(act => act.at > 0).map(act => ({ at: act.at, kind: "act", text: words(act) }));
+    const lines = actLines(run.plan.acts.filter(act => act.at > 0), block);
     const last = new Map();
     for (const moment of run.moments) {
         const { at, name, text } = moment;
         // If the same happens to several hosts at once, one line is enough.
-        if (at - (last.get(name) ?? -Infinity) > AT_ONCE) {
+        if (ELECTION.includes(name) || at - (last.get(name) ?? -Infinity) > AT_ONCE) {
             lines.push({ at, kind: "moment", moment, text: block.words?.[name] ?? text });
         }
         last.set(name, at);

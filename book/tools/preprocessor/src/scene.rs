@@ -57,7 +57,7 @@ pub struct Scene {
     /// The steps. The player gets them grouped into buttons.
     #[serde(default, serialize_with = "buttons")]
     pub steps: Vec<Step>,
-    /// Texts that replace the engine's sentences, by the name of the moment. An empty text omits it.
+    /// Texts that replace lines of the log, by a moment's name or `button-N`. An empty text omits a moment.
     #[serde(default)]
     pub words: BTreeMap<String, String>,
     /// Whether the picture omits offsets, failure flags and votes, for readers who do not know them yet.

@@ -88,12 +88,20 @@ fn an_action_starts_the_run_and_a_deviating_run_is_reported(reader: &mut Reader)
 }
 
 fn the_picture_matches_the_answer(reader: &mut Reader) {
-    // A vote is in flight for only two milliseconds, so the player pauses to show it.
+    // The player pauses to show requests and votes. Both replicas ask in one epoch, and one is refused.
     open(reader, "ch09-election");
     reader.value("hurry()");
     reader.click("first()");
     reader.value("until(() => highlighted().startsWith('Vote for me'))");
-    reader.value("until(() => answer() && highlighted() === 'My vote,My vote')");
+    reader.value("until(() => highlighted().startsWith('My vote'))");
+    reader.value("until(answer)");
+    let requests = "player().run.messages.filter(({ to, label }) => to === 'A' && /^AUTH-REQ/.test(label))";
+    let epochs =
+        reader.value(&format!("{requests}.map(({{ from, label }}) => [from, /\\d+/.exec(label)[0]])"));
+    assert_eq!(epochs, json!([["c2", "4"], ["c1", "4"]]));
+    for line in ["c2 asks", "c1 asks", "A refuses to vote for c1", "B refuses to vote for c1", "c2 wins"] {
+        reader.shows("lines()", line);
+    }
 
     open(reader, "ch08-redirection");
     reader.value("stepUntil(answer)");
@@ -105,6 +113,10 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
     reader.shows("part('[data-host=A]').textContent", "slot 1337 leaves");
     reader.value("stepUntil(() => highlighted() === 'MOVED')");
     reader.holds("part('[data-host=B]').textContent.includes('slots 1337')");
+    // Each button has one line, in the scene's words. The reader's own actions keep theirs.
+    let acts = "player().lines.filter(line => line.kind === 'act').map(line => line.text)";
+    assert_eq!(reader.value(acts), reader.value("Object.values(player().block.words)"));
+    reader.value("differently()");
     // That key also moves first if the reader lets the client write more before the first step.
     open(reader, "ch08-redirection");
     reader.click("part('[data-host=A]')");
