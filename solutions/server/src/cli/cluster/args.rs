@@ -2,11 +2,12 @@ use std::ffi::OsString;
 use std::str::FromStr;
 use std::time::Duration;
 
+use anyhow::Result;
 use clap::{Args, Parser, Subcommand};
 use core_types::Endpoint;
 
 use super::super::args::{Login, Wait};
-use super::{Failure, fix, rebalance, reshard};
+use super::{fix, rebalance, reshard};
 
 /// Manages a cluster: creates, checks, reshards and repairs it, and adds or removes nodes.
 ///
@@ -143,8 +144,8 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub(super) fn endpoint(&self) -> Result<Endpoint, Failure> {
-        Ok(Address::from_str(&self.words.join(":"))?.0)
+    pub(super) fn endpoint(&self) -> Result<Endpoint> {
+        Ok(Address::from_str(&self.words.join(":")).map_err(anyhow::Error::msg)?.0)
     }
 }
 

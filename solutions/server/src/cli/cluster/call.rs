@@ -1,9 +1,10 @@
 //! `call` and `set-timeout`: run the same command on every node.
 
+use anyhow::{Result, bail, ensure};
 use core_types::Frame;
 
 use super::super::format::raw;
-use super::console::{self, Failure};
+use super::console::{self, Reported};
 use super::links::{Argv, Links, argv};
 use super::view::View;
 
@@ -16,7 +17,7 @@ pub(super) enum Which {
 }
 
 /// Runs a command on every node and prints the replies.
-pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Argv) -> Result<(), Failure> {
+pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Argv) -> Result<()> {
     let shown: Vec<_> = command.iter().map(|arg| String::from_utf8_lossy(arg)).collect();
     console::step(format!("Calling {}", shown.join(" ")));
     let wanted = |replica: bool| match which {
@@ -41,10 +42,8 @@ pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Argv)
 }
 
 /// Sets `cluster-node-timeout` on every node and rewrites the configuration files.
-pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> Result<(), Failure> {
-    if milliseconds < 100 {
-        return Err("Setting a node timeout of less than 100 milliseconds is a bad idea.".into());
-    }
+pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> Result<()> {
+    ensure!(milliseconds >= 100, "Setting a node timeout of less than 100 milliseconds is a bad idea.");
     console::step("Reconfiguring node timeout in every cluster node...");
     let (mut good, mut bad) = (0, 0);
     for member in &view.members {
@@ -68,5 +67,5 @@ pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> 
         }
     }
     console::step(format!("New node timeout set. {good} OK, {bad} ERR."));
-    if bad == 0 { Ok(()) } else { Err(Failure::Reported) }
+    if bad == 0 { Ok(()) } else { bail!(Reported) }
 }

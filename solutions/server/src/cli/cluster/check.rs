@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::Result;
 use core_types::Slot;
 
-use super::console::{self, Failure};
+use super::console;
 use super::hidden::Count;
 use super::keys::databases;
 use super::links::Links;
@@ -31,10 +32,8 @@ pub(super) fn info(links: &mut Links, view: &View) -> bool {
     for master in &masters {
         let own: u64 = match databases(links, &master.at) {
             Ok(databases) => databases.values().sum(),
-            Err(failure) => {
-                if let Failure::Because(why) = failure {
-                    console::error(why);
-                }
+            Err(why) => {
+                console::error(why);
                 is_complete = false;
                 continue;
             }
@@ -134,7 +133,7 @@ pub(super) fn coverage(view: &View) -> Vec<Slot> {
 
 /// Reports and returns the slots with several owners. As in `redis-cli`, a master that only holds keys of a
 /// slot counts as an owner, because no other check finds keys that an abandoned migration has stranded.
-pub(super) fn several_owners(links: &mut Links, view: &View, count: Count) -> Result<Vec<Slot>, Failure> {
+pub(super) fn several_owners(links: &mut Links, view: &View, count: Count) -> Result<Vec<Slot>> {
     console::step("Check for multiple slot owners...");
     let mut found: BTreeMap<Slot, Vec<&Member>> = BTreeMap::new();
     for master in view.masters() {

@@ -1,23 +1,18 @@
 //! Output and prompts of the cluster commands, with the prefixes and colours of `redis-cli --cluster`.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::io::{self, BufRead, Write};
 
 use colored::Colorize;
 use indicatif::{ProgressBar, ProgressStyle};
 
-/// Why a command failed.
+/// The error of a command that has already printed why it failed.
 #[derive(Debug)]
-pub(super) enum Failure {
-    /// The caller must print this message.
-    Because(String),
-    /// The message has already been printed.
-    Reported,
-}
+pub(super) struct Reported;
 
-impl<T: Into<String>> From<T> for Failure {
-    fn from(why: T) -> Failure {
-        Failure::Because(why.into())
+impl Display for Reported {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("see the messages above")
     }
 }
 

@@ -3,10 +3,11 @@
 use std::net::ToSocketAddrs;
 use std::time::Duration;
 
+use anyhow::{Context, Result, bail};
 use core_types::{Endpoint, Frame, NodeId};
 
 use super::check;
-use super::console::{self, Failure};
+use super::console::{self, Reported};
 use super::keys::databases;
 use super::layout::Layout;
 use super::links::{Links, argv};
@@ -20,12 +21,7 @@ const POLLS_BEFORE_WARNING: u32 = 20;
 const MAX_POLLS: u32 = 120;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-pub(super) fn create(
-    links: &mut Links,
-    nodes: &[Endpoint],
-    replicas: usize,
-    yes: bool,
-) -> Result<(), Failure> {
+pub(super) fn create(links: &mut Links, nodes: &[Endpoint], replicas: usize, yes: bool) -> Result<()> {
     let ids = nodes.iter().map(|node| empty_node(links, node)).collect::<Result<Vec<NodeId>, _>>()?;
     let Some(layout) = Layout::new(nodes, replicas) else {
         console::remark("ERROR: Invalid configuration for cluster creation.");
@@ -35,11 +31,11 @@ pub(super) fn create(
             nodes.len()
         ));
         console::remark(format!("At least {} nodes are required.", 3 * (replicas + 1)));
-        return Err(Failure::Reported);
+        bail!(Reported);
     };
     show(nodes, &ids, &layout, replicas);
     if !console::confirm(yes, "Can I set the above configuration?") {
-        return Err("Nothing has been changed.".into());
+        bail!("Nothing has been changed.");
     }
     links.disconnect();
     assign_slots(links, nodes, &layout)?;
@@ -66,23 +62,22 @@ pub(super) fn create(
     wait(links, nodes, is_up, "the cluster to take commands")?;
     let view = View::load(links, &nodes[0])?;
     let health = check::check(links, &view, false);
-    if health.is_good() { Ok(()) } else { Err(Failure::Reported) }
+    if health.is_good() { Ok(()) } else { bail!(Reported) }
 }
 
 /// Checks that a node is empty and not in a cluster, and returns its ID.
-pub(super) fn empty_node(links: &mut Links, node: &Endpoint) -> Result<NodeId, Failure> {
+pub(super) fn empty_node(links: &mut Links, node: &Endpoint) -> Result<NodeId> {
     let own = View::load_own(links, node)?;
     let info = links.text(node, "CLUSTER INFO")?;
     let known: usize =
         field(&info, "cluster_known_nodes").and_then(|number| number.parse().ok()).unwrap_or(1);
     let db = databases(links, node)?.into_keys().next();
     if known > 1 || db.is_some() {
-        return Err(format!(
+        bail!(
             "Node {node} is not empty. Either the node already knows other nodes (check with CLUSTER NODES) or \
              contains some key in database {}.",
             db.unwrap_or(0)
-        )
-        .into());
+        );
     }
     Ok(own.id)
 }
@@ -119,7 +114,7 @@ fn show(nodes: &[Endpoint], ids: &[NodeId], layout: &Layout, replicas: usize) {
     }
 }
 
-fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Result<(), Failure> {
+fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Result<()> {
     let commands = layout.masters.iter().map(|(master, range)| {
         let mut command = argv("CLUSTER ADDSLOTS");
         command.extend(range.slots().map(|slot| slot.to_string().into_bytes()));
@@ -127,12 +122,9 @@ fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Resul
     });
     let replies = links.round(commands.collect());
     for (reply, (master, _)) in replies.into_iter().zip(&layout.masters) {
-        match reply {
-            Ok(Frame::Error(why)) => {
-                return Err(format!("Node {} refused its slots: {why}", nodes[*master]).into());
-            }
-            Ok(_) => {}
-            Err(error) => return Err(super::links::unreachable_text(&nodes[*master], &error).into()),
+        let node = &nodes[*master];
+        if let Frame::Error(why) = reply.map_err(|error| error.for_node(node))? {
+            bail!("Node {node} refused its slots: {why}");
         }
     }
     Ok(())
@@ -140,10 +132,10 @@ fn assign_slots(links: &mut Links, nodes: &[Endpoint], layout: &Layout) -> Resul
 
 /// Makes `node` meet `other`. `CLUSTER MEET` takes no host names, so the name is resolved here. The bus port
 /// is sent only if it is not the default.
-pub(super) fn meet(links: &mut Links, node: &Endpoint, other: &Endpoint) -> Result<(), Failure> {
+pub(super) fn meet(links: &mut Links, node: &Endpoint, other: &Endpoint) -> Result<()> {
     let address = (other.host.as_str(), other.port).to_socket_addrs().ok().and_then(|mut found| found.next());
     let address =
-        address.ok_or_else(|| format!("Invalid IP address or hostname specified: {}", other.host))?;
+        address.with_context(|| format!("Invalid IP address or hostname specified: {}", other.host))?;
     let bus =
         View::load_own(links, other)?.bus.filter(|&bus| u32::from(bus) != u32::from(other.port) + 10_000);
     let bus = bus.map(|bus| format!(" {bus}")).unwrap_or_default();
@@ -152,7 +144,7 @@ pub(super) fn meet(links: &mut Links, node: &Endpoint, other: &Endpoint) -> Resu
 }
 
 /// Waits until every node knows every other one, and all agree.
-pub(super) fn wait_for_join(links: &mut Links, nodes: &[Endpoint]) -> Result<(), Failure> {
+pub(super) fn wait_for_join(links: &mut Links, nodes: &[Endpoint]) -> Result<()> {
     wait(
         links,
         nodes,
@@ -162,7 +154,7 @@ pub(super) fn wait_for_join(links: &mut Links, nodes: &[Endpoint]) -> Result<(),
 }
 
 /// Makes a node a replica. Retries while the node does not know the master yet.
-pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -> Result<(), Failure> {
+pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -> Result<()> {
     let mut polls = 0;
     loop {
         match links.call(replica, format!("CLUSTER REPLICATE {master}"))? {
@@ -170,9 +162,7 @@ pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -
                 polls += 1;
                 pause(POLL_INTERVAL);
             }
-            Frame::Error(why) => {
-                return Err(format!("Node {replica} refused to become a replica: {why}").into());
-            }
+            Frame::Error(why) => bail!("Node {replica} refused to become a replica: {why}"),
             _ => return Ok(()),
         }
     }
@@ -183,7 +173,7 @@ fn wait(
     nodes: &[Endpoint],
     mut done: impl FnMut(&mut Links, &[Endpoint]) -> bool,
     what: &str,
-) -> Result<(), Failure> {
+) -> Result<()> {
     outln!("Waiting for {what}");
     for polls in 1..=MAX_POLLS {
         if done(links, nodes) {
@@ -199,7 +189,7 @@ fn wait(
         }
         pause(POLL_INTERVAL);
     }
-    Err(format!("Timed out waiting for {what}.").into())
+    bail!("Timed out waiting for {what}.")
 }
 
 /// For each node, lists the other nodes that it is not yet connected to.

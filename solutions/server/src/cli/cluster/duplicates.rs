@@ -1,16 +1,16 @@
 //! Compares the two copies of a key after `MIGRATE` has replied `BUSYKEY`.
 
+use anyhow::{Result, bail};
 use bytes::Bytes;
 use core_types::{Endpoint, Frame, show_bytes};
 
-use super::console::Failure;
 use super::keys::KeyMove;
 use super::links::{Links, argv};
 
 impl KeyMove<'_> {
     /// Returns those of `keys` that both nodes have. Fails if their values differ, because only a person can
     /// tell which one is right.
-    pub(super) fn duplicates(self, links: &mut Links, keys: &[Bytes]) -> Result<Vec<Bytes>, Failure> {
+    pub(super) fn duplicates(self, links: &mut Links, keys: &[Bytes]) -> Result<Vec<Bytes>> {
         let KeyMove { slot, from, to, .. } = self;
         let (mut equal, mut different) = (Vec::new(), Vec::new());
         for key in keys {
@@ -26,17 +26,16 @@ impl KeyMove<'_> {
         if different.is_empty() {
             return Ok(equal);
         }
-        Err(format!(
+        bail!(
             "{from} and {to} both hold keys of slot {slot}, with different values. Check these keys:\n{}\n\
              Use `fix` with --cluster-replace to keep the values of {from}, or delete the wrong copies first.",
             different.join("\n")
         )
-        .into())
     }
 
     /// A key's type and elements, in a canonical order. Equal values can have different dumps, because a dump
     /// depends on the server's version, the encoding, and the order of a hash table.
-    fn contents(self, links: &mut Links, at: &Endpoint, key: &[u8]) -> Result<Vec<Frame>, Failure> {
+    fn contents(self, links: &mut Links, at: &Endpoint, key: &[u8]) -> Result<Vec<Frame>> {
         let kind = self.ask(links, at, "TYPE", key)?;
         // For an unordered type, how many elements of the reply form one entry.
         let (command, entry_len) = match kind.as_bytes().unwrap_or_default() {
@@ -61,20 +60,14 @@ impl KeyMove<'_> {
 
     /// Runs a command with `key` as its first argument. Sends `ASKING` first, which an importing node needs
     /// and the owner ignores.
-    pub(super) fn ask(
-        self,
-        links: &mut Links,
-        at: &Endpoint,
-        command: &str,
-        key: &[u8],
-    ) -> Result<Frame, Failure> {
+    pub(super) fn ask(self, links: &mut Links, at: &Endpoint, command: &str, key: &[u8]) -> Result<Frame> {
         let mut args = argv(command);
         args.insert(1, key.to_vec());
         match links.call_in(at, self.db, vec![argv("ASKING"), args])?.remove(1) {
             // A migrating node redirects if it lacks the key.
             Frame::Error(why) if why.starts_with("ASK ") => Ok(Frame::Null),
             Frame::Error(why) => {
-                Err(format!("{at} refuses `{command}` for a key that may be on two nodes: {why}").into())
+                bail!("{at} refuses `{command}` for a key that may be on two nodes: {why}")
             }
             reply => Ok(reply),
         }

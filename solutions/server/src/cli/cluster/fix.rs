@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use core_types::{NodeId, Slot};
 use node::layers::redirection::{Finding, Repair};
 
 use super::args::{Entry, Moving};
 use super::check;
-use super::console::{self, Failure};
+use super::console::{self, Reported};
 use super::hidden;
 use super::links::Links;
 use super::member::list;
@@ -35,7 +36,7 @@ pub(super) struct Options {
     pub(super) moving: Moving,
 }
 
-pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
+pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     let mut view = ready::load(links, &options.entry.endpoint()?)?;
     check::info(links, &view);
     let health = check::check(links, &view, false);
@@ -66,9 +67,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
             result
         })?;
     }
-    if health.uncovered.iter().any(|slot| !slots.contains(slot)) {
-        return Err("These slots stay uncovered.".into());
-    }
+    ensure!(health.uncovered.iter().all(|slot| slots.contains(slot)), "These slots stay uncovered.");
     let view = View::load(links, &view.entry)?;
     view.wait_for_agreement(links, ready::TIMEOUT);
     let view = View::load(links, &view.entry)?;
@@ -78,12 +77,12 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
     {
         Ok(())
     } else {
-        Err("The cluster still has the problems listed above. Run `check` again, or another `fix`.".into())
+        bail!("The cluster still has the problems listed above. Run `check` again, or another `fix`.")
     }
 }
 
 /// Refuses to continue while masters are unreachable, because their slots and keys are unknown.
-fn require_reachable(view: &View, options: &Options, what: &str) -> Result<(), Failure> {
+fn require_reachable(view: &View, options: &Options, what: &str) -> Result<()> {
     if view.unreachable.is_empty() || options.without_unreachable {
         return Ok(());
     }
@@ -94,13 +93,13 @@ fn require_reachable(view: &View, options: &Options, what: &str) -> Result<(), F
          --cluster-fix-with-unreachable-masters.",
         addresses.join(", ")
     ));
-    Err(Failure::Reported)
+    bail!(Reported)
 }
 
 /// Each master's state of some slots.
 type Findings = BTreeMap<Slot, Vec<Finding<NodeId>>>;
 
-fn inspect(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Findings, Failure> {
+fn inspect(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Findings> {
     let mut found = Findings::new();
     for master in view.masters() {
         for (slot, keys) in slots.iter().zip(hidden::count_all(links, master, slots)?) {
@@ -119,8 +118,8 @@ fn inspect(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Findings, F
 }
 
 /// Plans every repair before the first one begins, so that a refusal leaves the cluster unchanged.
-fn plan_all(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Vec<(Slot, Plan)>, Failure> {
-    let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
+fn plan_all(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Vec<(Slot, Plan)>> {
+    let spare = view.masters().min_by_key(|master| master.slots.len()).context("There is no master.")?.id;
     let mut plans = Vec::new();
     for (slot, findings) in inspect(links, view, slots)? {
         describe(view, slot, &findings);
@@ -133,12 +132,7 @@ fn plan_all(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Vec<(Slot,
 
 /// Corrects the flags of all slots first, because a Redis node ignores claims for a slot that it imports.
 /// Coverage comes next, because a node refuses keys until it knows an owner for every slot.
-fn execute_all(
-    links: &mut Links,
-    view: &View,
-    plans: &[(Slot, Plan)],
-    open: &BTreeSet<Slot>,
-) -> Result<(), Failure> {
+fn execute_all(links: &mut Links, view: &View, plans: &[(Slot, Plan)], open: &BTreeSet<Slot>) -> Result<()> {
     // A slot that only has stray keys stays closed until its turn.
     for (slot, plan) in plans.iter().filter(|(slot, plan)| !plan.is_online || open.contains(slot)) {
         repair::execute(links, view, *slot, &plan.prepare)?;
@@ -155,7 +149,7 @@ fn execute_all(
         let view = &View::load(links, &view.entry)?;
         let findings = inspect(links, view, &[slot])?.remove(&slot).unwrap_or_default();
         let owner = findings.iter().find(|finding| finding.owns);
-        let owner = owner.ok_or_else(|| format!("Slot {slot} has just lost its owner."))?;
+        let owner = owner.with_context(|| format!("Slot {slot} has just lost its owner."))?;
         let plan = repair::plan(&findings, owner.node);
         repair::require_safe(links, view, slot, &plan)?;
         repair::execute(links, view, slot, &[plan.prepare, plan.finish].concat())?;

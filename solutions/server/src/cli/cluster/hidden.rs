@@ -3,36 +3,31 @@
 //! Redis 8.8 reports no keys in a slot that it neither owns nor imports, even if an abandoned migration has
 //! left some there. Only the total in `INFO keyspace` gives them away.
 
+use anyhow::{Result, bail};
 use core_types::{Endpoint, Frame, Slot};
 
-use super::console::Failure;
 use super::keys;
 use super::links::{Links, argv};
 use super::member::Member;
 use crate::cli::field;
 
 /// A way to count a master's keys in each of these slots.
-pub(super) type Count = fn(&mut Links, &Member, &[Slot]) -> Result<Vec<usize>, Failure>;
+pub(super) type Count = fn(&mut Links, &Member, &[Slot]) -> Result<Vec<usize>>;
 
 /// Counts without changing anything, and fails if the master hides keys.
-pub(super) fn count_or_fail(
-    links: &mut Links,
-    master: &Member,
-    slots: &[Slot],
-) -> Result<Vec<usize>, Failure> {
+pub(super) fn count_or_fail(links: &mut Links, master: &Member, slots: &[Slot]) -> Result<Vec<usize>> {
     let at = &master.at;
     if hides_keys(links, at)? {
-        return Err(format!(
+        bail!(
             "{at} holds keys of slots that it does not own, and does not report which. Unless an atomic \
              migration is running, `fix` with --cluster-search-multiple-owners can collect them."
-        )
-        .into());
+        );
     }
     keys::count(links, at, slots)
 }
 
 /// Counts hidden keys too, by flagging their slots as importing inside a transaction.
-pub(super) fn count_all(links: &mut Links, master: &Member, slots: &[Slot]) -> Result<Vec<usize>, Failure> {
+pub(super) fn count_all(links: &mut Links, master: &Member, slots: &[Slot]) -> Result<Vec<usize>> {
     if !hides_keys(links, &master.at)? {
         return keys::count(links, &master.at, slots);
     }
@@ -48,7 +43,7 @@ pub(super) fn count_all(links: &mut Links, master: &Member, slots: &[Slot]) -> R
 }
 
 /// Whether the slots' counts add up to less than the total. A transaction keeps writes from skewing them.
-fn hides_keys(links: &mut Links, at: &Endpoint) -> Result<bool, Failure> {
+fn hides_keys(links: &mut Links, at: &Endpoint) -> Result<bool> {
     let major = |info: &str| field(info, "redis_version")?.split('.').next()?.parse::<u32>().ok();
     if major(&links.text(at, "INFO server")?) < Some(8) {
         return Ok(false);
@@ -70,14 +65,14 @@ fn transaction(
     links: &mut Links,
     at: &Endpoint,
     commands: impl Iterator<Item = String>,
-) -> Result<Vec<Frame>, Failure> {
+) -> Result<Vec<Frame>> {
     links.must(at, "MULTI")?;
     links.call_in(at, 0, commands.map(argv).collect())?;
     let Frame::Array(replies) = links.must(at, "EXEC")? else {
-        return Err(format!("{at} sent an invalid reply to EXEC").into());
+        bail!("{at} sent an invalid reply to EXEC");
     };
     match replies.iter().find(|reply| matches!(reply, Frame::Error(_))) {
-        Some(Frame::Error(why)) => Err(format!("{at} cannot count its keys: {why}").into()),
+        Some(Frame::Error(why)) => bail!("{at} cannot count its keys: {why}"),
         _ => Ok(replies),
     }
 }

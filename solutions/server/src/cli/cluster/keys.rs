@@ -6,14 +6,14 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use core_types::{Endpoint, Frame, Slot};
 
-use super::console::Failure;
 use super::links::{Argv, Links, argv};
 
 /// How many keys a node has in each database that is not empty.
-pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>, Failure> {
+pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>> {
     Ok(parse_keyspace(&links.text(at, "INFO keyspace")?))
 }
 
@@ -27,17 +27,17 @@ pub(super) fn parse_keyspace(info: &str) -> BTreeMap<u32, u64> {
 }
 
 /// How many keys a node has in each of these slots, in one database.
-fn count_in(links: &mut Links, at: &Endpoint, db: u32, slots: &[Slot]) -> Result<Vec<usize>, Failure> {
+fn count_in(links: &mut Links, at: &Endpoint, db: u32, slots: &[Slot]) -> Result<Vec<usize>> {
     let commands = slots.iter().map(|slot| argv(format!("CLUSTER COUNTKEYSINSLOT {slot}"))).collect();
     let count = |(reply, slot)| match reply {
         Frame::Integer(keys) => Ok(usize::try_from(keys).unwrap_or(0)),
-        other => Err(format!("{at} cannot count its keys in slot {slot}: {other:?}").into()),
+        other => bail!("{at} cannot count its keys in slot {slot}: {other:?}"),
     };
     links.call_in(at, db, commands)?.into_iter().zip(slots).map(count).collect()
 }
 
 /// How many keys a node has in each of these slots.
-pub(super) fn count(links: &mut Links, at: &Endpoint, slots: &[Slot]) -> Result<Vec<usize>, Failure> {
+pub(super) fn count(links: &mut Links, at: &Endpoint, slots: &[Slot]) -> Result<Vec<usize>> {
     let mut sums = vec![0; slots.len()];
     for db in databases(links, at)?.into_keys() {
         sums.iter_mut().zip(count_in(links, at, db, slots)?).for_each(|(sum, keys)| *sum += keys);
@@ -46,12 +46,7 @@ pub(super) fn count(links: &mut Links, at: &Endpoint, slots: &[Slot]) -> Result<
 }
 
 /// Fails if `from` has keys of these slots in a database that `to` lacks.
-pub(super) fn check_target(
-    links: &mut Links,
-    from: &Endpoint,
-    to: &Endpoint,
-    slots: &[Slot],
-) -> Result<(), Failure> {
+pub(super) fn check_target(links: &mut Links, from: &Endpoint, to: &Endpoint, slots: &[Slot]) -> Result<()> {
     for db in databases(links, from)?.into_keys().filter(|db| *db != 0) {
         if count_in(links, from, db, slots)?.iter().any(|keys| *keys > 0) {
             require_database(links, from, to, db)?;
@@ -62,11 +57,9 @@ pub(super) fn check_target(
 
 /// Fails if `to` lacks the database. `MIGRATE` sends the keys even if the target rejects the preceding
 /// `SELECT`, so the keys would end up in database 0.
-fn require_database(links: &mut Links, from: &Endpoint, to: &Endpoint, db: u32) -> Result<(), Failure> {
-    links.call_in(to, db, Vec::new()).map(drop).map_err(|failure| match failure {
-        Failure::Because(why) => format!("The keys in database {db} of {from} cannot be moved: {why}").into(),
-        Failure::Reported => failure,
-    })
+fn require_database(links: &mut Links, from: &Endpoint, to: &Endpoint, db: u32) -> Result<()> {
+    let selected = links.call_in(to, db, Vec::new()).map(drop);
+    selected.with_context(|| format!("The keys in database {db} of {from} cannot be moved"))
 }
 
 /// The migration of one slot's keys in one database.
@@ -82,10 +75,9 @@ impl KeyMove<'_> {
     /// Moves the keys and returns their count. Without `--cluster-replace`, a key that has a different value
     /// on the target is an error. Of two equal copies, the one on `non_owner` is deleted, because a client
     /// may change the owner's copy right after the comparison.
-    pub(super) fn run(self, links: &mut Links, non_owner: &Endpoint) -> Result<usize, Failure> {
+    pub(super) fn run(self, links: &mut Links, non_owner: &Endpoint) -> Result<usize> {
         let KeyMove { slot, db, from, to } = self;
-        let call =
-            |links: &mut Links, command| Ok::<_, Failure>(links.call_in(from, db, vec![command])?.remove(0));
+        let call = |links: &mut Links, command| anyhow::Ok(links.call_in(from, db, vec![command])?.remove(0));
         let mut moved = 0;
         loop {
             let list = argv(format!("CLUSTER GETKEYSINSLOT {slot} {}", links.moving.keys));
@@ -93,7 +85,7 @@ impl KeyMove<'_> {
                 Frame::Array(keys) => {
                     keys.iter().filter_map(Frame::as_bytes).map(Bytes::copy_from_slice).collect()
                 }
-                other => return Err(format!("{from} cannot list its keys in slot {slot}: {other:?}").into()),
+                other => bail!("{from} cannot list its keys in slot {slot}: {other:?}"),
             };
             if keys.is_empty() {
                 return Ok(moved);
@@ -108,7 +100,7 @@ impl KeyMove<'_> {
                 reply = send(links)?;
             }
             match reply {
-                Frame::Error(why) => return Err(format!("{from} could not move keys to {to}: {why}").into()),
+                Frame::Error(why) => bail!("{from} could not move keys to {to}: {why}"),
                 _ => moved += keys.len(),
             }
         }

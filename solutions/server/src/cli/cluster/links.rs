@@ -2,13 +2,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use std::{fmt, io};
 
+use anyhow::{Result, anyhow, bail};
 use core_types::{Endpoint, Frame};
 
 use super::super::args::Login;
 use super::super::client::Client;
 use super::super::stream;
 use super::args::Moving;
-use super::console::Failure;
 use crate::reason;
 
 /// A command name and its arguments.
@@ -26,6 +26,16 @@ pub(super) enum LinkError {
     Unsent(String),
     /// The command may have been executed.
     Unanswered(String),
+}
+
+impl LinkError {
+    /// The error for the user, which names the node.
+    pub(super) fn for_node(&self, node: &Endpoint) -> anyhow::Error {
+        match self {
+            LinkError::Unsent(why) => anyhow!("Could not connect to Redis at {node}: {why}"),
+            LinkError::Unanswered(why) => anyhow!("No answer from Redis at {node}: {why}"),
+        }
+    }
 }
 
 impl fmt::Display for LinkError {
@@ -76,44 +86,38 @@ impl Links {
     }
 
     /// Sends one command and returns its reply, which may be an error reply.
-    pub(super) fn call(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame, Failure> {
+    pub(super) fn call(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame> {
         self.call_argv(at, argv(command))
     }
 
     /// Like `call`, for binary arguments.
-    pub(super) fn call_argv(&mut self, at: &Endpoint, command: Argv) -> Result<Frame, Failure> {
+    pub(super) fn call_argv(&mut self, at: &Endpoint, command: Argv) -> Result<Frame> {
         let [reply] = self.round(vec![(at.clone(), command)]).try_into().expect("one reply for one command");
-        reply.map_err(|error| unreachable_text(at, &error).into())
+        reply.map_err(|error| error.for_node(at))
     }
 
     /// Sends one command, and fails on an error reply.
-    pub(super) fn must(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame, Failure> {
+    pub(super) fn must(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame> {
         match self.call(at, command.as_ref())? {
-            Frame::Error(why) => Err(format!("{at} refuses `{}`: {why}", command.as_ref()).into()),
+            Frame::Error(why) => bail!("{at} refuses `{}`: {why}", command.as_ref()),
             reply => Ok(reply),
         }
     }
 
     /// Sends one command and returns its reply as text.
-    pub(super) fn text(&mut self, at: &Endpoint, command: &str) -> Result<String, Failure> {
+    pub(super) fn text(&mut self, at: &Endpoint, command: &str) -> Result<String> {
         let reply = self.must(at, command)?;
         Ok(String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned())
     }
 
     /// Runs commands in one database of a node, then selects database 0 again.
-    pub(super) fn call_in(
-        &mut self,
-        at: &Endpoint,
-        db: u32,
-        commands: Vec<Argv>,
-    ) -> Result<Vec<Frame>, Failure> {
+    pub(super) fn call_in(&mut self, at: &Endpoint, db: u32, commands: Vec<Argv>) -> Result<Vec<Frame>> {
         if db != 0 {
             self.must(at, format!("SELECT {db}"))?;
         }
         let replies = self.round(commands.into_iter().map(|command| (at.clone(), command)).collect());
         // No `SELECT 0` is needed after an I/O error: the next connection starts in database 0.
-        let replies =
-            replies.into_iter().collect::<Result<_, _>>().map_err(|error| unreachable_text(at, &error))?;
+        let replies = replies.into_iter().collect::<Result<_, _>>().map_err(|error| error.for_node(at))?;
         if db != 0 {
             self.must(at, "SELECT 0")?;
         }
@@ -163,14 +167,6 @@ impl Links {
             self.open.remove(at);
         }
         replies
-    }
-}
-
-/// The error message for a node that cannot be reached.
-pub(super) fn unreachable_text(at: &Endpoint, error: &LinkError) -> String {
-    match error {
-        LinkError::Unsent(why) => format!("Could not connect to Redis at {at}: {why}"),
-        LinkError::Unanswered(why) => format!("No answer from Redis at {at}: {why}"),
     }
 }
 

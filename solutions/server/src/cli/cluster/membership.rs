@@ -1,8 +1,9 @@
 //! `add-node` and `del-node`.
 
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use core_types::{Endpoint, Frame, NodeId};
 
-use super::console::{self, Failure};
+use super::console;
 use super::create::{empty_node, meet, replicate, wait_for_join};
 use super::keys::databases;
 use super::links::Links;
@@ -18,15 +19,15 @@ pub(super) fn add(
     view: &View,
     as_replica: bool,
     master_id: Option<&str>,
-) -> Result<(), Failure> {
+) -> Result<()> {
     console::step(format!("Adding node {new} to cluster {}", view.entry));
     ready::require(links, view, false, "adding a node")?;
     let chosen = match (as_replica, master_id) {
         (false, None) => None,
-        (false, Some(_)) => return Err("--cluster-master-id requires --cluster-slave.".into()),
-        (true, Some(id)) => Some(master(view, id).map_err(|_| format!("No such master ID {id}"))?),
+        (false, Some(_)) => bail!("--cluster-master-id requires --cluster-slave."),
+        (true, Some(id)) => Some(master(view, id).map_err(|_| anyhow!("No such master ID {id}"))?),
         (true, None) => {
-            let chosen = least_replicated(view).ok_or("There is no master to follow.")?;
+            let chosen = least_replicated(view).context("There is no master to follow.")?;
             outln!("Automatically selected master {}", chosen.at);
             Some(chosen)
         }
@@ -55,7 +56,7 @@ fn least_replicated(view: &View) -> Option<&Member> {
 
 /// Copies the cluster's functions to a new master, since all masters must hold the same ones. Servers without
 /// `FUNCTION` are skipped.
-fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(), Failure> {
+fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<()> {
     console::step("Getting functions from cluster");
     let payload = match links.call(from, "FUNCTION DUMP")? {
         Frame::Bulk(payload) => payload,
@@ -72,14 +73,9 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
     match links.call(to, "FUNCTION LIST")? {
         Frame::Array(list) if list.is_empty() => {}
         Frame::Array(_) => {
-            return Err(format!(
-                "{to} already has functions. Remove them with FUNCTION FLUSH and try again."
-            )
-            .into());
+            bail!("{to} already has functions. Remove them with FUNCTION FLUSH and try again.")
         }
-        Frame::Error(why) if !is_unknown_command(&why) => {
-            return Err(format!("{to} refuses `FUNCTION LIST`: {why}").into());
-        }
+        Frame::Error(why) if !is_unknown_command(&why) => bail!("{to} refuses `FUNCTION LIST`: {why}"),
         _ => {
             console::warning(format!("{to} does not support functions, so none are copied."));
             return Ok(());
@@ -88,7 +84,7 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
     console::step(format!("Send FUNCTION RESTORE to {to}"));
     let command = vec![b"FUNCTION".to_vec(), b"RESTORE".to_vec(), payload.to_vec()];
     match links.call_argv(to, command)? {
-        Frame::Error(why) => Err(format!("{to} refused the functions: {why}").into()),
+        Frame::Error(why) => bail!("{to} refused the functions: {why}"),
         _ => Ok(()),
     }
 }
@@ -98,13 +94,11 @@ fn is_unknown_command(error: &str) -> bool {
 }
 
 /// Removes a node that has no slots: all other nodes forget it, and it is reset.
-pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Failure> {
+pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<()> {
     console::step(format!("Removing node {id} from cluster {}", view.entry));
-    let id: NodeId = id.parse().map_err(|_| format!("No such node ID {id}"))?;
-    let leaving = view.find(id).ok_or_else(|| format!("No such node ID {id}"))?;
-    if !leaving.slots.is_empty() {
-        return Err(format!("Node {} is not empty! Reshard data away and try again.", leaving.at).into());
-    }
+    let id: NodeId = id.parse().map_err(|_| anyhow!("No such node ID {id}"))?;
+    let leaving = view.find(id).with_context(|| format!("No such node ID {id}"))?;
+    ensure!(leaving.slots.is_empty(), "Node {} is not empty! Reshard data away and try again.", leaving.at);
     if !leaving.is_replica() {
         require_unused(links, view, leaving)?;
     }
@@ -113,14 +107,14 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
         if other.master == Some(id) {
             let others =
                 View { members: others(view, id), entry: view.entry.clone(), unreachable: Vec::new() };
-            let new = least_replicated(&others).ok_or("There is no other master to follow.")?;
+            let new = least_replicated(&others).context("There is no other master to follow.")?;
             console::step(format!("{} as replica of {}", other.at, new.at));
             replicate(links, &other.at, new.id)?;
         }
         match links.call(&other.at, format!("CLUSTER FORGET {id}"))? {
             // Gossip has already made this node forget the removed node.
             Frame::Error(why) if why.contains("Unknown node") => {}
-            Frame::Error(why) => return Err(format!("{} refused CLUSTER FORGET: {why}", other.at).into()),
+            Frame::Error(why) => bail!("{} refused CLUSTER FORGET: {why}", other.at),
             _ => {}
         }
     }
@@ -131,14 +125,14 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
 
 /// Fails if a master without slots still has keys or open slots from an unfinished migration, which would be
 /// lost. Other cluster problems are allowed, because removing a node may be part of the repair.
-fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<(), Failure> {
+fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<()> {
     let is_target = view.members.iter().flat_map(|member| &member.migrating).any(|(_, to)| *to == leaving.id);
     let (at, entry) = (&leaving.at, &view.entry);
     if is_target || !leaving.importing.is_empty() {
-        return Err(format!("Node {at} has open slots. Run `ha-cli --cluster fix {entry}` first.").into());
+        bail!("Node {at} has open slots. Run `ha-cli --cluster fix {entry}` first.");
     }
     if !databases(links, at)?.is_empty() {
-        return Err(format!("Node {at} is not empty! It has no slots, but still holds keys.").into());
+        bail!("Node {at} is not empty! It has no slots, but still holds keys.");
     }
     // A node that still assigns slots to the leaving node would end up with uncovered slots.
     view.wait_for_agreement(links, ready::TIMEOUT);

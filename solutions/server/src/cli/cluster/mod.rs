@@ -56,12 +56,13 @@ mod view;
 
 use std::ffi::OsString;
 
+use anyhow::{Result, bail};
 use core_types::Endpoint;
 
 pub(super) use args::ClusterArgs;
 use args::{Moving, Task};
 use call::Which;
-use console::Failure;
+use console::Reported;
 use links::{Argv, Links};
 use view::View;
 
@@ -83,15 +84,15 @@ pub(super) fn run(mut args: ClusterArgs) -> bool {
     args.yes |= std::env::var_os("REDISCLI_CLUSTER_YES").is_some_and(|value| value == "1");
     match perform(args) {
         Ok(()) => true,
-        Err(Failure::Reported) => false,
-        Err(Failure::Because(why)) => {
-            console::error(why);
+        Err(error) if error.is::<Reported>() => false,
+        Err(error) => {
+            console::error(format!("{error:#}"));
             false
         }
     }
 }
 
-fn perform(args: ClusterArgs) -> Result<(), Failure> {
+fn perform(args: ClusterArgs) -> Result<()> {
     let moving = match &args.task {
         Task::Fix(options) => options.moving,
         Task::Reshard(options) => options.moving,
@@ -111,11 +112,11 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             let health = check::check(links, &view, false);
             let contested =
                 several_owners && !check::several_owners(links, &view, hidden::count_or_fail)?.is_empty();
-            if is_counted && health.is_good() && !contested { Ok(()) } else { Err(Failure::Reported) }
+            if is_counted && health.is_good() && !contested { Ok(()) } else { bail!(Reported) }
         }
         Task::Info { entry } => {
             let view = View::load(links, &entry.endpoint()?)?;
-            if check::info(links, &view) { Ok(()) } else { Err(Failure::Reported) }
+            if check::info(links, &view) { Ok(()) } else { bail!(Reported) }
         }
         Task::Fix(options) => fix::run(links, &options),
         Task::Reshard(options) => reshard::run(links, &options, args.yes),
@@ -130,8 +131,7 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         }
         Task::Call { entry, command, masters, replicas, stdin_is_last, stdin_tag } => {
             let mut command: Argv = command.into_iter().map(OsString::into_encoded_bytes).collect();
-            super::arg_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)
-                .map_err(|error| format!("{error:#}"))?;
+            super::arg_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)?;
             let which = match (masters, replicas) {
                 (true, _) => Which::Masters,
                 (false, true) => Which::Replicas,
@@ -144,7 +144,7 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             let view = View::load(links, &entry.0)?;
             call::set_timeout(links, &view, milliseconds)
         }
-        Task::Import { .. } => Err("`import` is not supported: use redis-cli, or MIGRATE.".into()),
-        Task::Backup { .. } => Err("`backup` is not supported: use redis-cli, or SAVE on each node.".into()),
+        Task::Import { .. } => bail!("`import` is not supported: use redis-cli, or MIGRATE."),
+        Task::Backup { .. } => bail!("`backup` is not supported: use redis-cli, or SAVE on each node."),
     }
 }

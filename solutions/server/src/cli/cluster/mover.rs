@@ -13,14 +13,15 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use anyhow::{Result, anyhow};
 use bytes::Bytes;
 use core_types::{Endpoint, Frame, NodeId, Slot};
 use indicatif::ProgressBar;
 use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 
-use super::console::{self, Failure};
+use super::console::{self, Reported};
 use super::keys::{self, KeyMove};
-use super::links::{Argv, LinkError, Links, argv, unreachable_text};
+use super::links::{Argv, LinkError, Links, argv};
 use super::stop;
 use super::view::{View, wait_until};
 use crate::clock::pause;
@@ -50,7 +51,7 @@ struct Running {
 
 /// Executes a plan. If a slot cannot be moved, finishes the active transfers and fails. After Ctrl-C,
 /// finishes them and returns what has moved. The first batch always runs.
-pub(super) fn execute_plan(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
+pub(super) fn execute_plan(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved> {
     let mut by_route: BTreeMap<(NodeId, NodeId), Vec<Slot>> = BTreeMap::new();
     let mut handovers: BTreeMap<NodeId, usize> = BTreeMap::new();
     for step in plan {
@@ -77,7 +78,7 @@ struct Mover<'a> {
 }
 
 impl Mover<'_> {
-    fn run(mut self, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
+    fn run(mut self, plan: &[Move<NodeId>]) -> Result<Moved> {
         let mut waiting: VecDeque<&Move<NodeId>> = plan.iter().collect();
         let mut running: Vec<Running> = Vec::new();
         let mut stuck: Vec<(Slot, String)> = Vec::new();
@@ -169,7 +170,7 @@ impl Mover<'_> {
                 (Told::Keys(keys.collect()), String::new())
             }
             Ok(_) => (Told::Ok, String::new()),
-            Err(error) => (Told::Lost, unreachable_text(address, &error)),
+            Err(error) => (Told::Lost, error.for_node(address).to_string()),
         };
         replies.into_iter().zip(&addresses).map(outcome).collect()
     }
@@ -188,9 +189,8 @@ impl Mover<'_> {
                 }
                 _ => Ok(()),
             };
-            if let Err(failure) = result {
-                let why = if let Failure::Because(why) = failure { why } else { String::new() };
-                *reply = (Told::Error, why);
+            if let Err(why) = result {
+                *reply = (Told::Error, format!("{why:#}"));
             }
         }
     }
@@ -201,7 +201,7 @@ impl Mover<'_> {
         &mut self,
         transfer: &Transfer<NodeId>,
         databases: &mut BTreeMap<NodeId, BTreeMap<u32, u64>>,
-    ) -> Result<(), Failure> {
+    ) -> Result<()> {
         let (from, to) = (self.view.address(transfer.source), self.view.address(transfer.target));
         let databases = match databases.entry(transfer.source) {
             Entry::Occupied(known) => known.into_mut(),
@@ -277,7 +277,7 @@ impl Mover<'_> {
         }
     }
 
-    fn explain(&self, stuck: &[(Slot, String)]) -> Failure {
+    fn explain(&self, stuck: &[(Slot, String)]) -> anyhow::Error {
         for (slot, why) in stuck {
             console::error(format!("Slot {slot} could not be moved: {why}"));
         }
@@ -291,7 +291,7 @@ impl Mover<'_> {
             "Once you have removed the cause, `ha-cli --cluster fix {}` completes the open migrations.",
             self.view.entry
         );
-        Failure::Reported
+        anyhow!(Reported)
     }
 }
 

@@ -6,10 +6,11 @@
 
 use std::time::Duration;
 
+use anyhow::{Result, bail};
 use core_types::Endpoint;
 
 use super::check;
-use super::console::{self, Failure};
+use super::console::{self, Reported};
 use super::links::Links;
 use super::view::{View, wait_until};
 use crate::cli::field;
@@ -18,7 +19,7 @@ use crate::cli::field;
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Loads the view of a cluster, after waiting up to [`TIMEOUT`] for it to converge.
-pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure> {
+pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View> {
     let view = View::load(links, entry)?;
     // With uncovered slots a cluster stays down, however long we wait.
     let is_covered = view.covered().len() == usize::from(core_types::Slot::COUNT);
@@ -39,23 +40,23 @@ pub(super) fn wait_until_serving(links: &mut Links, view: &View) {
 /// Waits until `target` knows the epoch of `source`, which an earlier repair may just have raised. Otherwise
 /// the target's new epoch might not exceed it, and a late packet could take the slot back and delete its
 /// keys.
-pub(super) fn wait_for_epoch(links: &mut Links, source: &Endpoint, target: &Endpoint) -> Result<(), Failure> {
+pub(super) fn wait_for_epoch(links: &mut Links, source: &Endpoint, target: &Endpoint) -> Result<()> {
     let mut epoch = |at, name| field(&links.text(at, "CLUSTER INFO").ok()?, name)?.parse::<u64>().ok();
     if wait_until(TIMEOUT, || epoch(source, "cluster_my_epoch") <= epoch(target, "cluster_current_epoch")) {
         return Ok(());
     }
-    Err(format!("{target} has not learned the epoch of {source}. Check the cluster bus.").into())
+    bail!("{target} has not learned the epoch of {source}. Check the cluster bus.")
 }
 
 /// Fails unless the cluster passes the check and all masters are serving. `quiet` omits the list of nodes.
 /// `before` names the operation in the error message.
-pub(super) fn require(links: &mut Links, view: &View, quiet: bool, before: &str) -> Result<(), Failure> {
+pub(super) fn require(links: &mut Links, view: &View, quiet: bool, before: &str) -> Result<()> {
     if check::check(links, view, quiet).is_good() {
         let Some(obstacle) = obstacle(links, view) else { return Ok(()) };
         console::error(obstacle);
     }
     console::remark(format!("Please fix your cluster problems before {before}"));
-    Err(Failure::Reported)
+    bail!(Reported)
 }
 
 /// Describes the first master that is not serving, or that does not know all other masters.

@@ -1,11 +1,12 @@
 //! `rebalance`: distributes the slots over the masters by weight.
 
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use core_types::NodeId;
 use node::layers::redirection::{Share, moves, rebalance};
 
 use super::args::{Entry, Moving};
-use super::console::{self, Failure};
+use super::console;
 use super::links::Links;
 use super::ready;
 use super::reshard::{execute, master};
@@ -31,7 +32,7 @@ pub(super) struct Options {
     pub(super) moving: Moving,
 }
 
-pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
+pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     let given = options.weight.iter().map(|text| read_weight(text)).collect::<Result<Vec<_>, _>>()?;
     let view = &ready::load(links, &options.entry.endpoint()?)?;
     let mut weights = Vec::new();
@@ -50,7 +51,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
         .collect();
     let total: f32 = shares.iter().map(|share| share.weight).sum();
     if total <= 0.0 {
-        return Err("All weights are zero: no master could take the slots.".into());
+        bail!("All weights are zero: no master could take the slots.");
     }
     ready::require(links, view, true, "rebalancing")?;
     let portions = rebalance(&shares, options.threshold);
@@ -78,11 +79,11 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
 }
 
 /// Parses `id=weight`.
-fn read_weight(text: &str) -> Result<(String, f32), Failure> {
+fn read_weight(text: &str) -> Result<(String, f32)> {
     let wrong = || format!("A weight is id=number, and the number is not below zero: {text}");
-    let (id, weight) = text.split_once('=').ok_or_else(wrong)?;
+    let (id, weight) = text.split_once('=').with_context(wrong)?;
     match weight.parse::<f32>() {
         Ok(weight) if weight >= 0.0 && weight.is_finite() => Ok((id.to_owned(), weight)),
-        _ => Err(wrong().into()),
+        _ => bail!(wrong()),
     }
 }

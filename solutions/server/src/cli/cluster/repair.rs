@@ -8,10 +8,10 @@
 //! does not claim it, and the real owner then deletes its keys. Around a change of owner, both the old and
 //! the new owner send such packets, so no third master may be importing at that time.
 
+use anyhow::{Result, bail};
 use core_types::{Frame, NodeId, Slot};
 use node::layers::redirection::{Finding, Move, Repair, close, cover};
 
-use super::console::Failure;
 use super::keys::{self, KeyMove};
 use super::links::Links;
 use super::mover::execute_plan;
@@ -117,36 +117,30 @@ fn plan_offline(findings: &[Finding<NodeId>], to: NodeId) -> Plan {
 }
 
 /// Refuses a plan in which a Valkey node would import the slot from a master that does not claim it.
-pub(super) fn require_safe(links: &mut Links, view: &View, slot: Slot, plan: &Plan) -> Result<(), Failure> {
+pub(super) fn require_safe(links: &mut Links, view: &View, slot: Slot, plan: &Plan) -> Result<()> {
     for step in &plan.prepare {
         if !plan.is_online
             && let Repair::Yield { at, .. } = step
             && links.text(view.address(*at), "INFO server")?.contains("valkey_version:")
         {
-            return Err(format!(
+            bail!(
                 "Slot {slot} has no single owner, and Valkey cannot collect its keys without one. Stop all \
                  writes and back up the masters. Send `CLUSTER SETSLOT {slot} STABLE` and \
                  `CLUSTER DELSLOTS {slot}` (which may fail) to every master, then `CLUSTER ADDSLOTS {slot}` \
                  and `CLUSTER BUMPEPOCH` to one. Once `check` says that all nodes agree, run `fix` with \
                  --cluster-search-multiple-owners."
-            )
-            .into());
+            );
         }
     }
     Ok(())
 }
 
 /// Executes the steps in order, and stops at the first failure.
-pub(super) fn execute(
-    links: &mut Links,
-    view: &View,
-    slot: Slot,
-    steps: &[Repair<NodeId>],
-) -> Result<(), Failure> {
+pub(super) fn execute(links: &mut Links, view: &View, slot: Slot, steps: &[Repair<NodeId>]) -> Result<()> {
     steps.iter().try_for_each(|step| execute_step(links, view, slot, step))
 }
 
-fn execute_step(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId>) -> Result<(), Failure> {
+fn execute_step(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId>) -> Result<()> {
     match *step {
         Repair::Stable { at } => {
             let at = view.address(at);
@@ -165,7 +159,7 @@ fn execute_step(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId
             if let Frame::Array(replies) = links.must(at, "EXEC")?
                 && let [_, Frame::Error(why), _] | [_, _, Frame::Error(why)] = &replies[..]
             {
-                return Err(format!("{at} refuses to take slot {slot}: {why}").into());
+                bail!("{at} refuses to take slot {slot}: {why}");
             }
         }
         Repair::Yield { at, to } => {

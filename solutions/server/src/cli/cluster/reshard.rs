@@ -2,13 +2,14 @@
 
 use std::fmt::Display;
 
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use core_types::{NodeId, Slot};
 use node::layers::redirection::{Move, Share, reshard};
 
 use super::args::{Entry, Moving};
 use super::check;
-use super::console::{self, Failure};
+use super::console;
 use super::links::Links;
 use super::member::{Member, list};
 use super::mover::execute_plan;
@@ -34,7 +35,7 @@ pub(super) struct Options {
     pub(super) moving: Moving,
 }
 
-pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(), Failure> {
+pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<()> {
     let view = &ready::load(links, &options.entry.endpoint()?)?;
     ready::require(links, view, false, "resharding")?;
     let count = number_of_slots(options)?;
@@ -54,18 +55,16 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(),
         .map(|pick| Move { slot: pick.slot, from: pick.from, to })
         .collect();
     show_plan(&plan);
-    if plan.is_empty() {
-        return Err("The source nodes have no slots.".into());
-    }
+    ensure!(!plan.is_empty(), "The source nodes have no slots.");
     if !console::confirm(yes, "Do you want to proceed with the proposed reshard plan?") {
-        return Err("Nothing has been moved.".into());
+        bail!("Nothing has been moved.");
     }
     links.disconnect();
     execute(links, view, &plan)
 }
 
 /// Executes a plan, prints the totals, and waits until the nodes agree.
-pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<(), Failure> {
+pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<()> {
     stop::defer(|| {
         execute_plan(links, view, plan).map(|moved| {
             let (slots, keys) = (console::count(moved.slots, "slot"), console::count(moved.keys, "key"));
@@ -93,15 +92,15 @@ fn show_plan(plan: &[Move<NodeId>]) {
     }
 }
 
-fn ask(question: impl Display) -> Result<String, Failure> {
-    console::ask(question).ok_or_else(|| "The input has ended. Nothing has been moved.".into())
+fn ask(question: impl Display) -> Result<String> {
+    console::ask(question).context("The input has ended. Nothing has been moved.")
 }
 
-fn number_of_slots(options: &Options) -> Result<usize, Failure> {
+fn number_of_slots(options: &Options) -> Result<usize> {
     let allowed = 1..=usize::from(Slot::COUNT);
     if let Some(count) = options.slots {
-        let wrong = || format!("--cluster-slots must be a number from 1 to {}.", Slot::COUNT);
-        return if allowed.contains(&count) { Ok(count) } else { Err(wrong().into()) };
+        ensure!(allowed.contains(&count), "--cluster-slots must be a number from 1 to {}.", Slot::COUNT);
+        return Ok(count);
     }
     loop {
         let answer = ask(format!("How many slots do you want to move (from 1 to {})?", Slot::COUNT));
@@ -112,7 +111,7 @@ fn number_of_slots(options: &Options) -> Result<usize, Failure> {
     }
 }
 
-fn target<'a>(view: &'a View, options: &Options) -> Result<&'a Member, Failure> {
+fn target<'a>(view: &'a View, options: &Options) -> Result<&'a Member> {
     if let Some(id) = &options.to {
         return master(view, id);
     }
@@ -120,23 +119,21 @@ fn target<'a>(view: &'a View, options: &Options) -> Result<&'a Member, Failure> 
         let id = ask("What is the receiving node ID?")?;
         match master(view, &id) {
             Ok(master) => return Ok(master),
-            Err(Failure::Because(why)) => console::remark(why),
-            Err(Failure::Reported) => {}
+            Err(why) => console::remark(why),
         }
     }
 }
 
 /// Finds a master by its ID or a unique prefix of it.
-pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member, Failure> {
-    let unknown = || format!("The specified node ({id}) is not known or not a master, please retry.");
+pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member> {
     match view.masters_by_prefix(id)[..] {
         [master] if !id.is_empty() => Ok(master),
-        [_, _, ..] if !id.is_empty() => Err(format!("More than one master's ID begins with {id}.").into()),
-        _ => Err(unknown().into()),
+        [_, _, ..] if !id.is_empty() => bail!("More than one master's ID begins with {id}."),
+        _ => bail!("The specified node ({id}) is not known or not a master, please retry."),
     }
 }
 
-fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec<&'a Member>, Failure> {
+fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec<&'a Member>> {
     let ids: Vec<String> = match &options.from {
         Some(from) => from.split(',').map(str::to_owned).collect(),
         None => ask_for_sources(view, target)?,
@@ -152,19 +149,17 @@ fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec
             sources.push(source);
         }
     }
-    if sources.is_empty() { Err("No source nodes given, operation aborted.".into()) } else { Ok(sources) }
+    if sources.is_empty() { bail!("No source nodes given, operation aborted.") } else { Ok(sources) }
 }
 
-fn source<'a>(view: &'a View, id: &str, target: &Member) -> Result<&'a Member, Failure> {
+fn source<'a>(view: &'a View, id: &str, target: &Member) -> Result<&'a Member> {
     let source = master(view, id)?;
-    if source.id == target.id {
-        return Err("It is not possible to use the target node as source node.".into());
-    }
+    ensure!(source.id != target.id, "It is not possible to use the target node as source node.");
     Ok(source)
 }
 
 /// Checks each answer at once, so that a wrong one does not discard the others.
-fn ask_for_sources(view: &View, target: &Member) -> Result<Vec<String>, Failure> {
+fn ask_for_sources(view: &View, target: &Member) -> Result<Vec<String>> {
     outln!("Please enter all the source node IDs.");
     outln!("  Type 'all' to use all the nodes as source nodes for the hash slots.");
     outln!("  Type 'done' once you entered all the source nodes IDs.");
@@ -176,8 +171,7 @@ fn ask_for_sources(view: &View, target: &Member) -> Result<Vec<String>, Failure>
             "" => {}
             id => match source(view, id, target) {
                 Ok(_) => ids.push(id.to_owned()),
-                Err(Failure::Because(why)) => console::remark(why),
-                Err(Failure::Reported) => {}
+                Err(why) => console::remark(why),
             },
         }
     }

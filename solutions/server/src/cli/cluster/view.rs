@@ -1,9 +1,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use anyhow::{Result, bail};
 use core_types::{Endpoint, Frame, NodeId, SlotSet};
 
-use super::console::{self, Failure};
+use super::console;
 use super::links::{Links, argv};
 use super::member::Member;
 use crate::clock::pause;
@@ -21,22 +22,17 @@ pub(super) struct View {
 impl View {
     /// Gets the node list from `entry`, then queries each node directly, even if it is flagged as failed.
     /// Reports unreachable nodes, and replicas whose master is not among the reachable ones.
-    pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure> {
+    pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View> {
         let (own, others) = ask(links, entry)?;
         let mut view = View { entry: entry.clone(), members: vec![own], unreachable: Vec::new() };
         for other in others {
             let has_no_address = ["noaddr", "handshake"].iter().any(|flag| other.has(flag));
-            let answer = if has_no_address { None } else { Some(ask(links, &other.at)) };
-            match answer {
-                Some(Ok((itself, _))) => view.members.push(itself),
-                not_there => {
-                    if let Some(Err(Failure::Because(why))) = not_there {
-                        eprintln!("{why}");
-                    }
-                    if !other.is_replica() {
-                        view.unreachable.push(other);
-                    }
-                }
+            let answer =
+                (!has_no_address).then(|| ask(links, &other.at).inspect_err(|why| eprintln!("{why}")));
+            if let Some(Ok((itself, _))) = answer {
+                view.members.push(itself);
+            } else if !other.is_replica() {
+                view.unreachable.push(other);
             }
         }
         for member in &view.members {
@@ -49,12 +45,12 @@ impl View {
     }
 
     /// Returns a node's own line of `CLUSTER NODES`.
-    pub(super) fn load_own(links: &mut Links, node: &Endpoint) -> Result<Member, Failure> {
+    pub(super) fn load_own(links: &mut Links, node: &Endpoint) -> Result<Member> {
         ask(links, node).map(|(own, _)| own)
     }
 
     /// All cluster members, as `node` reports them.
-    pub(super) fn as_seen_by(links: &mut Links, node: &Endpoint) -> Result<Vec<Member>, Failure> {
+    pub(super) fn as_seen_by(links: &mut Links, node: &Endpoint) -> Result<Vec<Member>> {
         let (own, mut others) = ask(links, node)?;
         others.push(own);
         Ok(others)
@@ -141,17 +137,16 @@ fn slot_map(nodes: &str, asked: &Endpoint) -> Vec<String> {
 }
 
 /// Runs `CLUSTER NODES`. Returns the node's own line and the other lines.
-fn ask(links: &mut Links, at: &Endpoint) -> Result<(Member, Vec<Member>), Failure> {
+fn ask(links: &mut Links, at: &Endpoint) -> Result<(Member, Vec<Member>)> {
     let text = match links.call(at, "CLUSTER NODES")? {
         Frame::Error(why) if why.contains("cluster support disabled") => {
-            return Err(format!("Node {at} is not configured as a cluster node.").into());
+            bail!("Node {at} is not configured as a cluster node.")
         }
-        Frame::Error(why) => return Err(format!("Node {at} refuses to describe the cluster: {why}").into()),
+        Frame::Error(why) => bail!("Node {at} refuses to describe the cluster: {why}"),
         reply => String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned(),
     };
     let lines = text.lines().filter_map(|line| Member::parse(line, at));
     let (own, others): (Vec<Member>, Vec<Member>) = lines.partition(|member| member.has("myself"));
-    let own =
-        own.into_iter().next().ok_or_else(|| format!("Node {at} sent an invalid reply to CLUSTER NODES"))?;
+    let Some(own) = own.into_iter().next() else { bail!("Node {at} sent an invalid reply to CLUSTER NODES") };
     Ok((own, others))
 }
