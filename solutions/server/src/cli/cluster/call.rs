@@ -6,33 +6,15 @@ use core_types::Frame;
 use super::super::format::raw;
 use super::console::{self, Reported};
 use super::links::{Argv, Links, argv};
+use super::member::Member;
 use super::view::View;
 
-/// The nodes on which to run a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Which {
-    All,
-    Masters,
-    Replicas,
-}
-
-/// Runs a command on every node and prints the replies.
-pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Argv) -> Result<()> {
+/// Runs a command on these nodes and prints the replies.
+pub(super) fn call(links: &mut Links, nodes: &[&Member], command: &Argv) -> Result<()> {
     let shown: Vec<_> = command.iter().map(|arg| String::from_utf8_lossy(arg)).collect();
     console::step(format!("Calling {}", shown.join(" ")));
-    let wanted = |replica: bool| match which {
-        Which::All => true,
-        Which::Masters => !replica,
-        Which::Replicas => replica,
-    };
-    let nodes: Vec<_> = view
-        .members
-        .iter()
-        .filter(|member| wanted(member.is_replica()))
-        .map(|member| member.at.clone())
-        .collect();
-    let replies = links.round(nodes.iter().map(|at| (at.clone(), command.clone())).collect());
-    for (at, reply) in nodes.iter().zip(replies) {
+    let replies = links.round(nodes.iter().map(|node| (node.at.clone(), command.clone())).collect());
+    for (Member { at, .. }, reply) in nodes.iter().zip(replies) {
         match reply {
             Ok(reply) => outln!("{at}: {}", String::from_utf8_lossy(&raw(&reply, b"\n"))),
             Err(error) => outln!("{at}: Failed! {error}"),

@@ -27,7 +27,7 @@ pub(super) fn add(
         (false, Some(_)) => bail!("--cluster-master-id requires --cluster-slave."),
         (true, Some(id)) => Some(master(view, id).map_err(|_| anyhow!("No such master ID {id}"))?),
         (true, None) => {
-            let chosen = least_replicated(view).context("There is no master to follow.")?;
+            let chosen = least_replicated(view, None).context("There is no master to follow.")?;
             outln!("Automatically selected master {}", chosen.at);
             Some(chosen)
         }
@@ -49,9 +49,11 @@ pub(super) fn add(
     Ok(())
 }
 
-/// The master with the fewest replicas. The first one wins a tie.
-fn least_replicated(view: &View) -> Option<&Member> {
-    view.masters().min_by_key(|master| view.replicas_of(master.id))
+/// The master with the fewest replicas, as if `leaving` were already gone. The first one wins a tie.
+fn least_replicated(view: &View, leaving: Option<NodeId>) -> Option<&Member> {
+    let staying = || view.members.iter().filter(|member| Some(member.id) != leaving);
+    let replicas = |id| staying().filter(|member| member.master == Some(id)).count();
+    staying().filter(|member| !member.is_replica()).min_by_key(|master| replicas(master.id))
 }
 
 /// Copies the cluster's functions to a new master, since all masters must hold the same ones. Servers without
@@ -105,9 +107,7 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<()> {
     console::step("Sending CLUSTER FORGET messages to the cluster...");
     for other in view.members.iter().filter(|member| member.id != id) {
         if other.master == Some(id) {
-            let others =
-                View { members: others(view, id), entry: view.entry.clone(), unreachable: Vec::new() };
-            let new = least_replicated(&others).context("There is no other master to follow.")?;
+            let new = least_replicated(view, Some(id)).context("There is no other master to follow.")?;
             console::step(format!("{} as replica of {}", other.at, new.at));
             replicate(links, &other.at, new.id)?;
         }
@@ -137,9 +137,4 @@ fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<()
     // A node that still assigns slots to the leaving node would end up with uncovered slots.
     view.wait_for_agreement(links, ready::TIMEOUT);
     Ok(())
-}
-
-/// All nodes except `id` and its replicas.
-fn others(view: &View, id: NodeId) -> Vec<Member> {
-    view.members.iter().filter(|member| member.id != id && member.master != Some(id)).cloned().collect()
 }

@@ -61,7 +61,6 @@ use core_types::Endpoint;
 
 pub(super) use args::ClusterArgs;
 use args::{Moving, Task};
-use call::Which;
 use console::Reported;
 use links::{Argv, Links};
 use view::View;
@@ -132,13 +131,10 @@ fn perform(args: ClusterArgs) -> Result<()> {
         Task::Call { entry, command, masters, replicas, stdin_is_last, stdin_tag } => {
             let mut command: Argv = command.into_iter().map(OsString::into_encoded_bytes).collect();
             super::arg_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)?;
-            let which = match (masters, replicas) {
-                (true, _) => Which::Masters,
-                (false, true) => Which::Replicas,
-                (false, false) => Which::All,
-            };
             let view = View::load(links, &entry.0)?;
-            call::call(links, &view, which, &command)
+            let nodes =
+                view.members.iter().filter(|node| if node.is_replica() { !masters } else { !replicas });
+            call::call(links, &Vec::from_iter(nodes), &command)
         }
         Task::SetTimeout { entry, milliseconds } => {
             let view = View::load(links, &entry.0)?;
