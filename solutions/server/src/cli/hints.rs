@@ -44,18 +44,11 @@ impl Hints {
         let words: Vec<&str> = line.split_whitespace().collect();
         let (name, doc) = self.docs.find(&words)?;
         let at_word_end = line.ends_with(char::is_whitespace);
-        let mut given = words.len() - name;
+        let given = words.len() - name;
         if doc.is_container {
             return (given == 0).then(|| if at_word_end { "subcommand" } else { " subcommand" }.to_owned());
         }
-        // The last word is still being typed: show only the arguments after it.
-        if given > 0 && !at_word_end {
-            given -= 1;
-            return Some(
-                doc.arguments.iter().skip(given + 1).fold(String::new(), |all, next| all + " " + next),
-            )
-            .filter(|rest| !rest.is_empty());
-        }
+        // If the last word is still being typed, show only the arguments after it.
         let rest = doc.arguments.iter().skip(given).cloned().collect::<Vec<_>>().join(" ");
         (!rest.is_empty()).then(|| if at_word_end { rest } else { format!(" {rest}") })
     }
