@@ -54,11 +54,13 @@ mod tally;
 mod until;
 mod uri;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{IsTerminal, Read, Write};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
+use core_types::Frame;
 
 use args::{ClientArgs, Invocation};
 use session::Session;
@@ -124,6 +126,20 @@ fn print_line(line: std::fmt::Arguments<'_>) {
 /// Returns one field of an `INFO`-style text.
 fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
+}
+
+/// The key count of each database in the text of `INFO keyspace`.
+fn parse_keyspace(info: &str) -> BTreeMap<u32, u64> {
+    let parse = |line: &str| {
+        let (db, rest) = line.strip_prefix("db")?.split_once(":keys=")?;
+        Some((db.parse().ok()?, rest.split(',').next()?.parse().ok()?))
+    };
+    info.lines().filter_map(parse).collect()
+}
+
+/// The text of a string reply. It is empty for any other reply.
+fn text(frame: &Frame) -> String {
+    String::from_utf8_lossy(frame.as_bytes().unwrap_or_default()).into_owned()
 }
 
 fn warn_about_password() {

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use core_types::Frame;
 
+use super::text;
+
 /// A server's commands by upper-case name. Subcommands have names such as `CONFIG GET`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Docs {
@@ -104,10 +106,6 @@ fn items(list: &Frame) -> &[Frame] {
         Frame::Array(items) | Frame::Set(items) => items,
         _ => &[],
     }
-}
-
-fn text(frame: &Frame) -> String {
-    String::from_utf8_lossy(frame.as_bytes().unwrap_or_default()).into_owned()
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use core_types::{Endpoint, Frame, Slot};
 use super::keys;
 use super::links::{Links, argv};
 use super::member::Member;
-use crate::cli::field;
+use crate::cli::{field, parse_keyspace, text};
 
 /// A way to count a master's keys in each of these slots.
 pub(super) type Count = fn(&mut Links, &Member, &[Slot]) -> Result<Vec<usize>>;
@@ -50,8 +50,8 @@ fn hides_keys(links: &mut Links, at: &Endpoint) -> Result<bool> {
     }
     let commands = Slot::all().map(|slot| format!("CLUSTER COUNTKEYSINSLOT {slot}"));
     let replies = transaction(links, at, commands.chain(["INFO keyspace".to_owned()]))?;
-    let info = String::from_utf8_lossy(replies.last().and_then(Frame::as_bytes).unwrap_or_default());
-    Ok(keys::parse_keyspace(&info).values().sum::<u64>() > counts(&replies).sum::<usize>() as u64)
+    let info = replies.last().map(text).unwrap_or_default();
+    Ok(parse_keyspace(&info).values().sum::<u64>() > counts(&replies).sum::<usize>() as u64)
 }
 
 fn counts(replies: &[Frame]) -> impl Iterator<Item = usize> {

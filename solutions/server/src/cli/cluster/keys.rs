@@ -11,19 +11,11 @@ use bytes::Bytes;
 use core_types::{Endpoint, Frame, Slot};
 
 use super::links::{Argv, Links, argv};
+use crate::cli::parse_keyspace;
 
 /// How many keys a node has in each database that is not empty.
 pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>> {
     Ok(parse_keyspace(&links.text(at, "INFO keyspace")?))
-}
-
-/// The key count of each database in the text of `INFO keyspace`.
-pub(super) fn parse_keyspace(info: &str) -> BTreeMap<u32, u64> {
-    let parse = |line: &str| {
-        let (db, rest) = line.strip_prefix("db")?.split_once(":keys=")?;
-        Some((db.parse().ok()?, rest.split(',').next()?.parse().ok()?))
-    };
-    info.lines().filter_map(parse).collect()
 }
 
 /// How many keys a node has in each of these slots, in one database.

@@ -106,8 +106,7 @@ impl Links {
 
     /// Sends one command and returns its reply as text.
     pub(super) fn text(&mut self, at: &Endpoint, command: &str) -> Result<String> {
-        let reply = self.must(at, command)?;
-        Ok(String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned())
+        Ok(crate::cli::text(&self.must(at, command)?))
     }
 
     /// Runs commands in one database of a node, then selects database 0 again.

@@ -143,7 +143,7 @@ fn ask(links: &mut Links, at: &Endpoint) -> Result<(Member, Vec<Member>)> {
             bail!("Node {at} is not configured as a cluster node.")
         }
         Frame::Error(why) => bail!("Node {at} refuses to describe the cluster: {why}"),
-        reply => String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned(),
+        reply => crate::cli::text(&reply),
     };
     let lines = text.lines().filter_map(|line| Member::parse(line, at));
     let (own, others): (Vec<Member>, Vec<Member>) = lines.partition(|member| member.has("myself"));

@@ -48,12 +48,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
 
 /// Sums the keys of all databases, from lines such as `db0:keys=3,expires=0,…`.
 fn keys(info: &str) -> u64 {
-    let in_database = |line: &str| {
-        let (name, rest) = line.split_once(":keys=")?;
-        name.strip_prefix("db")?.parse::<u64>().ok()?;
-        rest.split(',').next()?.parse::<u64>().ok()
-    };
-    info.lines().filter_map(in_database).sum()
+    crate::cli::parse_keyspace(info).values().sum()
 }
 
 fn human_bytes(bytes: u64) -> String {
