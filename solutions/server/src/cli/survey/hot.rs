@@ -6,7 +6,7 @@
 use anyhow::{Result, bail};
 use core_types::Frame;
 
-use super::walk::{Walk, allow_replica_reads, size};
+use super::walk::Walk;
 use super::{SurveyOptions, ask_all, shown};
 use crate::cli::client::Client;
 
@@ -14,16 +14,11 @@ use crate::cli::client::Client;
 const LISTED: usize = 16;
 
 pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
-    outln!("\n# Scanning the entire keyspace to find hot keys as well as");
-    outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
-    outln!("# per 100 SCAN commands (not usually needed).\n");
-    let total_keys = size(client)?;
-    allow_replica_reads(client)?;
-    let mut walk = Walk::for_summary(options)?;
+    let mut walk = Walk::for_summary(client, "hot keys", options)?;
     let (mut sampled, mut hottest) = (0_u64, Vec::<(u64, String)>::new());
     while let Some(keys) = walk.next_batch(client)? {
         let commands: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"OBJECT"[..], b"FREQ", key]).collect();
-        let percent = 100.0 * sampled as f64 / total_keys.max(1) as f64;
+        let percent = walk.percent(sampled);
         for (key, reply) in keys.iter().zip(ask_all(client, &commands)?) {
             sampled += 1;
             let counter = match reply {
@@ -40,7 +35,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
             }
         }
     }
-    walk.begin_summary(sampled, total_keys);
+    walk.begin_summary(sampled);
     for (counter, key) in hottest {
         outln!("hot key found with counter: {counter}\tkeyname: {key}");
     }

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use core_types::Frame;
 
-use super::walk::{Walk, allow_replica_reads, size};
+use super::walk::Walk;
 use super::{SurveyOptions, ask_all, shown};
 use crate::cli::client::Client;
 
@@ -54,17 +54,12 @@ struct Tallies {
 const PROGRESS: u64 = 1_000_000;
 
 pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> Result<()> {
-    outln!("\n# Scanning the entire keyspace to find biggest keys as well as");
-    outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
-    outln!("# per 100 SCAN commands (not usually needed).\n");
-    let total_keys = size(client)?;
-    allow_replica_reads(client)?;
-    let mut walk = Walk::for_summary(options)?;
+    let mut walk = Walk::for_summary(client, "biggest keys", options)?;
     let mut found = Tallies::default();
     while let Some(keys) = walk.next_batch(client)? {
-        found.measure(client, &keys, by, total_keys)?;
+        found.measure(client, &keys, by, walk.percent(found.keys))?;
     }
-    walk.begin_summary(found.keys, total_keys);
+    walk.begin_summary(found.keys);
     found.print_summary(by);
     Ok(())
 }
@@ -92,14 +87,13 @@ fn known(kind: &str) -> Option<&'static Type> {
 }
 
 impl Tallies {
-    fn measure(&mut self, client: &mut Client, keys: &[Bytes], by: By, total_keys: u64) -> Result<()> {
+    fn measure(&mut self, client: &mut Client, keys: &[Bytes], by: By, percent: f64) -> Result<()> {
         let queries: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"TYPE"[..], key]).collect();
         let kinds = ask_all(client, &queries)?.iter().map(type_of).collect::<Result<Vec<_>>>()?;
         let samples = match by {
             By::Memory { samples: Some(count) } => count.to_string(),
             _ => String::new(),
         };
-        let percent = 100.0 * self.keys as f64 / total_keys.max(1) as f64;
         let (mut asked, mut queries) = (Vec::new(), Vec::new());
         // A key that was deleted after the scan has the type `none`.
         for (key, kind) in keys.iter().zip(&kinds).filter(|(_, kind)| *kind != "none") {

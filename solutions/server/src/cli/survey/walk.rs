@@ -21,17 +21,32 @@ pub(super) struct Walk<'a> {
     options: &'a SurveyOptions,
     cursor: Bytes,
     batches: u64,
+    /// The number of keys, for reporting progress.
+    total_keys: u64,
     /// Receives Ctrl-C, if the walk ends with a summary.
     interrupts: Option<Receiver<()>>,
 }
 
 impl<'a> Walk<'a> {
     fn new(options: &'a SurveyOptions) -> Walk<'a> {
-        Walk { options, cursor: Bytes::from_static(b"0"), batches: 0, interrupts: None }
+        Walk { options, cursor: Bytes::from_static(b"0"), batches: 0, total_keys: 0, interrupts: None }
     }
 
     /// A walk that Ctrl-C ends early, so that the keys so far can be summarized. A second Ctrl-C exits.
-    pub(super) fn for_summary(options: &'a SurveyOptions) -> Result<Walk<'a>> {
+    pub(super) fn for_summary(
+        client: &mut Client,
+        goal: &str,
+        options: &'a SurveyOptions,
+    ) -> Result<Walk<'a>> {
+        outln!("\n# Scanning the entire keyspace to find {goal} as well as");
+        outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
+        outln!("# per 100 SCAN commands (not usually needed).\n");
+        let Frame::Integer(size) = ask(client, &["DBSIZE"])? else {
+            bail!("the reply to DBSIZE is not a number");
+        };
+        // Without `READONLY`, a cluster replica redirects every command that names a key. Other servers
+        // refuse it, so the reply is ignored. If the refusal matters, the next command fails with `MOVED`.
+        client.call(&["READONLY"]).map_err(os_error)?;
         let (sender, receiver) = mpsc::channel();
         let mut sender = Some(sender);
         ctrlc::set_handler(move || match sender.take() {
@@ -39,12 +54,16 @@ impl<'a> Walk<'a> {
             Some(sender) => _ = sender.send(()),
             None => std::process::exit(130),
         })?;
-        Ok(Walk { interrupts: Some(receiver), ..Walk::new(options) })
+        Ok(Walk { total_keys: size.unsigned_abs(), interrupts: Some(receiver), ..Walk::new(options) })
+    }
+
+    pub(super) fn percent(&self, sampled: u64) -> f64 {
+        100.0 * sampled as f64 / self.total_keys.max(1) as f64
     }
 
     /// Prints the start of the summary. After Ctrl-C, it says which share of the keys was sampled.
-    pub(super) fn begin_summary(&self, sampled: u64, total_keys: u64) {
-        let percent = 100.0 * sampled as f64 / total_keys.max(1) as f64;
+    pub(super) fn begin_summary(&self, sampled: u64) {
+        let percent = self.percent(sampled);
         let share = if self.cursor == "0" { String::new() } else { format!("[{percent:05.2}%] ") };
         outln!("\n-------- summary -------\n");
         outln!("{share}Sampled {sampled} keys in the keyspace!");
@@ -83,20 +102,6 @@ fn read(reply: Frame) -> Option<(Bytes, Vec<Bytes>)> {
     let [Frame::Bulk(cursor), Frame::Array(keys)] = <[Frame; 2]>::try_from(parts).ok()? else { return None };
     let keys = keys.iter().map(|key| key.as_bytes().map(Bytes::copy_from_slice));
     Some((cursor, keys.collect::<Option<_>>()?))
-}
-
-/// The number of keys, for reporting progress.
-pub(super) fn size(client: &mut Client) -> Result<u64> {
-    match ask(client, &["DBSIZE"])? {
-        Frame::Integer(count) => Ok(count.unsigned_abs()),
-        _ => bail!("the reply to DBSIZE is not a number"),
-    }
-}
-
-/// Sends `READONLY`, without which a cluster replica redirects every command that names a key. Other servers
-/// refuse it, so the reply is ignored. If the refusal matters, the next command fails with `MOVED`.
-pub(super) fn allow_replica_reads(client: &mut Client) -> Result<()> {
-    client.call(&["READONLY"]).map(drop).map_err(os_error)
 }
 
 /// `--scan`: prints one key per line. Raw output keeps every byte, because scripts pass the names on.
