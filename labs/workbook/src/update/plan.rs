@@ -47,27 +47,16 @@ impl Plan {
     }
 }
 
-/// What happens to an answer.
-enum Fate {
-    Stays(String),
-    /// The exercise has changed, so the answer becomes a comment. Holds the new number and the reason.
-    Again(String, String),
-    Gone,
-}
-
-/// Follows an exercise through the changes of each release.
-fn fate(exercise: &str, since: &Releases) -> Fate {
+/// Follows an exercise through the changes of each release. Returns its new number and the reason, if any,
+/// why its answer becomes a comment. Returns `None` if the exercise is retired.
+fn fate(exercise: &str, since: &Releases) -> Option<(String, Option<String>)> {
     let (mut now, mut reason) = (exercise.to_string(), None);
     for release in &since.all {
         let Some(change) = release.changes.iter().find(|change| change.was == now) else { continue };
-        let Some(next) = &change.now else { return Fate::Gone };
-        now.clone_from(next);
+        now = change.now.clone()?;
         reason = change.why.clone().or(reason);
     }
-    match reason {
-        None => Fate::Stays(now),
-        Some(why) => Fate::Again(now, why),
-    }
+    Some((now, reason))
 }
 
 /// A learner's answer that is being carried over.
@@ -195,32 +184,27 @@ fn take(
     let mut answered = false;
     for region in region::parse(path, starter)? {
         let name = region.name();
-        let (now, why) = match fate(&region.id, since) {
-            Fate::Stays(now) => (Some(now), None),
-            Fate::Again(now, why) => (Some(now), Some(why)),
-            Fate::Gone => (None, None),
-        };
-        let renamed = now.as_ref().map(|now| name.replacen(&region.id, now, 1));
-        if now.as_deref() != Some(&region.id) {
-            plan.renamed.insert(region.id.clone(), now.clone());
-        }
-        names.extend(renamed.clone().map(|renamed| (name.clone(), renamed)));
-        let Some(body) = parts.answers.get(&name).filter(|body| **body != unwritten.answers[&name]) else {
+        let body = parts.answers.get(&name).filter(|body| **body != unwritten.answers[&name]);
+        answered |= body.is_some();
+        let Some((now, why)) = fate(&region.id, since) else {
+            plan.renamed.insert(region.id.clone(), None);
+            if body.is_some() {
+                plan.notes.push(format!("{} no longer exists; your answer is in the backup", region.id));
+            }
             continue;
         };
-        answered = true;
-        match (renamed, now) {
-            (Some(renamed), Some(now)) => {
-                if let Some(why) = &why
-                    && plan.again.insert(now.clone())
-                {
-                    plan.notes
-                        .push(format!("{now} has changed: {why}. Your old answer is kept as a comment"));
-                }
-                answers.insert(renamed, Answer { body: body.clone(), indent: region.indent.clone(), why });
-            }
-            _ => plan.notes.push(format!("{} no longer exists; your answer is in the backup", region.id)),
+        if now != region.id {
+            plan.renamed.insert(region.id.clone(), Some(now.clone()));
         }
+        let renamed = name.replacen(&region.id, &now, 1);
+        names.insert(name, renamed.clone());
+        let Some(body) = body else { continue };
+        if let Some(why) = &why
+            && plan.again.insert(now.clone())
+        {
+            plan.notes.push(format!("{now} has changed: {why}. Your old answer is kept as a comment"));
+        }
+        answers.insert(renamed, Answer { body: body.clone(), indent: region.indent, why });
     }
     for name in &parts.lost {
         plan.notes.push(format!(
