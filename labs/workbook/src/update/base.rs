@@ -78,7 +78,7 @@ fn with_originals(mut base: Base, mut tree: Tree, read: Read<'_>) -> Base {
 /// A copy that still has a file of the previous release was made between the two. Any of its differences may
 /// then be an old version of ours, so those files must be replaced.
 fn recognised(newest: &Tree, read: Read<'_>) -> Result<Base> {
-    let mut base = Base::recognised(newest, &Releases::of(newest)?, read)?;
+    let mut base = Base::recognised(newest, read)?;
     let Some(previous) = Releases::of(&base.texts)?.all.pop() else { return Ok(base) };
     let previous = Base::released(newest, &previous.commit)?;
     let sums = base.sums.keys().filter_map(|path| Some((path.clone(), checksum(&read(path)?))));

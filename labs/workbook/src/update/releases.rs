@@ -148,25 +148,19 @@ impl Base {
     }
 
     /// Identifies the release that a copy came from: the one in the `newer` tree that matches the most files.
-    pub(crate) fn recognised(
-        newer: &Tree,
-        releases: &Releases,
-        read: impl Fn(&Path) -> Option<Vec<u8>>,
-    ) -> Result<Base> {
-        let mut best: Option<(usize, Base)> = None;
-        for release in releases.all.iter().rev() {
+    pub(crate) fn recognised(newer: &Tree, read: impl Fn(&Path) -> Option<Vec<u8>>) -> Result<Base> {
+        let (mut best, mut best_count) = (None, 0);
+        for release in Releases::of(newer)?.all.iter().rev() {
             let base = Base::released(newer, &release.commit)?;
             let same = |(path, expected): &(&PathBuf, &String)| {
                 read(path).is_some_and(|bytes| checksum(&bytes) == **expected)
             };
             let count = base.sums.iter().filter(same).count();
-            if best.as_ref().is_none_or(|(best_count, _)| count > *best_count) {
-                best = Some((count, base));
+            if count > best_count {
+                (best, best_count) = (Some(base), count);
             }
         }
-        best.filter(|(count, _)| *count > 0)
-            .map(|(_, base)| base)
-            .context("this folder does not match any release of the workbook")
+        best.context("this folder does not match any release of the workbook")
     }
 
     /// Loads the record of a release.
