@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use colored::{Color, ColoredString, Colorize};
 
-use super::members::{NO_LINK, Row, SLOTS, View};
+use super::members::{self, NO_LINK, Row, SLOTS, View};
 use super::observation::{self, Answer, Observation, Unavailable};
 use super::picture::{self, Aspect, Facts, Picture, padded};
 use super::shape::Node;
@@ -80,10 +80,7 @@ impl<'s> Drawing<'s> {
     fn new(probes: &'s [Probe<'s>]) -> Drawing<'s> {
         let views = probes.iter().filter_map(|one| one.view.as_ref().ok());
         // Among equally good views, take the first.
-        let best = views.reduce(|best, view| {
-            let rank = |view: &View| (view.current_epoch, view.serves);
-            if rank(view) > rank(best) { view } else { best }
-        });
+        let best = views.rev().max_by_key(|view| (view.current_epoch, view.serves));
         Drawing { probes, best }
     }
 
@@ -292,18 +289,13 @@ impl<'s> Drawing<'s> {
             };
             bar += &drawn.to_string();
         }
-        let count = |rows: &mut dyn Iterator<Item = &Row>| -> u32 {
-            rows.flat_map(|row| &row.slots)
-                .map(|&(first, last)| u32::from(last.saturating_sub(first)) + 1)
-                .sum()
-        };
-        let owned = count(&mut best.rows.iter());
-        let healthy = count(&mut best.rows.iter().filter(|row| row.trouble().is_none()));
+        let owned = members::slots(&best.rows).len();
+        let healthy = members::slots(best.rows.iter().filter(|row| row.trouble().is_none())).len();
         let mut text = format!("{owned} of {SLOTS} assigned");
         if healthy < owned {
             text += &format!(", {} on unreachable masters", owned - healthy);
         }
-        let text = if healthy == u32::from(SLOTS) { text.normal() } else { text.red() };
+        let text = if healthy == usize::from(SLOTS) { text.normal() } else { text.red() };
         vec![format!("Slots  {bar}  {text}"), format!("Epoch  {}", best.current_epoch)]
     }
 }

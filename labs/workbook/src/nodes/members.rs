@@ -145,6 +145,10 @@ impl Row {
     }
 }
 
+pub(super) fn slots<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Vec<u16> {
+    rows.into_iter().flat_map(|row| &row.slots).flat_map(|&(first, last)| first..=last).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -8,7 +8,7 @@ use std::fmt;
 
 use colored::Colorize;
 
-use super::members::{Row, SLOTS};
+use super::members::{Row, SLOTS, slots};
 use super::observation::{Answer, Observation, Unavailable, clause, names};
 use super::talk;
 
@@ -111,10 +111,6 @@ pub(super) fn damage(nodes: &[Observation]) -> Option<String> {
         let unassigned = usize::from(SLOTS).saturating_sub(slots(&one.view()?.rows).len());
         (unassigned > 0).then(|| format!("{} knows no owner for {unassigned} of the slots", one.node.name))
     })
-}
-
-fn slots<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Vec<u16> {
-    rows.into_iter().flat_map(|row| &row.slots).flat_map(|&(first, last)| first..=last).collect()
 }
 
 struct Judge<'a> {
