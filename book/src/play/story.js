@@ -22,7 +22,11 @@ export function settlement(run, block) {
     return moment ? { at: moment.at + (isSecond ? AFTERWARDS : 0), isSecond } : null;
 }
 
-/** One line for each act of the reader. The acts of a button share one line if the scene has words for that button. */
+/**
+ * One line for each act of the reader. The acts of a button share one line if the scene has words for that button.
+ * @param {{at: number}[]} acts
+ * @param {{steps?: {acts: object[]}[], words: Record<string, string>}} block
+ */
 function actLines(acts, block) {
     const lines = acts.map(act => ({ at: act.at, kind: "act", text: words(act) }));
     let next = 0;
