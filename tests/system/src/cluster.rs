@@ -7,6 +7,7 @@ use core_types::Frame;
 use solution_6::key_slot;
 
 use crate::bounded::run;
+use crate::reply::elements;
 use crate::{Kind, Server, ask, ha_cli, redis_tool, wait};
 
 /// The name of a list whose slot belongs to master `index` of three.
@@ -168,6 +169,16 @@ impl Cluster {
             });
         }
     }
+}
+
+/// Waits until `CLUSTER LINKS` on each server lists a link to and a link from every other server.
+///
+/// A test needs this before it publishes. If a link was opened before the receiver knew the sender, it stays
+/// unlisted until its next packet, which can come seconds after `cluster_state:ok`. Messages between Valkey
+/// nodes have a light header without a sender ID, so Valkey drops a message that arrives on such a link.
+pub fn wait_for_bus_links(servers: &[Server]) {
+    let has_all = |server: &Server| elements(&server.run("CLUSTER LINKS")).len() == 2 * (servers.len() - 1);
+    wait::until("two bus links between each pair of nodes", || servers.iter().all(has_all));
 }
 
 /// One line of `CLUSTER NODES`.

@@ -2,6 +2,7 @@
 //! its slot. Shard subscribers are unsubscribed when the slot moves.
 
 use core_types::Frame;
+use system::cluster::wait_for_bus_links;
 use system::compare::alike;
 use system::reply::bulk;
 use system::topology::each_newer;
@@ -27,6 +28,7 @@ fn subscriber(server: &Server, command: &str, channel: &str) -> Client {
 fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
     let cluster = Cluster::with_replicas(&masters, &replicas, &[]);
     let servers = &cluster.servers;
+    wait_for_bus_links(servers);
 
     // Every subscriber gets every message once. `PUBLISH` counts only the local subscribers.
     let mut subscribers: Vec<Client> =

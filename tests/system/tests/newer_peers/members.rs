@@ -1,6 +1,7 @@
 //! Clusters of our nodes and newer servers.
 
 use core_types::Frame;
+use system::cluster::wait_for_bus_links;
 use system::reply::{elements, pair_value};
 use system::topology::each_newer;
 use system::{Cluster, Kind, Server, wait};
@@ -47,8 +48,8 @@ fn a_cluster_with_newer_servers_converges() {
             let views: Vec<_> = cluster.servers.iter().map(shards).collect();
             views[0].len() == 3 && views.iter().all(|all| *all == views[0])
         });
+        wait_for_bus_links(&cluster.servers);
         for server in &cluster.servers {
-            wait::until("a connection to each and from each", || links(server).len() == 10);
             let mut distinct = links(server);
             distinct.dedup();
             assert_eq!(distinct.len(), 10, "{:?} {distinct:#?}", server.kind());

@@ -3,7 +3,7 @@
 
 use core_types::Frame;
 use system::bounded::signal;
-use system::cluster::{NodeLine, as_seen_by};
+use system::cluster::{NodeLine, as_seen_by, wait_for_bus_links};
 use system::{Cluster, Kind, Server, wait};
 
 use super::{delay_snapshots, inflate_offset, is_master, loses_keys, reports, winner_lacks, within};
@@ -123,6 +123,7 @@ pub(super) fn new_id_is_never_replaced(kind: Kind) -> bool {
 /// reads the promotion before the stale `PONG`.
 pub(super) fn late_packet_undoes_promotion(kind: Kind) -> bool {
     let mut nodes = form(kind, &THIRDS, &[0, 0], &NO_FAILOVER);
+    wait_for_bus_links(&nodes);
     // Redis 8 recognises a late packet only within one shard, and shard IDs spread later than roles do.
     // Servers without shard IDs all reply with the same error.
     wait::until("the replicas to know their shard's ID", || {
