@@ -130,7 +130,7 @@ fn ends_after(action: fn(&mut Child) -> io::Result<()>) -> Result<(), Failed> {
     let (mut connection, _) = observer.accept()?;
     connection.set_read_timeout(Some(30 * TIMEOUT))?;
     action(&mut score)?;
-    let end = connection.read(&mut [0]).map_err(|error| error.kind());
+    let end = connection.read_to_end(&mut Vec::new()).map_err(|error| error.kind());
     score.kill()?;
     score.wait()?;
     assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "the child is still running: {end:?}");

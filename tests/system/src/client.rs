@@ -239,7 +239,13 @@ impl Client {
 
     fn read_more(&mut self) -> io::Result<usize> {
         let mut chunk = [0; 64 * 1024];
-        let count = self.stream.read(&mut chunk)?;
+        let count = loop {
+            match self.stream.read(&mut chunk) {
+                // Linux does not restart a read that has a timeout, even after a signal without a handler.
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                result => break result?,
+            }
+        };
         self.received.extend_from_slice(&chunk[..count]);
         Ok(count)
     }
@@ -248,4 +254,32 @@ impl Client {
 /// A server that closes a socket with unread input resets the connection. That counts as EOF.
 fn is_reset(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe)
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::net::TcpListener;
+    use std::path::Path;
+
+    use super::*;
+    use crate::bounded::{join, run};
+
+    #[test]
+    fn a_signal_does_not_end_the_wait_for_a_reply() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let mut client = Client::connect(listener.local_addr().unwrap().port()).unwrap();
+        let mut server = Client::over(listener.accept().unwrap().0).unwrap();
+        let caller = std::thread::spawn(move || client.run("SAVE"));
+        assert_eq!(server.next_command().unwrap(), "SAVE");
+        // Suspending this process interrupts all its threads, unless an early CONT cancels the STOP.
+        let suspend = "kill -STOP $PPID
+                       for try in $(seq 1000); do grep -q stopped /proc/$PPID/status && break; done
+                       kill -CONT $PPID";
+        // The read may not have begun at the first signal.
+        for _ in 0..10 {
+            assert!(run(Path::new("sh"), &["-c", suspend]).1);
+        }
+        server.send(b"+OK\r\n").unwrap();
+        assert_eq!(join(caller), ok());
+    }
 }

@@ -1,6 +1,6 @@
 //! The server of `cargo book serve`, over real sockets.
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::Command;
 use std::time::Duration;
@@ -115,14 +115,13 @@ fn the_engine_rejects_cross_site_requests() {
 }
 
 /// Reads a page as a browser does, and returns the connection if the response allows keep-alive.
-fn read_as_browsers_do(mut stream: TcpStream) -> Option<TcpStream> {
+fn read_as_browsers_do(stream: TcpStream) -> Option<TcpStream> {
     stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     let mut answer = Vec::new();
+    let mut reader = BufReader::new(&stream);
     while !answer.ends_with(b"</html>") {
-        let mut bytes = [0; 4096];
-        let read = stream.read(&mut bytes).expect("an answer");
+        let read = reader.read_until(b'>', &mut answer).expect("an answer");
         assert!(read > 0, "the page is cut off");
-        answer.extend_from_slice(&bytes[..read]);
     }
     answer.starts_with(b"HTTP/1.1").then_some(stream)
 }

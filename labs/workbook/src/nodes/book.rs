@@ -42,13 +42,13 @@ impl Book {
 
     /// Whether the server responds. An open port is not enough: it listens before the pages are rendered.
     pub(super) fn answers(&self, timeout: Duration) -> bool {
-        let ask = || -> io::Result<usize> {
+        let ask = || -> io::Result<()> {
             let mut stream = TcpStream::connect(("127.0.0.1", self.port))?;
             stream.set_read_timeout(Some(timeout))?;
             stream.write_all(b"HEAD / HTTP/1.0\r\n\r\n")?;
-            stream.read(&mut [0; 64])
+            stream.read_exact(&mut [0])
         };
-        ask().is_ok_and(|length| length > 0)
+        ask().is_ok()
     }
 }
 

@@ -256,7 +256,7 @@ fn neither_a_frozen_master_nor_the_program_outlives_the_drill() {
         drill.child.wait().unwrap();
         for mut connection in connections {
             connection.set_read_timeout(Some(std::time::Duration::from_secs(60))).unwrap();
-            let end = connection.read(&mut [0]).map_err(|error| error.kind());
+            let end = connection.read_to_end(&mut Vec::new()).map_err(|error| error.kind());
             assert!(matches!(end, Ok(0) | Err(std::io::ErrorKind::ConnectionReset)), "{signal}: {end:?}");
         }
     }
