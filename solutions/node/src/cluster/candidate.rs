@@ -86,7 +86,14 @@ impl Election {
 
     /// Records a vote, and returns whether it counts.
     pub(super) fn receive_vote(&mut self, voter: NodeId, is_voter: bool, epoch: Epoch) -> bool {
-        self.candidate.hear_vote(voter, is_voter, epoch)
+        self.vote_epoch(voter, epoch).is_some_and(|epoch| self.candidate.hear_vote(voter, is_voter, epoch))
+    }
+
+    /// The epoch in which a vote was given, or `None` if the vote is a duplicate. A working voter votes once,
+    /// in the epoch of the request. As in Redis, a later epoch counts as the request's.
+    fn vote_epoch(&self, voter: NodeId, epoch: Epoch) -> Option<Epoch> {
+        let Candidate { asked, votes, .. } = &self.candidate;
+        (!votes.contains(&voter)).then(|| asked.map_or(epoch, |asked| asked.min(epoch)))
     }
 
     /// Whether this master has paused writes for a manual failover.
@@ -281,7 +288,18 @@ impl Context<'_> {
         self.cluster.upstream.master_until = Some(self.now);
         let cluster = &*self.cluster;
         let (mine, head) = (cluster.myself().config_epoch, cluster.head_of(cluster.myself()));
-        for step in takeover(mine, epoch, head.slots()) {
+        self.promote(takeover(mine, epoch, head.slots()));
+    }
+
+    /// Executes the steps of a takeover. A correct list may claim the slots first, in several steps, or not
+    /// at all if there are none, so the result must not depend on that.
+    fn promote(&mut self, steps: Vec<Step>) {
+        let promotes = |step: &Step| matches!(step, Step::BecomeMaster | Step::Claim(_));
+        let last = steps.iter().rposition(promotes);
+        for (index, step) in steps.into_iter().enumerate() {
+            if promotes(&step) && !self.cluster.myself().is_master() {
+                self.become_master("failover");
+            }
             let cluster = &mut *self.cluster;
             match step {
                 Step::TakeEpoch(epoch) => {
@@ -289,11 +307,8 @@ impl Context<'_> {
                     let text = format!("configEpoch set to {epoch} after successful failover");
                     self.log(LogLevel::Warning, text);
                 }
-                Step::BecomeMaster => self.become_master("failover"),
-                Step::Claim(slots) => {
-                    cluster.assign_all(&slots.iter().collect::<Vec<_>>(), cluster.me());
-                    self.continue_migrations();
-                }
+                Step::BecomeMaster => {}
+                Step::Claim(slots) => cluster.assign_all(&slots.iter().collect::<Vec<_>>(), cluster.me()),
                 // Later packets wait until the change is durable.
                 Step::Save => cluster.must_sync_takeover(),
                 Step::TellAll => {
@@ -301,7 +316,11 @@ impl Context<'_> {
                     self.broadcast_pong();
                 }
             }
+            if Some(index) == last {
+                self.continue_migrations();
+            }
         }
+        self.cluster.election.reset();
         self.reset_manual_failover();
     }
 }
@@ -315,5 +334,105 @@ impl Cluster {
     /// Whether writes are paused for a manual failover.
     pub(crate) fn holds_writes(&self, now: Millis) -> bool {
         self.election.pause.is_some_and(|pause| now < pause.writes_until)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::{Endpoint, Offset, ReplId, Rng, Slot};
+
+    use super::*;
+    use crate::cluster::Data;
+    use crate::config::Config;
+    use crate::layers::election::age::MasterLink;
+
+    fn id(ch: char) -> NodeId {
+        NodeId::parse(&[ch as u8; NodeId::LEN]).unwrap()
+    }
+
+    #[test]
+    fn the_candidate_gets_no_duplicate_vote_and_none_from_a_later_epoch() {
+        let candidate = Candidate { asked: Some(Epoch(8)), votes: [id('a')].into(), ..Candidate::default() };
+        let election = Election { candidate, ..Election::default() };
+        assert_eq!(election.vote_epoch(id('a'), Epoch(8)), None);
+        for (sent, passed) in [(7, 7), (8, 8), (9, 8)] {
+            assert_eq!(election.vote_epoch(id('b'), Epoch(sent)), Some(Epoch(passed)));
+        }
+    }
+
+    /// Promotes a replica whose master owns `slots` and is importing slot 100. Returns the winner's state.
+    fn promoted(slots: &str, steps: Vec<Step>) -> Cluster {
+        let [master, source, me] = ['a', 'b', 'c'].map(id);
+        let file = format!(
+            "{master} 127.0.0.1:7000@17000 master - 0 0 1 connected{slots}\n\
+             {source} 127.0.0.1:7001@17001 master - 0 0 2 connected 100-16383\n\
+             {me} 127.0.0.1:7002@17002 myself,slave {master} 0 0 1 connected\n\
+             vars currentEpoch 3 lastVoteEpoch 0\n"
+        );
+        let (now, mut rng) = (Millis(1000), Rng::new(1));
+        let mut cluster = Cluster::from_file(file.as_bytes(), now, &mut Vec::new()).ok().flatten().unwrap();
+        cluster.election.candidate.asked = Some(Epoch(3));
+        let history = ReplId::random(&mut rng);
+        let data = Data {
+            keys: 0,
+            history,
+            offset: Offset(0),
+            is_receiving: false,
+            is_loading: false,
+            is_incomplete: false,
+            has_synced: true,
+            is_syncing: false,
+            is_link_refused: false,
+            is_migrating: false,
+            master_link: MasterLink::Up { heard: now },
+        };
+        let mut context = Context {
+            cluster: &mut cluster,
+            now,
+            config: &Config::default(),
+            rng: &mut rng,
+            data,
+            upstream: Some(&Endpoint::new("127.0.0.1", 7000)),
+            keys_in: &|_| 0,
+            is_waiting: &|_| false,
+        };
+        for note in [format!("history {history}"), format!("setslot 100 importing {source}")] {
+            context.apply_note(note.as_bytes());
+        }
+        context.promote(steps);
+        cluster
+    }
+
+    fn announced(changes: &[Step]) -> Vec<Step> {
+        [&[Step::TakeEpoch(Epoch(3))], changes, &[Step::Save, Step::TellAll]].concat()
+    }
+
+    #[test]
+    fn a_winner_that_claims_no_slot_continues_its_import() {
+        let winner = promoted("", announced(&[Step::BecomeMaster]));
+        assert_eq!(Vec::from_iter(winner.importing.values()), [&id('b')]);
+    }
+
+    #[test]
+    fn the_order_and_number_of_steps_do_not_change_a_promotion() {
+        let claim = |slots: std::ops::Range<u16>| Step::Claim(slots.filter_map(Slot::new).collect());
+        let outcome = |changes: &[Step]| {
+            let winner = promoted(" 0-99", announced(changes));
+            format!("{:?} {:?} {:?}", winner.myself().flags, winner.importing, winner.outputs)
+        };
+        let expected = outcome(&[Step::BecomeMaster, claim(0..100)]);
+        for changes in [
+            [claim(0..100), Step::Save, Step::BecomeMaster],
+            [Step::BecomeMaster, claim(0..50), claim(50..100)],
+            [Step::BecomeMaster, claim(0..100), Step::BecomeMaster],
+        ] {
+            assert_eq!(outcome(&changes), expected);
+        }
+    }
+
+    #[test]
+    fn a_winner_discards_its_election() {
+        let winner = promoted("", announced(&[Step::BecomeMaster]));
+        assert_eq!(winner.election.candidate, Candidate::default());
     }
 }
