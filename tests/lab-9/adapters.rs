@@ -104,7 +104,11 @@ macro_rules! rules {
                         Act::Schedule { at, rank } => Some(Move::Schedule(at, rank)),
                         Act::Postpone { by, rank } => Some(Move::Postpone(by, rank)),
                         Act::Ask { epoch, .. } => Some(Move::Ask(epoch)),
-                        Act::Win(epoch) => Some(Move::Win(epoch)),
+                        Act::Win(epoch) => {
+                            // The node discards a winner's election.
+                            self.0 = Candidate::default();
+                            Some(Move::Win(epoch))
+                        }
                         Act::Wait(_) => None,
                     }
                 }

@@ -19,7 +19,7 @@ fn show_age_at(trace: &mut Trace, now: Millis, link: MasterLink, validity: &Vali
         MasterLink::Never => "never had a link".into(),
     };
     if now < NOW {
-        shown += &format!(", the clock began {now} ago");
+        shown += &format!(", the time is {now}");
     }
     let old = too_old(now, link, validity);
     trace.call(
@@ -47,7 +47,7 @@ pub(super) fn ages(trace: &mut Trace) -> Result<(), Broken> {
     for link in [down(900_000), MasterLink::Never] {
         show_age(trace, link, &validity(0));
     }
-    // A replica that never had a link is too old, even if the clock has only just started.
+    // A replica that never had a link is too old, even at the start of a simulation.
     show_age_at(trace, Millis(3000), MasterLink::Never, &validity(10));
     // The strictest settings.
     let strict = Validity { node_timeout: Millis(500), ping_period: Millis(1000), factor: 1 };

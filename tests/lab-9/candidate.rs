@@ -1,16 +1,17 @@
 //! 9.5: scheduling an election, requesting votes and counting them.
 
+use std::collections::BTreeSet;
+
 use core_types::{Broken, Epoch, Millis, Rng};
 use trace::Trace;
 
 use super::adapters::{NODE_TIMEOUT, UnderTest};
-use super::lab;
-use super::lab::candidate::{Act, ByHand, Candidate, View, auth_timeout, retry_time};
+use super::lab::candidate::{Act, ByHand, Candidate, Reason, View, auth_timeout, retry_time};
+use super::lab::rank::RANK_DELAY;
 use super::support::{counter_base, id, one_of, random_node_timeout, start_time};
 use super::world::run_world;
 
-fn show_reason(reason: lab::candidate::Reason) -> &'static str {
-    use lab::candidate::Reason;
+fn show_reason(reason: Reason) -> &'static str {
     match reason {
         Reason::DataAge => "its data is too old",
         Reason::Delay => "waits for the end of its delay",
@@ -55,7 +56,7 @@ fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View)
     let at_before = candidate.at;
     let act = score::with_input(format_args!("`step` at {now}: {input}"), || candidate.step(now, view));
     let mut text = format!("{input}: {}", show_act(now, act));
-    if matches!(act, Some(Act::Win(_) | Act::Wait(lab::candidate::Reason::Votes))) {
+    if matches!(act, Some(Act::Win(_) | Act::Wait(Reason::Votes))) {
         text += &format!(" (votes: {votes}, voters: {})", view.voters);
     }
     // Old votes would otherwise first show in a line of `hear_vote`, which is not at fault.
@@ -71,8 +72,25 @@ fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View)
     if announced.is_some() && candidate.at != announced {
         text += &format!(", but `at` is {:?}", candidate.at);
     }
+    // The node discards a winner's election, so an answer need not.
+    if matches!(act, Some(Act::Win(_))) {
+        *candidate = Candidate::default();
+    }
     trace.note(now, None, text);
     act
+}
+
+/// Runs a step in which either of two actions is right. It runs on a copy, so that the rest of the scenario
+/// does not depend on the choice.
+fn run_choice(trace: &mut Trace, candidate: &Candidate, now: u64, view: &View, accepted: [Act; 2]) {
+    let (now, input) = (Millis(now), show_view(view));
+    let step = || candidate.clone().step(now, view);
+    let result = match score::with_input(format_args!("`step` at {now}: {input}"), step) {
+        // All correct answers produce the same trace line.
+        Some(act) if accepted.contains(&act) => accepted.map(|act| show_act(now, Some(act))).join(", or "),
+        act => show_act(now, act),
+    };
+    trace.note(now, None, format!("{input}: {result}"));
 }
 
 fn vote(trace: &mut Trace, candidate: &mut Candidate, now: u64, voter: char, has_voice: bool, epoch: u64) {
@@ -154,9 +172,10 @@ pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis(40_000), None, "5. it wakes up too late");
     let mut c = Candidate::default();
     run_step(trace, &mut c, 40_000, &view);
-    for at in [42_701, 44_701] {
-        run_step(trace, &mut c, at, &view);
-    }
+    run_step(trace, &mut c, 42_701, &view);
+    let accepted = [Act::Postpone { by: RANK_DELAY, rank: 1 }, Act::Wait(Reason::Expired)];
+    run_choice(trace, &c, 42_800, &View { rank: 1, ..view }, accepted);
+    run_step(trace, &mut c, 44_701, &view);
     reasons_to_do_nothing(trace, &view);
     with_an_operator(trace, &view);
 
@@ -166,6 +185,7 @@ pub(super) fn elections(trace: &mut Trace) -> Result<(), Broken> {
         run_step(trace, &mut c, at, &View { node_timeout: Millis(300), ..epoch(current) });
     }
     five_voters(trace, &view);
+    clock_set_back(trace, &view);
     Ok(())
 }
 
@@ -179,15 +199,11 @@ fn all_goes_well(trace: &mut Trace, view: &View) {
     let view = View { current_epoch: Epoch(8), ..*view };
     run_step(trace, &mut c, 710, &view);
     vote(trace, &mut c, 720, 'a', true, 8);
-    vote(trace, &mut c, 725, 'a', true, 8);
     vote(trace, &mut c, 730, 'x', false, 8);
     vote(trace, &mut c, 740, 'b', true, 7);
     run_step(trace, &mut c, 745, &view);
     vote(trace, &mut c, 750, 'c', true, 8);
     run_step(trace, &mut c, 750, &view);
-    // The winner may become a replica again later, and must keep no state from this election.
-    run_step(trace, &mut c, 760, &View { has_cause: false, ..view });
-    run_step(trace, &mut c, 900, &view);
 }
 
 /// With three or four voters, several wrong formulas for the majority give the same result.
@@ -202,6 +218,16 @@ fn five_voters(trace: &mut Trace, view: &View) {
         vote(trace, &mut c, at, voter, true, 8);
         run_step(trace, &mut c, at, &View { current_epoch: Epoch(8), ..five });
     }
+}
+
+fn clock_set_back(trace: &mut Trace, view: &View) {
+    trace.note(Millis(100_000), None, "10. the clock is set back by two seconds after the request");
+    let mut c = Candidate::default();
+    for at in [100_000, 100_700] {
+        run_step(trace, &mut c, at, view);
+    }
+    let view = View { current_epoch: Epoch(8), ..*view };
+    run_choice(trace, &c, 98_800, &view, [Act::Wait(Reason::Delay), Act::Wait(Reason::Votes)]);
 }
 
 fn reasons_to_do_nothing(trace: &mut Trace, view: &View) {
@@ -258,7 +284,9 @@ pub(super) fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Bro
     let mut rng = Rng::new(seed);
     let mut node_timeout = Millis(random_node_timeout(&mut rng));
     let mut voters: usize = one_of(&mut rng, &[1, 2, 3, 3, 4, 5, 6, 9, 20]);
-    let (mut candidate, mut asks_at) = (Candidate::default(), None);
+    let (mut candidate, mut attempt) = (Candidate::default(), None::<Attempt>);
+    // The epochs of the candidate's requests, and the votes that were sent for them.
+    let (mut requests, mut sent) = (Vec::new(), BTreeSet::new());
     let mut now = start_time(seed);
     let (mut epoch, mut rank) = (counter_base(seed), rng.below(3) as usize);
     let mut by_hand = one_of(&mut rng, &[ByHand::No, ByHand::No, ByHand::Begun]);
@@ -268,7 +296,7 @@ pub(super) fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Bro
     for _ in 0..60 {
         now += match rng.below(10) {
             0 => rng.below(2 * node_timeout.0),
-            1 | 2 => auth_bound(asks_at, now, node_timeout),
+            1 | 2 => auth_bound(attempt.map(|attempt| attempt.at), now, node_timeout),
             3 => 0,
             _ => 100,
         };
@@ -289,7 +317,7 @@ pub(super) fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Bro
         if rng.chance(5) {
             voters = one_of(&mut rng, &[voters.saturating_sub(1), voters + 1]).min(20);
         }
-        let view = View {
+        let mut view = View {
             // The node allows a manual failover even in a shard without slots.
             has_cause: by_hand == ByHand::Ready || voters > 0 && !rng.chance(obstacle_percent),
             master_failed: !rng.chance(obstacle_percent + 7),
@@ -302,32 +330,72 @@ pub(super) fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Bro
             voters,
             node_timeout,
         };
+        if let Some(attempt) = attempt
+            && let Some(accepted) = attempt.choice(Millis(now), &view)
+        {
+            run_choice(trace, &candidate, now, &view, accepted);
+            // The run continues with the old rank, which leaves no choice.
+            rank = attempt.rank;
+            view = View { rank, delay: view.delay - RANK_DELAY * (view.rank - rank) as u64, ..view };
+        }
         match run_step(trace, &mut candidate, now, &view) {
-            Some(Act::Schedule { at, .. }) => asks_at = Some(at),
-            Some(Act::Postpone { by, .. }) => asks_at = asks_at.map(|at| at + by),
+            Some(Act::Schedule { at, rank }) => attempt = Some(Attempt { at, rank, has_asked: false }),
+            Some(Act::Postpone { by, rank }) => {
+                attempt = attempt.map(|attempt| Attempt { at: attempt.at + by, rank, ..attempt });
+            }
             Some(Act::Ask { epoch: asked, .. }) => {
                 epoch = asked.0;
+                requests.push(epoch);
+                attempt = attempt.map(|attempt| Attempt { has_asked: true, ..attempt });
                 // A verdict keeps the last change of state, however many lines follow it.
                 trace.note(Millis(now), None, format!("⇨ its last request was in epoch {asked}"));
             }
-            Some(Act::Win(_)) => (by_hand, asks_at) = (ByHand::No, None),
+            Some(Act::Win(_)) => (by_hand, attempt) = (ByHand::No, None),
             _ => {}
         }
         if rng.chance(5) {
             epoch += one_of(&mut rng, &[1, 1, 2, 30]);
         }
-        for voter in ('a'..='z').take(voters) {
-            if rng.chance(15) {
-                let age = one_of(&mut rng, &[0, 0, 0, 1, 3]);
-                vote(trace, &mut candidate, now, voter, true, epoch.saturating_sub(age));
+        // The last node owns no slots. It may have been a voter, or may become one.
+        for (index, voter) in ('a'..='z').take(voters + 1).enumerate() {
+            // A voter answers a request once, in the epoch of that request, but its vote may arrive late.
+            let request = requests.iter().rev().nth(one_of(&mut rng, &[0, 0, 0, 1, 2]));
+            if let Some(&asked) = request
+                && rng.chance(25)
+                && sent.insert((voter, asked))
+            {
+                vote(trace, &mut candidate, now, voter, index < voters, asked);
             }
-        }
-        if rng.chance(8) {
-            // This node may have been a voter, or may become one.
-            vote(trace, &mut candidate, now, char::from(b'a' + voters as u8), false, epoch);
         }
     }
     Ok(())
+}
+
+/// An attempt, as the candidate's actions describe it.
+#[derive(Clone, Copy)]
+struct Attempt {
+    at: Millis,
+    rank: usize,
+    has_asked: bool,
+}
+
+impl Attempt {
+    /// Returns both right actions if the rank has grown, but the attempt has expired without a request. An
+    /// answer may check either condition first.
+    fn choice(self, now: Millis, view: &View) -> Option<[Act; 2]> {
+        let may_stand = view.has_cause && view.master_failed && !view.abstains && !view.too_old;
+        let may_postpone = view.by_hand == ByHand::No && !self.has_asked && view.rank > self.rank;
+        let age = now.since(self.at);
+        if !may_stand || !may_postpone || age <= auth_timeout(view.node_timeout) {
+            return None;
+        }
+        let postpone = Act::Postpone { by: RANK_DELAY * (view.rank - self.rank) as u64, rank: view.rank };
+        if age > retry_time(view.node_timeout) {
+            Some([postpone, Act::Schedule { at: now + view.delay, rank: view.rank }])
+        } else {
+            Some([postpone, Act::Wait(Reason::Expired)])
+        }
+    }
 }
 
 /// The time until the next deadline of a scheduled election, or one millisecond more.

@@ -27,7 +27,7 @@ impl Winner {
 
 fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
     let mut winner = Winner { epoch: Epoch(mine), is_master: false, slots: SlotSet::new() };
-    let (mut on_disk, mut sent) = (None, Vec::new());
+    let (mut on_disk, mut told, mut sent) = (None, None, Vec::new());
     for step in takeover(Epoch(mine), Epoch(elected), slots) {
         match step {
             TakeoverStep::TakeEpoch(epoch) => winner.epoch = epoch,
@@ -37,8 +37,12 @@ fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
             TakeoverStep::TellAll => {
                 let saved = if on_disk.as_ref() == Some(&winner) { "" } else { ", which is not saved" };
                 sent.push(format!("tells all: {}{saved}", winner.show()));
+                told = Some(winner.clone());
             }
         }
+    }
+    if told.is_some_and(|told| told != winner) {
+        sent.push(format!("then is {}", winner.show()));
     }
     let sent = if sent.is_empty() { format!("tells nobody: {}", winner.show()) } else { sent.join("; ") };
     trace.call(
