@@ -64,7 +64,7 @@ impl Context<'_> {
         }
     }
 
-    /// Follows a master that has taken our shard's last slots, or has replaced our shard's master.
+    /// Follows a master that has taken our shard's last slots.
     pub(super) fn follow_claimant(&mut self, claimant: NodeId) {
         let text = format!("Configuration change detected. Reconfiguring myself as a replica of {claimant}");
         self.log(LogLevel::Warning, text);
@@ -85,7 +85,10 @@ impl Context<'_> {
             && head.slots().is_empty()
             && replaces_peer((shard, epoch), (head.shard, head.config_epoch))
         {
-            self.follow_claimant(claimant);
+            let text =
+                format!("Failover in a shard without slots. Reconfiguring myself as a replica of {claimant}");
+            self.log(LogLevel::Warning, text);
+            self.change_master(claimant);
         }
     }
 
