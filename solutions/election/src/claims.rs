@@ -6,11 +6,9 @@
 
 use core_types::{Epoch, NodeId, Slot, SlotSet};
 
-/// Returns the claimed slots that change owner in this node's table, each once, in any order. `by` is the
-/// claimant, and `epoch` its configuration epoch. The chapter gives the rules, before and in exercise 9.7.
-///
-/// `owner` returns a slot's owner, which may be the claimant, with its configuration epoch. It returns `None`
-/// if the slot has no owner, or if its owner no longer claims it.
+/// Returns the claimed slots that change owner in this node's table, in any order. `by` is the claimant, and
+/// `epoch` its configuration epoch. `owner` returns a slot's owner, if it has one, with its configuration
+/// epoch.
 ///
 /// No claim wins a slot that this node is `importing`: `CLUSTER SETSLOT` will assign it after the migration.
 pub fn won(
@@ -33,11 +31,10 @@ pub fn won(
     // </exercise>
 }
 
-/// If the claim is out of date, returns the newer owner, so that the claimant can be sent an `UPDATE`. The
-/// newer owner is never the claimant itself. The arguments are those of [`won`].
+/// If the claim is out of date, returns any one of the newer owners, for an `UPDATE`. The arguments are those
+/// of [`won`].
 ///
-/// If there are several newer owners, return any one. An `UPDATE` lists all slots of that owner, and the next
-/// heartbeat reveals any other outdated slots.
+/// Never return the claimant itself, although a delayed packet can make it look like a newer owner.
 pub fn behind(
     claimed: &SlotSet,
     by: NodeId,
@@ -64,7 +61,7 @@ pub struct Loss {
 
 /// Whether this node becomes a replica of the claimant. `may_migrate` is `cluster-allow-replica-migration`.
 ///
-/// The node calls this after every claim, even if it has lost nothing or has no slots.
+/// The node calls this after every claim, even if it has lost nothing.
 pub fn follows(loss: &Loss, may_migrate: bool) -> bool {
     // <exercise 9.7 follows>
     loss.lost > 0 && loss.left == 0 && (may_migrate || loss.claimed == loss.lost)

@@ -21,8 +21,6 @@ pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> b
 /// are the configuration epochs of all known nodes, including this one. The new epoch is `current` plus one.
 /// Returns `None` if neither `current` nor any of `others` is greater than `mine`, unless `mine` is 0, the
 /// initial epoch.
-///
-/// Two nodes that do this at the same time get the same epoch; see [`yields`].
 /// (`clusterBumpConfigEpochWithoutConsensus` in Redis's `cluster.c`)
 pub fn without_vote(mine: Epoch, current: Epoch, others: impl IntoIterator<Item = Epoch>) -> Option<Epoch> {
     // <exercise 9.8 without_vote>

@@ -17,8 +17,8 @@ pub const RANDOM_DELAY: Millis = Millis(500);
 pub const RANK_DELAY: Millis = Millis(1000);
 // ANCHOR_END: delays
 
-/// This replica's rank, from 0: how many siblings have more of the master's data. Siblings with the same
-/// offset do not count, nor do those that abstain (`cluster-replica-no-failover`).
+/// This replica's rank, from 0: how many siblings have more of the master's data. Siblings that abstain
+/// (`cluster-replica-no-failover`) do not count.
 ///
 /// `mine` is this replica's offset. Each item of `siblings` holds the offset in a sibling's last heartbeat,
 /// and whether that sibling abstains.
@@ -28,8 +28,8 @@ pub fn rank(mine: Offset, siblings: impl IntoIterator<Item = (Offset, bool)>) ->
     // </exercise>
 }
 
-/// How long a replica of this rank waits before it requests votes. The caller draws `random`, which is less
-/// than [`RANDOM_DELAY`].
+/// How long a replica of this rank waits before it requests votes. `random` is the random part, which the
+/// caller has drawn.
 pub fn delay(rank: usize, random: Millis) -> Millis {
     // <exercise 9.1 delay>
     FIXED_DELAY + random + RANK_DELAY * rank as u64

@@ -28,8 +28,6 @@ pub enum Step {
 /// and replaces `mine` only if it is greater. The new master claims exactly `slots`, those of the old master.
 /// Everything must be durable before it is announced: otherwise, after a crash, the node would restart as a
 /// replica that others consider a master (`clusterFailoverReplaceYourMaster` in Redis's `cluster.c`).
-///
-/// `slots` may be empty, because a shard without slots can fail over, too.
 pub fn takeover(mine: Epoch, elected: Epoch, slots: &SlotSet) -> Vec<Step> {
     // <exercise 9.6>
     let mut steps = Vec::new();

@@ -77,8 +77,6 @@ pub fn is_orphan(shard: &Shard) -> bool {
 /// - A master with slots has been an orphan for more than [`ORPHAN_DELAY`]. If there are several, the replica
 ///   migrates to the one with the smallest ID.
 ///
-/// If the clock was set back, `orphan_since` can be later than `now`, and then no time has passed.
-///
 /// If its master has just become a replica, that master is missing from `shards`, and this replica stays.
 pub fn destination(now: Millis, wanderer: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
     // <exercise 9.10 destination>
