@@ -322,7 +322,7 @@ impl Link {
 
     /// Handles the reply to a handshake command.
     fn replied(&mut self, now: Millis, step: Step, reply: &[u8], out: &mut Vec<LinkOutput>) {
-        let next = on_reply(step, reply, &self.config);
+        let next = on_reply(step, clean_reply(step, reply).as_bytes(), &self.config);
         let shown = show_bytes(reply);
         let (level, text) = match (step, next) {
             (Step::Ping, Next::GiveUp) => {
@@ -410,6 +410,8 @@ impl Link {
             }
             Chunk::Payload(bytes) => out.push(LinkOutput::Snapshot(bytes)),
             Chunk::Done => {
+                // A finished transfer is never called again.
+                self.transfer = Transfer::new();
                 self.state = LinkState::Loading;
                 out.push(LinkOutput::Load);
             }
@@ -505,6 +507,16 @@ impl Machine for Link {
             ));
         }
         Ok(())
+    }
+}
+
+/// Turns any line into a status or an error in UTF-8, for [`on_reply`]. As in Redis, a line that is neither
+/// fails the `PING`, and passes every later step.
+pub fn clean_reply(step: Step, reply: &[u8]) -> String {
+    match (reply.first(), step) {
+        (Some(b'+' | b'-'), _) => String::from_utf8_lossy(reply).into_owned(),
+        (_, Step::Ping) => "-ERR not a Redis server".into(),
+        _ => "+OK".into(),
     }
 }
 

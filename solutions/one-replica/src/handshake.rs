@@ -120,12 +120,10 @@ pub fn command(step: Step, config: &LinkConfig) -> ArgsBuf {
     ArgsBuf::from_parts(parts)
 }
 
-/// Decides what the replica does after `reply` to the command of `step`. The chapter's section on the
-/// handshake gives the rules.
+/// Decides what the replica does after `reply` to the command of `step`, by the chapter's rules.
 ///
-/// `reply` is a line without its line end, and may be anything, even empty. Only its prefix matters: an error
-/// begins with `-`, and more text may follow its code. [`parse_psync_reply`], not this function, checks the
-/// reply to `PSYNC`. `CONFIG SET` may have changed `config` since the command was sent.
+/// `reply` is a line that begins with `+`, or with `-` if it is an error. [`parse_psync_reply`], not this
+/// function, checks the reply to `PSYNC`.
 pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
     // <exercise 1.1>
     const HARMLESS: [&[u8]; 4] = [b"+", b"-NOAUTH", b"-NOPERM", b"-ERR operation not permitted"];
@@ -145,8 +143,8 @@ pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
 /// Reads the master's reply to `PSYNC`: a line without its line end, its words separated by single spaces.
 ///
 /// - `+FULLRESYNC` needs a replication ID and an offset. [`ReplId::parse`] takes the bytes of the ID, and
-///   returns a `Result`. The offset consists of decimal digits only, without a sign, and is at most
-///   [`Offset::MAX`]; `Offset(n)` makes one from a number.
+///   returns a `Result`. The offset consists of decimal digits only, without a sign; `Offset(n)` makes one
+///   from a number.
 /// - `+CONTINUE` may be followed by a replication ID.
 /// - `-LOADING` and `-NOMASTERLINK` may be followed by any text.
 ///

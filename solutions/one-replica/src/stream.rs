@@ -87,6 +87,11 @@ impl StreamReader {
         StreamReader { offset, db: 0 }
     }
 
+    /// A replica that continues at `offset`, where the stream has selected the database `db`.
+    pub fn resumed(offset: Offset, db: usize) -> StreamReader {
+        StreamReader { db, ..StreamReader::new(offset) }
+    }
+
     /// How many bytes of the stream have been applied.
     pub fn offset(&self) -> Offset {
         self.offset
@@ -101,13 +106,11 @@ impl StreamReader {
     ///
     /// Every command counts towards the offset. Most are run, but not these:
     ///
-    /// - `SELECT n` sets the database for the commands after it. If `n` is missing or is not a number that
-    ///   fits a `usize`, nothing changes.
+    /// - `SELECT n` sets the database for the commands after it.
     /// - `REPLCONF GETACK *` asks for the offset. Reply with the offset *before* this command.
-    /// - `PING`, any other `REPLCONF` and an empty command need nothing further.
+    /// - `PING` needs nothing further.
     ///
-    /// Names are case-insensitive, because a master forwards them as its client sent them. Names and
-    /// arguments need not be valid UTF-8.
+    /// Names are case-insensitive: Redis sends `ping`. Keys and values may be binary.
     pub fn apply(&mut self, command: Args<'_>, bytes: usize) -> Apply {
         // <exercise 1.6>
         let before = self.offset;

@@ -74,6 +74,18 @@ impl Replica {
         self.queue.extend(out);
     }
 
+    /// Passes an ACK to the replica's `Attachment`, if it is plausible.
+    pub(super) fn ack(&mut self, offset: Offset) {
+        if self.is_plausible_ack(offset) {
+            self.enqueue(|attachment, out| attachment.ack(offset, out));
+        }
+    }
+
+    /// A working replica sends no ACK before it has its snapshot, and its offset never decreases.
+    fn is_plausible_ack(&self, offset: Offset) -> bool {
+        self.has_snapshot() && offset >= self.attachment.acked()
+    }
+
     /// The number of bytes in the connection's output buffer.
     pub(super) fn unsent(&self) -> usize {
         self.handed.saturating_sub(self.sent) as usize
@@ -157,5 +169,29 @@ impl Context<'_> {
     pub(super) fn close_replica(&mut self, id: ConnId) {
         self.replica_closed(id);
         self.ask(Output::Close(id));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::replication::Hello;
+
+    fn replica(attachment: Attachment) -> Replica {
+        let addr = "127.0.0.1:50000".into();
+        let conn = ConnId { slot: 0, generation: 0 };
+        let client = Client { conn, id: 1, addr, hello: Hello::default(), has_output: false };
+        Replica::new(client, attachment, Millis::ZERO)
+    }
+
+    #[test]
+    fn an_early_or_decreasing_ack_does_not_reach_the_attachment() {
+        let mut waiting = replica(Attachment::new(true));
+        waiting.ack(Offset(45));
+        assert_eq!(waiting.attachment.acked(), Offset(0));
+
+        let mut online = replica(Attachment::resumed());
+        online.ack(Offset(45));
+        assert_eq!([44, 45, 46].map(|offset| online.is_plausible_ack(Offset(offset))), [false, true, true]);
     }
 }

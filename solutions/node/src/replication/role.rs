@@ -17,6 +17,36 @@ pub struct Saved {
     pub db: usize,
 }
 
+/// The request, with the current master's spelling if it names that master. Host names are case-insensitive.
+fn with_known_spelling(role: &Role, request: &ReplicaOf) -> ReplicaOf {
+    match (role, request) {
+        (Role::Replica { of }, ReplicaOf::Of(to))
+            if of.host.eq_ignore_ascii_case(&to.host) && of.port == to.port =>
+        {
+            ReplicaOf::Of(of.clone())
+        }
+        _ => request.clone(),
+    }
+}
+
+/// The last step of each kind, in the order that the node needs. An answer may list them in any order, but
+/// `CloseLink` can discard an incomplete snapshot only before `Become` replaces the link, and a second new
+/// replication ID would overwrite the secondary ID.
+fn in_order(mut steps: Vec<RoleStep>) -> Vec<RoleStep> {
+    let rank = |step: &RoleStep| match step {
+        RoleStep::CloseLink => 0,
+        RoleStep::CloseReplicas => 1,
+        RoleStep::NewReplicationId => 2,
+        RoleStep::Become(_) => 3,
+        RoleStep::Connect(_) => 4,
+        RoleStep::Reply(_) => 5,
+    };
+    steps.reverse();
+    steps.sort_by_key(rank);
+    steps.dedup_by_key(|step| rank(step));
+    steps
+}
+
 impl Context<'_> {
     /// Changes the role, for `REPLICAOF` or a failover, and returns the status reply. `who` is for the log.
     pub fn change_role(&mut self, request: &ReplicaOf, who: &str) -> &'static str {
@@ -24,14 +54,19 @@ impl Context<'_> {
             !self.replication.holds_stream(),
             "the host first applies the writes that it has received"
         );
-        let mut status = "OK";
         // A halted link counts as no link, so that `REPLICAOF` with the same master restarts it.
         let halted = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.halted);
         let role = match request {
             ReplicaOf::Of(_) if halted => Role::Master,
             _ => self.replication.role.clone(),
         };
-        for step in replicaof(&role, request) {
+        self.take_steps(replicaof(&role, &with_known_spelling(&role, request)), who)
+    }
+
+    /// Carries out the steps of a role change, and returns the status reply.
+    fn take_steps(&mut self, steps: Vec<RoleStep>, who: &str) -> &'static str {
+        let mut status = "OK";
+        for step in in_order(steps) {
             match step {
                 RoleStep::CloseLink => self.close_link(),
                 // `upstream_changed` decides whether to disconnect the replicas (chapter 3).
@@ -151,5 +186,65 @@ impl Context<'_> {
     /// `DEBUG CHANGE-REPL-ID`
     pub fn change_replication_id(&mut self) {
         self.replication.history = History::new(ReplId::random(self.rng));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::{Millis, Rng};
+
+    use super::*;
+    use crate::config::Config;
+    use crate::replication::{Activity, Replication};
+
+    /// The outputs and the resulting state of a replica that takes `steps` in the middle of a transfer.
+    fn outcome(steps: Vec<RoleStep>) -> String {
+        let (config, mut rng) = (Config::default(), Rng::new(1));
+        let mut replication = Replication::new(ReplId::random(&mut rng));
+        let mut context = Context {
+            replication: &mut replication,
+            now: Millis(1000),
+            config: &config,
+            rng: &mut rng,
+            activity: Activity::default(),
+        };
+        context.start_as_replica(Endpoint::new("alpha", 7000));
+        context.link_connected();
+        let received = format!("+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC {} 0\r\n$100\r\nREDIS", "a".repeat(40));
+        context.receive_from_master(received.as_bytes());
+        context.replication.take_outputs();
+        context.take_steps(steps, "a test");
+        let outputs = replication.take_outputs();
+        format!("{outputs:?} {:?} {:?} {:?}", replication.role, replication.history, replication.link_state())
+    }
+
+    #[test]
+    fn order_and_repetition_of_the_steps_do_not_matter() {
+        let role = Role::Replica { of: Endpoint::new("alpha", 7000) };
+        for request in [ReplicaOf::NoOne, ReplicaOf::Of(Endpoint::new("beta", 7000))] {
+            let steps = replicaof(&role, &request);
+            let expected = outcome(steps.clone());
+            assert!(expected.contains("DiscardLoad"), "{expected}");
+            for from in 0..steps.len() {
+                for to in 0..steps.len() {
+                    let (mut swapped, mut repeated) = (steps.clone(), steps.clone());
+                    swapped.swap(from, to);
+                    repeated.insert(to, steps[from].clone());
+                    for variant in [swapped, repeated] {
+                        assert_eq!(outcome(variant.clone()), expected, "{variant:?}");
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_current_master_is_passed_in_its_known_spelling() {
+        let role = Role::Replica { of: Endpoint::new("alpha", 7000) };
+        let of = |host, port| ReplicaOf::Of(Endpoint::new(host, port));
+        assert_eq!(with_known_spelling(&role, &of("ALPHA", 7000)), of("alpha", 7000));
+        for other in [of("ALPHA", 7001), of("beta", 7000)] {
+            assert_eq!(with_known_spelling(&role, &other), other);
+        }
     }
 }

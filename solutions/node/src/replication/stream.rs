@@ -177,17 +177,23 @@ impl Replication {
     }
 }
 
-/// Moves the reader past a command. A malformed `SELECT`, which the reader ignores, is passed to the host to
-/// be rejected.
+/// Moves the reader past a command. A malformed command is only counted, without the reader's decision.
 #[inline]
 fn advance(reader: &mut StreamReader, args: Args<'_>, length: usize) -> Apply {
-    match reader.apply(args, length) {
-        Apply::Nothing if args.is(0, "SELECT") => {
-            let is_valid = args.len() == 2 && parse_integer(&args[1]).is_some_and(|db| db >= 0);
-            if is_valid { Apply::Nothing } else { Apply::Run { db: reader.db() } }
-        }
-        other => other,
+    let Some(apply) = malformed(args, reader.db()) else { return reader.apply(args, length) };
+    *reader = StreamReader::resumed(reader.offset().plus(length), reader.db());
+    apply
+}
+
+/// What to do with a command that no working master sends; `None` for every other command. An empty command
+/// or an unknown `REPLCONF` is harmless. The rest is passed to the host, which rejects it.
+#[inline]
+fn malformed(args: Args<'_>, db: usize) -> Option<Apply> {
+    if args.is_empty() || (args.is(0, "REPLCONF") && !args.is(1, "GETACK")) {
+        return Some(Apply::Nothing);
     }
+    let has_db = || args.len() == 2 && parse_integer(&args[1]).is_some_and(|db| usize::try_from(db).is_ok());
+    (!args.name().is_ascii() || (args.is(0, "SELECT") && !has_db())).then_some(Apply::Run { db })
 }
 
 /// The output for a `PING` that carries a note.
@@ -296,5 +302,35 @@ impl Context<'_> {
             self.replication.pass_on(&mut batch, begin);
         }
         self.halt(obstacle);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::Offset;
+
+    use super::*;
+
+    #[test]
+    fn a_malformed_command_is_counted_but_does_not_reach_the_reader() {
+        let rejected = Apply::Run { db: 7 };
+        for (parts, expected) in [
+            (&[][..], Apply::Nothing),
+            (&[&b"REPLCONF"[..]][..], Apply::Nothing),
+            (&[b"REPLCONF", b"ACK", b"0"], Apply::Nothing),
+            (&[b"SELECT"], rejected),
+            (&[b"SELECT", b"none"], rejected),
+            (&[b"SELECT", b"-1"], rejected),
+            (&[b"SELECT", b"1", b"2"], rejected),
+            (&[b"SELECT", b"18446744073709551617"], rejected),
+            (&[b"\xff"], rejected),
+        ] {
+            let command = ArgsBuf::from_parts(parts);
+            let args = command.as_args();
+            assert_eq!(malformed(args, 7), Some(expected), "{args:?}");
+            let mut reader = StreamReader::resumed(Offset(100), 7);
+            assert_eq!(advance(&mut reader, args, 10), expected, "{args:?}");
+            assert_eq!((reader.offset(), reader.db()), (Offset(110), 7), "{args:?}");
+        }
     }
 }

@@ -3,10 +3,9 @@
 use bytes::Bytes;
 use core_types::{History, Offset, Position, ReplId};
 
-use super::upstream::reader_at;
 use super::{Context, Output};
 use crate::layers::offsets::Keepalive;
-use crate::layers::one_replica::LinkState;
+use crate::layers::one_replica::{LinkState, StreamReader};
 use crate::layers::safeguards::sentinel::{Dataset, RESTART_WINDOW, refuses_snapshot};
 use crate::layers::trees;
 
@@ -106,7 +105,7 @@ impl Context<'_> {
     pub(crate) fn adopt_snapshot(&mut self, db: usize) {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let Some(position) = upstream.incoming.take() else { return };
-        upstream.reader = reader_at(position.offset, db);
+        upstream.reader = StreamReader::resumed(position.offset, db);
         // Flush the rest of the old stream to the old log.
         self.replication.flush_stream();
         self.upstream_changed(trees::Upstream::Replaced);

@@ -1,6 +1,6 @@
 //! A replica's state about its master, and its position in the master's stream.
 
-use core_types::{ArgsBuf, History, Millis, Offset, Position};
+use core_types::{History, Millis, Offset, Position};
 
 use super::Replication;
 use super::stream::Received;
@@ -58,22 +58,11 @@ pub(super) struct Pairing {
     pub(super) refused_at: Option<Millis>,
 }
 
-/// A reader that starts in the middle of a stream, at `offset`, with database `db` selected.
-pub(super) fn reader_at(offset: Offset, db: usize) -> StreamReader {
-    let mut reader = StreamReader::new(offset);
-    if db > 0 {
-        // Apply the earlier SELECT with length 0, so that the offset does not change.
-        let select = ArgsBuf::from_parts(["SELECT", &db.to_string()]);
-        reader.apply(select.as_args(), 0);
-    }
-    reader
-}
-
 impl Upstream {
     pub(super) fn new(link: Link, offset: Offset, db: usize, past: Past) -> Upstream {
         Upstream {
             link,
-            reader: reader_at(offset, db),
+            reader: StreamReader::resumed(offset, db),
             received: Received::default(),
             past,
             synced: false,

@@ -3,7 +3,8 @@
 
 use bytes::Bytes;
 use core_types::{Endpoint, LogLevel, Machine, Millis};
-use solution_1::{Link, LinkConfig, LinkInput, LinkOutput, LinkState};
+use solution_1::link::clean_reply;
+use solution_1::{Link, LinkConfig, LinkInput, LinkOutput, LinkState, Step};
 
 const HELLO: &str = "+PONG\r\n+OK\r\n+OK\r\n";
 const FULL: &str = "+FULLRESYNC aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 100\r\n";
@@ -91,6 +92,20 @@ fn invalid_handshake_replies_are_logged_as_in_redis() {
 }
 
 #[test]
+fn on_reply_gets_only_a_status_or_an_error() {
+    for line in [&b""[..], b"$4", b"HTTP/1.1 400 Bad Request", b"\xff\xfd\x18"] {
+        assert_eq!(clean_reply(Step::Ping, line), "-ERR not a Redis server");
+        assert_eq!(clean_reply(Step::Auth, line), "+OK");
+    }
+    assert_eq!(clean_reply(Step::Ping, b"-NOPERM caf\xe9"), "-NOPERM caf\u{fffd}");
+
+    let mut run = Run::connected(LinkConfig::default());
+    run.receive("HTTP/1.1 400 Bad Request\r\n");
+    assert_eq!(run.last_warning(), "Error reply to PING from master: 'HTTP/1.1 400 Bad Request'");
+    assert!(run.gave_up());
+}
+
+#[test]
 fn wrong_password_is_logged_and_retried() {
     let config = LinkConfig { password: Some("wrong".into()), ..LinkConfig::default() };
     let mut run = Run::connected(config);
@@ -171,6 +186,17 @@ fn stream_is_buffered_until_the_snapshot_is_loaded() {
     run.link.loaded(run.now, Ok(()), &mut out);
     assert_eq!(run.link.state(), LinkState::Online);
     assert_eq!(out.last(), Some(&LinkOutput::Stream(Bytes::from_static(b"stream goes on"))));
+}
+
+#[test]
+fn transfer_is_not_called_after_the_end_of_the_snapshot() {
+    let mut run = Run::connected(LinkConfig::default());
+    // Another call would read this as the header of a second snapshot.
+    let header = "$1\r\n";
+    run.receive(&format!("{HELLO}{FULL}$3\r\nabc{header}"));
+    run.receive(header);
+    assert_eq!(run.out.last(), Some(&LinkOutput::Load));
+    assert_eq!(run.link.buffered(), 2 * header.len());
 }
 
 #[test]
