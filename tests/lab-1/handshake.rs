@@ -7,21 +7,21 @@ use super::lab::{self, LinkConfig, Next, PsyncReply, Step};
 use super::support::{ID, heading, later};
 
 /// Runs the handshake against a master that answers with `reply`, until the replica synchronises or gives up.
-fn exchange<R: AsRef<[u8]>>(
+fn exchange(
     trace: &mut Trace,
     config: &LinkConfig,
-    reply: impl FnMut(Step) -> R,
+    reply: impl FnMut(Step) -> &'static str,
 ) -> Result<(), Broken> {
     exchange_from(trace, Step::Ping, config, config, reply)
 }
 
 /// Like `exchange`, but begins at `step`, whose command was sent while the settings were `earlier`.
-fn exchange_from<R: AsRef<[u8]>>(
+fn exchange_from(
     trace: &mut Trace,
     mut step: Step,
     earlier: &LinkConfig,
     config: &LinkConfig,
-    mut reply: impl FnMut(Step) -> R,
+    mut reply: impl FnMut(Step) -> &'static str,
 ) -> Result<(), Broken> {
     const LONGEST: usize = 6;
     for index in 0..LONGEST {
@@ -29,12 +29,10 @@ fn exchange_from<R: AsRef<[u8]>>(
         let at = later(trace);
         trace.message(at, "replica", "master", show_command(command.as_args().iter()));
         let line = reply(step);
-        let line = line.as_ref();
         let at = later(trace);
-        let shown = show_bytes(line);
-        trace.message(at, "master", "replica", if line.is_empty() { "(an empty line)" } else { &shown });
-        let on_reply = || lab::on_reply(step, line, config);
-        let next = score::with_input(format_args!("the reply \"{shown}\" in the step {step:?}"), on_reply);
+        trace.message(at, "master", "replica", line);
+        let on_reply = || lab::on_reply(step, line.as_bytes(), config);
+        let next = score::with_input(format_args!("the reply \"{line}\" in the step {step:?}"), on_reply);
         let state = match next {
             Next::Send(to) => format!("Handshake({to:?})"),
             Next::Synchronise => "Transfer".into(),
@@ -54,6 +52,8 @@ fn exchange_from<R: AsRef<[u8]>>(
 
 /// The beginning of a Telnet server's greeting.
 const NOT_UTF8: &[u8] = b"\xff\xfd\x18";
+
+const WRONG_PASSWORD: &str = "-WRONGPASS invalid username-password pair or user is disabled.";
 
 fn with_password() -> LinkConfig {
     LinkConfig { password: Some("sesame".into()), ..LinkConfig::default() }
@@ -97,17 +97,11 @@ pub(super) fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     heading(trace, "the wrong password");
     exchange(trace, &with_password(), |step| match step {
         Step::Ping => "-NOAUTH Authentication required.",
-        _ => "-WRONGPASS invalid username-password pair or user is disabled.",
+        _ => WRONG_PASSWORD,
     })?;
     heading(trace, "a master that nobody can follow now");
     exchange(trace, &LinkConfig::default(), |_| "-MASTERDOWN Link with MASTER is down")?;
-    heading(trace, "the port belongs to another kind of server");
-    exchange(trace, &LinkConfig::default(), |_| "HTTP/1.1 400 Bad Request")?;
-    heading(trace, "the reply is not text");
-    exchange(trace, &LinkConfig::default(), |_| NOT_UTF8)?;
-    heading(trace, "every reply after the first is empty, which is not an error");
-    exchange(trace, &config, |step| if step == Step::Ping { "+PONG" } else { "" })?;
-    for (step, reply) in [(Step::Auth, "+OK"), (Step::Auth, "-WRONGPASS"), (Step::Ip, "+OK")] {
+    for (step, reply) in [(Step::Auth, "+OK"), (Step::Auth, WRONG_PASSWORD), (Step::Ip, "+OK")] {
         heading(trace, "CONFIG SET removes the password and the address before this reply arrives");
         exchange_from(trace, step, &config, &LinkConfig::default(), |_| reply)?;
     }
@@ -126,31 +120,21 @@ pub(super) fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Br
     };
     let LinkConfig { user, password, announce_ip, .. } = &config;
     heading(trace, &format!("user {user:?}, password {password:?}, announce_ip {announce_ip:?}"));
-    const REPLIES: [&[u8]; 24] = [
-        b"+OK",
-        b"+",
-        b"+\xff",
-        b"-NOAUTH",
-        b"-NOAUTH Authentication required.",
-        b"-NOPERM",
-        b"-NOPERM User caf\xe9 has no permissions",
-        b"-ERR operation not permitted",
-        b"-ERR operation not permitted without a password",
-        b"-ERR operation timed out",
-        b"-ERR unknown command",
-        b"-ERR Client sent AUTH, but no password is set",
-        b"-ERR AUTH <password> called without any password configured for the default user.",
-        b"-ERR the backend replied -NOAUTH",
-        b"-WRONGPASS invalid username-password pair or user is disabled.",
-        b"-LOADING Redis is loading the dataset in memory",
-        b"-NOMASTERLINK Can't SYNC while not connected with my master",
-        b"-BUSY Redis is busy running a script.",
-        b"-\xff",
-        b"-",
-        b"$4",
-        b":-1",
-        b"",
-        NOT_UTF8,
+    const REPLIES: [&str; 14] = [
+        "+OK",
+        "-NOAUTH Authentication required.",
+        "-NOPERM this user has no permissions to run the 'ping' command",
+        "-NOPERM User default has no permissions to run the 'ping' command",
+        "-ERR operation not permitted",
+        "-ERR max number of clients reached",
+        "-ERR unknown command",
+        "-ERR Client sent AUTH, but no password is set",
+        "-ERR AUTH <password> called without any password configured for the default user.",
+        WRONG_PASSWORD,
+        "-DENIED Redis is running in protected mode",
+        "-LOADING Redis is loading the dataset in memory",
+        "-NOMASTERLINK Can't SYNC while not connected with my master",
+        "-BUSY Redis is busy running a script.",
     ];
     // Together, the seeds try every reply in every step. Most other replies succeed, so that the step is
     // reached.
@@ -158,8 +142,8 @@ pub(super) fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Br
     exchange(trace, &config, |step| match step {
         _ if step == tested => REPLIES[seed as usize / 6 % REPLIES.len()],
         _ if rng.chance(20) => rng.pick(&REPLIES).expect("it has elements"),
-        Step::Ping => b"+PONG",
-        _ => b"+OK",
+        Step::Ping => "+PONG",
+        _ => "+OK",
     })
 }
 

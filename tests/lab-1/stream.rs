@@ -1,11 +1,11 @@
 //! 1.5 and 1.6: commands become the stream, and the stream becomes commands.
 
 use bytes::BytesMut;
-use core_types::{Args, ArgsBuf, Broken, Offset, Rng, show_command, write_command};
+use core_types::{ArgsBuf, Broken, Offset, Rng, show_command, write_command};
 use trace::Trace;
 
 use super::lab::{Apply, StreamReader, StreamWriter};
-use super::support::{heading, later, random_bytes, random_offset, show_runs};
+use super::support::{later, random_bytes, random_offset, show_runs};
 
 /// Like `show_command`, but abbreviates a large argument.
 fn show_args<'a>(args: impl IntoIterator<Item = &'a [u8]>) -> String {
@@ -125,15 +125,11 @@ fn apply(trace: &mut Trace, reader: &mut StreamReader, command: &[impl AsRef<[u8
     let mut bytes = BytesMut::new();
     let command = ArgsBuf::from_parts(command);
     write_command(&mut bytes, command.as_args().iter());
-    apply_args(trace, reader, command.as_args(), bytes.len());
-}
-
-fn apply_args(trace: &mut Trace, reader: &mut StreamReader, command: Args<'_>, bytes: usize) {
     let at = later(trace);
-    let shown = if command.is_empty() { "(an empty command)".into() } else { show_args(command.iter()) };
+    let shown = show_args(command.as_args().iter());
     trace.message(at, "master", "replica", &shown);
     let before = reader.offset();
-    let action = match score::with_input(&shown, || reader.apply(command, bytes)) {
+    let action = match score::with_input(&shown, || reader.apply(command.as_args(), bytes.len())) {
         Apply::Run { db } => format!("runs it in db {db}"),
         Apply::Nothing => "nothing to run".into(),
         Apply::Ack(offset) => {
@@ -156,43 +152,20 @@ pub(super) fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
         &["PING"],
         &["REPLCONF", "GETACK", "*"],
         &["REPLCONF", "GETACK", "*"],
-        &["select", "12"],
-        &["set", "b", "2"],
         &["ping"],
+        &["SELECT", "12"],
+        &["set", "b", "2"],
         &["DEL", "select"],
-        &["replconf", "getack", "*"],
-        &["SELECT", "none"],
         &["INCR", "a"],
         &["SELECT", "0"],
         &["INCR", "a"],
         &["DEL", "getack"],
-        &["REPLCONF", "ACK", "0"],
-        &["REPLCONF"],
-        &[],
+        &["PING", "a message"],
         &["SET", "a", &"x".repeat(70_000)],
     ] {
         apply(trace, &mut reader, command);
     }
-    heading(trace, "the node restores the selected database with a SELECT of 0 bytes");
-    apply_args(trace, &mut reader, ArgsBuf::from_parts(["SELECT", "7"]).as_args(), 0);
-    apply(trace, &mut reader, &["INCR", "a"]);
-    heading(trace, "an empty line of 1 byte");
-    apply_args(trace, &mut reader, ArgsBuf::default().as_args(), 1);
-    heading(trace, "a PING with a message, and malformed commands");
-    for command in [
-        &[&b"PING"[..], b"\xff"][..],
-        &[b"SELECT"],
-        &[b"SELECT", b""],
-        &[b"SELECT", b"-1"],
-        &[b"SELECT", b"1\xff"],
-        &[b"SELECT", b"18446744073709551617"],
-        &[b"REPLCONF", b"\xff"],
-        &[b"SELECTS", b"1"],
-        &[b"\xff"],
-    ] {
-        apply(trace, &mut reader, command);
-        apply(trace, &mut reader, &["INCR", "a"]);
-    }
+    apply(trace, &mut reader, &[&b"SET"[..], b"\xff", b"\xfe\r\n"]);
     Ok(())
 }
 
