@@ -9,7 +9,7 @@
 
 use core_types::{LogLevel, Millis, NodeId};
 
-use crate::cluster::{Context, Flag, LinkId, Member};
+use crate::cluster::{Cluster, Context, Flag, LinkId, Member};
 use crate::layers::gossip::failure::{Opinion, agreed, lifted};
 
 impl Context<'_> {
@@ -42,18 +42,8 @@ impl Context<'_> {
 
     /// Flags a member as `FAIL` if enough masters report it. (`markNodeAsFailingIfNeeded`)
     fn mark_failed_if_agreed(&mut self, about: NodeId) {
-        let (now, timeout) = (self.now, self.config.cluster_node_timeout);
-        let cluster = &mut *self.cluster;
-        let (voters, i_vote) = (cluster.voters().count(), cluster.myself().is_voter());
-        let Some(member) = cluster.member_mut(&about) else { return };
-        let opinion = Opinion {
-            suspected: member.may_have_failed(),
-            reports: member.fail_reports.count(now, timeout),
-            i_vote,
-            voters,
-            already: member.has_failed(),
-        };
-        if agreed(&opinion) {
+        let opinion = opinion_of(self.cluster, about, self.now, self.config.cluster_node_timeout);
+        if opinion.as_ref().is_some_and(agreed) {
             self.log(LogLevel::Notice, format!("Marking node {about} as failing (quorum reached)."));
             self.mark_failed(about);
             self.send_failure_to_all(about);
@@ -105,10 +95,73 @@ impl Context<'_> {
     }
 }
 
+/// What this node knows about a member that a voter has just reported.
+fn opinion_of(cluster: &mut Cluster, about: NodeId, now: Millis, timeout: Millis) -> Option<Opinion> {
+    let (voters, i_vote) = (cluster.voters().count(), cluster.myself().is_voter());
+    let member = cluster.member_mut(&about)?;
+    Some(Opinion {
+        // A broken peer's gossip can give a new member both flags.
+        suspected: member.may_have_failed() && !member.has_failed(),
+        // A report stays until it expires, even if a failover has taken its sender's slots. So there can be
+        // more reports than voters, and the surplus changes no majority.
+        reports: member.fail_reports.count(now, timeout).min(voters - usize::from(i_vote)),
+        i_vote,
+        voters,
+        already: member.has_failed(),
+    })
+}
+
 fn clear_reason(member: &Member, owns_slots: bool) -> &'static str {
     match (owns_slots, member.is_master()) {
         (true, _) => "is reachable again and nobody is serving its slots after some time.",
         (false, true) => "master without slots is reachable again.",
         (false, false) => "replica is reachable again.",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::{Rng, Slot};
+
+    use super::*;
+
+    const NOW: Millis = Millis(10_000);
+    const TIMEOUT: Millis = Millis(1000);
+
+    /// The IDs of this node and of three other members, none of which has slots yet.
+    fn four_nodes() -> (Cluster, [NodeId; 4]) {
+        let ids = [1, 2, 3, 4].map(|seed| NodeId::random(&mut Rng::new(seed)));
+        let mut cluster = Cluster::alone(ids[0], NOW);
+        for id in &ids[1..] {
+            let mut member = Member::new(*id, NOW);
+            member.flags.set(Flag::Master);
+            cluster.add(member);
+        }
+        (cluster, ids)
+    }
+
+    #[test]
+    fn reports_from_before_a_failover_never_outnumber_the_voters() {
+        let (mut cluster, [me, old, new, dead]) = four_nodes();
+        for master in [old, new] {
+            cluster.assign(Slot::new(0).expect("a slot"), master);
+            cluster.member_mut(&dead).expect("a member").fail_reports.add(master, NOW);
+        }
+        let count = |cluster: &mut Cluster| {
+            opinion_of(cluster, dead, NOW, TIMEOUT).map(|opinion| (opinion.reports, opinion.voters))
+        };
+        assert_eq!(count(&mut cluster), Some((1, 1)));
+        cluster.assign(Slot::new(1).expect("a slot"), me);
+        assert_eq!(count(&mut cluster), Some((1, 2)), "this node is the other voter");
+    }
+
+    #[test]
+    fn a_member_that_is_flagged_fail_is_not_also_suspected() {
+        let (mut cluster, [.., dead]) = four_nodes();
+        for (flag, expected) in [(Flag::MaybeFail, (true, false)), (Flag::Fail, (false, true))] {
+            cluster.member_mut(&dead).expect("a member").flags.set(flag);
+            let opinion = opinion_of(&mut cluster, dead, NOW, TIMEOUT).expect("a member");
+            assert_eq!((opinion.suspected, opinion.already), expected);
+        }
     }
 }

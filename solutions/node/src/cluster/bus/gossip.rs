@@ -34,17 +34,12 @@ impl Context<'_> {
             return self.add_from_gossip(entry, sender);
         };
         let known = known_of(member, now, timeout);
-        let failing = entry.flags & (node_flag::FAIL | node_flag::MAYBE_FAIL) != 0;
-        let reported = GossipEntry {
-            failing,
-            // Compare addresses only for failing members, since a packet can have a thousand entries.
-            no_address: known.failing && has_no_address(entry),
-            same_address: !known.failing || same_address(member, entry),
-            pong_received: Millis::from_secs(u64::from(entry.pong_received)),
-        };
+        let reported = entry_of(entry, member);
+        // A node ignores reports about itself.
+        let reporter = sender.filter(|_| !member.is_myself());
         let mut belief = merge(now, &reported, &known, votes);
         // Record the failure report first, because it can change the result of the merge.
-        if let Some((sender, failing)) = sender.zip(belief.report)
+        if let Some((sender, failing)) = reporter.zip(belief.report)
             && (failing || known.reported)
         {
             self.receive_report(sender, entry.id, failing);
@@ -112,9 +107,24 @@ impl Context<'_> {
     }
 }
 
+/// What the entry says about a member. A missing address is never presented as a new one.
+fn entry_of(entry: &Gossip<'_>, member: &Member) -> GossipEntry {
+    let failing = entry.flags & (node_flag::FAIL | node_flag::MAYBE_FAIL) != 0;
+    // Compare addresses only for failing members, since a packet can have a thousand entries.
+    let is_missing = member.is_failing() && has_no_address(entry);
+    GossipEntry {
+        failing,
+        // Only a broken peer reports a member as healthy without knowing its address.
+        no_address: is_missing && failing,
+        same_address: !member.is_failing() || is_missing || same_address(member, entry),
+        pong_received: Millis::from_secs(u64::from(entry.pong_received)),
+    }
+}
+
 fn known_of(member: &mut Member, now: Millis, timeout: Millis) -> Known {
     Known {
-        myself: member.is_myself(),
+        // An entry about this node is merged like any other, and `receive_entry` drops its report.
+        myself: false,
         failing: member.is_failing(),
         waiting: member.ping_sent != Millis::ZERO,
         reported: member.fail_reports.count(now, timeout) > 0,
@@ -129,4 +139,49 @@ fn has_no_address(entry: &Gossip<'_>) -> bool {
 
 fn same_address(member: &Member, entry: &Gossip<'_>) -> bool {
     member.ip.eq_ignore_ascii_case(entry.ip) && (member.port, member.bus_port) == (entry.port, entry.bus_port)
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::Rng;
+
+    use super::*;
+
+    fn member_with(flag: Flag) -> Member {
+        let mut member = Member::new(NodeId::random(&mut Rng::new(1)), Millis::ZERO);
+        (member.ip, member.port, member.bus_port) = ("10.0.0.1".into(), 7000, 17000);
+        member.flags.set(flag);
+        member
+    }
+
+    #[test]
+    fn an_entry_about_this_node_is_merged_like_any_other() {
+        let mut myself = member_with(Flag::Myself);
+        assert!(!known_of(&mut myself, Millis(5000), Millis(1000)).myself);
+    }
+
+    #[test]
+    fn a_missing_address_is_not_a_new_address() {
+        let member = member_with(Flag::MaybeFail);
+        let moved = Gossip {
+            id: member.id,
+            ping_sent: 0,
+            pong_received: 0,
+            ip: "10.0.0.2",
+            port: 7000,
+            bus_port: 17000,
+            flags: node_flag::MASTER,
+            plain_port: 0,
+        };
+        for (entry, expected) in [
+            (moved, (false, false)),
+            (Gossip { ip: "", ..moved }, (false, true)),
+            (Gossip { bus_port: 0, ..moved }, (false, true)),
+            (Gossip { flags: node_flag::NO_ADDRESS, ..moved }, (false, true)),
+            (Gossip { flags: node_flag::NO_ADDRESS | node_flag::FAIL, ..moved }, (true, true)),
+        ] {
+            let GossipEntry { no_address, same_address, .. } = entry_of(&entry, &member);
+            assert_eq!((no_address, same_address), expected, "{entry:?}");
+        }
+    }
 }

@@ -168,3 +168,23 @@ fn gossip_of(member: &Member) -> Gossip<'_> {
         plain_port: 0,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use core_types::Rng;
+
+    use super::*;
+
+    #[test]
+    fn a_suspected_member_is_never_left_out_for_lack_of_an_address() {
+        for role in [Flag::Master, Flag::Replica] {
+            let mut member = Member::new(NodeId::random(&mut Rng::new(1)), Millis::ZERO);
+            member.flags.set(role);
+            member.flags.set(Flag::NoAddress);
+            assert!(candidate(&member).no_address);
+            member.flags.set(Flag::MaybeFail);
+            let Candidate { suspected, no_address, .. } = candidate(&member);
+            assert_eq!((suspected, no_address), (true, false));
+        }
+    }
+}
