@@ -34,7 +34,6 @@ pub(super) fn costs(trace: &mut Trace) -> Result<(), Broken> {
         plan(1000, 1, 100, 15_000),
         plan(1000, 50, 100, 15_000),
         plan(2, 1, 0, 15_000),
-        plan(1, 1, 0, 15_000),
         plan(7, 1, 3, 334),
     ] {
         show_cost(trace, &plan);

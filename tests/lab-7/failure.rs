@@ -9,12 +9,15 @@ use super::lab::{self, Opinion};
 use super::support::{name, names, near, node_timeout};
 
 fn decide(trace: &mut Trace, opinion: Opinion) {
-    let mine = if opinion.suspected { "I suspect it" } else { "it answers me" };
+    let mine = match (opinion.suspected, opinion.already) {
+        (true, _) => "I suspect it",
+        (false, true) => "flagged already",
+        (false, false) => "it answers me",
+    };
     let vote = if opinion.i_vote { "" } else { ", I have no vote" };
-    let already = if opinion.already { ", flagged already" } else { "" };
     let failed = lab::agreed(&opinion);
     trace.call(
-        format!("{mine}, reports: {}, voters: {}{vote}{already}", opinion.reports, opinion.voters),
+        format!("{mine}, reports: {}, voters: {}{vote}", opinion.reports, opinion.voters),
         if failed { "FAIL" } else { "no" },
     );
 }
@@ -38,7 +41,7 @@ pub(super) fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
         Opinion { suspected: false, ..sure },
         Opinion { suspected: false, reports: 4, ..sure },
         Opinion { i_vote: false, ..sure },
-        Opinion { already: true, ..sure },
+        Opinion { suspected: false, already: true, ..sure },
         Opinion { voters: 4, reports: 1, ..sure },
         Opinion { voters: 4, reports: 2, ..sure },
         Opinion { voters: 3, reports: 1, ..sure },
@@ -56,8 +59,6 @@ pub(super) fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
     {
         lift(trace, owns_slots, failed_for, 1000);
     }
-    trace.note(Millis::ZERO, None, "two masters have lost their slots, but their reports have not expired");
-    decide(trace, Opinion { voters: 3, reports: 3, ..sure });
     trace.note(
         Millis::ZERO,
         None,

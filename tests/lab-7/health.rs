@@ -102,6 +102,11 @@ pub(super) fn serving(trace: &mut Trace) -> Result<(), Broken> {
     for (at, seen) in [(10_000, replica), (10_500, seen), (11_800, cut_off), (12_000, seen)] {
         look(trace, &mut promoted, at, 1000, seen);
     }
+    trace.note(Millis::ZERO, None, "a master starts at 10000, and its clock is set back twice");
+    let mut master = Serving::starting(NOW + Millis(10_000));
+    for (at, seen) in [(9000, seen), (12_000, seen), (20_000, cut_off), (18_000, seen), (21_000, seen)] {
+        look(trace, &mut master, at, 1000, seen);
+    }
     trace.note(Millis::ZERO, None, "four masters; A is cut off at 5000; all is well at 8000");
     split(trace, &Split { masters: 4, minority: 1, cut: 5000, dies: 8000, heals: 8000, timeout: 1000 })?;
     trace.note(

@@ -71,6 +71,17 @@ pub(super) fn dues(trace: &mut Trace) -> Result<(), Broken> {
     }
     trace.note(Millis::ZERO, None, "gossip from a node whose clock is ahead has set the last answer");
     judge(trace, &Contact { pong_received: NOW + Millis(300), ..contact(900, None) }, 1000);
+    judge(trace, &Contact { pong_received: ago(801), ..contact(1400, Some(1001)) }, 1000);
+    trace.note(Millis::ZERO, None, "this node's clock is set back");
+    let (ahead, overdue) = (NOW + Millis(2000), contact(1400, Some(1001)));
+    for contact in [
+        Contact { linked: Some(ahead), ping_sent: Millis::ZERO, pong_received: ahead, data_received: ahead },
+        Contact { ping_sent: ahead, ..overdue },
+        Contact { data_received: ahead, ..overdue },
+        Contact { linked: Some(ahead), ..overdue },
+    ] {
+        judge(trace, &contact, 1000);
+    }
     trace.note(Millis::ZERO, None, "a member that has never answered");
     for asked in [None, Some(100), Some(1001)] {
         let new = Contact { pong_received: Millis::ZERO, data_received: Millis::ZERO, ..contact(0, asked) };
@@ -137,7 +148,7 @@ pub(super) fn due_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> 
         if clock_set_back && rng.chance(40) { NOW + Millis(distance) } else { ago(distance) }
     };
     for _ in 0..8 {
-        let contact = Contact {
+        let mut contact = Contact {
             linked: rng.chance(75).then(|| time(&mut rng)),
             ping_sent: if rng.chance(60) { time(&mut rng) } else { Millis::ZERO },
             pong_received: match rng.below(10) {
@@ -147,6 +158,10 @@ pub(super) fn due_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> 
             },
             data_received: if rng.chance(10) { Millis::ZERO } else { time(&mut rng) },
         };
+        if contact.ping_sent != Millis::ZERO && !clock_set_back {
+            // A later pong would have answered the ping, but earlier gossip can be half a second ahead.
+            contact.pong_received = contact.pong_received.min(contact.ping_sent + Millis(500));
+        }
         judge(trace, &contact, timeout);
     }
     Ok(())

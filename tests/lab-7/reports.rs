@@ -52,8 +52,9 @@ pub(super) fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     tally(trace, all, 14_201, 1000);
     tally(trace, all, 14_301, 1000);
     withdraw(trace, all, 14_400, 'C');
-    // The clock is set back, so a report appears to come from the future.
+    trace.note(Millis::ZERO, None, "the clock is set back to before B's report of 14100");
     tally(trace, all, 14_000, 1000);
+    trace.note(Millis::ZERO, None, "B does not repeat its report of 14100");
     tally(trace, all, 16_100, 1000);
     tally(trace, all, 16_101, 1000);
     add(trace, all, 16_200, 'B');

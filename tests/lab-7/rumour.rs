@@ -103,7 +103,7 @@ pub(super) fn choices(trace: &mut Trace) -> Result<(), Broken> {
     let shaking = Candidate { handshake: true, owns_slots: false, ..usual() };
     let lost = Candidate { no_address: true, linked: false, ..usual() };
     fill(trace, 5, &[me, shaking, lost, usual(), usual(), usual()]);
-    fill(trace, 6, &[me, shaking, Candidate { suspected: true, owns_slots: false, ..lost }, usual()]);
+    fill(trace, 6, &[me, shaking, Candidate { owns_slots: false, ..lost }, usual()]);
     let unlinked = Candidate { linked: false, ..usual() };
     let replica = Candidate { owns_slots: false, ..usual() };
     fill(trace, 7, &[me, unlinked, replica, Candidate { linked: false, ..replica }, usual(), usual()]);
@@ -170,8 +170,8 @@ pub(super) fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broke
             } else if rng.chance(odd / 2) {
                 Candidate { handshake: true, linked, ..member }
             } else if rng.chance(odd / 2) {
-                // The node never sets `no_address` for a suspected master, which needs its entry.
-                Candidate { no_address: true, suspected, owns_slots: owns_slots && !suspected, ..member }
+                // The node never sets `no_address` for a suspected member, which needs its entry.
+                Candidate { no_address: true, owns_slots, ..member }
             } else {
                 Candidate { suspected, linked, owns_slots, ..member }
             }
@@ -187,8 +187,7 @@ fn show_entry(entry: &GossipEntry) -> String {
     let mut text = if entry.failing { "failing".to_string() } else { "well".to_string() };
     text += &format!(", answered {}", show_time(entry.pong_received));
     text += match (entry.no_address, entry.same_address) {
-        (true, false) => ", no address",
-        (true, true) => ", same but no address",
+        (true, _) => ", no address",
         (false, true) => "",
         (false, false) => ", another address",
     };
@@ -197,12 +196,9 @@ fn show_entry(entry: &GossipEntry) -> String {
 
 fn show_known(known: &Known) -> String {
     let mut text = format!("answered {}", show_time(known.pong_received));
-    for (flag, word) in [
-        (known.myself, ", is this node"),
-        (known.failing, ", flagged"),
-        (known.waiting, ", ping unanswered"),
-        (known.reported, ", reported"),
-    ] {
+    for (flag, word) in
+        [(known.failing, ", flagged"), (known.waiting, ", ping unanswered"), (known.reported, ", reported")]
+    {
         if flag {
             text += word;
         }
@@ -251,14 +247,11 @@ pub(super) fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
         (healthy, fine, true),
         (unhealthy, fine, true),
         (unhealthy, fine, false),
-        (unhealthy, Known { myself: true, ..fine }, true),
         (unhealthy, Known { failing: true, waiting: true, ..fine }, true),
         (at(ago(3000)), fine, false),
         (at(ago(3001)), fine, false),
         (at(ago(2999)), fine, false),
         (at(NOW), fine, false),
-        (at(NOW + Millis(500)), fine, false),
-        (at(NOW + Millis(501)), fine, false),
         (healthy, Known { waiting: true, ..fine }, true),
         (healthy, Known { reported: true, ..fine }, true),
         (healthy, Known { reported: true, ..fine }, false),
@@ -266,32 +259,37 @@ pub(super) fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
         (moved, lost, false),
         (moved, lost, true),
         (GossipEntry { failing: true, ..moved }, lost, true),
-        (GossipEntry { no_address: true, ..moved }, lost, false),
+        (GossipEntry { no_address: true, ..unhealthy }, lost, false),
         (healthy, lost, false),
         (moved, Known { waiting: false, ..lost }, false),
-        (healthy, Known { myself: true, ..fine }, true),
     ] {
         merge_entry(trace, &entry, &known, votes);
     }
+    trace.note(Millis::ZERO, None, "another node's clock is ahead");
+    for ahead in [500, 501] {
+        merge_entry(trace, &at(NOW + Millis(ahead)), &fine, false);
+    }
+    merge_entry(trace, &healthy, &Known { pong_received: NOW + Millis(300), ..fine }, false);
     Ok(())
 }
 
-/// One seed for each combination of the eight flags.
-pub(super) const BELIEF_CASES: u64 = 1 << 8;
+/// One seed for each combination of the seven flags.
+pub(super) const BELIEF_CASES: u64 = 1 << 7;
 
 pub(super) fn belief_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what to take over from a gossip entry");
     let mut rng = Rng::new(seed);
-    let [votes, failing, no_address, same_address, flagged, waiting, reported, myself] =
+    let [votes, failing, no_address, same_address, flagged, waiting, reported] =
         std::array::from_fn(|bit| (seed >> bit) & 1 == 1);
+    // A sender keeps gossiping about a member without an address only if it has flagged that member.
+    let no_address = no_address && failing && flagged;
+    let same_address = same_address || no_address;
     let recent = ago(rng.between(1, 3000));
     let old = ago(rng.between(100_000, 9_000_000));
     let limit = NOW + Millis(500);
     // A last pong in the future comes from an earlier entry.
     for pong_received in [recent, old, Millis::ZERO, NOW + Millis(rng.between(1, 500))] {
-        // A node never flags, pings or records reports about itself.
-        let [flagged, waiting, reported] = [flagged, waiting, reported].map(|flag| flag && !myself);
-        let known = Known { myself, failing: flagged, waiting, reported, pong_received };
+        let known = Known { myself: false, failing: flagged, waiting, reported, pong_received };
         let mut around = |at: Millis| Millis(at.0 + rng.below(5) - 2);
         let next_day = NOW + Millis::from_secs(86_400);
         for heard in [NOW, around(pong_received.max(old)), around(limit), Millis::ZERO, next_day] {

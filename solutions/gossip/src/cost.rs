@@ -42,7 +42,7 @@ impl Plan {
     }
 
     /// The maximum number of pings that one node sends per second: the extra ping, plus one to every other
-    /// node per half node timeout. A node that is alone sends none.
+    /// node per half node timeout.
     pub fn pings(&self) -> f64 {
         // <exercise 7.9 pings>
         let others = self.nodes.saturating_sub(1);

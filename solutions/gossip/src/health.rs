@@ -74,8 +74,7 @@ impl Serving {
     ///   clamped to between [`LEAST_REJOIN`] and [`MOST_REJOIN`]. Until then the reason is
     ///   [`DownReason::Rejoining`]. A replica resumes at once.
     ///
-    /// The role and the settings can change between calls. The two waits never stop a node that already
-    /// serves, such as a promoted replica. If the clock is set back, no time has passed since a later moment.
+    /// The two waits never stop a node that already serves, such as a promoted replica.
     pub fn look(&mut self, now: Millis, timeout: Millis, seen: &Seen) -> bool {
         // <exercise 7.8>
         let down = !self.ok;
