@@ -121,13 +121,15 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
         let detail = format!("no election had begun. {} could take over: {reason}", name(fit));
         return broken(trace, BEST_TAKES_OVER, detail);
     };
+    // The verdict has no room for all lines, so the detail repeats the announcement that has decided.
+    let announces = |index: usize| format!("{} announced offset {}", name(index), offsets[index]);
     let (name, offset) = (name(winner), replicas[winner].offset);
     trace.state(
         Millis(at),
         &name,
         format!("wins the election; the other nodes of shard {shard} will copy it"),
     );
-    match best.map(|best| (replicas[best].offset, siblings[best].1 + 500)) {
+    match best.map(|best| (best, siblings[best].1 + 500)) {
         _ if !is_allowed(&winner) => broken(trace, NO_FAILOVER, format!("{name} became master")),
         _ if !has_data(&winner) && !any_will_do => {
             let detail = format!(
@@ -136,11 +138,15 @@ fn election(trace: &mut Trace, validity_factor: u64, siblings: &[Sibling]) -> Re
             );
             broken(trace, KEEP_THE_DATA, detail)
         }
-        Some((best, _)) if offset < best => {
-            broken(trace, KEEP_THE_DATA, format!("{name} won at offset {offset}. A sibling had {best}"))
+        Some((best, _)) if offset < replicas[best].offset => {
+            let had = replicas[best].offset;
+            let detail = format!("{name} won at offset {offset}. A sibling had {had}: {}", announces(best));
+            broken(trace, KEEP_THE_DATA, detail)
         }
         Some((_, due)) if at > due => {
-            broken(trace, BEST_TAKES_OVER, format!("{name} won. It could have asked at {due} ms"))
+            let ahead = all.filter(is_allowed).find(|other| offsets[*other] > offsets[winner]);
+            let reason = ahead.map_or(String::new(), |ahead| format!(", but {}", announces(ahead)));
+            broken(trace, BEST_TAKES_OVER, format!("{name} won. It could have asked at {due} ms{reason}"))
         }
         _ => Ok(()),
     }

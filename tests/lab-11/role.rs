@@ -117,7 +117,12 @@ fn deliver(
             trace.state(at, "B", "ignores it");
             let first = others.iter().find(|other| other.2 == index).map_or(at, |other| Millis(other.0));
             if index >= applied && (packet.config >= known.epoch || at.since(first) > node_timeout) {
-                return broken(trace, APPLIES_THE_LATEST, format!("B ignored R's latest heartbeat: {role}"));
+                let repeated = match at.since(first).0 {
+                    0 => String::new(),
+                    time => format!(". R had been sending it for {time} ms"),
+                };
+                let detail = format!("B ignored R's latest heartbeat: {role}{repeated}");
+                return broken(trace, APPLIES_THE_LATEST, detail);
             }
         }
     }

@@ -12,6 +12,9 @@ const ONE_WINNER: &str =
 const PROMPT_VOTE: &str = "Fail over promptly: a candidate gets the vote once the voter can rule out that the last one is taking over.";
 const MANUAL_VOTE: &str = "Obey the operator: a manual failover gets its vote.";
 
+/// In an automatic failover, R2 repeats its request at this interval.
+const RETRY: Millis = Millis(4000);
+
 /// What B learns about R1 after the vote.
 #[derive(Clone, Copy, PartialEq)]
 enum News {
@@ -76,7 +79,7 @@ fn vote(trace: &mut Trace, news: (u64, News), first: u64, forced: bool) -> Resul
     vote_at(trace, NODE_TIMEOUT, Millis::ZERO, news, first, forced)
 }
 
-/// R2 asks at `first`. In an automatic failover, it asks again every four seconds.
+/// R2 asks at `first`. In an automatic failover, it asks again until it gets the vote.
 fn vote_at(
     trace: &mut Trace,
     node_timeout: Millis,
@@ -97,7 +100,8 @@ fn vote_at(
         last.candidate_heard = Some(Millis(at));
     }
     let mut pending = Some(Millis(learns_at));
-    for at in (first..first.max(learns_at) + 120_000).step_by(4000).map(Millis) {
+    let mut at = Millis(first);
+    loop {
         if let Some(at) = pending.take_if(|learns_at| *learns_at <= at) {
             match news {
                 News::Won(_) => {
@@ -111,35 +115,47 @@ fn vote_at(
             }
             last.candidate_heard = (news != News::Crashed).then_some(at);
         }
-        let asked = Request { at, forced };
-        let is_refused =
-            with_input(format_args!("{asked:?}, {last:?}"), || is_too_soon(asked, last, node_timeout));
-        trace.message(
-            at,
-            "R2",
-            "B",
-            format!("{request}: {}", if is_refused { "refused" } else { "granted" }),
-        );
+        let refuses = |at| {
+            let asked = Request { at, forced };
+            with_input(format_args!("{asked:?}, {last:?}"), || is_too_soon(asked, last, node_timeout))
+        };
+        let is_refused = refuses(at);
+        if is_refused && !forced && pending.is_none() {
+            trace_refusals(trace, at, refuses);
+            let cause = if news == News::Crashed { "failed" } else { "lost" };
+            let detail =
+                format!("the shard was still down. B had known since {learns_at} ms that R1 had {cause}");
+            return broken(trace, PROMPT_VOTE, detail);
+        }
+        let answer = if is_refused { "refused" } else { "granted" };
+        trace.message(at, "R2", "B", format!("{request}: {answer}"));
         match (is_refused, news) {
             (true, _) if forced => {
                 trace.state(at + Millis(5000), "R2", "Manual failover timed out.");
                 let detail = format!("R2 gave up. A's clients had waited since {} ms", at.0);
                 return broken(trace, MANUAL_VOTE, detail);
             }
-            (true, _) => {}
+            (true, _) => at += RETRY,
             (false, News::Won(_)) => {
                 let detail = "B voted for R2, although R1 had won. The writes that R1 acknowledges are lost";
                 return broken(trace, ONE_WINNER, detail);
             }
-            // An earlier request came after the news.
-            (false, _) if at.0 >= first.max(learns_at) + 4000 => break,
             (false, _) => return Ok(()),
         }
     }
-    let cause = if news == News::Crashed { "failed" } else { "lost" };
-    broken(
-        trace,
-        PROMPT_VOTE,
-        format!("the shard was still down. B had known since {learns_at} ms that R1 had {cause}"),
-    )
+}
+
+/// Records the needless refusals that begin at `first`, and the vote that ends them. The refusals share one
+/// line, so that the verdict has room for the earlier event that made them needless.
+fn trace_refusals(trace: &mut Trace, first: Millis, refuses: impl Fn(Millis) -> bool) {
+    const MAX_REQUESTS: u64 = 30;
+    let granted = (1..MAX_REQUESTS).find(|&retries| !refuses(first + RETRY * retries));
+    let repeated = match granted.unwrap_or(MAX_REQUESTS) {
+        1 => String::new(),
+        times => format!(" {times} times, {} ms apart", RETRY.0),
+    };
+    trace.message(first, "R2", "B", format!("vote request: refused{repeated}"));
+    if let Some(retries) = granted {
+        trace.message(first + RETRY * retries, "R2", "B", "vote request: granted");
+    }
 }
