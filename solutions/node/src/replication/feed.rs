@@ -6,14 +6,27 @@ use super::replica::Payload;
 use super::{Context, Output, Replication};
 use crate::config::OutputLimit;
 use crate::effect::ConnId;
+use crate::layers::offsets::{Acks, Backlog};
 use crate::layers::one_replica::Phase;
-use crate::layers::trees;
+use crate::layers::trees::{self, Fanout};
 
 /// The maximum number of snapshot bytes in a connection's output buffer.
 const SNAPSHOT_AHEAD: usize = 256 * 1024;
 
 /// The maximum number of stream bytes in a connection's output buffer. The rest stays in the shared log.
 const STREAM_AHEAD: usize = 64 * 1024;
+
+/// The `room` for [`Fanout::take`]: `limit`, or the log's length if that is less. Returns `None` unless the
+/// replica has a cursor inside the log.
+fn checked_room(fanout: &Fanout<ConnId>, id: ConnId, log: &Backlog, limit: usize) -> Option<usize> {
+    (fanout.at(id)? >= log.start()).then(|| limit.min(log.len()))
+}
+
+/// The offset to record for an ACK, or `None` if the replica is not online. Only a broken replica reports
+/// less than before, and then its earlier offset counts, as in Redis.
+fn checked_ack(acks: &Acks<ConnId>, id: ConnId, offset: Offset) -> Option<Offset> {
+    Some(offset.max(acks.acked(id)?))
+}
 
 impl Replication {
     /// Fills a replica's output buffer: first from its queue, then from the stream.
@@ -39,7 +52,10 @@ impl Replication {
         // Only online replicas read the log here. For the others, see `hand_over_log`.
         while replica.attachment.phase() == Phase::Online && replica.unsent() < STREAM_AHEAD {
             let before = replica.handed;
-            self.fanout.take(id, log, STREAM_AHEAD - replica.unsent(), &mut self.pieces);
+            let Some(room) = checked_room(&self.fanout, id, log, STREAM_AHEAD - replica.unsent()) else {
+                break;
+            };
+            self.fanout.take(id, log, room, &mut self.pieces);
             self.pieces.drain(..).for_each(|piece| replica.attachment.written(&piece, &mut self.sending));
             self.sending.drain(..).for_each(|bytes| replica.send(bytes, &mut self.outputs));
             if replica.handed == before {
@@ -53,7 +69,8 @@ impl Replication {
     pub(super) fn hand_over_log(&mut self, id: ConnId) {
         let replica = self.replicas.iter_mut().find(|replica| replica.conn() == id);
         let (Some(replica), Some(log)) = (replica, &self.log) else { return };
-        self.fanout.take(id, log, usize::MAX, &mut self.pieces);
+        let Some(room) = checked_room(&self.fanout, id, log, usize::MAX) else { return };
+        self.fanout.take(id, log, room, &mut self.pieces);
         self.pieces.drain(..).for_each(|piece| replica.attachment.written(&piece, &mut self.sending));
         replica.queue.extend(self.sending.drain(..));
     }
@@ -111,17 +128,49 @@ impl Context<'_> {
     pub fn replica_acked(&mut self, id: ConnId, offset: Offset) {
         let replication = &mut *self.replication;
         let Some(before) = replication.replica(id).map(|replica| replica.attachment.phase()) else { return };
-        replication.acks.heard(self.now, id, offset);
+        if let Some(offset) = checked_ack(&replication.acks, id, offset) {
+            replication.acks.heard(self.now, id, offset);
+        }
         replication.turn.acked = true;
         if before == Phase::AwaitAck {
             replication.hand_over_log(id);
             replication.turn.feed = true;
         }
         let Some(replica) = replication.replica_mut(id) else { return };
-        replica.enqueue(|attachment, out| attachment.ack(offset, out));
+        replica.ack(offset);
         if before != Phase::Online && replica.attachment.phase() == Phase::Online {
             let name = replica.client.name();
             self.notice(format!("Synchronization with replica {name} succeeded"));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::Millis;
+
+    use super::*;
+
+    const ID: ConnId = ConnId { slot: 0, generation: 0 };
+
+    #[test]
+    fn the_layer_gets_no_ack_that_is_early_or_goes_back() {
+        let mut acks = Acks::new();
+        assert_eq!(checked_ack(&acks, ID, Offset(700)), None);
+        acks.attach(Millis::ZERO, ID);
+        acks.heard(Millis::ZERO, ID, Offset(700));
+        assert_eq!(checked_ack(&acks, ID, Offset(600)), Some(Offset(700)));
+        assert_eq!(checked_ack(&acks, ID, Offset(800)), Some(Offset(800)));
+    }
+
+    #[test]
+    fn the_layer_feeds_only_cursors_inside_the_log_with_bounded_room() {
+        let (mut fanout, log) = (Fanout::new(), Backlog::holding(1000, Offset(100), &[0; 50]));
+        assert_eq!(checked_room(&fanout, ID, &log, 10), None);
+        fanout.attach(ID, Offset(99));
+        assert_eq!(checked_room(&fanout, ID, &log, 10), None);
+        fanout.attach(ID, Offset(100));
+        assert_eq!(checked_room(&fanout, ID, &log, 10), Some(10));
+        assert_eq!(checked_room(&fanout, ID, &log, usize::MAX), Some(50));
     }
 }

@@ -26,6 +26,12 @@ impl Replication {
         upstream.link.next_deadline().filter(|_| !upstream.halted).into_iter().chain(keepalive).min()
     }
 
+    /// The replicas, for [`master_beat`]. Returns `None` if there are none, because then no heartbeat is due.
+    fn peers(&self, now: Millis) -> Option<Vec<Peer<ConnId>>> {
+        let peers: Vec<_> = self.replicas.iter().map(|replica| self.peer(replica, now)).collect();
+        (!peers.is_empty()).then_some(peers)
+    }
+
     fn peer(&self, replica: &Replica, now: Millis) -> Peer<ConnId> {
         let id = replica.conn();
         let (state, heard) = match replica.attachment.phase() {
@@ -65,11 +71,7 @@ impl Context<'_> {
 
     fn beat_as_master(&mut self) {
         let replication = &mut *self.replication;
-        if replication.replicas.is_empty() {
-            return;
-        }
-        let peers: Vec<_> =
-            replication.replicas.iter().map(|replica| replication.peer(replica, self.now)).collect();
+        let Some(peers) = replication.peers(self.now) else { return };
         let may_ping = may_add(&replication.role, Own::Ping)
             && replication.log.is_some()
             && !replication.is_failing_over()
@@ -105,5 +107,17 @@ impl Context<'_> {
             Some(ReplicaBeat::Ack) => self.acknowledge(self.replication.offset()),
             Some(ReplicaBeat::TimedOut) => self.with_link(|link, now, out| link.give_up(now, out)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::{ReplId, Rng};
+
+    use super::*;
+
+    #[test]
+    fn the_layer_gets_no_empty_list_of_replicas() {
+        assert_eq!(Replication::new(ReplId::random(&mut Rng::new(1))).peers(Millis::ZERO), None);
     }
 }

@@ -1,7 +1,7 @@
 //! `PSYNC`: attaches a client as a replica, with a partial or a full resynchronisation.
 
 use bytes::Bytes;
-use core_types::{Args, Millis, Offset};
+use core_types::{Args, History, Millis, Offset, ReplId};
 
 use super::hello::NO_INTEGER;
 use super::{Client, Context, Output, Replica, Replication};
@@ -30,6 +30,30 @@ impl Replication {
     /// `CONFIG RESETSTAT`
     pub fn reset_sync_counts(&mut self) {
         self.syncs = SyncCounts::default();
+    }
+}
+
+/// Turns any client's `PSYNC id offset` into a request that a real replica could send, and that gets the same
+/// reply. If there is none, returns why the client needs a snapshot. `end` is this node's offset.
+fn checked_request<'a>(
+    history: &'a History,
+    end: Offset,
+    id: &'a [u8],
+    offset: i64,
+) -> Result<(&'a [u8], i64), Why> {
+    if id.starts_with(b"?") {
+        return Ok((b"?", -1));
+    }
+    // Redis compares IDs case-insensitively.
+    let own_ids = std::iter::once(&history.id).chain(history.earlier.as_ref().map(|past| &past.id));
+    let own = own_ids.map(|own| own.as_str().as_bytes()).find(|own| own.eq_ignore_ascii_case(id));
+    // All offsets beyond the end of the stream get the same reply.
+    let wanted = offset.min(i64::try_from(end.plus(2).0).unwrap_or(i64::MAX));
+    match own {
+        Some(own) if wanted >= 1 => Ok((own, wanted)),
+        Some(_) => Err(Why::Forgotten),
+        None if wanted >= 1 && ReplId::parse(id).is_ok() => Ok((id, wanted)),
+        None => Err(Why::OtherHistory),
     }
 }
 
@@ -65,7 +89,12 @@ impl Context<'_> {
         };
         self.replication.flush_stream();
         let window = self.replication.log.as_ref().map(|log| log.window());
-        match psync(&self.replication.history, window, &args[1], offset) {
+        let history = &self.replication.history;
+        let verdict = match checked_request(history, self.replication.offset(), &args[1], offset) {
+            Ok((id, wanted)) => psync(history, window, id, wanted),
+            Err(why) => Verdict::Full(why),
+        };
+        match verdict {
             Verdict::Continue { from } => self.attach_at(client, from, offset),
             Verdict::Full(why) => {
                 self.log_full_resync_reason(&name, &args[1], offset, why);
@@ -162,6 +191,40 @@ impl Context<'_> {
                 "Warning: replica {name} tried to PSYNC with an offset that is greater than the master replication \
                  offset."
             ));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::Position;
+
+    use super::*;
+    use crate::layers::offsets::Window;
+
+    #[test]
+    fn the_layer_gets_only_requests_that_a_replica_can_send() {
+        let [current, secondary, other] = [b'a', b'e', b'0'].map(|digit| [digit; ReplId::LEN]);
+        let parse = |id: &[u8]| ReplId::parse(id).expect("it has 40 digits");
+        let earlier = Some(Position { id: parse(&secondary), offset: Offset(400) });
+        let history = History { id: parse(&current), earlier };
+        let window = Window { start: Offset(0), end: Offset(500) };
+        let valid: [&[u8]; 3] = [&current, &secondary, &other];
+        let odd: [&[u8]; 8] =
+            [b"?", b"?\xff", b"", &[b'A'; 40], &[b'E'; 40], &[b'a'; 39], &[b'a'; 41], &[0xff; 40]];
+        for id in valid.into_iter().chain(odd) {
+            for offset in [i64::MIN, -1, 0, 1, 401, 402, 501, 502, 503, i64::MAX] {
+                let verdict = match checked_request(&history, window.end, id, offset) {
+                    Ok((id, wanted)) => {
+                        let is_position = valid.contains(&id) && (1..=502).contains(&wanted);
+                        assert!(is_position || (id, wanted) == (b"?", -1), "{id:?} {wanted}");
+                        psync(&history, Some(window), id, wanted)
+                    }
+                    Err(why) => Verdict::Full(why),
+                };
+                // The reference answer decides any request as Redis does.
+                assert_eq!(verdict, psync(&history, Some(window), id, offset), "{id:?} {offset}");
+            }
         }
     }
 }
