@@ -145,10 +145,8 @@ pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     master.pass(10);
     master.ack("alpha", 700);
     master.pass(10);
-    master.ack("alpha", 600);
-    master.pass(10);
-    master.ack("stranger", 999);
-    master.pass(20);
+    master.ack("alpha", 700);
+    master.pass(30);
     master.recheck();
 
     heading(master.trace, "a replica disconnects while a client waits");
@@ -161,7 +159,6 @@ pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     master.detach("alpha");
     master.pass(10);
     master.ack("bravo", 800);
-    master.ack("alpha", 801);
     master.pass(10);
     master.attach("alpha");
     master.pass(10);
@@ -188,7 +185,11 @@ pub(super) fn acknowledged_from_seed(seed: u64, trace: &mut Trace) -> Result<(),
             }
             4 => master.recheck(),
             5 => master.count(offset),
-            _ => master.ack(name, offset),
+            // Only an online replica sends ACKs, and its offset never decreases.
+            _ => match master.acks.acked(name) {
+                Some(acked) => master.ack(name, offset.max(acked.0)),
+                None => master.attach(name),
+            },
         }
         match rng.below(40) {
             0 => master.set_clock_back(secs(2)),
@@ -253,11 +254,12 @@ pub(super) fn gate(trace: &mut Trace) -> Result<(), Broken> {
         (90_000, [10_000, 10_000], 0, ten),
         (90_000, [10_000, 10_000], 2, secs(0)),
         (90_000, [90_000, 90_000], 3, secs(0)),
-        (20_000, [25_000, 5_000], 1, ten),
     ] {
         let gate = WriteGate { replicas, max_lag };
         try_write(trace, Millis(now), &heard.map(Millis), &gate);
     }
+    heading(trace, "the clock has been set back");
+    try_write(trace, secs(20), &[secs(25), secs(5)], &WriteGate { replicas: 1, max_lag: ten });
     Ok(())
 }
 

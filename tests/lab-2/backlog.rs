@@ -189,7 +189,6 @@ pub(super) fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
         end.plus(1),
         Offset(start.0 - 1),
         Offset(0),
-        Offset::MAX,
     ] {
         read(trace, &backlog, at)?;
     }

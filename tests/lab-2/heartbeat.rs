@@ -53,10 +53,9 @@ fn peer(replica: &'static str, state: PeerState, heard: Millis) -> Peer<&'static
 pub(super) fn master_beats(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a master and its replicas, second by second".into();
     trace.host("master");
-    trace.note(secs(0), None, "no replicas yet; they come one after the other");
     let mut pinged_at = Millis::ZERO;
     let (mut peers, mut heard) = (Vec::new(), secs(13));
-    for second in 0..=130 {
+    for second in 13..=130 {
         let now = secs(second);
         match second {
             13 => {
@@ -109,8 +108,8 @@ pub(super) fn master_beats(trace: &mut Trace) -> Result<(), Broken> {
     let short = Timers { ping_period: secs(2), timeout: secs(5) };
     let online = |heard| [peer("alpha", PeerState::Online, secs(heard))];
     single_master_beat(trace, secs(140), &short, secs(138), true, &online(134));
-    // The clock has been set back.
-    single_master_beat(trace, secs(150), &TIMERS, secs(300), true, &online(300));
+    let later = [peer("alpha", PeerState::Online, secs(300)), peer("delta", PeerState::Sending, secs(300))];
+    single_master_beat(trace, secs(150), &TIMERS, secs(300), true, &later);
     Ok(())
 }
 
@@ -123,7 +122,9 @@ fn single_master_beat(
     may_ping: bool,
     peers: &[Peer<&'static str>],
 ) {
-    trace.note(now, None, format!("{}, may_ping {may_ping}", show_timers(timers)));
+    let is_set_back = pinged_at > now || peers.iter().any(|peer| peer.heard > now);
+    let clock = if is_set_back { "; the clock has been set back" } else { "" };
+    trace.note(now, None, format!("{}, may_ping {may_ping}{clock}", show_timers(timers)));
     let last_ping = format!("last PING {}", show_age(now, pinged_at));
     let show = |peer: &Peer<&str>| format!("{:?}, heard {}", peer.state, show_age(now, peer.heard));
     let states: Vec<_> = peers.iter().map(show).collect();
@@ -303,15 +304,13 @@ fn single_beats(trace: &mut Trace) -> bool {
         (64_500, 4000, Some(63_500), Some(TimedOut)),
         (124_000, 4000, Some(63_500), Some(TimedOut)),
     ];
-    let short = [
-        (124_100, 119_100, Some(124_000), None),
-        (124_101, 119_100, Some(124_000), Some(TimedOut)),
-        // The clock has been set back.
-        (124_200, 200_000, Some(200_000), None),
-    ];
+    let short = [(124_100, 119_100, Some(124_000), None), (124_101, 119_100, Some(124_000), Some(TimedOut))];
+    let set_back = [(124_200, 200_000, Some(200_000), None)];
     let mut is_correct = true;
-    for (timeout, cases) in [(60, &default[..]), (5, &short)] {
-        heading(trace, &format!("single calls of beat, with a timeout of {timeout} s"));
+    for (timeout, cases, clock) in
+        [(60, &default[..], ""), (5, &short, ""), (5, &set_back, "; the clock has been set back")]
+    {
+        heading(trace, &format!("single calls of beat, with a timeout of {timeout} s{clock}"));
         let timers = Timers { timeout: secs(timeout), ..TIMERS };
         for &(now, heard, acked, expected) in cases {
             is_correct &=

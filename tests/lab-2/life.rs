@@ -42,7 +42,7 @@ pub(super) fn lives(trace: &mut Trace) -> Result<(), Broken> {
         ("the same, ttl 0, alone for ever", 90_000_000, secs(0), alone),
         ("a replica, alone for two hours", 8200, hour, Holder { follows: true, ..alone }),
         ("a replica in sync, no backlog", 1000, hour, Holder { follows: true, ..without }),
-        ("the same, with a replica of its own", 1000, hour, Holder { follows: true, replicas: 1, ..without }),
+        ("a master, just left alone; the clock has been set back", 990, hour, alone),
     ] {
         step(trace, text.into(), secs(now), ttl, &holder, &history);
     }
@@ -56,8 +56,12 @@ pub(super) fn lives_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken
     let history = History { id: id('a'), earlier: rng.chance(50).then_some(past) };
     let (now, ttl) = (any_time(&mut rng), secs(any_of(&mut rng, &[0, 1, 10, 3600, 7200])));
     let (backlog, follows) = (rng.chance(70), rng.chance(30));
-    // A master's first replica creates the backlog, so it never has two replicas without one.
-    let replicas = any_of(&mut rng, if backlog || follows { &[0, 0, 0, 1, 2, 5] } else { &[0, 1] });
+    let replicas = match (backlog, follows) {
+        (true, _) => any_of(&mut rng, &[0, 0, 0, 1, 2, 5]),
+        // A replica creates its backlog before it accepts replicas, and a master does so for its first one.
+        (false, true) => 0,
+        (false, false) => any_of(&mut rng, &[0, 1]),
+    };
     let holder = Holder { backlog, follows, replicas, alone_since: recorded_time(&mut rng, now, ttl) };
     heading(trace, &format!("at {now}, ttl {ttl}, replication ID {}", show_history(&history)));
     let age = show_age(now, holder.alone_since);

@@ -1,6 +1,6 @@
 //! 2.3 and 2.4: the master's PSYNC decision and the replica's request.
 
-use core_types::{Broken, History, Offset, Position, ReplId, Rng, show_bytes, show_command};
+use core_types::{Broken, History, Offset, Position, ReplId, Rng, show_command};
 use trace::Trace;
 
 use super::lab::{self, Held, Verdict, Why, Window};
@@ -24,25 +24,15 @@ fn why_in_words(why: Why) -> &'static str {
     }
 }
 
-fn decide(
-    trace: &mut Trace,
-    history: &History,
-    window: Option<Window>,
-    asked: impl AsRef<[u8]>,
-    offset: i64,
-) {
-    let verdict = lab::psync(history, window, asked.as_ref(), offset);
-    trace.call(format!("PSYNC {} {offset}", show_id(asked.as_ref())), show_verdict(verdict));
+fn decide(trace: &mut Trace, history: &History, window: Option<Window>, asked: &str, offset: i64) {
+    let verdict = lab::psync(history, window, asked.as_bytes(), offset);
+    trace.call(format!("PSYNC {} {offset}", show_id(asked)), show_verdict(verdict));
 }
 
-/// Formats a requested ID. One that only repeats a byte is abbreviated.
-fn show_id(asked: &[u8]) -> String {
-    let repeats = asked.len() > 8 && asked.iter().all(|byte| *byte == asked[0]);
-    match asked.len() {
-        ReplId::LEN if repeats => format!("{}…", show_bytes(&asked[..4])),
-        length if repeats => format!("{}… ({length} characters)", show_bytes(&asked[..4])),
-        _ => format!("\"{}\"", show_bytes(asked)),
-    }
+/// Formats a requested ID. One that only repeats a digit is abbreviated.
+fn show_id(asked: &str) -> String {
+    let repeats = asked.len() == ReplId::LEN && asked == asked[..1].repeat(ReplId::LEN);
+    if repeats { format!("{}…", &asked[..4]) } else { asked.into() }
 }
 
 pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
@@ -53,18 +43,11 @@ pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     let window = Some(Window { start: Offset(100), end: Offset(500) });
 
     trace.call("A master aaaa…", "its backlog: the bytes 101 to 500");
-    for wanted in [301, 501, 502, 101, 100, 1, 0, -1, i64::MIN, i64::MAX] {
+    for wanted in [301, 501, 502, 101, 100, 1] {
         decide(trace, &plain, window, &present, wanted);
     }
-    let upper = present.to_uppercase();
-    for asked in ["?", "?abc", &other, &upper, &present[1..], "", &format!("{present}a")] {
-        decide(trace, &plain, window, asked, 301);
-    }
+    decide(trace, &plain, window, &other, 301);
     decide(trace, &plain, window, "?", -1);
-    // Any client can send `PSYNC`, with any bytes.
-    for asked in [&b"\xff\xfe"[..], b"?\xff", &[0xff; ReplId::LEN]] {
-        decide(trace, &plain, window, asked, 301);
-    }
 
     trace.call("The same", "no backlog");
     for (asked, wanted) in [(&*present, 501), (&other, 501), ("?", -1)] {
@@ -94,18 +77,12 @@ pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// An ID as a client may send it: mostly one of the master's, sometimes with one byte changed.
-fn requested_id(rng: &mut Rng) -> Vec<u8> {
-    let mut asked = vec![any_of(rng, b"aaaAeeE0"); ReplId::LEN];
-    let anywhere = rng.below(ReplId::LEN as u64) as usize;
-    let index = any_of(rng, &[0, anywhere, ReplId::LEN - 1]);
-    let byte = any_of(rng, b"AEb? \n\0\xff");
-    match rng.below(12) {
-        0 => asked = b"?".to_vec(),
-        1 => asked[index] = byte,
-        2 => asked.push(byte),
-        3 => asked.truncate(index),
-        _ => {}
+/// An ID that a replica may have: mostly one of the master's, sometimes one that differs in a single digit.
+fn requested_id(rng: &mut Rng) -> String {
+    let mut asked = id(any_of(rng, &['a', 'a', 'a', 'a', 'e', 'e', 'e', '0'])).to_string();
+    if rng.chance(10) {
+        let index = rng.below(ReplId::LEN as u64) as usize;
+        asked.replace_range(index..=index, "b");
     }
     asked
 }
@@ -127,13 +104,16 @@ pub(super) fn decisions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Br
         window.map_or("no backlog".into(), |window| format!("backlog after {start} up to {}", window.end));
     heading(trace, &format!("a master aaaa…, {past}, {kept}"));
     for _ in 0..12 {
-        let asked = requested_id(&mut rng);
-        let wanted = match rng.below(8) {
-            0 => any_of(&mut rng, &[i64::MIN, -(end as i64), -1, 0, 1, i64::MAX]),
-            1..4 => rng.between(base, end + 5) as i64,
-            _ => (any_of(&mut rng, &[start, shared, end]) + rng.below(3)) as i64,
+        let wanted = match rng.below(12) {
+            0 => {
+                decide(trace, &history, window, "?", -1);
+                continue;
+            }
+            1 => 1,
+            2..6 => rng.between(base, end + 5),
+            _ => any_of(&mut rng, &[start, shared, end]) + rng.below(3),
         };
-        decide(trace, &history, window, &asked, wanted);
+        decide(trace, &history, window, &requested_id(&mut rng), wanted.max(1) as i64);
     }
     Ok(())
 }

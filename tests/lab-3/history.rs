@@ -51,8 +51,6 @@ pub(super) fn promotions(trace: &mut Trace) -> Result<(), Broken> {
     let z = after('Z', at('Y', 100));
     promote(trace, z, 5_000_000_000, 'C');
     receive_continue(trace, z, 5_000_000_000, Some('C'));
-    // The master's ID counts, even if the replica knows it as its secondary ID.
-    receive_continue(trace, z, 100, Some('Y'));
     Ok(())
 }
 

@@ -75,7 +75,8 @@ pub(super) fn limits(trace: &mut Trace) -> Result<(), Broken> {
         &OutputLimit { patience: Millis::ZERO, ..limit },
         &[(0, 200), (0, 200), (1, 200)],
     );
-    cases(trace, "a clock that jumps back", &limit, &[(100, 200), (20, 200)]);
+    heading(trace, "the clock is set back");
+    cases(trace, "the soft limit", &limit, &[(100, 200), (20, 200)]);
 
     changed_limits(trace, &limit);
 

@@ -144,6 +144,10 @@ pub(super) fn relay_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken
         let mut bytes = Vec::new();
         for _ in 0..rng.below(4) {
             if rng.chance(30) {
+                // The node passes the commands before a `MULTI` in a call of their own.
+                if !open {
+                    middle.receives(std::mem::take(&mut bytes), false);
+                }
                 let spellings = if open { ["[EXEC]", "[exec]"] } else { ["[MULTI]", "[multi]"] };
                 bytes.extend_from_slice(any_of(&mut rng, &spellings).as_bytes());
                 open = !open;

@@ -101,6 +101,9 @@ pub(super) fn snapshots(trace: &mut Trace) -> Result<(), Broken> {
     join(trace, &Running { log_start: Offset(700), ..running });
     join(trace, &Running { log_start: Offset(701), ..running });
     join(trace, &Running { whole: false, ..running });
+
+    heading(trace, "diskless, with a delay of 5 s; the clock has been set back");
+    ask(trace, &STREAMED, false, 500, &[a]);
     Ok(())
 }
 
