@@ -58,10 +58,7 @@ impl<K: Ord + Copy> Acks<K> {
         self.replicas.get(&replica).map(|ack| ack.heard)
     }
 
-    /// Records that `replica` has sent `REPLCONF ACK offset`.
-    ///
-    /// The offset may be the same as in its last ACK, or even smaller. The time is recorded even if the
-    /// clock has been set back. An ACK from a replica that is not online changes nothing.
+    /// Records the offset and the time of an ACK from `replica`, which is online.
     pub fn heard(&mut self, now: Millis, replica: K, offset: Offset) {
         // <exercise 2.7 heard>
         if let Some(ack) = self.replicas.get_mut(&replica) {
@@ -140,9 +137,8 @@ pub enum WaitStep {
 }
 // ANCHOR_END: wait
 
-/// Decides what to do for a client that has called `WAIT`. The chapter's section on `WAIT` gives the rules.
-///
-/// The reply may be greater or smaller than the number requested. `WAIT` times out exactly at the deadline.
+/// Decides what to do for a client that has called `WAIT`, by the rules in the chapter. The reply is always
+/// the actual count, and `WAIT` times out exactly at the deadline.
 pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: &Acks<K>) -> WaitStep {
     // <exercise 2.7 wait_step>
     let acked = acks.count(wait.offset);

@@ -101,11 +101,8 @@ impl Backlog {
         Window { start: self.start(), end: self.end() }
     }
 
-    /// Adds `bytes` to the end of the stream.
-    ///
-    /// A tail that reaches [`BLOCK`] bytes becomes a full block, and a new, empty tail starts. That can
-    /// happen several times in one call. Only [`Backlog::trim`] drops blocks, because it knows the slowest
-    /// reader.
+    /// Adds `bytes`, which may be several blocks long, to the stream. A tail that reaches [`BLOCK`] bytes
+    /// becomes a full block, and an empty tail starts.
     pub fn append(&mut self, bytes: &[u8]) {
         // <exercise 2.1 append>
         let mut rest = bytes;
@@ -120,13 +117,10 @@ impl Backlog {
         // </exercise>
     }
 
-    /// Drops as many full blocks as possible, the oldest first.
+    /// Drops as many of the oldest full blocks as possible, and advances `start`.
     ///
-    /// - At least [`Backlog::size`] bytes must remain.
-    /// - `needed` is the offset of the slowest reader, if there is one. That reader needs every byte after
-    ///   it.
-    /// - `start` must remain the offset before the first byte that is kept. An [`Offset`] has no `+` or `-`:
-    ///   write `offset.plus(bytes)` and `later.since(earlier)`.
+    /// At least [`Backlog::size`] bytes must remain, and so must every byte after `needed`, the slowest
+    /// reader's offset. An [`Offset`] has no `+`, so write `offset.plus(bytes)`.
     pub fn trim(&mut self, needed: Option<Offset>) {
         // <exercise 2.1 trim>
         while !self.full.is_empty() && self.len() - BLOCK >= self.size {

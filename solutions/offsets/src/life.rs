@@ -39,7 +39,6 @@ pub enum Life {
 /// - A replica always has a backlog, with its master's history. If it is promoted, the other replicas
 ///   continue from that backlog.
 /// - `fresh` makes a new replication ID.
-/// - The clock can be set back, so `alone_since` may be later than `now`. Then no time has passed.
 pub fn backlog_life(
     now: Millis,
     ttl: Millis,

@@ -67,16 +67,11 @@ impl<K: Ord + Copy> Fanout<K> {
         // </exercise>
     }
 
-    /// Appends to `out` the bytes of `log` that `replica` lacks, up to `room` bytes, and returns their
-    /// number. Across all calls, a replica gets each byte once, in order.
+    /// Appends to `out` the bytes of `log` after the cursor of `replica`, up to `room` bytes. Advances the
+    /// cursor, and returns the number of bytes.
     ///
-    /// - The appended pieces share the log's memory. They are never copies.
-    /// - Pieces that are already in `out` stay there.
-    /// - A replica gets nothing if it is not attached, or if the log has dropped the bytes that it needs. In
-    ///   the second case, [`StreamLog::read`] returns an empty piece.
-    /// - `room` may be anything from 0 to `usize::MAX`.
-    ///
-    /// An [`Offset`] has no `+` or `-`: write `offset.plus(bytes)` and `later.since(earlier)`.
+    /// The pieces must share the log's memory, so do not copy them. At the end of the log,
+    /// [`StreamLog::read`] returns an empty piece. An [`Offset`] has no `+`, so write `offset.plus(bytes)`.
     pub fn take(&mut self, replica: K, log: &impl StreamLog, room: usize, out: &mut Vec<Bytes>) -> usize {
         // <exercise 3.2>
         let Some(cursor) = self.cursors.get_mut(&replica) else { return 0 };

@@ -63,8 +63,7 @@ impl OverLimit {
     /// - At the soft limit, the reader is disconnected if *more* than `patience` has passed since the first
     ///   call at which the limit was reached. A call below the limit resets that timer.
     /// - `limit` can change between calls. A call with the soft limit switched off also resets the timer.
-    /// - The clock can be set back to before the timer's start. Then no time has passed.
-    /// - If both limits call for a disconnect, return either. A disconnected reader is not checked again.
+    /// - If both limits call for a disconnect, return either.
     #[inline]
     pub fn check(&mut self, now: Millis, waiting: u64, limit: &OutputLimit) -> Option<Exceeded> {
         // <exercise 3.4 check>

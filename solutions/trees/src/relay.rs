@@ -43,12 +43,10 @@ impl Relay {
         Relay::default()
     }
 
-    /// Called when this node has processed `bytes` of its master's stream: zero or more complete commands.
-    /// Appends to `out` the bytes to forward now, to its replicas and its own backlog. The chapter's section
-    /// on relaying the stream gives the rules.
+    /// Called when this node has processed `bytes` of its master's stream. Appends to `out` the bytes to
+    /// forward now, by the rules in the chapter.
     ///
-    /// `open_transaction` means that a `MULTI` is still open after these bytes. Do not parse them: other
-    /// commands in the same call count as part of that transaction. Bytes already in `out` stay there.
+    /// `open_transaction` means that these bytes belong to a transaction whose `EXEC` has not arrived.
     pub fn applied(&mut self, bytes: &[u8], open_transaction: bool, out: &mut BytesMut) {
         // <exercise 3.5 applied>
         if open_transaction {
@@ -61,7 +59,7 @@ impl Relay {
         // </exercise>
     }
 
-    /// Called when the link to the master breaks. The next [`applied`](Relay::applied) is for a new link.
+    /// Called when the link to the master breaks.
     pub fn reset(&mut self) {
         // <exercise 3.5 reset>
         self.held.clear();

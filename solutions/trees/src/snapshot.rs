@@ -72,7 +72,6 @@ pub struct Running {
 ///   understand an EOF delimiter, and kept whole for the others. If it is off, it is kept whole for all.
 /// - A snapshot that would *only* be streamed waits for more replicas: until `policy.delay` has passed since
 ///   the first of them asked, or until there are `policy.max_replicas`. Any other starts at once.
-/// - The clock can be set back, so a waiter's `since` may be later than `now`. Then no time has passed.
 pub fn start_snapshot<K: Copy>(
     now: Millis,
     policy: &SnapshotPolicy,
