@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
 use core_types::{Frame, Protocol};
+use node::layers::sharding::proxy::MISFIT;
 use node::layers::sharding::{Join, Part, join};
 use node::layers::wire::CommandDecoder;
 
@@ -159,7 +160,7 @@ impl Client {
             }
             PendingReply::Complete(_) => return,
             PendingReply::Parts(split) => {
-                split.replies[part] = Some(read(reply));
+                split.replies[part] = Some(checked(read(reply), split.join, &split.parts[part]));
                 split.bytes += reply.len();
                 self.held += reply.len();
                 if split.replies.iter().any(Option::is_none) {
@@ -176,6 +177,44 @@ impl Client {
             self.out.extend_from_slice(reply);
             self.waiting.pop_front();
             self.first += 1;
+        }
+    }
+}
+
+/// Replaces a reply that no Redis would send for `part` with an error, so that [`join`] can trust its input.
+fn checked(reply: Frame, how: Join, part: &Part) -> Frame {
+    let keys = part.elements.len();
+    let fits = match (how, &reply) {
+        (_, Frame::Error(_)) => true,
+        (Join::List, Frame::Array(values)) => values.len() == keys,
+        (Join::Sum, Frame::Integer(count)) => usize::try_from(*count).is_ok_and(|count| count <= keys),
+        (Join::Status, Frame::Simple(status)) => status == "OK",
+        _ => false,
+    };
+    if fits { reply } else { Frame::Error(MISFIT.to_owned()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::ArgsBuf;
+
+    use super::*;
+
+    #[test]
+    fn a_reply_that_does_not_fit_its_part_reaches_join_as_an_error() {
+        let part = Part { server: 0, command: ArgsBuf::default(), elements: vec![0, 2] };
+        for (how, fitting, misfits) in [
+            (Join::List, "*2\r\n$1\r\na\r\n$-1", ["*1\r\n$-1", "*3\r\n$-1\r\n$-1\r\n$-1", ":2"]),
+            (Join::Sum, ":2", [":-1", ":9223372036854775807", "+OK"]),
+            (Join::Status, "+OK", ["+QUEUED", ":1", "$-1"]),
+        ] {
+            let frame = |text| read(format!("{text}\r\n").as_bytes());
+            for text in [fitting, "-LOADING wait"] {
+                assert_eq!(checked(frame(text), how, &part), frame(text));
+            }
+            for text in misfits {
+                assert_eq!(checked(frame(text), how, &part), Frame::Error(MISFIT.into()), "{text:?}");
+            }
         }
     }
 }

@@ -187,6 +187,7 @@ mod tests {
             ("22121", "x", "no host:port"),
             ("7000:1", "7000", "host:port:weight"),
             ("7000:1", "7000:0", "host:port:weight"),
+            ("7000:1", "7000:4294967294", "the weights add up to more than 4294967295"),
             ("7001:2 two", "7001:2 two words", "host:port:weight"),
             (" two", " 127.0.0.1:7000", "two are called"),
             ("listen", "lisen", "lisen"),

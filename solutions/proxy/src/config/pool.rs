@@ -57,6 +57,7 @@ pub(super) enum PoolError {
     NoServers,
     Server(String),
     DuplicateServer(String),
+    TotalWeight,
 }
 
 impl fmt::Display for PoolError {
@@ -85,6 +86,7 @@ impl fmt::Display for PoolError {
                 write!(f, "servers: {line:?} is no \"host:port:weight\" or \"host:port:weight name\"")
             }
             Self::DuplicateServer(name) => write!(f, "servers: two are called {name:?}"),
+            Self::TotalWeight => write!(f, "servers: the weights add up to more than {}", u32::MAX),
         }
     }
 }
@@ -142,6 +144,9 @@ impl RawPool {
                 return Err(PoolError::DuplicateServer(server.name));
             }
             servers.push(server);
+        }
+        if servers.iter().try_fold(0, |total, server| server.weight.checked_add(total)).is_none() {
+            return Err(PoolError::TotalWeight);
         }
         let without_effect = [
             ("backlog", self.backlog.is_some()),

@@ -86,6 +86,17 @@ fn an_invalid_reply_closes_the_server_link() {
 }
 
 #[test]
+fn a_split_command_fails_if_a_reply_does_not_fit() {
+    let mut setup = Setup::new("", 2);
+    let (one, two) = (setup.key_at(1), setup.key_at(2));
+    let client = setup.client();
+    setup.send(client, &format!("MGET {one} {two}\r\nDEL {one} {two}\r\n"));
+    setup.reply(1, "*1\r\n$1\r\na\r\n:1\r\n");
+    setup.reply(2, "*0\r\n:9223372036854775807\r\n");
+    assert_eq!(setup.take(client), "-ERR the proxy got a reply that does not fit its request\r\n".repeat(2));
+}
+
+#[test]
 fn hello_3_is_refused_after_a_server_rejects_the_newer_resp3_protocol() {
     let mut setup = Setup::new("auto_eject_hosts = true\nserver_failure_limit = 1", 1);
     let client = setup.client();
