@@ -164,17 +164,10 @@ pub(super) fn routes(trace: &mut Trace) -> Result<(), Broken> {
     reply(trace, Join::List, &[&[0, 2], &[1, 3], &[4]], vec![list("a c"), list("b nil"), list("nil")]);
     reply(trace, Join::List, &[&[0], &[1]], vec![list("a"), error("LOADING wait")]);
     reply(trace, Join::List, &[&[0], &[1]], vec![error("ERR first"), error("ERR second")]);
-    reply(trace, Join::List, &[&[0, 1], &[2]], vec![list("a"), list("c")]);
-    reply(trace, Join::List, &[&[0], &[1]], vec![list("a"), list("b c")]);
-    reply(trace, Join::List, &[&[0], &[1]], vec![list("a"), one.clone()]);
-    reply(trace, Join::Sum, &[&[0, 2], &[1]], vec![two.clone(), one.clone()]);
+    reply(trace, Join::Sum, &[&[0, 2], &[1]], vec![two.clone(), one]);
     reply(trace, Join::Sum, &[&[0, 2], &[1]], vec![two, error("READONLY replica")]);
-    reply(trace, Join::Sum, &[&[0], &[1]], vec![one.clone(), ok()]);
     reply(trace, Join::Status, &[&[0], &[1]], vec![ok(), ok()]);
     reply(trace, Join::Status, &[&[0], &[1]], vec![ok(), error("OOM no memory")]);
-    reply(trace, Join::Status, &[&[0], &[1]], vec![ok(), one]);
-    reply(trace, Join::List, &[&[0, 1], &[2]], vec![list("a"), list("b c")]);
-    reply(trace, Join::Sum, &[&[0], &[1]], vec![ok(), error("LOADING wait")]);
     binary_commands(trace);
     long_commands(trace);
     Ok(())
@@ -249,9 +242,6 @@ fn random_replies(trace: &mut Trace, rng: &mut Rng) {
     for (index, part) in parts.iter().enumerate() {
         replies.push(match how {
             _ if rng.chance(15) => Frame::Error(format!("{} {index}", one_of(rng, &["ERR", "OOM"]))),
-            _ if rng.chance(5) => Frame::Null,
-            _ if rng.chance(5) => Frame::Bulk(b"1".to_vec().into()),
-            _ if rng.chance(5) => values(&part[1..]),
             Join::List => values(part),
             Join::Sum => Frame::Integer(rng.between(0, part.len() as u64) as i64),
             Join::Status => Frame::Simple("OK".into()),

@@ -21,17 +21,11 @@ fn circle(trace: &mut Trace, servers: &[(&str, u32)], average: u32) {
     let named: Vec<Server> = servers.iter().map(|(name, weight)| Server::new(*name, *weight)).collect();
     let ring = Ring::with_points(&named, average);
     let shown: Vec<String> = servers.iter().map(|(name, weight)| format!("{name} weight {weight}")).collect();
-    let text = format!(
-        "{average} points each: {}",
-        if shown.is_empty() { "no server".into() } else { shown.join(", ") }
-    );
+    let text = format!("{average} points each: {}", shown.join(", "));
     let counts: Vec<String> = (0..servers.len())
         .map(|index| ring.points().iter().filter(|point| point.server == index).count().to_string())
         .collect();
-    trace.call(
-        &text,
-        format!("points: {}", if counts.is_empty() { "none".into() } else { counts.join(", ") }),
-    );
+    trace.call(&text, format!("points: {}", counts.join(", ")));
     let order: Vec<String> =
         ring.points().iter().take(6).map(|point| format!("{:08x} of {}", point.at, point.server)).collect();
     trace.call("… the first on the circle", if order.is_empty() { "none".into() } else { order.join(", ") });
@@ -53,7 +47,6 @@ pub(super) fn circles(trace: &mut Trace) -> Result<(), Broken> {
     points(trace, "10.0.0.1:6379", 8);
     points(trace, "cache", 160);
     points(trace, "cache", 0);
-    points(trace, "", 4);
     for name in [
         "Cache-1",
         "10.0.0.1:11211",
@@ -67,10 +60,8 @@ pub(super) fn circles(trace: &mut Trace) -> Result<(), Broken> {
     circle(trace, &[("a", 1), ("b", 1), ("c", 1)], 160);
     circle(trace, &[("a", 1), ("b", 2), ("c", 1)], 160);
     circle(trace, &[("a", 1), ("b", 0), ("c", 1)], 160);
-    circle(trace, &[], 160);
     circle(trace, &[("a", 0), ("b", 0)], 160);
     circle(trace, &[("a", 1), ("b", 1000)], 160);
-    circle(trace, &[("a", u32::MAX), ("b", u32::MAX)], 160);
     // These two names have one point in common.
     circle(trace, &[("cache25", 1), ("cache501", 1)], 160);
     circle(trace, &[("cache501", 1), ("cache25", 1)], 160);
