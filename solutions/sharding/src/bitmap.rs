@@ -16,7 +16,7 @@ pub fn to_wire(slots: &SlotSet) -> [u8; WIRE_LEN] {
     // </exercise>
 }
 
-/// Decodes a bitmap written by [`to_wire`]. Any 2048 bytes are a valid set.
+/// Decodes a bitmap written by [`to_wire`].
 pub fn from_wire(bytes: &[u8; WIRE_LEN]) -> SlotSet {
     // <exercise 6.6 from_wire>
     let mut slots = SlotSet::new();
@@ -33,7 +33,7 @@ pub fn from_wire(bytes: &[u8; WIRE_LEN]) -> SlotSet {
     // </exercise>
 }
 
-/// Returns the set as the fewest possible ranges, in ascending order. A range may have a single slot.
+/// Returns the set as the fewest possible ranges, in ascending order.
 pub fn ranges(slots: &SlotSet) -> Vec<SlotRange> {
     // <exercise 6.6 ranges>
     let mut ranges: Vec<SlotRange> = Vec::new();

@@ -29,12 +29,11 @@ pub fn batches(nodes: &[usize]) -> Vec<Batch> {
     // </exercise>
 }
 
-/// Returns the replies in pipeline order, one entry per command. `None` means that the reply is unknown.
+/// Returns one entry per command, in pipeline order: its reply, or `None` if that is unknown.
 ///
-/// `replies[i]` holds the replies to `batches[i]`. A node may have sent fewer replies than its batch has
-/// commands, or more. The chapter explains both cases, before and in exercise 6.7.
+/// `replies[i]` holds the replies to `batches[i]`. If a connection broke, the last ones are missing.
 ///
-/// `T` is not `Clone`, so `vec![None; n]` does not compile. Write `(0..n).map(|_| None).collect()` instead.
+/// `T` is not `Clone`, so instead of `vec![None; n]`, write `(0..n).map(|_| None).collect()`.
 pub fn restore<T>(batches: &[Batch], replies: Vec<Vec<T>>) -> Vec<Option<T>> {
     // <exercise 6.7 restore>
     let commands = batches.iter().map(|batch| batch.commands.len()).sum();

@@ -34,11 +34,9 @@ pub fn crc16_by_hand(bytes: &[u8]) -> u16 {
 /// The characters around a hash tag in Redis Cluster. The operator of a proxy may choose others.
 pub const BRACES: [u8; 2] = *b"{}";
 
-/// Returns the part of `key` that is hashed. The chapter gives the rule for hash tags, before and in exercise
-/// 6.5.
+/// Returns the part of `key` that is hashed: its hash tag, or the whole key if it has none.
 ///
-/// `open` and `close` are [`BRACES`] in a cluster. A proxy's operator may choose other characters, or the
-/// same one twice.
+/// `open` and `close` are [`BRACES`] in a cluster. A proxy may use other characters, even the same one twice.
 pub fn hash_tag(key: &[u8], [open, close]: [u8; 2]) -> &[u8] {
     // <exercise 6.5 hash_tag>
     let Some(from) = key.iter().position(|&byte| byte == open) else { return key };
@@ -50,10 +48,9 @@ pub fn hash_tag(key: &[u8], [open, close]: [u8; 2]) -> &[u8] {
     // </exercise>
 }
 
-/// The slot of `key` in a cluster. Every key has a slot, even the empty one.
+/// Returns the slot of `key` in a cluster: the CRC16 checksum of its hashed part, modulo 16384.
 ///
-/// Nodes call this for every command, so use the table-driven checksum of the `crc16` crate
-/// (`State::<XMODEM>::calculate`), not [`crc16_by_hand`].
+/// `State::<XMODEM>::calculate(bytes)` computes that checksum, as a `u16`.
 pub fn key_slot(key: &[u8]) -> Slot {
     // <exercise 6.5 key_slot>
     let checksum = State::<XMODEM>::calculate(hash_tag(key, BRACES));

@@ -3,8 +3,7 @@
 /// Returns the index in `weights` of the server that owns `hash`, or `None` if the total weight is 0.
 ///
 /// Imagine a list that repeats each server as often as its weight, in the given order. The owner is the entry
-/// at index `hash` modulo the length of that list. The length can exceed `u32::MAX`. A server of weight 0,
-/// such as an ejected one, owns nothing.
+/// at index `hash` modulo the length of that list. An ejected server has weight 0.
 pub fn modulo(hash: u32, weights: &[u32]) -> Option<usize> {
     // <exercise 6.1>
     let total: u64 = weights.iter().map(|&weight| u64::from(weight)).sum();
