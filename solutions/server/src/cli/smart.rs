@@ -63,8 +63,15 @@ impl Smart {
             return;
         }
         // If this fails, keep the old table: redirections correct it slot by slot.
-        let table = client.call(&["CLUSTER", "SLOTS"]).ok();
-        if let Some(table) = table.and_then(|table| Topology::from_slots(&table, here)) {
+        if let Ok(reply) = client.call(&["CLUSTER", "SLOTS"]) {
+            self.learn(&reply, here);
+        }
+    }
+
+    /// Stores the reply to `CLUSTER SLOTS`. An empty table, as a node has after `CLUSTER RESET`, is ignored,
+    /// because it would leave no node to try when a connection breaks.
+    fn learn(&mut self, reply: &Frame, here: &Endpoint) {
+        if let Some(table) = Topology::from_slots(reply, here).filter(|table| !table.shards.is_empty()) {
             self.cache.learn(&table);
         }
     }
@@ -123,4 +130,17 @@ impl KeysAt {
 pub(super) fn redirection(reply: &Frame, here: &Endpoint) -> Option<Answer> {
     let Frame::Error(text) = reply else { return None };
     Some(read_error(text, here)).filter(|answer| matches!(answer, Answer::Moved(..) | Answer::Ask(..)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_slot_table_does_not_erase_the_known_nodes() {
+        let here = Endpoint::new("127.0.0.1", 7000);
+        let mut smart = Smart::new(here.clone());
+        smart.learn(&Frame::Array(Vec::new()), &here);
+        assert_eq!(smart.nodes(), [here]);
+    }
 }

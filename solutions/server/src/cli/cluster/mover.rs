@@ -225,6 +225,12 @@ impl Mover<'_> {
                 self.wait_for_broadcasts(&one.transfer);
             }
         }
+        let outcome = if fits(&one.transfer.stage, &outcome) {
+            outcome
+        } else {
+            one.why = format!("unexpected reply: {outcome:?}");
+            Told::Error
+        };
         let before = one.transfer.moved;
         let progress = one.transfer.answered(outcome);
         self.moved.keys += one.transfer.moved - before;
@@ -295,6 +301,19 @@ impl Mover<'_> {
     }
 }
 
+/// Whether a working node can give this reply in this stage. A transfer gets no other, because one that took
+/// `OK` for an empty list of keys would hand over a slot that still has keys.
+fn fits(stage: &Stage, reply: &Told) -> bool {
+    match reply {
+        Told::Error | Told::Lost => true,
+        Told::Ok => *stage != Stage::List,
+        Told::Keys(_) => *stage == Stage::List,
+        Told::AlreadyTheOwner => *stage == Stage::Importing,
+        Told::BusyKey => matches!(stage, Stage::Send { replace: false, .. }),
+        Told::NotAMaster => !matches!(stage, Stage::List | Stage::Send { .. }),
+    }
+}
+
 fn at(order: &Order<NodeId>) -> NodeId {
     match order {
         Order::Importing { at, .. }
@@ -302,5 +321,28 @@ fn at(order: &Order<NodeId>) -> NodeId {
         | Order::List { at }
         | Order::Send { at, .. }
         | Order::Node { at, .. } => *at,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_stage_accepts_only_the_replies_to_its_command() {
+        let send = |replace| Stage::Send { keys: Vec::new(), replace };
+        let replies =
+            [Told::Ok, Told::Keys(Vec::new()), Told::AlreadyTheOwner, Told::BusyKey, Told::NotAMaster];
+        for (stage, expected) in [
+            (Stage::Importing, vec![Told::Ok, Told::AlreadyTheOwner, Told::NotAMaster]),
+            (Stage::List, vec![Told::Keys(Vec::new())]),
+            (send(false), vec![Told::Ok, Told::BusyKey]),
+            (send(true), vec![Told::Ok]),
+            (Stage::Release, vec![Told::Ok, Told::NotAMaster]),
+        ] {
+            let accepted = Vec::from_iter(replies.iter().filter(|reply| fits(&stage, reply)).cloned());
+            assert_eq!(accepted, expected, "{stage:?}");
+            assert!(fits(&stage, &Told::Error) && fits(&stage, &Told::Lost), "{stage:?}");
+        }
     }
 }

@@ -54,7 +54,8 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
         bail!("All weights are zero: no master could take the slots.");
     }
     ready::require(links, view, true, "rebalancing")?;
-    let portions = rebalance(&shares, options.threshold);
+    // A negative threshold means the same as 0.
+    let portions = rebalance(&shares, options.threshold.max(0.0));
     if portions.is_empty() {
         console::remark(format!(
             "No rebalancing needed! All nodes are within the {:.2}% threshold.",

@@ -8,6 +8,8 @@
 //! does not claim it, and the real owner then deletes its keys. Around a change of owner, both the old and
 //! the new owner send such packets, so no third master may be importing at that time.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Result, bail};
 use core_types::{Frame, NodeId, Slot};
 use node::layers::redirection::{Finding, Move, Repair, close, cover};
@@ -53,15 +55,32 @@ pub(super) fn plan(findings: &[Finding<NodeId>], spare: NodeId) -> Plan {
         _ if owners.len() == 1 && !is_split(findings) => Vec::new(),
         _ => cover(findings, fallback),
     };
-    let new_owner = |step| match step {
-        Repair::Own { at } | Repair::Transfer { to: at, .. } => Some(at),
-        _ => None,
-    };
-    let chosen = steps.into_iter().find_map(new_owner).unwrap_or(fallback);
+    let chosen = chosen_owner(findings, &steps).unwrap_or(fallback);
     match owners[..] {
         [owner] => plan_online(findings, owner, chosen),
         _ => plan_offline(findings, chosen),
     }
+}
+
+/// The owner that these steps choose. A split slot goes to the first node that claims it with a new epoch,
+/// and any other slot to the node that owns it after the last step.
+fn chosen_owner(findings: &[Finding<NodeId>], steps: &[Repair<NodeId>]) -> Option<NodeId> {
+    if is_split(findings) {
+        return steps.iter().find_map(|step| if let Repair::Own { at } = step { Some(*at) } else { None });
+    }
+    let mut owners: BTreeSet<NodeId> =
+        findings.iter().filter(|finding| finding.owns).map(|finding| finding.node).collect();
+    for step in steps {
+        let (loser, winner) = match *step {
+            Repair::Own { at } => (None, Some(at)),
+            Repair::Transfer { from, to } => (Some(from), Some(to)),
+            Repair::Yield { at, to: owner } | Repair::Tell { at, owner } if at != owner => (Some(at), None),
+            _ => (None, None),
+        };
+        owners.retain(|owner| Some(*owner) != loser);
+        owners.extend(winner);
+    }
+    owners.pop_first()
 }
 
 /// Repairs a slot that has one owner. It changes owner only by a migration, during which `ASK` leads clients
@@ -188,4 +207,23 @@ fn execute_step(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Lab 8 judges a repair by its result, so the steps that lead there must not matter.
+    #[test]
+    fn the_chosen_owner_does_not_depend_on_detours() {
+        let [a, b] = [b'a', b'b'].map(|digit| NodeId::parse(&[digit; 40]).unwrap());
+        let finding = |node, owns, keys| Finding { node, owns, migrating: None, importing: None, keys };
+        let (own, transfer) = (|at| Repair::Own { at }, Repair::Transfer { from: a, to: b });
+        let whole = [finding(a, true, 4), finding(b, false, 0)];
+        assert_eq!(chosen_owner(&whole, &[Repair::Stable { at: b }]), Some(a));
+        assert_eq!(chosen_owner(&whole, &[own(a), transfer]), Some(b));
+        assert_eq!(chosen_owner(&whole, &[own(b), Repair::Yield { at: b, to: a }]), Some(a));
+        let split = [finding(a, true, 4), finding(b, false, 1)];
+        assert_eq!(chosen_owner(&split, &[transfer, own(a), Repair::Yield { at: b, to: a }]), Some(a));
+    }
 }

@@ -50,17 +50,23 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<()>
     let shares: Vec<Share<NodeId>> =
         sources.iter().map(|source| Share::new(source.id, source.slots.clone())).collect();
     let to = target.id;
-    let plan: Vec<Move<NodeId>> = reshard(&shares, count)
+    let plan: Vec<Move<NodeId>> = reshard(&shares, available(&shares, count)?)
         .into_iter()
         .map(|pick| Move { slot: pick.slot, from: pick.from, to })
         .collect();
     show_plan(&plan);
-    ensure!(!plan.is_empty(), "The source nodes have no slots.");
     if !console::confirm(yes, "Do you want to proceed with the proposed reshard plan?") {
         bail!("Nothing has been moved.");
     }
     links.disconnect();
     execute(links, view, &plan)
+}
+
+/// Limits `count` to the number of slots that the sources have. Fails if they have none.
+fn available<N>(sources: &[Share<N>], count: usize) -> Result<usize> {
+    let total: usize = sources.iter().map(|source| source.slots.len()).sum();
+    ensure!(total > 0, "The source nodes have no slots.");
+    Ok(count.min(total))
 }
 
 /// Executes a plan, prints the totals, and waits until the nodes agree.
@@ -174,5 +180,19 @@ fn ask_for_sources(view: &View, target: &Member) -> Result<Vec<String>> {
                 Err(why) => console::remark(why),
             },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plan_is_requested_only_for_slots_that_the_sources_have() {
+        let source = |slots| Share::new('A', Slot::all().take(slots).collect());
+        assert_eq!(available(&[source(3), source(0)], 2).unwrap(), 2);
+        assert_eq!(available(&[source(3), source(2)], 9).unwrap(), 5);
+        let error = available(&[source(0), source(0)], 5).unwrap_err();
+        assert_eq!(error.to_string(), "The source nodes have no slots.");
     }
 }
