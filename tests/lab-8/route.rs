@@ -1,7 +1,5 @@
 //! 8.1 to 8.3: serving, redirecting or refusing a command.
 
-use std::cell::Cell;
-
 use core_types::Broken;
 use trace::Trace;
 
@@ -187,32 +185,21 @@ pub(super) fn at_rest_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Brok
     Ok(())
 }
 
-/// Records one routing decision. Key lookups are checked only for a slot that is not being migrated.
-fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: KeyCounts) -> Result<(), Broken> {
-    let looked = Cell::new(false);
-    let route = lab::on_the_move(asked, view, || {
-        looked.set(true);
-        held
-    });
+/// Records one routing decision.
+fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: KeyCounts) {
+    let route = lab::on_the_move(asked, view, || held);
     let KeyCounts { present, missing } = held;
     // For the owner, `None` leads to `Serve` in `at_rest`, so both results are accepted.
     let mine = view.owner == Some(view.me);
     let serves = route == Some(lab::Route::Serve) || (route.is_none() && mine);
-    // For any other master, `None` leads to `MOVED`.
-    let fallback = view.owner.filter(|_| !mine && view.my_master.is_none()).map(lab::Route::Moved);
+    // For any other node, `None` leads to `MOVED`.
+    let fallback = view.owner.filter(|_| !mine).map(lab::Route::Moved);
     let shown = match route.filter(|_| route != fallback) {
         _ if serves => "serve".to_string(),
         None => "as if the slot did not move".to_string(),
         Some(route) => route.to_string(),
     };
     trace.call(format!("{}, {present} here, {missing} not; {}", show_asked(asked), show_view(view)), shown);
-    if looked.get() && view.moving == Moving::STABLE {
-        return Err(Broken::new(
-            "Keys are looked up only while their slot is being moved.",
-            "the slot is neither MIGRATING nor IMPORTING, and the keys were looked up",
-        ));
-    }
-    Ok(())
 }
 
 pub(super) fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
@@ -228,7 +215,6 @@ pub(super) fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
     let pair = Asked { several: true, ..read() };
     let migrate = Asked { migrate: true, several: true, ..write() };
     for (asked, view, held) in [
-        (read(), view(), gone),
         (read(), leaving, here),
         (write(), leaving, here),
         (read(), leaving, gone),
@@ -247,11 +233,11 @@ pub(super) fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
         (asking(read()), arriving, none),
         (migrate, arriving, half),
         (asking(read()), leaving, gone),
-        (asking(read()), view(), gone),
         (read(), View { owner: Some('B'), ..leaving }, gone),
+        (migrate, View { owner: Some('B'), ..leaving }, none),
         (Asked { read_only: true, ..read() }, arriving, gone),
     ] {
-        ask_moving(trace, &asked, &view, held)?;
+        ask_moving(trace, &asked, &view, held);
     }
     Ok(())
 }
@@ -259,6 +245,10 @@ pub(super) fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
 pub(super) fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a slot on the move");
     let view = view_from_seed(seed);
+    // `route` calls `on_the_move` only for a slot with a flag.
+    if view.moving == Moving::STABLE {
+        return Ok(());
+    }
     for asked in admitted_commands(&view) {
         let counts: &[(usize, usize)] = match asked.several {
             true => &[(2, 0), (1, 1), (0, 2), (300, 0), (256, 1), (1, 256), (0, 300)],
@@ -266,7 +256,7 @@ pub(super) fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broke
             false => &[(1, 0), (0, 1), (2, 0), (0, 2)],
         };
         for &(present, missing) in counts {
-            ask_moving(trace, &asked, &view, KeyCounts { present, missing })?;
+            ask_moving(trace, &asked, &view, KeyCounts { present, missing });
         }
     }
     Ok(())

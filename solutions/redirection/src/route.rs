@@ -153,7 +153,9 @@ pub fn route<N: Copy + Eq>(asked: &Asked, view: &View<N>, held: impl FnOnce() ->
     if let Some(refusal) = refused(asked, view) {
         return refusal;
     }
-    if let Some(route) = on_the_move(asked, view, held) {
+    if view.moving != Moving::STABLE
+        && let Some(route) = on_the_move(asked, view, held)
+    {
         return route;
     }
     at_rest(asked, view)
@@ -185,12 +187,8 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
     // </exercise>
 }
 
-/// Routes a command whose slot is not being migrated: [`Route::Serve`] or [`Route::Moved`]. The chapter gives
-/// the rule, before exercise 8.2.
-///
-/// This node may be a master or a replica of any master. [`refused`] runs first, so the slot has an owner.
-/// Commands that [`on_the_move`] leaves undecided arrive here too, so migration flags may be set. They do not
-/// change the result.
+/// Routes a command that no migration affects: [`Route::Serve`] or [`Route::Moved`]. [`refused`] runs first,
+/// so the slot has an owner.
 pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // <exercise 8.2>
     let Some(owner) = view.owner else { return Route::Unbound };
@@ -199,15 +197,12 @@ pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // </exercise>
 }
 
-/// Routes a command whose slot is migrating from or to this node. With `None`, [`at_rest`] decides.
-///
-/// The chapter explains what the source and the target answer, before exercise 8.3. The edge cases are:
+/// Routes a command whose slot has a migration flag on this node. Return `None` to let [`at_rest`] decide,
+/// for example where the reply is `MOVED`.
 ///
 /// - `view.moving.to` counts only if this node owns the slot. Otherwise it is left from an earlier migration.
 /// - The source and the target always serve `MIGRATE`.
-/// - Where the migration does not affect the reply, as with `MOVED`, leave it to [`at_rest`].
-/// - `held` looks up the keys, which is slow. Never call it for a slot that is not being migrated. It can be
-///   called only once, so keep its result.
+/// - `held` looks up the keys. It can be called only once, so keep its result.
 pub fn on_the_move<N: Copy + Eq>(
     asked: &Asked,
     view: &View<N>,
