@@ -64,8 +64,20 @@ fn answer(
         Next::Done => "done".to_string(),
         Next::Send => format!("again, {}", show_request(request)),
         Next::Wait => format!("pause; again, {}", show_request(request)),
-        Next::GiveUp => "give up".to_string(),
+        // An answer may give up before or after it updates the table. That changes one redirection at most.
+        Next::GiveUp => {
+            trace.call(input, "give up");
+            return next;
+        }
     };
+    // An answer may add the target of an `ASK` to the known nodes. Undo that, to keep the runs comparable.
+    if let Answer::Ask(_, target) = answer
+        && !nodes.contains(target)
+        && cache.places.last() == Some(target)
+        && !cache.masters.contains(&Some(cache.places.len() as u16 - 1))
+    {
+        cache.places.pop();
+    }
     let mut known = show_master(cache, slot(number));
     if let Some((other, _)) = watched.iter().find(|(other, master)| cache.master(*other) != master.as_ref()) {
         known += &format!(", slot {other} changed");
@@ -193,7 +205,12 @@ pub(super) fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Brok
                 }
             };
             match answer(trace, &mut cache, number, &mut request, &one) {
-                Next::Done | Next::GiveUp => break,
+                // The table may or may not be updated after `GiveUp`, so the next command gets a new one.
+                Next::GiveUp => {
+                    load_table(trace, &mut cache, &mut rng);
+                    break;
+                }
+                Next::Done => break,
                 // A client may use the pause to reload its table.
                 Next::Wait if cache.stale && rng.chance(25) => load_table(trace, &mut cache, &mut rng),
                 Next::Wait | Next::Send => {}

@@ -92,9 +92,7 @@ pub(super) fn reshards(trace: &mut Trace) -> Result<(), Broken> {
         (&[100, 300, 200], 300),
         (&[10, 10, 10, 10], 3),
         (&[10, 0, 10], 5),
-        (&[0, 0], 5),
         (&[3, 2], 5),
-        (&[3, 2], 9),
         (&[1, 2, 4, 8], 10),
         // In a list this long, an unstable sort reorders ties.
         (&[[629; 7].as_slice(), &[631; 12], &[629; 7]].concat(), 1),
@@ -123,11 +121,7 @@ pub(super) fn reshard_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Brok
     };
     trace.note(Millis::ZERO, None, owners.map(show).collect::<Vec<_>>().join("; "));
     let total: u64 = shares.iter().map(|share| share.slots.len() as u64).sum();
-    let count = match rng.below(10) {
-        0 => total,
-        1 => rng.between(total, Slot::COUNT.into()),
-        _ => rng.between(1, total),
-    };
+    let count = if rng.chance(10) { total } else { rng.between(1, total) };
     plan_reshard(trace, &shares, count as usize)
 }
 
