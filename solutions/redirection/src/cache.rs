@@ -118,20 +118,15 @@ impl Cache {
         Some(InFlightRequest { slot, to: to.clone(), asking: false, again: 0 })
     }
 
-    /// Decides what to do after an answer, and updates the request and the table. The chapter explains each
-    /// answer, before and in exercise 8.6.
+    /// Decides what to do after an answer, and updates the table. For a retry, it also sets the request's
+    /// node and its `asking` flag.
     ///
-    /// - After [`Next::Send`] and [`Next::Wait`], the request holds the next node to try, and whether to send
-    ///   `ASKING` first.
-    /// - A redirection applies to the slot that it names. The request's `slot` may be `None`, or even wrong.
-    /// - A redirection may name an unknown node. That node is added to `places` only if it becomes the master
-    ///   of a slot in the table; see [`Cache::place`].
-    /// - When a connection breaks, the client tries the next node in `places`. It tries the first one after
-    ///   the last, and after a node that is not in `places`.
-    /// - A command gets [`MAX_ATTEMPTS`] retries after its first attempt, for all reasons combined. Count
-    ///   them in `again`. If the last retry fails too, the client gives up, but still updates the table.
+    /// - After a broken connection, try the next node in `places`. Try the first one after the last, and
+    ///   after a node that is not in `places`.
+    /// - Count retries of every kind in `again`. If a command fails when that count has already reached
+    ///   [`MAX_ATTEMPTS`], give up.
     ///
-    /// A [`Slot`] is not a `usize`, so index the table with `slot.index()`.
+    /// Index `masters` with `slot.index()`. [`Cache::place`] returns the index of a node, even of a new one.
     pub fn answered(&mut self, errand: &mut InFlightRequest, answer: &Answer) -> Next {
         // <exercise 8.6>
         if *answer == Answer::Reply {

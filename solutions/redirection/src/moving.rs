@@ -111,8 +111,7 @@ impl fmt::Display for SetSlotError {
 }
 
 impl<N: Copy + Eq> SlotState<N> {
-    /// Executes the command, or refuses it and changes nothing. The command may name any master, including
-    /// this node.
+    /// Executes the command, or refuses it and changes nothing.
     ///
     /// - `MIGRATING`: only for the owner. Sets the flag, or changes its target.
     /// - `IMPORTING`: only for a node that is not the owner. Sets the flag, or changes its source.
