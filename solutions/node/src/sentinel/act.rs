@@ -222,7 +222,7 @@ impl Sentinel {
         let had_lost_data = self.survivor(&name).is_some();
         let master = self.master_mut(&name);
         let Some(failover) = &mut master.failover else { return };
-        let facts = Facts { promoted_is_master: true, ..Facts::default() };
+        let facts = Facts { promoted_connected: true, promoted_is_master: true, ..Facts::default() };
         if failover.step(now, &facts, &timing) != Some(Act::Promoted) {
             return;
         }

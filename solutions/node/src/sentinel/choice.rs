@@ -1,6 +1,6 @@
 //! Choosing the replica to promote: first by the data that it holds, and then by the rules of chapter 5.
 
-use core_types::{LogLevel, Millis, Offset, Position};
+use core_types::{LogLevel, Millis, Offset, Position, RunId};
 
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
@@ -145,14 +145,16 @@ impl Sentinel {
         })
     }
 
-    fn candidate(&self, key: Key, offset: Offset, trigger: Trigger) -> Candidate {
+    pub(super) fn candidate(&self, key: Key, offset: Offset, trigger: Trigger) -> Candidate {
         let replica = self.instance(key);
         // A master can hand over only to a replica that is attached to it.
         let is_detached = !replica.link_up || self.linked_at(replica).is_none();
         let master = self.instance(self.masters[&replica.master].key);
         let out_of_reach = trigger == Trigger::Coordinated && !master.is_down() && is_detached;
+        // Only a broken server sends an `INFO` without a run ID. As in Redis, it loses every tie.
+        let greatest_id = || replica.contact.info_at.and_then(|_| RunId::parse(&[b'~'; RunId::LEN]).ok());
         Candidate {
-            id: replica.run_id,
+            id: replica.run_id.or_else(greatest_id),
             down: replica.is_down(),
             connected: replica.connected() && !out_of_reach,
             alive_at: replica.contact.alive_at,

@@ -145,16 +145,18 @@ impl Sentinel {
         let usable = up + 1;
         let known = master.sentinels.len() + 1;
         let quorum = master.settings.quorum;
+        // With the lowest quorum, a leader needs only the majority.
+        let majority = votes_needed(known, 1);
         let mut text = format!("{usable} usable Sentinels. ");
         if usable < quorum {
             text += "Not enough available Sentinels to reach the specified quorum for this master";
         }
-        if usable < votes_needed(known, 0) {
+        if usable < majority {
             let and = if usable < quorum { ". " } else { "" };
             text += and;
             text += "Not enough available Sentinels to reach the majority and authorize a failover";
         }
-        if usable >= quorum && usable >= votes_needed(known, 0) {
+        if usable >= quorum && usable >= majority {
             text += "Quorum and failover authorization can be reached";
             reply.simple(&format!("OK {text}"));
         } else {

@@ -57,14 +57,15 @@ impl Sentinel {
     pub(crate) fn greeted(&mut self, text: &str) {
         let Ok(hello) = Hello::parse(text) else { return };
         let name = hello.master_name.clone();
-        let Some(master) = self.masters.get(&name) else { return };
-        let known: Vec<Peer> = master
-            .sentinels
+        if !self.masters.contains_key(&name) {
+            return;
+        }
+        let peers = self.other_sentinels(&name);
+        let known: Vec<Peer> = peers
             .iter()
             .map(|key| self.instance(*key))
             .map(|peer| Peer { id: peer.run_id, at: self.resolved(&peer.at) })
             .collect();
-        let peers = master.sentinels.clone();
         let reachable = self.accepts_host(&hello.from.host);
         let sender = match sighting(&self.id, &known, &hello.id, &self.resolved(&hello.from)) {
             Sighting::Myself => return,
@@ -94,6 +95,12 @@ impl Sentinel {
         let now = self.now;
         // `sender` is still valid, because switching to a newer configuration keeps the sentinels.
         self.instance_mut(sender).greeted_at = now;
+    }
+
+    /// A master's listed sentinels without this one, which an edited copy of another one's file may list.
+    pub(super) fn other_sentinels(&self, name: &str) -> Vec<Key> {
+        let listed = self.masters[name].sentinels.iter().copied();
+        listed.filter(|key| self.instance(*key).run_id != Some(self.id)).collect()
     }
 
     /// Replaces a sentinel whose address has changed, and drops its old state. Returns `None` if the new

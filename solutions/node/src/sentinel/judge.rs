@@ -4,8 +4,8 @@ use core_types::{Endpoint, Epoch, Frame, LogLevel, Millis, RunId};
 
 use super::instance::{HandoverStage, Role};
 use super::links::Asked;
-use super::{Key, Sentinel};
-use crate::layers::failover::{Attempt, Vote, VoteAnswer};
+use super::{Instance, Key, Sentinel};
+use crate::layers::failover::{Attempt, Ballot, Vote, VoteAnswer};
 use crate::layers::watching::{Kind, Question, answer, objectively_down, subjectively_down, whom_to_ask};
 
 impl Sentinel {
@@ -14,8 +14,8 @@ impl Sentinel {
         let now = self.now;
         let instance = self.instance(key);
         let settings = &self.masters[&instance.master].settings;
-        let claims_replica =
-            (instance.kind == Kind::Master && instance.role == Role::Replica).then_some(instance.role_since);
+        let has_reported = instance.contact.info_at.is_some();
+        let claims_replica = (has_reported && instance.role == Role::Replica).then_some(instance.role_since);
         let rebooted = instance.rebooted_at.is_some_and(|at| now.since(at) > settings.reboot_down_after);
         let survivor = (instance.kind == Kind::Master).then(|| self.survivor(&instance.master)).flatten();
         let loss = survivor.map(|survivor| {
@@ -135,7 +135,13 @@ impl Sentinel {
         self.now = now;
         let asked = Endpoint::new(host, port);
         let found = self.masters.iter().find(|(_, master)| self.same(&self.instance(master.key).at, &asked));
-        let Some((name, master)) = found else { return (answer(None, false, self.tilt.is_on()), None) };
+        let Some((name, master)) = found else {
+            // A sentinel that has missed a failover asks about the old master, which is a replica here.
+            let mut replicas = self.masters.keys().flat_map(|name| self.replicas(name));
+            let replica = replicas.find(|replica| self.same(&replica.at, &asked));
+            let own = replica.is_some_and(Instance::is_down);
+            return (answer(replica.map(|replica| replica.kind), own, self.tilt.is_on()), None);
+        };
         let name = name.clone();
         let own = self.instance(master.key).is_down();
         let opinion = answer(Some(Kind::Master), own, self.tilt.is_on());
@@ -148,7 +154,7 @@ impl Sentinel {
         let current = self.current_epoch;
         let master = self.master_mut(name);
         master.ballot.current = current;
-        let answer = master.ballot.request(vote);
+        let answer = answer_without_vote(&master.ballot, vote).unwrap_or_else(|| master.ballot.request(vote));
         self.current_epoch = self.masters[name].ballot.current;
         if answer.must_be_saved() || self.unsaved {
             self.save();
@@ -176,4 +182,11 @@ impl Sentinel {
     pub(super) fn log(&mut self, level: LogLevel, text: String) {
         self.out.push(super::Output::Log { level, text });
     }
+}
+
+/// The answer to a request for epoch 0, which no sentinel sends: a candidate increments the epoch before it
+/// asks. As in Redis, such a request changes nothing, and gets the last vote. `None` for any other request.
+pub(super) fn answer_without_vote(ballot: &Ballot, vote: Vote) -> Option<VoteAnswer> {
+    let Ballot { leader, leader_epoch, .. } = *ballot;
+    (vote.epoch == Epoch(0)).then_some(VoteAnswer { leader, leader_epoch, new_epoch: false, voted: false })
 }

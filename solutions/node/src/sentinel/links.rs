@@ -209,7 +209,7 @@ impl Sentinel {
     fn ponged(&mut self, key: Key, frame: &Frame) {
         let now = self.now;
         let instance = self.instance_mut(key);
-        instance.contact.answered(now, frame);
+        instance.contact.answered(now, &pong_or_error(frame));
         match frame {
             Frame::Simple(_) => instance.rebooted_at = None,
             // Send `SCRIPT KILL` to an instance that a script blocks, once per outage.
@@ -338,6 +338,17 @@ impl Sentinel {
 
     pub(super) fn instance_mut(&mut self, key: Key) -> &mut super::Instance {
         self.instances.get_mut(&key).expect("a key that is in use names an instance")
+    }
+}
+
+/// A reply to `PING` in the form that Redis sends: `PONG`, or an error with a code and a message. Any other
+/// reply comes from a broken server or from another program, and is as invalid as an unknown error.
+pub(super) fn pong_or_error(reply: &Frame) -> Frame {
+    match reply {
+        Frame::Simple(text) if text == "PONG" => reply.clone(),
+        Frame::Error(text) if text.contains(' ') => reply.clone(),
+        Frame::Error(code) => Frame::Error(format!("{code} without a message")),
+        _ => Frame::Error("ERR unexpected reply to PING".into()),
     }
 }
 

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use core_types::{Args, Endpoint, Frame, Millis, Rng, RunId};
+use core_types::{Args, Endpoint, Epoch, Frame, Millis, Offset, Rng, RunId};
 
 use super::choice::Trigger;
 use super::instance::Settings;
+use super::judge::answer_without_vote;
+use super::links::pong_or_error;
 use super::{LinkId, Output, Sentinel};
+use crate::layers::failover::{Ballot, Vote};
 
 const NAME: &str = "watched";
 const DOWN_AFTER: Millis = Millis(1000);
@@ -346,7 +349,7 @@ fn the_notification_script_runs_for_every_warning() {
     let mut bench = Bench::new(1);
     bench.run(Millis(100));
     let candidate = RunId::random(&mut Rng::new(7));
-    bench.sentinel.give_opinion(bench.now, "127.0.0.1", 7000, core_types::Epoch(3), Some(candidate));
+    bench.sentinel.give_opinion(bench.now, "127.0.0.1", 7000, Epoch(3), Some(candidate));
     let hello = format!("127.0.0.1,26380,{candidate},3,{NAME},127.0.0.1,7001,3");
     bench.sentinel.hear(bench.now, &hello);
     bench.run(Millis(100));
@@ -383,4 +386,67 @@ fn announce_hostnames_selects_the_name_or_the_address() {
     assert_eq!(shown(&bench), "localhost");
     bench.sentinel.announce_hostnames = false;
     assert_eq!(shown(&bench), "127.0.0.1");
+}
+
+#[test]
+fn a_reply_to_ping_reaches_the_layer_as_pong_or_as_an_error_with_a_message() {
+    let error = |text: &str| Frame::Error(text.into());
+    for reply in
+        [Frame::Simple("PONG".into()), error("LOADING Redis is loading"), error("BUSY with a script")]
+    {
+        assert_eq!(pong_or_error(&reply), reply);
+    }
+    assert_eq!(pong_or_error(&error("LOADING")), error("LOADING without a message"));
+    for reply in [Frame::Simple("OK".into()), Frame::Bulk("PONG".into()), Frame::Integer(1), Frame::Null] {
+        assert_eq!(pong_or_error(&reply), error("ERR unexpected reply to PING"), "{reply:?}");
+    }
+}
+
+#[test]
+fn a_request_for_epoch_0_gets_the_last_vote_without_reaching_the_layer() {
+    let mut rng = Rng::new(7);
+    let [first, second] = [(); 2].map(|()| RunId::random(&mut rng));
+    let request = |epoch| Vote { epoch: Epoch(epoch), candidate: first };
+    assert!(answer_without_vote(&Ballot::default(), request(0)).is_some());
+    assert_eq!(answer_without_vote(&Ballot::default(), request(1)), None);
+
+    let mut bench = Bench::new(1);
+    let mut ask = |epoch, candidate| {
+        let (_, vote) =
+            bench.sentinel.give_opinion(bench.now, "localhost", MASTER, Epoch(epoch), Some(candidate));
+        vote.map(|vote| (vote.leader, vote.leader_epoch.0, vote.voted))
+    };
+    assert_eq!(ask(0, second), Some((None, 0, false)));
+    assert_eq!(ask(3, first), Some((Some(first), 3, true)));
+    assert_eq!(ask(0, second), Some((Some(first), 3, false)));
+}
+
+#[test]
+fn a_sentinel_that_its_own_file_lists_is_not_one_of_the_others() {
+    let Bench { mut sentinel, mut rng, now, .. } = Bench::new(1);
+    let other = RunId::random(&mut rng);
+    for (port, id) in [("26379", sentinel.id), ("26380", other)] {
+        sentinel
+            .configure(now, &["known-sentinel", NAME, "127.0.0.1", port, id.as_str()])
+            .expect("it is valid");
+    }
+    let others = sentinel.other_sentinels(NAME).into_iter().map(|key| sentinel.instance(key).run_id);
+    assert_eq!(Vec::from_iter(others), [Some(other)]);
+
+    // The layer's index refers to the shorter list.
+    sentinel.hear(now, &format!("127.0.0.1,26381,{other},0,{NAME},127.0.0.1,{MASTER},0"));
+    let ports = sentinel.masters[NAME].sentinels.iter().map(|key| sentinel.instance(*key).at.port);
+    assert_eq!(Vec::from_iter(ports), [26379, 26381]);
+}
+
+#[test]
+fn a_replica_whose_info_lacks_a_run_id_gets_one_that_loses_every_tie() {
+    let mut bench = Bench::new(1);
+    let replicas = [(REPLICA, "run_id:\r\n"), (REPLICA + 1, "")].map(|(port, run_id)| {
+        bench.extra_info.insert(port, format!("{run_id}slave_priority:100\r\n"));
+        bench.sentinel.add_replica(NAME, Endpoint::new("localhost", port)).expect("it is new")
+    });
+    bench.run(Millis(500));
+    assert!(bench.sentinel.candidate(replicas[0], Offset(0), Trigger::Forced).id.is_some());
+    assert_eq!(bench.sentinel.choose_replica(NAME, Trigger::Forced), Some(replicas[1]));
 }
