@@ -5,8 +5,8 @@ use trace::Trace;
 
 use super::lab::{self, Contact, Kind, Probe};
 use super::support::{
-    KINDS, NOW, ago, good, near, note_contact, one_of, random_contact, random_now, random_period, silent,
-    when,
+    FUTURE, KINDS, NOW, ago, good, near, note_clock, note_contact, one_of, random_contact, random_now,
+    random_period, silent, when,
 };
 
 fn show_probes(mut probes: Vec<Probe>) -> String {
@@ -160,6 +160,15 @@ pub(super) fn probes(trace: &mut Trace) -> Result<(), Broken> {
         contact.info_at.take_if(|_| kind == Kind::Sentinel);
         trace
             .call(text, show_probes(lab::due(NOW, kind, &contact, in_trouble, Millis(down_after), &periods)));
+    }
+    note_clock(trace);
+    for (text, contact) in [
+        ("last INFO reply in the future", Contact { info_at: Some(FUTURE), ..good() }),
+        ("last hello in the future", Contact { hello_at: FUTURE, ..good() }),
+        ("last reply in the future", Contact { heard_at: FUTURE, alive_at: FUTURE, ..silent(None, 9000) }),
+        ("last PING in the future", Contact { pinged_at: FUTURE, ..silent(Some(8000), 9000) }),
+    ] {
+        trace.call(text, show_probes(lab::due(NOW, Kind::Master, &contact, false, Millis(30_000), &periods)));
     }
     Ok(())
 }

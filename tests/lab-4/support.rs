@@ -51,6 +51,14 @@ pub(super) fn ago(millis: u64) -> Millis {
     Millis(NOW.0 - millis)
 }
 
+/// A time that was recorded before the clock was set back.
+pub(super) const FUTURE: Millis = Millis(NOW.0 + 60_000);
+
+/// Traces the heading of the rows with a time in the [`FUTURE`].
+pub(super) fn note_clock(trace: &mut Trace) {
+    trace.note(Millis::ZERO, None, "the clock has been set back");
+}
+
 /// An instance that was connected long ago and has just answered everything.
 pub(super) fn good() -> Contact {
     Contact {

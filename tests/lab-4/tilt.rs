@@ -4,7 +4,7 @@ use core_types::{Broken, Millis, Periods, Rng};
 use trace::Trace;
 
 use super::lab::{Tilt, TiltStep};
-use super::support::{NOW, one_of, random_period};
+use super::support::{NOW, note_clock, one_of, random_period};
 
 fn tick(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
     let step =
@@ -25,8 +25,12 @@ pub(super) fn tilts(trace: &mut Trace) -> Result<(), Broken> {
     for now in [
         10_100, 10_200, 12_200, 14_201, 14_301, 15_000, 20_000, 21_900, 23_800, 25_700, 27_600, 29_500,
         31_400, 33_300, 35_200, 37_100, 39_000, 40_900, 42_800, 44_700, 46_600, 48_500, 49_999, 50_000,
-        50_100, 50_050, 50_150,
+        50_100,
     ] {
+        tick(trace, &mut tilt, now, &periods);
+    }
+    note_clock(trace);
+    for now in [50_050, 50_150] {
         tick(trace, &mut tilt, now, &periods);
     }
     Ok(())

@@ -4,7 +4,9 @@ use core_types::{Broken, Endpoint, Epoch, Millis, Rng};
 use trace::Trace;
 
 use super::lab::{self, AdvertisedConfig, Correction, Reported, Standing};
-use super::support::{NOW, ago, one_of, random_base_epoch, random_period, random_time, show_time};
+use super::support::{
+    FUTURE, NOW, ago, note_clock, one_of, random_base_epoch, random_period, random_time, show_time,
+};
 
 /// One of a few addresses, so that two of them often share the host, the port or both.
 fn random_endpoint(rng: &mut Rng) -> Endpoint {
@@ -107,11 +109,17 @@ pub(super) fn corrections(trace: &mut Trace) -> Result<(), Broken> {
         (follows("master", 60_000), usual.clone()),
         (follows("other", 20_000), usual.clone()),
         (follows("other", 20_001), usual.clone()),
-        (follows("other", 8001), usual),
+        (follows("other", 8001), usual.clone()),
         (follows("other", 60_000), went_down(20_000)),
         (follows("other", 60_000), Standing { master_is_sane: false, ..standing() }),
     ] {
         judge(trace, &reported, &standing);
+    }
+    note_clock(trace);
+    judge(trace, &Reported::Master { since: FUTURE }, &usual);
+    judge(trace, &Reported::ReplicaOf { master: Endpoint::new("other", 6379), since: FUTURE }, &usual);
+    for reported in [master(60_000), follows("other", 60_000)] {
+        judge(trace, &reported, &Standing { went_down_at: Some(FUTURE), ..standing() });
     }
     Ok(())
 }

@@ -4,7 +4,9 @@ use core_types::{Broken, Periods, Rng};
 use trace::Trace;
 
 use super::lab::{self, Reconfiguration, ReconfigurationStep};
-use super::support::{NOW, ago, fit_verdict, list_replicas, one_of, random_periods, random_time, show_time};
+use super::support::{
+    FUTURE, NOW, ago, fit_verdict, list_replicas, note_clock, one_of, random_periods, random_time, show_time,
+};
 
 fn show_reconfiguration(state: Reconfiguration) -> String {
     match state {
@@ -91,6 +93,8 @@ pub(super) fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         finished(trace, &replicas);
     }
+    note_clock(trace);
+    reconfigure(trace, 1, &[(Reconfiguration::Sent(FUTURE), true), waiting], &periods);
     Ok(())
 }
 
