@@ -4,7 +4,9 @@ use core_types::{Broken, Millis, Periods, Rng};
 use trace::Trace;
 
 use super::lab::{self, Kind, Opinions, Question};
-use super::support::{KINDS, NOW, ago, id, near, one_of, random_now, random_period, show_sdown, when};
+use super::support::{
+    FUTURE, KINDS, NOW, ago, id, near, note_clock, one_of, random_now, random_period, show_sdown, when,
+};
 
 fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, periods: &Periods) {
     let others = score::with_input(format_args!("`down` at {now}ms"), || opinions.down(Millis(now), periods));
@@ -65,6 +67,8 @@ pub(super) fn agreement(trace: &mut Trace) -> Result<(), Broken> {
     for at in [6000, 6001, 7400, 7401] {
         agree(trace, at, &opinions, &periods);
     }
+    trace.note(Millis(2000), None, "the clock has been set back");
+    agree(trace, 2000, &opinions, &periods);
     trace.note(Millis(8000), None, "objectively down?");
     for (kind, own, others, quorum) in [
         (Kind::Master, true, 1, 2),
@@ -130,11 +134,15 @@ fn note_others(trace: &mut Trace, now: Millis, others: &[Question]) {
     trace.note(Millis::ZERO, None, format!("last answers: [{shown}]"));
 }
 
-fn ask(trace: &mut Trace, now: Millis, own: bool, at_once: bool, others: &[Question], periods: &Periods) {
-    let mut asked = lab::whom_to_ask(now, own, at_once, others, periods);
+fn show_asked(mut asked: Vec<usize>) -> String {
     asked.sort_unstable();
+    if asked.is_empty() { "ask nobody".into() } else { format!("ask {asked:?}") }
+}
+
+fn ask(trace: &mut Trace, now: Millis, own: bool, at_once: bool, others: &[Question], periods: &Periods) {
+    let asked = lab::whom_to_ask(now, own, at_once, others, periods);
     let text = format!("the master is {}{}", show_sdown(own), if at_once { ", ask at once" } else { "" });
-    trace.call(text, if asked.is_empty() { "ask nobody".into() } else { format!("ask {asked:?}") });
+    trace.call(text, show_asked(asked));
 }
 
 pub(super) fn questions(trace: &mut Trace) -> Result<(), Broken> {
@@ -158,6 +166,10 @@ pub(super) fn questions(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         trace.call(text, if lab::answer(kind, own, tilt) { "1, down" } else { "0, not down" });
     }
+    note_clock(trace);
+    let others = [Question { connected: true, answered_at: Some(FUTURE) }];
+    let asked = lab::whom_to_ask(NOW, true, false, &others, &periods);
+    trace.call("the master is down, and the last answer is in the future", show_asked(asked));
     Ok(())
 }
 
@@ -175,7 +187,7 @@ pub(super) fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Br
     for at_once in [false, true] {
         ask(trace, now, rng.chance(80), at_once, &others, &periods);
     }
-    let kind = [None, Some(Kind::Master), Some(Kind::Replica), Some(Kind::Sentinel)][rng.below(4) as usize];
+    let kind = one_of(&mut rng, &[None, Some(Kind::Master), Some(Kind::Replica)]);
     let (own, tilt) = (kind.is_some() && rng.chance(70), rng.chance(30));
     trace.call(
         format!("asked about {kind:?}, down here: {own}, TILT: {tilt}"),

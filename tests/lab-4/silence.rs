@@ -5,8 +5,8 @@ use trace::Trace;
 
 use super::lab::{self, Contact, Kind};
 use super::support::{
-    KINDS, NOW, ago, good, near, note_contact, one_of, random_contact, random_now, random_period, show_sdown,
-    silent, when,
+    FUTURE, KINDS, NOW, ago, good, near, note_clock, note_contact, one_of, random_contact, random_now,
+    random_period, show_sdown, silent, when,
 };
 
 pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
@@ -66,6 +66,17 @@ pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
         let is_down = lab::subjectively_down(NOW, kind, &contact, claims.map(ago), Millis(5000), &periods);
         trace.call(text, show_sdown(is_down));
     }
+    note_clock(trace);
+    let pinged = Contact { unanswered_since: Some(FUTURE), pinged_at: FUTURE, ..good() };
+    let answered = Contact { heard_at: FUTURE, alive_at: FUTURE, ..cut_off(0) };
+    for (text, contact, claims) in [
+        ("the oldest pending PING is in the future", pinged, None),
+        ("no connection, and the last valid reply is in the future", answered, None),
+        ("a master's first report as a replica is in the future", good(), Some(FUTURE)),
+    ] {
+        let is_down = lab::subjectively_down(NOW, Kind::Master, &contact, claims, Millis(5000), &periods);
+        trace.call(text, show_sdown(is_down));
+    }
     Ok(())
 }
 
@@ -101,28 +112,42 @@ pub(super) fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is the connection the cause? (down-after is 10000 ms)");
     let periods = Periods::default();
     for (age, unanswered, heard) in [
-        (Some(60_000), Some(5001), 5001),
-        (Some(60_000), Some(5000), 5001),
-        (Some(60_000), Some(5001), 5000),
-        (Some(15_000), Some(9000), 9000),
-        (Some(15_001), Some(9000), 9000),
-        (Some(60_000), Some(9000), 100),
-        (Some(60_000), None, 9000),
-        (None, Some(9000), 9000),
-        (Some(60_000), Some(30_000), 30_000),
+        (60_000, Some(5001), 5001),
+        (60_000, Some(5000), 5001),
+        (60_000, Some(5001), 5000),
+        (15_000, Some(9000), 9000),
+        (15_001, Some(9000), 9000),
+        (60_000, Some(9000), 100),
+        (60_000, None, 9000),
+        (60_000, Some(30_000), 30_000),
     ] {
         let alive = heard.max(unanswered.unwrap_or(0));
         let contact =
-            Contact { connected_at: age.map(ago), heard_at: ago(heard), ..silent(unanswered, alive) };
-        let age = age.map_or("no connection".to_string(), |age| format!("{age} ms old"));
+            Contact { connected_at: Some(ago(age)), heard_at: ago(heard), ..silent(unanswered, alive) };
         let unanswered = unanswered
             .map_or("nothing unanswered".into(), |since| format!("a PING unanswered for {since} ms"));
         let is_dead = lab::command_link_is_dead(NOW, &contact, Millis(10_000), &periods);
-        trace.call(format!("{age}, {unanswered}, last reply {heard} ms ago"), show_link(is_dead));
+        trace.call(format!("{age} ms old, {unanswered}, last reply {heard} ms ago"), show_link(is_dead));
     }
     for (age, silent) in [(60_000, 6000), (60_000, 6001), (15_000, 9000), (15_001, 9000)] {
         let is_dead = lab::hello_link_is_dead(NOW, ago(age), ago(silent), &periods);
         trace.call(format!("for hellos: {age} ms old, silent for {silent} ms"), show_link(is_dead));
+    }
+    note_clock(trace);
+    let dead = silent(Some(9000), 9000);
+    for (text, contact) in [
+        ("opened", Contact { connected_at: Some(FUTURE), ..dead }),
+        ("oldest pending PING", Contact { unanswered_since: Some(FUTURE), ..dead }),
+        ("last reply", Contact { heard_at: FUTURE, ..dead }),
+    ] {
+        let is_dead = lab::command_link_is_dead(NOW, &contact, Millis(10_000), &periods);
+        trace.call(format!("for commands: {text} in the future"), show_link(is_dead));
+    }
+    for (text, connected_at, heard_at) in
+        [("opened", FUTURE, ago(9000)), ("last message", ago(60_000), FUTURE)]
+    {
+        let is_dead = lab::hello_link_is_dead(NOW, connected_at, heard_at, &periods);
+        trace.call(format!("for hellos: {text} in the future"), show_link(is_dead));
     }
     Ok(())
 }

@@ -58,11 +58,8 @@ pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     announce_epoch(trace, &mut ballot, 12);
     ask_for_vote(trace, &mut ballot, 12, 'b');
 
-    trace.note(Millis::ZERO, None, "a new sentinel");
+    trace.note(Millis::ZERO, None, "a new sentinel, and a restart between two requests");
     let mut ballot = Ballot::default();
-    ask_for_vote(trace, &mut ballot, 0, 'a');
-
-    trace.note(Millis::ZERO, None, "a restart between two requests");
     ask_for_vote(trace, &mut ballot, 7, 'a');
     restart(trace, &mut ballot);
     for epoch in [7, 6, 8] {
@@ -92,7 +89,8 @@ pub(super) fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken
         if rng.chance(15) {
             restart(trace, &mut ballot);
         }
-        let epoch = Epoch(if rng.chance(10) { rng.below(3) } else { lowest + rng.below(5) });
+        // A candidate increments the epoch before it asks, so no request is for epoch 0.
+        let epoch = Epoch(if rng.chance(10) { rng.below(3) } else { lowest + rng.below(5) }.max(1));
         let candidate = one_of(&mut rng, &['a', 'b', 'c']);
         let before = ballot;
         ask_for_vote(trace, &mut ballot, epoch.0, candidate);

@@ -5,8 +5,8 @@ use trace::Trace;
 
 use super::lab::{self, Candidate, Situation};
 use super::support::{
-    NOW, ago, fit_verdict, id, letter, list_replicas, near, one_of, random_period, random_periods,
-    random_time, show_time,
+    FUTURE, NOW, ago, fit_verdict, id, letter, list_replicas, near, note_clock, one_of, random_period,
+    random_periods, random_time, show_time,
 };
 
 fn good(letter: char) -> Candidate {
@@ -64,7 +64,7 @@ pub(super) fn choices(trace: &mut Trace) -> Result<(), Broken> {
         vec![a.clone(), Candidate { offset: Offset(1001), ..b.clone() }],
         vec![Candidate { offset: Offset(9000), ..a.clone() }, Candidate { priority: 10, ..b.clone() }],
         vec![Candidate { priority: 0, ..a.clone() }],
-        vec![Candidate { id: None, ..a.clone() }, c.clone()],
+        vec![Candidate { id: None, info_at: None, ..a.clone() }, c],
         vec![Candidate { down: true, ..a.clone() }, b.clone()],
         vec![Candidate { connected: false, ..a.clone() }, b.clone()],
         vec![Candidate { alive_at: ago(5001), ..a.clone() }, b.clone()],
@@ -83,10 +83,15 @@ pub(super) fn choices(trace: &mut Trace) -> Result<(), Broken> {
         vec![Candidate { info_at: Some(ago(30_000)), ..a.clone() }],
         vec![Candidate { info_at: Some(ago(30_001)), ..a.clone() }],
         vec![Candidate { without_master: Millis(10_000), ..a.clone() }],
-        vec![Candidate { without_master: Millis(10_001), ..a }],
+        vec![Candidate { without_master: Millis(10_001), ..a.clone() }],
     ] {
         pick(trace, &master_up, &candidates, &periods);
     }
+    note_clock(trace);
+    pick(trace, &down, &[Candidate { alive_at: FUTURE, ..a.clone() }], &periods);
+    pick(trace, &down, &[Candidate { info_at: Some(FUTURE), ..a.clone() }], &periods);
+    trace.note(Millis::ZERO, None, "the clock has been set back to before the master went down");
+    pick(trace, &Situation { master_down_since: Some(FUTURE), ..down }, &[a], &periods);
     Ok(())
 }
 
@@ -117,8 +122,7 @@ pub(super) fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broke
     let priorities =
         [(); 2].map(|()| one_of(&mut rng, &[1, 9, 10, 100, 100, 101, 256, 65_536, 2_147_483_647]));
     let offset = one_of(&mut rng, &[0, 999, (1 << 31) - 1, (1 << 32) - 1, 1 << 44]);
-    // Only one replica lacks a run ID, because the contract does not order two of them.
-    let mut ids = Vec::from_iter("abcdef".chars().map(|letter| Some(id(letter))).chain([None]));
+    let mut ids = Vec::from_iter("abcdef".chars().map(|letter| Some(id(letter))));
     let mut candidates = Vec::new();
     for _ in 0..rng.between(1, 5) {
         let mut candidate = Candidate {
@@ -130,6 +134,8 @@ pub(super) fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broke
         for _ in 0..rng.below(3) {
             vary_health(&mut rng, &mut candidate, &situation, &periods);
         }
+        // The run ID comes with the first `INFO`.
+        candidate.id.take_if(|_| candidate.info_at.is_none() && rng.chance(50));
         candidates.push(candidate);
     }
     let master =

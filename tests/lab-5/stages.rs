@@ -104,7 +104,7 @@ pub(super) fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     let elected = Facts { elected: true, ..none };
     let chosen = Facts { choice: Some(1), ..none };
     let connected = Facts { promoted_connected: true, ..none };
-    let master = Facts { promoted_is_master: true, ..none };
+    let master = Facts { promoted_is_master: true, ..connected };
 
     let mut f = begin(trace, "1. all goes well", 0, false);
     for (at, facts) in [
@@ -163,6 +163,19 @@ pub(super) fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     let mut f = begin(trace, "8. the election lasts longer than failover_timeout", 70_000, false);
     step(trace, &mut f, 75_001, none, &timing);
     step(trace, &mut f, 75_400, elected, &timing);
+    let mut f = begin(trace, "9. the clock is set back in each stage", 80_000, false);
+    for (at, facts) in [
+        (79_000, none),
+        (80_100, elected),
+        (79_100, chosen),
+        (78_100, none),
+        (80_300, connected),
+        (79_300, connected),
+        (80_400, master),
+        (79_400, connected),
+    ] {
+        step(trace, &mut f, at, facts, &timing);
+    }
     Ok(())
 }
 
@@ -182,7 +195,9 @@ fn possible_facts(stage: Stage) -> Vec<Facts> {
         Stage::ChooseReplica => {
             [None, Some(0), Some(1), Some(12)].map(|choice| Facts { choice, ..none }).into()
         }
-        Stage::WaitPromotion => after_choice.chain([Facts { promoted_is_master: true, ..none }]).collect(),
+        Stage::WaitPromotion => after_choice
+            .chain([Facts { promoted_connected: true, promoted_is_master: true, ..none }])
+            .collect(),
         Stage::SendNoOne | Stage::Rewire | Stage::SwitchOver => after_choice.collect(),
     }
 }
