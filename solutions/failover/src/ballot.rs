@@ -48,9 +48,8 @@ impl VoteAnswer {
 impl Ballot {
     /// Handles a vote request and updates the ballot. The chapter's section on voting gives the rule.
     ///
-    /// The request may be for any epoch. If it is repeated, `voted` is false. Epoch 0 never gets the vote,
-    /// because a `leader_epoch` of 0 means that the sentinel has not voted yet. Only the epochs are saved, so
-    /// after a restart `leader` is `None` until the next vote, but the vote in `leader_epoch` still counts.
+    /// If a request is repeated, `voted` is false. After a restart `leader` is `None`, but the vote in
+    /// `leader_epoch` still counts.
     pub fn request(&mut self, vote: Vote) -> VoteAnswer {
         // <exercise 5.1>
         let new_epoch = vote.epoch > self.current;

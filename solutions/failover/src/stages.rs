@@ -44,7 +44,7 @@ pub struct Facts {
     pub choice: Option<usize>,
     /// This sentinel is connected to the replica that it promotes.
     pub promoted_connected: bool,
-    /// The chosen replica's last `INFO` reports that it is a master.
+    /// The chosen replica has just reported in its `INFO` that it is a master.
     pub promoted_is_master: bool,
     /// The chosen replica is subjectively down.
     pub promoted_down: bool,
@@ -100,20 +100,16 @@ impl Failover {
         Failover { epoch, stage: Stage::WaitElection, since: now, forced }
     }
 
-    /// Advances the failover by at most one stage, and returns the action to take, or `None` to wait. The
-    /// chapter's section on the failover state machine gives the stages. A forced failover counts as elected.
+    /// Advances the failover by at most one stage, and returns the action to take, if any. The chapter's
+    /// section on the failover state machine gives the stages. A forced failover counts as elected.
     ///
     /// - Keep `stage` and `since` up to date. Both [`Act::SwitchOver`] and [`Act::RewireAll`] lead to
-    ///   [`Stage::SwitchOver`]. Leave `epoch` and `forced` unchanged.
+    ///   [`Stage::SwitchOver`], whose action is always [`Act::SwitchOver`].
     /// - `SendNoOne`, `WaitPromotion` and `Rewire` each time out after *more* than `timing.failover_timeout`.
-    ///   `WaitElection` times out only when `facts.election_over` is true, and the other two stages never
-    ///   wait. If a stage's condition is met, it succeeds even after its timeout.
-    /// - Only [`Stage::Rewire`] depends on `facts.promoted_down`. While that is true, the result is `None`,
-    ///   even if the other replicas are done or the stage has timed out.
-    /// - Do not rely on facts that concern other stages. For example, `promoted_is_master` is set only
-    ///   for the step that handles that `INFO`, and `promoted_connected` is false in that step.
-    /// - If the clock has been set back, `since` may be in the future. The stage has not timed out then.
-    /// - After an abort or [`Act::SwitchOver`], the failover is over, and `step` is not called again.
+    ///   If a stage's condition is met, it succeeds even after its timeout.
+    /// - `Rewire` returns [`Act::RewireNext`] until it ends. But while `facts.promoted_down` is true, it
+    ///   returns `None`, even if the other replicas are done or it has timed out. The other stages ignore
+    ///   that fact.
     pub fn step(&mut self, now: Millis, facts: &Facts, timing: &Timing) -> Option<Act> {
         // <exercise 5.5>
         let late = now.since(self.since) > timing.failover_timeout;

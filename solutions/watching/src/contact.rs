@@ -1,6 +1,4 @@
 //! What a sentinel remembers about one instance, and which replies show that the instance is alive.
-//!
-//! The clock can be set back, so the last event does not always have the greatest time.
 
 use core_types::{Frame, Millis};
 
@@ -50,8 +48,7 @@ impl Contact {
         self.connected_at = None;
     }
 
-    /// Records a `PING` sent at `now`. Earlier ones may still be waiting for a valid reply. An attempt to
-    /// connect counts as a `PING`, too.
+    /// Records a `PING` sent at `now`. Earlier ones may still be waiting for a valid reply.
     pub fn pinged(&mut self, now: Millis) {
         // <exercise 4.2 pinged>
         self.pinged_at = now;
@@ -59,11 +56,8 @@ impl Contact {
         // </exercise>
     }
 
-    /// Records a reply to a `PING` at `now`. The chapter's section on `PING` replies explains which are
-    /// valid.
-    ///
-    /// `reply` may be any frame. `PONG` counts only as a simple string with exactly that text. An error is
-    /// identified by its code, which is the text before its first space.
+    /// Records a reply to a `PING`: either `PONG`, or an error that begins with its code. The chapter's
+    /// section on `PING` replies explains which are valid.
     pub fn answered(&mut self, now: Millis, reply: &Frame) {
         // <exercise 4.2 answered>
         self.heard_at = now;

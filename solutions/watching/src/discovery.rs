@@ -6,7 +6,7 @@ use core_types::{Endpoint, RunId};
 /// An entry of the list of other sentinels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// The peer's run ID. `None`: only its address is known, from an old configuration file.
+    /// The peer's run ID. It is never `None`.
     pub id: Option<RunId>,
     /// The peer's last known address.
     pub at: Endpoint,
@@ -31,9 +31,8 @@ pub enum Sighting {
 
 /// Identifies the sender of a hello with the run ID `id` and the address `from`. `me` is our own run ID.
 ///
-/// The run ID decides, not the address. A sentinel that has moved replaces no peer, even one known at its new
-/// address. A *new* sentinel replaces the first peer in the list that has its address, with or without a run
-/// ID. An address is a host and a port. `known` is not sorted, and a hello with our own ID is always ours.
+/// The run ID decides, not the address. So a sentinel that has moved replaces no peer, even one known at its
+/// new address. A *new* sentinel replaces the first peer in the list that has its address.
 pub fn sighting(me: &RunId, known: &[Peer], id: &RunId, from: &Endpoint) -> Sighting {
     // <exercise 4.4>
     if id == me {

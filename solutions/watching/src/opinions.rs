@@ -1,7 +1,4 @@
 //! Objectively down (ODOWN): collecting the other sentinels' opinions.
-//!
-//! If the clock is set back, a stored time can be later than `now`. Its age is then zero, as with
-//! [`Millis::since`].
 
 use std::collections::BTreeMap;
 
@@ -23,6 +20,7 @@ pub struct Opinions {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Opinion {
     down: bool,
+    /// When the reply arrived.
     at: Millis,
 }
 
@@ -32,8 +30,7 @@ impl Opinions {
         Opinions::default()
     }
 
-    /// Records whether the sentinel `who` considers the master down. `who` may have answered before.
-    /// [`Opinions::heard_at`] must then return `now`, whatever the opinion is.
+    /// Stores the latest opinion of the sentinel `who`, whether it is "down" or not.
     pub fn heard(&mut self, now: Millis, who: RunId, down: bool) {
         // <exercise 4.7 heard>
         self.by.insert(who, Opinion { down, at: now });
@@ -67,8 +64,7 @@ impl Opinions {
 
 /// Returns whether this instance is objectively down. The chapter's section on ODOWN gives the rule.
 ///
-/// `own` is true if this sentinel itself considers the instance down, and `others` is the number of other
-/// sentinels that do.
+/// `own` is this sentinel's opinion, and `others` counts the other sentinels that say "down".
 pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> bool {
     // <exercise 4.7 objectively_down>
     kind == Kind::Master && own && 1 + others >= quorum
