@@ -28,6 +28,7 @@
 
 mod args;
 mod child;
+mod clock;
 mod compare;
 mod difference;
 mod error;

@@ -61,6 +61,8 @@ pub(crate) struct Verdict {
     pub(crate) progress: String,
     /// Whether a design did different things in two runs of one storm.
     pub(crate) is_nondeterministic: bool,
+    /// Whether the answer panicked because it subtracted raw times after the clock was set back.
+    pub(crate) is_clock_overflow: bool,
     /// Where the exercise fails, if it is a whole program.
     pub(crate) stage: Option<FailedStage>,
 }

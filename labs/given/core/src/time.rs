@@ -10,8 +10,10 @@ use serde::{Deserialize, Serialize};
 /// difference: they only compare and add times.
 ///
 /// You can add and subtract times, and multiply or divide a time by a `u64`: `now + 2 * timeout`,
-/// `period / 2`. Results saturate instead of overflowing, so a difference is never below zero. Division
-/// rounds down and, as with integers, panics if the divisor is zero.
+/// `period / 2`. Division rounds down and, as with integers, panics if the divisor is zero.
+///
+/// A wall clock can be set back, so a recorded time may be later than `now`. Results saturate instead of
+/// overflowing, so `now - recorded` is then zero. The raw numbers (`now.0 - recorded.0`) would panic.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct Millis(pub u64);
 

@@ -120,11 +120,13 @@ impl Screen<'_> {
         out.push('\n');
         self.warn_of_nondeterminism(out, verdict);
         // Other mistakes can fail in the same way, so the cause is only a suggestion.
-        if let Some(mistake) = verdict.cause(exercise) {
-            let known = format!("This often means: {}.", mistake.why.trim().trim_end_matches('.'));
+        let mistake = verdict.cause(exercise);
+        let why = mistake.map(|mistake| mistake.why.as_str());
+        if let Some(why) = why.or(verdict.is_clock_overflow.then_some(crate::clock::CAUSE)) {
+            let known = format!("This often means: {}.", why.trim().trim_end_matches('.'));
             self.paragraph(out, "Cause", &known.yellow().to_string(), &known);
             if let Some(Promise { name, address }) =
-                mistake.breaks.as_ref().filter(|_| layout == Layout::Full)
+                mistake.and_then(|mistake| mistake.breaks.as_ref()).filter(|_| layout == Layout::Full)
             {
                 let broken = format!("That would break \"{name}\". See the book:");
                 self.paragraph(out, "Promise", &broken, &broken);
