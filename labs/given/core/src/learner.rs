@@ -23,6 +23,8 @@ struct Runs {
     times: u64,
     /// The value of `times` when this exercise was last logged.
     logged: u64,
+    /// Whether the node has made the decision of the next log line without this exercise.
+    is_bypassed: bool,
 }
 
 thread_local! {
@@ -33,7 +35,15 @@ thread_local! {
 pub fn ran(exercise: &'static Exercise) {
     RUNS.with_borrow_mut(|runs| match runs.iter_mut().find(|runs| runs.exercise.id == exercise.id) {
         Some(runs) => runs.times += 1,
-        None => runs.push(Runs { exercise, times: 1, logged: 0 }),
+        None => runs.push(Runs { exercise, times: 1, logged: 0, is_bypassed: false }),
+    });
+}
+
+/// Notes that the node is about to log one of this exercise's lines for a reason of its own, so that the line
+/// gets no credit.
+pub fn bypassed(id: (u32, u32)) {
+    RUNS.with_borrow_mut(|runs| {
+        runs.iter_mut().filter(|runs| runs.exercise.id == id).for_each(|runs| runs.is_bypassed = true);
     });
 }
 
@@ -48,7 +58,10 @@ pub fn runs() -> Vec<((u32, u32), u64)> {
 /// Returns the exercises to credit for this log line: the line has one of their prefixes, and they have run
 /// since the last such line.
 pub fn told_by(line: &str) -> Vec<&'static Exercise> {
-    credit(|runs| runs.times > runs.logged && runs.exercise.log.iter().any(|head| line.starts_with(head)))
+    credit(|runs| {
+        let matches = runs.exercise.log.iter().any(|head| line.starts_with(head));
+        matches && !std::mem::take(&mut runs.is_bypassed) && runs.times > runs.logged
+    })
 }
 
 /// Returns the exercises that have run for the first time, and that have no log lines of their own.
@@ -56,9 +69,9 @@ pub fn new() -> Vec<&'static Exercise> {
     credit(|runs| runs.logged == 0 && runs.exercise.log.is_empty())
 }
 
-fn credit(is_due: impl Fn(&Runs) -> bool) -> Vec<&'static Exercise> {
+fn credit(is_due: impl Fn(&mut Runs) -> bool) -> Vec<&'static Exercise> {
     RUNS.with_borrow_mut(|runs| {
-        let due = runs.iter_mut().filter(|runs| is_due(runs));
+        let due = runs.iter_mut().filter_map(|runs| is_due(runs).then_some(runs));
         due.map(|runs| {
             runs.logged = runs.times;
             runs.exercise
@@ -83,6 +96,16 @@ mod tests {
         assert!(told_by("+vote-for-leader x 2").is_empty(), "somebody else's");
         ran(&VOTE);
         assert_eq!(told_by("+vote-for-leader x 3"), [&VOTE]);
+    }
+
+    #[test]
+    fn a_decision_that_bypasses_the_exercise_is_not_credited() {
+        ran(&VOTE);
+        bypassed(VOTE.id);
+        assert!(told_by("+new-epoch 1").is_empty());
+        assert!(told_by("+vote-for-leader x 1").is_empty());
+        ran(&VOTE);
+        assert_eq!(told_by("+vote-for-leader x 2"), [&VOTE]);
     }
 
     #[test]

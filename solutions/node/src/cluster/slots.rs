@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use core_types::{Args, LogLevel, NodeId, Slot, SlotSet};
+use core_types::{Args, LogLevel, NodeId, Slot, SlotSet, learner};
 use keyspace::ErrorReply;
 
 use super::arguments::{known_at, member_at, slot_at, text_at};
@@ -116,6 +116,7 @@ pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Error
     if let Some(owner) =
         state.owner.filter(|_| left_without && context.config.cluster_allow_replica_migration)
     {
+        learner::bypassed((9, 7));
         context.follow_claimant(owner);
     }
     if effects.bump_epoch && context.bump_config_epoch() {

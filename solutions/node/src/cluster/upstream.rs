@@ -2,7 +2,7 @@
 //!
 //! Replication knows the master only by address. The cluster also knows the master's ID and shard.
 
-use core_types::{Endpoint, Epoch, LogLevel, Millis, NodeId, Offset};
+use core_types::{Endpoint, Epoch, LogLevel, Millis, NodeId, Offset, learner};
 
 use super::{Cluster, Context, Flag, Member, Output};
 use crate::layers::election::age::MasterLink;
@@ -64,7 +64,7 @@ impl Context<'_> {
         }
     }
 
-    /// Follows a master that has taken our shard's last slots.
+    /// Follows a master that has taken our shard's last slots, or has replaced our shard's master.
     pub(super) fn follow_claimant(&mut self, claimant: NodeId) {
         let text = format!("Configuration change detected. Reconfiguring myself as a replica of {claimant}");
         self.log(LogLevel::Warning, text);
@@ -85,10 +85,8 @@ impl Context<'_> {
             && head.slots().is_empty()
             && replaces_peer((shard, epoch), (head.shard, head.config_epoch))
         {
-            let text =
-                format!("Failover in a shard without slots. Reconfiguring myself as a replica of {claimant}");
-            self.log(LogLevel::Warning, text);
-            self.change_master(claimant);
+            learner::bypassed((9, 7));
+            self.follow_claimant(claimant);
         }
     }
 

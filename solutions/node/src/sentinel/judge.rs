@@ -1,6 +1,6 @@
 //! Subjective and objective down states, and votes.
 
-use core_types::{Endpoint, Epoch, Frame, LogLevel, Millis, RunId};
+use core_types::{Endpoint, Epoch, Frame, LogLevel, Millis, RunId, learner};
 
 use super::instance::{HandoverStage, Role};
 use super::links::Asked;
@@ -37,6 +37,9 @@ impl Sentinel {
             );
         if down == instance.is_down() {
             return;
+        }
+        if rebooted || loss.is_some() {
+            learner::bypassed((4, 5));
         }
         if let Some(text) = loss {
             self.log(LogLevel::Warning, text);
