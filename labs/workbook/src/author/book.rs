@@ -1,11 +1,12 @@
 //! Checks that the book agrees with each exercise: its box or table row, and its time estimate.
 
 use anyhow::Result;
+use lessons::labs::Priority;
 use lessons::section::Section;
 
 use crate::author::check::Problems;
 use crate::exercises::Exercise;
-use crate::repo::{self, Repo};
+use crate::repo::{self, Lab, Repo};
 
 /// The time estimates of the exercises, from which each chapter's total is calculated.
 const TIMES: &str = "book/src/times.toml";
@@ -27,7 +28,13 @@ pub(super) fn section(repo: &Repo, address: &str) -> Option<Section> {
 }
 
 /// Compares the book with an exercise's declaration. A design task has a section instead of a box.
-pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, problems: &mut Problems) {
+pub(super) fn check(
+    repo: &Repo,
+    lab: &Lab,
+    exercise: &Exercise,
+    minutes: &toml::Table,
+    problems: &mut Problems,
+) {
     if !minutes.contains_key(&exercise.id) {
         problems.push(format!("{TIMES}: exercise {} has no minutes", exercise.id));
     }
@@ -36,21 +43,22 @@ pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, pro
     }
     let page = exercise.chapter.split('#').next().unwrap_or_default().replace(".html", ".md");
     let text = repo::read(&repo.path("book/src").join(&page)).unwrap_or_default();
-    if let Some(problem) = mismatch(&text, exercise) {
+    if let Some(problem) = mismatch(&text, exercise, lab.priority(exercise)) {
         problems.push(format!("book/src/{page}: {problem}"));
     }
 }
 
 /// Checks the exercise's box. An extra may have a row in the table of extras instead.
-fn mismatch(text: &str, exercise: &Exercise) -> Option<String> {
+fn mismatch(text: &str, exercise: &Exercise, priority: Priority) -> Option<String> {
     let Exercise { id, display_title: title, points, core, .. } = exercise;
     let kind = if *core { "core" } else { "extra" };
+    let recommended = if priority == Priority::Recommended { ", recommended" } else { "" };
     let find = |start: String| text.lines().zip(1..).find(|(line, _)| line.starts_with(&start));
     let (found, expected) = match find(format!("| **{id} ")) {
-        Some(row) if !core => (Some(row), format!("| **{id} · {title}** ({points} points)")),
+        Some(row) if !core => (Some(row), format!("| **{id} · {title}** ({points} points{recommended})")),
         _ => (
             find(format!("> **Exercise {id} ")),
-            format!("> **Exercise {id} · {title}** ({kind}, {points} points)"),
+            format!("> **Exercise {id} · {title}** ({kind}, {points} points{recommended})"),
         ),
     };
     match found {
@@ -81,12 +89,14 @@ mod tests {
         let (id, display_title) = ("2.1".into(), "What is kept".into());
         let exercise = Exercise { id, display_title, points: 14, core: true, ..Exercise::default() };
         let right = "\n> **Exercise 2.1 · What is kept** (core, 14 points) — `append`\n";
-        assert_eq!(mismatch(right, &exercise), None);
+        assert_eq!(mismatch(right, &exercise, Priority::Core), None);
         for (wrong, expected_text) in [("core, 12", "line 2 "), ("extra, 14", "line 2 ")] {
             let text = right.replace("core, 14", wrong);
-            assert!(mismatch(&text, &exercise).is_some_and(|why| why.starts_with(expected_text)), "{wrong}");
+            let problem = mismatch(&text, &exercise, Priority::Core);
+            assert!(problem.is_some_and(|why| why.starts_with(expected_text)), "{wrong}");
         }
-        assert!(mismatch("> **Exercise 2.10 · x**", &exercise).is_some_and(|why| why.starts_with("a line ")));
+        let problem = mismatch("> **Exercise 2.10 · x**", &exercise, Priority::Core);
+        assert!(problem.is_some_and(|why| why.starts_with("a line ")));
     }
 
     #[test]
@@ -94,8 +104,21 @@ mod tests {
         let (id, display_title) = ("2.2".into(), "Reading".into());
         let extra = Exercise { id, display_title, points: 12, core: false, ..Exercise::default() };
         let row = "| **2.2 · Reading** (12 points) | `read` | [Reading](#reading) |";
-        assert_eq!(mismatch(row, &extra), None);
-        assert!(mismatch(&row.replace("12", "14"), &extra).is_some_and(|why| why.starts_with("line 1 ")));
-        assert!(mismatch(row, &Exercise { core: true, ..extra }).is_some());
+        assert_eq!(mismatch(row, &extra, Priority::Extra), None);
+        let problem = mismatch(&row.replace("12", "14"), &extra, Priority::Extra);
+        assert!(problem.is_some_and(|why| why.starts_with("line 1 ")));
+        assert!(mismatch(row, &Exercise { core: true, ..extra }, Priority::Core).is_some());
+    }
+
+    #[test]
+    fn exactly_the_recommended_extra_is_marked() {
+        let extra =
+            Exercise { id: "2.8".into(), display_title: "Gate".into(), points: 9, ..Exercise::default() };
+        for plain in ["| **2.8 · Gate** (9 points)", "> **Exercise 2.8 · Gate** (extra, 9 points)"] {
+            let marked = plain.replace("points", "points, recommended");
+            assert_eq!(mismatch(&marked, &extra, Priority::Recommended), None);
+            assert!(mismatch(&marked, &extra, Priority::Extra).is_some());
+            assert!(mismatch(plain, &extra, Priority::Recommended).is_some());
+        }
     }
 }

@@ -29,7 +29,7 @@ pub(crate) fn check(repo: &Repo, scored: &[Lab]) -> Result<bool> {
             declared_task(&task, lab, &mut problems);
         }
         for exercise in exercises::load_all(repo, lab)? {
-            book::check(repo, &exercise, &minutes, &mut problems);
+            book::check(repo, lab, &exercise, &minutes, &mut problems);
         }
     }
     questions::check(repo, &mut problems)?;
