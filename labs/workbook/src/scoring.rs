@@ -187,6 +187,7 @@ fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
 /// `error` instead of exercises.
 fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report> {
     let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
+    warn_of_long_build(repo, lab);
     let Some(report) = run_suite(repo, &lab.package(), &only, show)? else {
         let of: u64 = exercises::load(repo, lab)?.iter().map(|exercise| exercise.points).sum();
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
@@ -201,9 +202,21 @@ pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: Name, rows: Option<u
     let mut command = suite_for_reader(repo, &lab.package());
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
     let (only, digests) = (named_exercises(&[name], lab.id), history::digests(repo, lab)?);
+    warn_of_long_build(repo, lab);
     let output = capture(command, &only)?;
     output.report.iter().try_for_each(|report| remember(repo, lab, report, &digests, Some(&only)))?;
     Ok(output)
+}
+
+/// Warns before the first score of the lab that simulates whole nodes, because cargo's progress is not shown.
+/// The history is in `target`, so `cargo clean` removes it together with the build.
+fn warn_of_long_build(repo: &Repo, lab: &Lab) {
+    const RUNNING_IT: u32 = 10;
+    if lab.id == RUNNING_IT && history::read(repo, lab).digests.is_empty() {
+        eprintln!(
+            "  The first score of lab {RUNNING_IT} compiles whole nodes, which takes about two minutes."
+        );
+    }
 }
 
 /// Saves a result. The `digests` are from before the build, so an edit during the run makes the result stale.

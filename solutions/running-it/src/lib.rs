@@ -6,7 +6,8 @@
 //! **The idea.** Inject faults, and observe. Your answers are fault schedules ([`drill::Schedule`]),
 //! configuration lines ([`drill::Settings`]) and plans. The simulator runs them on complete nodes, always
 //! with the reference answers of chapters 0 to 9, and only the outcome counts. `ha-server` uses no code from
-//! this lab, so it has no Cargo feature for it.
+//! this lab, so it has no Cargo feature for it. The first score compiles these nodes, which takes about two
+//! minutes.
 //!
 //! | file | what to do there | exercise |
 //! |---|---|---|

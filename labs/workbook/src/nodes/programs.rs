@@ -154,6 +154,9 @@ pub(super) fn build_mine(repo: &Repo, mine: &[u32], mistakes: &[String]) -> Resu
         })
     };
     write_copies(&|_| true)?;
+    if !mine_folder(repo).exists() {
+        eprintln!("  The first build of these nodes can take a few minutes. Later ones take seconds.");
+    }
     let target = Target {
         what: if mine.is_empty() { "the nodes for experiments" } else { "the nodes with your code" },
         options: &mine::options(labs()),
