@@ -3,6 +3,7 @@
 //! It is collected from the chapter sources before any directive is expanded. The syllabus index uses it for
 //! links, and the reading times are computed from it.
 
+use std::ops::AddAssign;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -37,6 +38,10 @@ pub struct Page {
     pub core: Amount,
     /// The amount to read in the optional sections, see [`EXTRAS`].
     pub extras: Amount,
+    /// The amount to read in each of `sections`, up to the next heading.
+    pub section_amounts: Vec<Amount>,
+    /// The targets of the page's links, each with the index of its section.
+    pub links: Vec<(usize, String)>,
     /// While the page is being parsed: whether the current section is optional.
     pub(crate) in_extras: bool,
 }
@@ -66,6 +71,15 @@ pub struct Amount {
     pub drawings: usize,
     /// Commands in terminal sessions.
     pub commands: usize,
+}
+
+impl AddAssign for Amount {
+    fn add_assign(&mut self, other: Amount) {
+        self.words += other.words;
+        self.lines += other.lines;
+        self.drawings += other.drawings;
+        self.commands += other.commands;
+    }
 }
 
 impl Contents {
@@ -146,14 +160,16 @@ impl Page {
             Some(included) => included.map_or(0, |text| text.lines().filter(|line| !line.is_empty()).count()),
             None => usize::from(!(content.is_empty() || session && is_directive(content))),
         };
-        let amount = self.amount();
-        amount.lines += lines;
-        amount.commands += usize::from(session && content.starts_with("$ "));
+        let commands = usize::from(session && content.starts_with("$ "));
+        self.count(Amount { lines, commands, ..Amount::default() });
     }
 
-    /// The counter for the current section.
-    fn amount(&mut self) -> &mut Amount {
-        if self.in_extras { &mut self.extras } else { &mut self.core }
+    /// Adds to the amounts of the current section and of the page.
+    fn count(&mut self, amount: Amount) {
+        *if self.in_extras { &mut self.extras } else { &mut self.core } += amount;
+        if let Some(section) = self.section_amounts.last_mut() {
+            *section += amount;
+        }
     }
 
     fn read_prose(&mut self, line: &str, content: &str) {
@@ -177,11 +193,14 @@ impl Page {
                 && !self.shown.iter().any(|shown| shown.kind == kind && shown.name == name)
             {
                 self.show(kind, name);
-                self.amount().drawings += 1;
+                self.count(Amount { drawings: 1, ..Amount::default() });
             }
         }
         let is_word = |word: &&str| word.contains(char::is_alphanumeric) && !word.starts_with("{#");
-        self.amount().words += content.split_whitespace().filter(is_word).count();
+        self.count(Amount { words: content.split_whitespace().filter(is_word).count(), ..Amount::default() });
+        let section = self.sections.len().saturating_sub(1);
+        let targets = content.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+        self.links.extend(targets.map(|target| (section, target.to_string())));
     }
 
     fn begin(&mut self, section: Section) {
@@ -195,6 +214,7 @@ impl Page {
             suffix += 1;
         }
         self.sections.push(Section { title, fragment: id });
+        self.section_amounts.push(Amount::default());
     }
 
     fn show(&mut self, kind: &'static str, name: &str) {

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
 use crate::catalog::{Catalog, Exercise};
@@ -17,6 +17,9 @@ use crate::language::{Language, fill};
 
 /// The file in `book/src` with reading speeds and the minutes for each exercise.
 pub const FILE: &str = "times.toml";
+
+/// The README says that the short route takes under three hours.
+const EVENING_MINUTES: u32 = 180;
 
 /// The contents of `times.toml`.
 #[derive(Clone, Debug, Deserialize)]
@@ -101,6 +104,40 @@ impl Times {
             }
         };
         Ok(duration((minutes + 30) / 60 * 60, language))
+    }
+
+    /// The text of `{{#route PAGE}}`: the time for a page, and for the sections to which its section `#route`
+    /// links, with their core exercises.
+    ///
+    /// # Errors
+    /// If a link names no section, or if the route does not fit into an evening.
+    pub fn route(
+        &self,
+        page: &str,
+        contents: &Contents,
+        catalog: &Catalog,
+        language: &dyn Language,
+    ) -> Result<String> {
+        let locate = |link: &str| -> Result<(&Page, usize)> {
+            let (page, section) = contents.section(link)?;
+            Ok((page, page.sections.iter().take_while(|other| *other != section).count()))
+        };
+        let (page, route) = locate(&format!("{page}#route"))?;
+        let (mut amount, mut minutes) = (page.core, 0);
+        for (_, link) in page.links.iter().filter(|(section, _)| *section == route) {
+            let (target, section) = locate(link)?;
+            amount += target.section_amounts[section];
+            let address = link.replace(".md#", ".html#");
+            let core =
+                catalog.exercises.iter().filter(|exercise| exercise.core && exercise.chapter == address);
+            minutes += self.doing(target, core, target.section_amounts[section].commands);
+        }
+        minutes += self.reading(amount);
+        ensure!(
+            minutes <= EVENING_MINUTES,
+            "the route takes {minutes} minutes, which is more than an evening"
+        );
+        Ok(duration(rounded(minutes), language))
     }
 
     /// Renders the lines below a page's title: the time estimates, and the prerequisites in `text`.
@@ -195,6 +232,21 @@ mod tests {
             times().head(&page(), &catalog(), "It goes on.", &English).replace('\u{a0}', " "),
             "<div class=\"chapter-head\">\n\n**About 25 min to read, 20 min to do, and 45 min more for all extras.** It goes on.\n\n</div>"
         );
+    }
+
+    #[test]
+    fn a_route_counts_only_its_linked_sections_and_must_fit_into_an_evening() {
+        let route = |words: usize| {
+            let chapter =
+                format!("# C\n\n## X\n\n{}\n\n### Y\n\n{}\n", "a ".repeat(words), "b ".repeat(9000));
+            let page = "# E\n\n## Route\n\n[x](ch03.md#x)\n\n## Next\n\n[y](ch03.md#y)\n";
+            let book =
+                [crate::Document::new("E", "e.md", page), crate::Document::new("C", "ch03.md", &chapter)];
+            times().route("e.md", &Contents::collect(&book, "".as_ref()), &catalog(), &English)
+        };
+        // 10 minutes of words, and 20 for the core exercise.
+        assert_eq!(route(1900).unwrap(), "30\u{a0}min");
+        assert!(route(40_000).unwrap_err().to_string().contains("more than an evening"));
     }
 
     #[test]
