@@ -478,10 +478,12 @@ pub fn three() -> u8 {
     #[test]
     fn each_log_prefix_credited_to_an_exercise_exists_in_the_source() {
         let repo = Repo::find().expect("a repository");
-        let node = repo.path("solutions/node/src");
-        let files = repo::rust_files(&node).expect("sources");
-        let sources: String =
-            files.iter().map(|file| repo::read(&node.join(file)).expect("a source")).collect();
+        // The replica's link logs from lab 1's given code.
+        let mut sources = String::new();
+        for folder in ["solutions/node/src", "solutions/one-replica/src"].map(|folder| repo.path(folder)) {
+            let files = repo::rust_files(&folder).expect("sources");
+            sources.extend(files.iter().map(|file| repo::read(&folder.join(file)).expect("a source")));
+        }
         for exercise in repo.labs.iter().flat_map(|lab| exercises::load(&repo, lab).expect("exercises")) {
             for head in exercise.credit.iter().flat_map(|credit| &credit.log) {
                 assert!(sources.contains(&format!("\"{}", head.trim_end())), "{}: {head:?}", exercise.id);
