@@ -187,7 +187,9 @@ fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
 /// `error` instead of exercises.
 fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report> {
     let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
-    warn_of_long_build(repo, lab);
+    if show {
+        warn_of_long_build(repo, lab);
+    }
     let Some(report) = run_suite(repo, &lab.package(), &only, show)? else {
         let of: u64 = exercises::load(repo, lab)?.iter().map(|exercise| exercise.points).sum();
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
