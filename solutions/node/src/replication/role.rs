@@ -19,14 +19,14 @@ pub struct Saved {
 
 /// The request, with the current master's spelling if it names that master. Host names are case-insensitive.
 fn with_known_spelling(role: &Role, request: &ReplicaOf) -> ReplicaOf {
-    match (role, request) {
-        (Role::Replica { of }, ReplicaOf::Of(to))
-            if of.host.eq_ignore_ascii_case(&to.host) && of.port == to.port =>
-        {
-            ReplicaOf::Of(of.clone())
-        }
-        _ => request.clone(),
+    if let Role::Replica { of: known } = role
+        && let ReplicaOf::Of(named) = request
+        && named.port == known.port
+        && named.host.eq_ignore_ascii_case(&known.host)
+    {
+        return ReplicaOf::Of(known.clone());
     }
+    request.clone()
 }
 
 /// The last step of each kind, in the order that the node needs. An answer may list them in any order, but
