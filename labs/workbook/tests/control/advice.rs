@@ -3,23 +3,25 @@
 use crate::workbook::Workbook;
 
 /// `small ARGUMENTS` runs `cluster` in a terminal of 80 by 24, and saves what stays visible in `screen`.
-/// `follow PATTERN` runs the commands there that begin with the pattern.
+/// `follow PATTERN` runs the commands there that begin with the pattern, and `obey` runs all commands
+/// that the advice lists on lines of their own.
 const TOOLS: &str = r#"
     small() {
         script -qc "trap '' HUP; stty cols 80 rows 24; cargo workbook cluster $*" /dev/null |
             tr -d '\r' | tail -n 23 | tee screen
     }
     follow() { commands=$(grep -o "$1.*" screen); eval "$commands"; }
+    obey() { commands=$(sed -nE '/Connect with/q; s/^ {6}([^ ]*ha-cli|cp) /\1 /p' screen); eval "${commands:?}"; }
 "#;
 
 #[track_caller]
-fn expect(script: &str, expected: &[&str]) -> String {
+pub(crate) fn expect(script: &str, expected: &[&str]) -> String {
     Workbook::new().expect(&format!("{TOOLS}{script}"), expected)
 }
 
 #[test]
 #[ignore = "uses the book's ports"]
-fn a_small_terminal_shows_why_a_cluster_is_down_and_how_to_start_again() {
+fn a_small_terminal_shows_why_a_cluster_is_down_and_how_to_repair_it() {
     let script = "
         cargo workbook cluster up --shape cluster > /dev/null; small up
         for port in 7002 7003 7004 7005; do ha-cli -p $port CONFIG SET cluster-node-timeout 500; done
@@ -27,7 +29,7 @@ fn a_small_terminal_shows_why_a_cluster_is_down_and_how_to_start_again() {
         for port in 7002 7003 7004 7005; do await state:fail ha-cli -p $port CLUSTER INFO; done
         small status; ha-cli -p 7002 CLUSTER RESET; small status";
     let down = ["Writes fail: without node-0, node-1", "cluster up", "FAIL", "does not serve", "-c -p 7002"];
-    let reset = ["node-2 knows no other node", "cluster down\n", "cluster up --shape cluster\n"];
+    let reset = ["node-2 knows no other node", "-p 7002 CLUSTER MEET"];
     expect(script, &[&["Writes are accepted"][..], &down, &reset].concat());
 }
 
