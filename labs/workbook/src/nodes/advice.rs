@@ -1,11 +1,16 @@
-//! What `cluster status` tells the reader to type. Each command must work in the state that was observed.
+//! What `cluster status` tells the reader to type. Each command must work in the state that was observed, and
+//! none may discard keys that another command could save.
+
+mod membership;
+mod replication;
 
 use super::discovery::Subject;
 use super::observation::{Observation, Unavailable, clause};
 use super::picture::{Aspect, Picture};
 use super::section::Section;
-use super::verdict::{self, Refusal, Writes};
-use super::{cluster, process, programs};
+use super::shape::Node;
+use super::verdict::{Refusal, Writes};
+use super::{cluster, process, programs, sentinels, talk};
 use crate::repo::Repo;
 
 /// The problems, each with the command that repairs it. Empty if all is well.
@@ -18,7 +23,14 @@ pub(super) fn lines(
 ) -> Vec<String> {
     let nodes = &picture.observations;
     let client = programs::client_name(repo);
-    let mut lines = restarts(repo, subject, picture);
+    let mut orphans = replication::orphans(nodes);
+    orphans.retain(|one| one.keys() > Some(0));
+    let mut lines = Vec::new();
+    if !orphans.is_empty() {
+        lines.push(replication::restart_warning(repo, nodes, &orphans));
+    }
+    lines.extend(restarts(repo, subject, picture));
+    lines.extend(membership::restarts(nodes));
     lines.extend(resume(nodes.iter().filter_map(|one| match one.answer {
         Err(Unavailable::Silent(pid)) => Some((one.node.name.as_str(), pid)),
         _ => None,
@@ -54,21 +66,85 @@ pub(super) fn lines(
         ));
         return lines;
     }
-    // The verdict names the damage only if it stops writes.
-    let damage = verdict::damage(nodes);
-    let has_failover = nodes.iter().any(|one| one.node.in_cluster || one.node.watches.is_some());
-    if is_unexplained && has_failover && damage.is_none() && error.is_none() {
-        lines.push("The nodes may repair this soon: cargo workbook cluster status --watch".into());
+    lines.extend(error.map(|text| text + "."));
+    if let Some(repair) = repair(repo, nodes, writes, lines.is_empty()) {
+        lines.push(repair);
+    } else if is_unexplained {
+        if has_failover(nodes) {
+            lines.push("The nodes may repair this soon: cargo workbook cluster status --watch".into());
+        }
+        lines.push(match nodes.iter().all(|one| one.node.watches.is_some() || one.keys() == Some(0)) {
+            true => steps(
+                "No node has keys. If this persists, start again:",
+                &["cargo workbook cluster down".into(), plan.command()],
+            ),
+            false => "If this persists, see the book, troubleshooting.html".into(),
+        });
     }
-    let needs_new_start = is_unexplained || error.is_some() || damage.is_some();
-    lines.extend(error.or(damage.filter(|_| !is_unexplained)).map(|text| text + "."));
-    if needs_new_start {
-        lines.push(format!(
-            "If this persists, start again, which deletes the data:\n    cargo workbook cluster down\n    {}",
-            plan.command()
-        ));
-    }
+    let locked = nodes.iter().find(|one| matches!(one.answer, Err(Unavailable::Password)));
+    lines.extend(locked.map(|one| remove_password(repo, &one.node)));
     lines
+}
+
+/// The commands that undo a change of roles, members or slots. Roles are repaired only if this
+/// `is_only_problem`, because a node that is down or cut off may have the newest data.
+fn repair(repo: &Repo, nodes: &[Observation], writes: Writes, is_only_problem: bool) -> Option<String> {
+    let client = programs::client_name(repo);
+    if nodes.iter().any(|one| one.node.in_cluster) {
+        return membership::repair(&client, nodes);
+    }
+    if has_failover(nodes) {
+        return monitor(&client, nodes);
+    }
+    if !is_only_problem || !matches!(writes, Writes::SplitBrain | Writes::Refused) {
+        return None;
+    }
+    let (master, commands) = replication::unite(repo, nodes)?;
+    Some(steps(
+        &format!("To make {master} the only master, whose keys replace those of the others:"),
+        &commands,
+    ))
+}
+
+/// How to give a sentinel its master again after `SENTINEL REMOVE`.
+fn monitor(client: &str, nodes: &[Observation]) -> Option<String> {
+    let monitors_nothing = |one: &&Observation| {
+        one.node.watches.is_some()
+            && matches!(one.answer, Err(Unavailable::Error(_)))
+            && talk::ask(one.node.port, "INFO sentinel")
+                .is_ok_and(|info| sentinels::first_master(&info).is_none())
+    };
+    let Node { name, port, .. } = &nodes.iter().find(monitors_nothing)?.node;
+    let [master] = Vec::from_iter(nodes.iter().filter(|one| one.is_master()))[..] else { return None };
+    let commands =
+        sentinels::monitor_commands(master.node.port).map(|text| format!("{client} -p {port} {text}"));
+    Some(steps(&format!("To make {name} monitor {} again:", master.node.name), &commands))
+}
+
+fn has_failover(nodes: &[Observation]) -> bool {
+    nodes.iter().any(|one| one.node.in_cluster || one.node.watches.is_some())
+}
+
+/// A heading, and below it one command on each line.
+fn steps(heading: &str, commands: &[String]) -> String {
+    format!("{heading}\n    {}", commands.join("\n    "))
+}
+
+pub(super) fn remove_password(repo: &Repo, node: &Node) -> String {
+    let (client, Node { name, port, .. }) = (programs::client_name(repo), node);
+    let command = match node.watches {
+        Some(_) => "ACL SETUSER default nopass",
+        None => "CONFIG SET requirepass \"\"",
+    };
+    let heading = format!("The workbook sends no password. To remove that of {name}:");
+    steps(&heading, &[format!("{client} -p {port} --askpass {command}")])
+}
+
+/// What a restart would do to the replicas of these crashed nodes. `None` if it is harmless.
+pub(super) fn restart_warning(repo: &Repo, nodes: &[Observation], crashed: &[u16]) -> Option<String> {
+    let mut orphans = replication::orphans(nodes);
+    orphans.retain(|one| one.master_port().is_some_and(|port| crashed.contains(&port)));
+    (!orphans.is_empty()).then(|| replication::restart_warning(repo, nodes, &orphans))
 }
 
 /// How to restart the nodes that are down.
@@ -78,7 +154,7 @@ fn restarts(repo: &Repo, subject: &Subject, picture: &Picture) -> Vec<String> {
         matches!(subject, Subject::Plan(_))
             || section.as_ref().is_some_and(|section| section.has(one.node.port))
     };
-    let down = picture.observations.iter().filter(|one| matches!(one.answer, Err(Unavailable::Down)));
+    let down = picture.observations.iter().filter(|one| one.is_down());
     let (known, others): (Vec<_>, Vec<_>) = down.partition(is_known);
     let is_blocked = picture.facts.keys().any(|(_, aspect)| *aspect == Aspect::ProcessOnPort);
     let up =

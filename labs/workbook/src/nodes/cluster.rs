@@ -1,5 +1,6 @@
 //! `cargo workbook cluster up | down | status | kill | partition | heal`: nodes that outlive the command.
 
+mod restart;
 mod task;
 
 use std::fs;
@@ -18,17 +19,25 @@ use super::section::Section;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
-    advice, command, discovery, end_of_input, faults, locks, log_path, members, nodes_folder, partition,
-    ports, process, report, sentinels, storage, talk, wait_until, wait_until_ready,
+    command, discovery, end_of_input, faults, locks, log_path, members, nodes_folder, partition, ports,
+    process, report, sentinels, storage, talk, wait_until, wait_until_ready,
 };
 use crate::repo::{self, Repo};
 
 /// Runs a subcommand.
 pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
     match task {
-        Task::Up { options } => {
+        Task::Up { names, options } => {
+            ensure!(
+                names.is_empty() || options.is_none(),
+                "`up` takes either options or the names of nodes, which restart with their earlier options"
+            );
             let _lock = locks::nodes(repo)?;
-            options.as_ref().map_or_else(|| restart(repo), |options| up(repo, options))
+            match options {
+                Some(options) => up(repo, options),
+                None if names.is_empty() => restart::all(repo),
+                None => restart::named(repo, names),
+            }
         }
         Task::Down { after_input } => {
             if *after_input {
@@ -53,7 +62,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
             report::status(repo);
             Ok(())
         }
-        Task::Kill { name, then } => faults::kill(repo, name).and_then(|()| watch_or_suggest(repo, *then)),
+        Task::Kill { names, then } => faults::kill(repo, names).and_then(|()| watch_or_suggest(repo, *then)),
         Task::Partition { groups, then } => {
             faults::cut(repo, groups).and_then(|()| watch_or_suggest(repo, *then))
         }
@@ -67,25 +76,6 @@ fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<()> {
     }
     say!("  To see the effect: cargo workbook cluster status --watch\n");
     Ok(())
-}
-
-/// `up` without options. In a section, a new pair would hide the servers that the reader is working with.
-fn restart(repo: &Repo) -> Result<()> {
-    #[cfg(unix)]
-    super::scratch::restart::missing(repo)?;
-    if Plan::load(repo).is_none() {
-        if Section::load(repo).is_some() {
-            report::status(repo);
-            return Ok(());
-        }
-        ensure!(
-            discovery::exited(repo, &discovery::servers(repo)).is_empty(),
-            "a server that you have started is down, and `up` does not know its options.\n  \
-             To restart it: {}\n  To start other nodes instead: cargo workbook cluster up --shape pair",
-            advice::BY_HAND
-        );
-    }
-    up(repo, &UpOptions::default())
 }
 
 /// The saved plan, or the default one.
@@ -108,7 +98,10 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
         Section::forget_if_stopped(repo);
         forget_logs(repo, &plan.nodes());
     }
-    start_missing(repo, &plan, is_new)?;
+    let nodes = plan.nodes();
+    // A scratch server can stand in for a crashed node, but is no part of a new plan.
+    let missing = nodes.iter().filter(|node| is_new || discovery::process_of(repo, node).is_none());
+    start_nodes(repo, &plan, &Vec::from_iter(missing), is_new)?;
     report::show_plan(repo, &plan);
     if is_new { suggest(repo, &plan) } else { Ok(()) }
 }
@@ -141,31 +134,30 @@ pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
     }
 }
 
-/// Starts the nodes of the plan that are not running. Those of a new plan start without data.
-fn start_missing(repo: &Repo, plan: &Plan, is_new: bool) -> Result<()> {
+/// Starts these nodes of the plan. Those of a new plan start without data.
+fn start_nodes(repo: &Repo, plan: &Plan, missing: &[&Node], is_new: bool) -> Result<()> {
+    if missing.is_empty() {
+        return Ok(());
+    }
+    ports::require_bindable(repo, plan, missing)?;
+    if !plan.partition.is_empty() {
+        faults::reachable_nodes(repo, plan)?;
+    }
+    let programs = Programs::make(repo, missing)?;
+    if is_new {
+        storage::start_afresh(repo, missing);
+    }
+    plan.save(repo)?;
+    for node in missing {
+        start(repo, programs.of(node)?, node)?;
+    }
     let nodes = plan.nodes();
-    // A scratch server can stand in for a crashed node, but is no part of a new plan.
-    let missing =
-        Vec::from_iter(nodes.iter().filter(|node| is_new || discovery::process_of(repo, node).is_none()));
-    ports::require_bindable(repo, plan, &missing)?;
-    if !missing.is_empty() {
-        if !plan.partition.is_empty() {
-            faults::reachable_nodes(repo, plan)?;
-        }
-        let programs = Programs::make(repo, &missing)?;
-        if is_new {
-            storage::start_afresh(repo, &missing);
-        }
-        plan.save(repo)?;
-        for node in &missing {
-            start(repo, programs.of(node)?, node)?;
-        }
-        if plan.partition.is_empty() {
-            wait_for_discovery(repo, &programs, &nodes)?;
-        } else {
-            // A restarted node stays on its side of the partition.
-            partition::apply(&faults::reachable_nodes(repo, plan)?, &plan.partition)?;
-        }
+    let stays_down = |node: &Node| !missing.contains(&node) && discovery::process_of(repo, node).is_none();
+    if !plan.partition.is_empty() {
+        // A restarted node stays on its side of the partition.
+        partition::apply(&faults::reachable_nodes(repo, plan)?, &plan.partition)?;
+    } else if !nodes.iter().any(stays_down) {
+        wait_for_discovery(repo, &programs, &nodes)?;
     }
     Ok(())
 }
@@ -206,7 +198,7 @@ pub(super) fn down(repo: &Repo) -> usize {
     let had_plan = Plan::load(repo).is_some();
     let stopped = stop_all(repo, |line| say!("{line}"));
     if had_plan || stopped > 0 {
-        say!("  Deleted the nodes' data. Their logs stay until new nodes start.");
+        say!("  {}", storage::DELETED);
     }
     stopped
 }
@@ -283,18 +275,20 @@ fn wait_for_exit(repo: &Repo, node: &Node, pid: u32, pauses: u32) -> bool {
 
 /// Kills a node that the workbook has started, and returns its process ID.
 pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32> {
-    crash_process(repo, node, started(repo, node))
+    let pid = started(repo, node).with_context(|| not_running(node))?;
+    crash_process(repo, node, pid).map(|()| pid)
+}
+
+pub(super) fn not_running(node: &Node) -> String {
+    format!("{} is not running, or is not one of this workbook's processes", node.name)
 }
 
 /// Like [`crash`], for the process that the caller has found.
-pub(super) fn crash_process(repo: &Repo, node: &Node, pid: Option<u32>) -> Result<u32> {
-    let pid = pid.with_context(|| {
-        format!("{} is not running, or is not one of this workbook's processes", node.name)
-    })?;
+pub(super) fn crash_process(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     process::signal(pid, Signal::Kill)?;
     wait_for_exit(repo, node, pid, 40);
     let _ = fs::remove_file(pid_path(repo, &node.name));
-    Ok(pid)
+    Ok(())
 }
 
 pub(super) fn watchers_and_data(nodes: &[Node]) -> (Vec<Node>, Vec<Node>) {

@@ -101,6 +101,14 @@ pub(super) fn process_of(repo: &Repo, node: &Node) -> Option<u32> {
     cluster::running(repo, node).or_else(replacement)
 }
 
+/// The servers in scratch folders that have these client ports, as nodes.
+pub(super) fn nodes_on(repo: &Repo, ports: &[u16]) -> Vec<Node> {
+    // Searching all processes is slow.
+    let mut servers = if ports.is_empty() { Vec::new() } else { servers(repo) };
+    servers.retain(|server| server.port().is_some_and(|port| ports.contains(&port)));
+    servers.iter().filter_map(|server| server.node().ok()).collect()
+}
+
 pub(super) fn pid_on(servers: &[Server], port: u16) -> Option<u32> {
     servers.iter().find(|server| server.ports.contains(&port)).map(|server| server.pid)
 }

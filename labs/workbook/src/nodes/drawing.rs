@@ -207,7 +207,7 @@ impl<'s> Drawing<'s> {
 
     /// Describes the node's keys and offset, and returns whether its link to its master is up.
     fn data(&self, one: &Probe<'_>, view: &View, is_master: bool) -> (String, bool) {
-        let keys = if view.keys == 1 { "1 key".to_owned() } else { format!("{} keys", view.keys) };
+        let keys = status::count_keys(view.keys);
         let offset = one.offset().unwrap_or_default();
         if is_master {
             return (format!("{keys}, offset {offset}"), true);
@@ -264,7 +264,14 @@ impl<'s> Drawing<'s> {
 
     /// The slot bar: for every 256 or 512 slots, the last digit of their owner's port.
     fn bar(&self, columns: Option<usize>) -> Vec<String> {
-        let Some(best) = self.best else { return vec!["No node answers.".red().to_string()] };
+        let Some(best) = self.best else {
+            let has_replied =
+                |one: &Probe<'_>| matches!(one.view, Err(Unavailable::Password | Unavailable::Error(_)));
+            let is_any_running = self.probes.iter().any(has_replied);
+            let text =
+                if is_any_running { "The slots are unknown.".yellow() } else { "No node answers.".red() };
+            return vec![text.to_string()];
+        };
         let mut bar = String::new();
         let length =
             if columns.is_some_and(|columns| columns < "  Slots  ".len() + BAR) { BAR / 2 } else { BAR };

@@ -4,8 +4,8 @@ use anyhow::{Context, Result, bail, ensure};
 use terminal::say;
 
 use super::discovery::{self, Server, Subject};
-use super::observation;
-use super::picture::{Aspect, Facts};
+use super::observation::{self, Observation, Unavailable};
+use super::picture::Picture;
 use super::process::{self, Signal};
 use super::section::Section;
 use super::shape::{Node, Plan};
@@ -13,34 +13,76 @@ use super::{READY_TRIES, advice, cluster, overview, partition, ports, report, ta
 use crate::repo::Repo;
 
 /// The roles by which a node can be selected.
-const ROLES: [&str; 2] = ["master", "replica"];
+pub(super) const ROLES: [&str; 2] = ["master", "replica"];
 
-/// Crashes one of the nodes or servers that `status` shows.
-pub(super) fn kill(repo: &Repo, name: &str) -> Result<()> {
-    match Subject::find(repo) {
-        Subject::Plan(plan) => match find(repo, &plan, name) {
-            Ok(node) => kill_node(repo, &node),
-            Err(error) => {
-                let servers = discovery::servers(repo);
-                kill_server(repo, servers.iter().find(|server| server.name() == name).ok_or(error)?)
-            }
-        },
+/// A running node or server that `kill` has selected.
+struct Victim {
+    name: String,
+    pid: u32,
+    port: Option<u16>,
+    /// `None` for a server in a scratch folder.
+    node: Option<Node>,
+}
+
+/// Crashes some of the nodes or servers that `status` shows. All are selected first, so that a wrong name
+/// kills none, and a role means the same before and after the first crash.
+pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
+    let subject = Subject::find(repo);
+    let mut victims: Vec<Victim> = Vec::new();
+    for name in names {
+        let victim = select(repo, &subject, name)?;
+        if victims.iter().all(|other| other.pid != victim.pid) {
+            victims.push(victim);
+        }
+    }
+    for victim in &victims {
+        match &victim.node {
+            Some(node) => kill_node(repo, node, victim.pid)?,
+            None => kill_server(repo, victim)?,
+        }
+    }
+    let picture = match &subject {
+        Subject::Plan(plan) if plan.shape.is_durable() => return Ok(()),
+        Subject::Plan(plan) => overview::state(repo, plan),
+        _ => discovery::picture(repo, &discovery::servers(repo)),
+    };
+    let ports = Vec::from_iter(victims.iter().filter_map(|victim| victim.port));
+    if let Some(warning) = advice::restart_warning(repo, &picture.observations, &ports) {
+        Picture { headline: vec![warning], ..Picture::default() }.print();
+    }
+    Ok(())
+}
+
+fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
+    let server = |servers: &[Server], name: &str| {
+        let server = servers.iter().find(|server| server.name() == name)?;
+        Some(Victim { name: server.name(), pid: server.pid, port: server.port(), node: None })
+    };
+    match subject {
+        Subject::Plan(plan) => {
+            let name = resolve_role(repo, plan, name)?;
+            let node = match plan.find(&name) {
+                Ok(node) => node,
+                Err(error) => return server(&discovery::servers(repo), &name).ok_or(error),
+            };
+            let pid = discovery::process_of(repo, &node).with_context(|| cluster::not_running(&node))?;
+            Ok(Victim { name: node.name.clone(), pid, port: Some(node.port), node: Some(node) })
+        }
         Subject::Scratch(servers) => {
             let port = match ROLES.contains(&name) {
-                true => first_with_role(&discovery::picture(repo, &servers).facts, name)?,
+                true => first_with_role(&discovery::picture(repo, servers).observations, name)?,
                 false => name.to_owned(),
             };
-            let server = servers.iter().find(|server| server.name() == port).with_context(|| {
+            server(servers, &port).with_context(|| {
                 format!("no server \"{name}\" is running. To see the servers: cargo workbook cluster status")
-            })?;
-            kill_server(repo, server)
+            })
         }
         Subject::Nothing => bail!("cannot kill {name}.\n  {}", report::without_servers(repo).join("\n  ")),
     }
 }
 
-fn kill_node(repo: &Repo, node: &Node) -> Result<()> {
-    let pid = cluster::crash_process(repo, node, discovery::process_of(repo, node))?;
+fn kill_node(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
+    cluster::crash_process(repo, node, pid)?;
     say!("  {} (process {pid}) has crashed. To restart it: {}", node.name, advice::UP);
     // A process that has just exited may hold its sockets a moment longer.
     if !wait_until(ports::RELEASE_POLLS, || !ports::accepts(node.port)) {
@@ -49,47 +91,50 @@ fn kill_node(repo: &Repo, node: &Node) -> Result<()> {
     Ok(())
 }
 
-fn kill_server(repo: &Repo, server: &Server) -> Result<()> {
-    process::signal(server.pid, Signal::Kill)?;
-    wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != server.pid));
-    let is_known = Section::load(repo).zip(server.port()).is_some_and(|(section, port)| section.has(port));
+fn kill_server(repo: &Repo, Victim { name, pid, port, .. }: &Victim) -> Result<()> {
+    process::signal(*pid, Signal::Kill)?;
+    wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
+    let is_known = Section::load(repo).zip(*port).is_some_and(|(section, port)| section.has(port));
     let how = if is_known { advice::UP } else { advice::BY_HAND };
-    say!("  {} (process {}) has crashed. To restart it: {how}", server.name(), server.pid);
+    say!("  {name} (process {pid}) has crashed. To restart it: {how}");
     Ok(())
 }
 
-/// Like [`Plan::find`], but `master` and `replica` select by the current role if no node has that name. If
+/// Replaces `master` or `replica` with the name of a node that has this role, unless a node has that name. If
 /// one has the name but has lost the role, this says so.
-fn find(repo: &Repo, plan: &Plan, name: &str) -> Result<Node> {
+fn resolve_role(repo: &Repo, plan: &Plan, name: &str) -> Result<String> {
     if !ROLES.contains(&name) {
-        return plan.find(name);
+        return Ok(name.to_owned());
     }
-    let facts = overview::state(repo, plan).facts;
-    let holder = first_with_role(&facts, name);
-    if plan.nodes().iter().all(|node| node.name != name) {
-        return plan.find(&holder?);
-    }
-    if let Some(role) = facts.get(&(name.to_owned(), Aspect::Role)).filter(|role| !role.starts_with(name)) {
+    let nodes = overview::state(repo, plan).observations;
+    let holder = first_with_role(&nodes, name);
+    let Some(named) = nodes.iter().find(|one| one.node.name == name) else { return holder };
+    if let Some(role) = role(named).filter(|role| *role != name) {
         say!("  This selects the node named \"{name}\", which is now a {role}.");
     }
     if let Some(holder) = holder.ok().filter(|holder| holder != name) {
         say!("  To select the current {name}, use its name: {holder}");
     }
-    plan.find(name)
+    Ok(name.to_owned())
 }
 
-/// The name of the first node that has this role now.
-fn first_with_role(facts: &Facts, role: &str) -> Result<String> {
-    let found = facts.iter().find(|((_, aspect), text)| *aspect == Aspect::Role && text.starts_with(role));
-    found.map(|((name, _), _)| name.clone()).with_context(|| {
-        format!("no node answers as a {role}. To see the roles: cargo workbook cluster status")
+/// One of [`ROLES`], if this is a data node that answers.
+fn role(one: &Observation) -> Option<&'static str> {
+    one.role().map(|_| if one.is_master() { "master" } else { "replica" })
+}
+
+/// The name of the node with the lowest port that has this role now.
+fn first_with_role(nodes: &[Observation], wanted: &str) -> Result<String> {
+    let holders = nodes.iter().filter(|one| role(one) == Some(wanted));
+    holders.min_by_key(|one| one.node.port).map(|one| one.node.name.clone()).with_context(|| {
+        format!("no node answers as a {wanted}. To see the roles: cargo workbook cluster status")
     })
 }
 
 /// Cuts the links between these groups of nodes.
 pub(super) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
     let mut plan = saved_plan(repo)?;
-    plan.partition = partition::sides(&plan, groups, |name| find(repo, &plan, name))?;
+    plan.partition = partition::sides(&plan, groups, |name| plan.find(&resolve_role(repo, &plan, name)?))?;
     for node in plan.nodes() {
         ensure!(
             cluster::started(repo, &node) == discovery::process_of(repo, &node),
@@ -128,13 +173,13 @@ pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
     if let Some(resume) = advice::resume(ours().map(|(pid, node)| (node.name.as_str(), *pid))) {
         bail!("{UNCHANGED}\n  {resume}\n  Then repeat this command.");
     }
-    for (pid, Node { name, port, .. }) in ours() {
+    for (pid, node @ Node { name, port, .. }) in ours() {
         if let Err(reason) = observation::ask(Some(*pid), || talk::request(*port, &["PING"])?.into_text()) {
-            bail!(
-                "{UNCHANGED}\n  {name} {}. To continue without it: cargo workbook cluster kill {name}\n  \
-                 Then repeat this command.",
-                reason.label()
-            );
+            let remedy = match reason {
+                Unavailable::Password => advice::remove_password(repo, node).replace('\n', "\n  "),
+                _ => format!("To continue without it: cargo workbook cluster kill {name}"),
+            };
+            bail!("{UNCHANGED}\n  {name} {}. {remedy}\n  Then repeat this command.", reason.label());
         }
     }
     Ok(nodes.into_iter().map(|(_, node)| node).collect())

@@ -2,8 +2,10 @@
 
 use anyhow::{Context, Result, bail};
 
+use super::observation::Observation;
 use super::programs::Programs;
 use super::shape::Node;
+use super::talk::ErrorReply;
 use super::{READY_TRIES, log_path, log_tail, talk, wait_until};
 use crate::repo::Repo;
 
@@ -38,7 +40,11 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
     }
     let is_ready = |node: &Node| {
         let linked = |row: &Row| row.trouble() != Some(NO_LINK);
-        View::of(node.port).is_some_and(|view| view.serves && view.rows.iter().all(linked))
+        match View::ask(node.port) {
+            Ok(view) => view.serves && view.rows.iter().all(linked),
+            // A node that is loading its AOF will answer soon, but one with a password will not.
+            Err(error) => error.downcast_ref().map(ErrorReply::code) == Some("NOAUTH"),
+        }
     };
     wait_until(READY_TRIES, || nodes.iter().all(is_ready));
     Ok(())
@@ -101,6 +107,11 @@ impl View {
         })
     }
 
+    /// The members that are not among these nodes, such as those that the reader has added.
+    pub(super) fn other_members(&self, nodes: &[Observation]) -> Vec<&Row> {
+        self.rows.iter().filter(|row| nodes.iter().all(|one| one.node.port != row.port)).collect()
+    }
+
     /// The member's own row.
     pub(super) fn own(&self) -> Option<&Row> {
         self.rows.iter().find(|row| row.has("myself"))
@@ -143,6 +154,11 @@ impl Row {
             false => None,
         }
     }
+}
+
+/// The view with the greatest epoch, and among those the one with the most members.
+pub(super) fn newest<'a>(views: impl Iterator<Item = &'a View>) -> Option<&'a View> {
+    views.max_by_key(|view| (view.current_epoch, view.rows.len()))
 }
 
 pub(super) fn slots<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Vec<u16> {

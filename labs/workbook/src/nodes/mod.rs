@@ -114,6 +114,8 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
             }
             // The node itself is running. Stop waiting for its master, which may be down.
             Ok(_) if attempt > 2 * READY_TRIES / 3 => return Ok(()),
+            // The node is running, but does not tell us more, for example because it requires a password.
+            Err(error) if talk::is_error_reply(&error) => return Ok(()),
             Ok(_) | Err(_) => pause(),
         }
     }

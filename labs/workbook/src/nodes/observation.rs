@@ -60,12 +60,53 @@ impl Observation {
         if let Ok(Answer::Member(view)) = &self.answer { Some(view) } else { None }
     }
 
-    /// The role in the node's `INFO`: `master` or `slave`.
-    pub(super) fn role(&self) -> Option<&str> {
+    /// A data node's `INFO`, which has at least the section on replication.
+    fn info(&self) -> Option<&str> {
         match self.answer.as_ref().ok()? {
-            Answer::Data(info) | Answer::Member(View { replication: info, .. }) => talk::field(info, "role"),
+            Answer::Data(info) | Answer::Member(View { replication: info, .. }) => Some(info),
             Answer::Sentinel(_) => None,
         }
+    }
+
+    pub(super) fn field(&self, name: &str) -> Option<&str> {
+        talk::field(self.info()?, name)
+    }
+
+    pub(super) fn number(&self, name: &str) -> Option<u64> {
+        self.field(name)?.parse().ok()
+    }
+
+    /// The role in the node's `INFO`: `master` or `slave`.
+    pub(super) fn role(&self) -> Option<&str> {
+        self.field("role")
+    }
+
+    pub(super) fn master_port(&self) -> Option<u16> {
+        self.field("master_port")?.parse().ok()
+    }
+
+    /// Whether this is a replica that is connected to its master.
+    pub(super) fn is_linked(&self) -> bool {
+        self.field("master_link_status") == Some("up")
+    }
+
+    pub(super) fn offset(&self) -> Option<u64> {
+        self.number("master_repl_offset")
+    }
+
+    pub(super) fn keys(&self) -> Option<u64> {
+        self.view().map(|view| view.keys).or_else(|| self.info().map(talk::keys))
+    }
+
+    /// The ports of the node's master, replicas and fellow members, or that of a sentinel's master.
+    pub(super) fn peers(&self) -> impl Iterator<Item = u16> {
+        let members = self.view().into_iter().flat_map(|view| &view.rows).map(|row| row.port);
+        let master = self.master_port().or(self.configuration().map(|(_, port)| port));
+        members.chain(master).chain(talk::replicas(self.info().unwrap_or_default()))
+    }
+
+    pub(super) fn is_down(&self) -> bool {
+        matches!(self.answer, Err(Unavailable::Down))
     }
 
     pub(super) fn is_master(&self) -> bool {

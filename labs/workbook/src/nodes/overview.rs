@@ -1,14 +1,26 @@
 //! Combines what the data nodes, sentinels and cluster members of a plan report into one picture.
 
 use super::cluster::{running, watchers_and_data};
+use super::observation::Observation;
 use super::picture::{Aspect, DOWN, Facts, Picture};
 use super::shape::{Node, Plan};
-use super::{credit, discovery, drawing, partition, ports, sentinels, status};
+use super::{credit, discovery, drawing, partition, ports, sentinels, status, storage};
 use crate::repo::Repo;
 
-/// The nodes and their replication topology.
+/// The nodes and their replication topology, with the servers in scratch folders that have joined them.
 pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
-    probe(&plan.nodes(), |node| discovery::process_of(repo, node))
+    let configured = |node: Node| Node { replica_of: storage::configured_master(repo, &node), ..node };
+    let mut nodes = Vec::from_iter(plan.nodes().into_iter().map(configured));
+    loop {
+        let picture = probe(&nodes, |node| discovery::process_of(repo, node));
+        let peers = picture.observations.iter().flat_map(Observation::peers);
+        let unknown = Vec::from_iter(peers.filter(|port| nodes.iter().all(|node| node.port != *port)));
+        let joined = discovery::nodes_on(repo, &unknown);
+        if joined.is_empty() {
+            return picture;
+        }
+        nodes.extend(joined);
+    }
 }
 
 /// Draws cluster members, other data nodes and sentinels. `running` returns a node's process ID.

@@ -112,13 +112,17 @@ impl Picture {
         self.around(self.rows.iter().zip(&heads).map(shorten).collect(), Some(columns))
     }
 
-    /// Puts the headline above the lines of the rows and the notes below them, and wraps all.
+    /// Puts the headline above the lines of the rows and the notes below them, and wraps all but commands.
     fn around(&self, rows: Vec<String>, columns: Option<usize>) -> Vec<String> {
         let indented = |text: &String| format!("  {}", text.replace('\n', "\n  "));
         let gap = (!self.headline.is_empty()).then(String::new);
-        let lines =
-            self.headline.iter().map(indented).chain(gap).chain(rows).chain(self.notes.iter().map(indented));
-        terminal::fit(&Vec::from_iter(lines).join("\n"), columns).split('\n').map(str::to_string).collect()
+        let fit = |line: &str| terminal::fit(line, columns);
+        let headline = self.headline.iter().flat_map(|text| text.split('\n')).map(|line| {
+            // An indented line is a command, and a line break in it would be pasted too.
+            if line.starts_with(' ') { format!("  {line}") } else { fit(&format!("  {line}")) }
+        });
+        let body = rows.into_iter().chain(self.notes.iter().map(indented)).map(|text| fit(&text));
+        Vec::from_iter(headline.chain(gap).chain(body)).join("\n").split('\n').map(str::to_string).collect()
     }
 
     /// The part of each row that precedes its details.

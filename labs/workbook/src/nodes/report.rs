@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::discovery::{self, Server, Subject};
-use super::observation::{Observation, Unavailable};
+use super::observation::Observation;
 use super::picture::Picture;
 use super::shape::Plan;
 use super::{
@@ -27,7 +27,7 @@ pub(super) fn show_plan(repo: &Repo, plan: &Plan) {
 fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
     let picture = picture(repo, subject, true);
     let nodes = &picture.observations;
-    let suggests_up = nodes.iter().any(|one| matches!(one.answer, Err(Unavailable::Down)));
+    let suggests_up = nodes.iter().any(Observation::is_down);
     let footer = match subject {
         Subject::Plan(plan) if is_after_up || suggests_up => {
             storage::warning(plan) + &plan_footer(repo, nodes)
@@ -183,6 +183,14 @@ mod tests {
             answers.map(|(number, answer)| Observation { node: nodes[number].clone(), answer: Ok(answer) });
         let text = plan_footer(&Repo::find().unwrap(), &nodes);
         assert!(text.contains("-p 7004 SENTINEL") && text.contains("-p 7001\n"), "{text}");
+    }
+
+    #[test]
+    fn a_long_command_stays_on_one_line() {
+        let command = "target/bin/ha-cli -p 7003 SENTINEL SET mymaster down-after-milliseconds 3000";
+        let picture =
+            Picture { headline: vec![format!("To repair it:\n    {command}")], ..Picture::default() };
+        assert!(layout(picture, "", Some(60), Some(24)).contains(command));
     }
 
     #[test]

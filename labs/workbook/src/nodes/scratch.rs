@@ -18,7 +18,7 @@ use sessions::Group;
 use terminal::say;
 
 use super::shape::{Node, Plan, Shape};
-use super::{cluster, discovery, locks, ports, process, programs, report, shell};
+use super::{cluster, discovery, locks, ports, process, programs, report, shell, storage};
 use crate::repo::Repo;
 
 /// The name of a scratch folder in `target`, without its number.
@@ -130,10 +130,12 @@ fn search_path(repo: &Repo) -> Result<PathBuf> {
 
 fn stop_nodes(repo: &Repo) {
     match (Plan::load(repo), cluster::stop_all(repo, |_| ())) {
-        (_, 0) => {}
+        (None, 0) => return,
+        (Some(_), 0) => {}
         (Some(plan), _) => say!("  Stopped a {}. To start it again: {}", plan.shape.label(), plan.command()),
         (None, _) => say!("  Stopped the workbook's earlier nodes."),
     }
+    say!("  {}", storage::DELETED);
 }
 
 /// The first scratch folder that is empty or new.

@@ -43,11 +43,23 @@ pub(super) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<
     Ok(file)
 }
 
+/// The commands that give a running sentinel the same settings as [`prepare`].
+pub(super) fn monitor_commands(master: u16) -> [String; 3] {
+    [
+        format!("SENTINEL MONITOR {WATCHED} 127.0.0.1 {master} {QUORUM}"),
+        format!("SENTINEL SET {WATCHED} down-after-milliseconds {DOWN_AFTER}"),
+        format!("SENTINEL SET {WATCHED} failover-timeout {FAILOVER_TIMEOUT}"),
+    ]
+}
+
 /// Waits, up to a timeout, until each sentinel knows the others and the replicas. Discovery takes a few
 /// seconds.
 pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
     let knows_all = |node: &Node| {
-        let fields = talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}")).unwrap_or_default();
+        let fields = match talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}")) {
+            Ok(fields) => fields,
+            Err(error) => return talk::is_error_reply(&error),
+        };
         let count = |name: &str| talk::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
         count("num-other-sentinels") >= Some(sentinels.len() - 1) && count("num-slaves") >= Some(replicas)
     };

@@ -32,6 +32,14 @@ impl Probe<'_> {
         }
     }
 
+    /// The port of the node below which this one is drawn. The configuration of a node that does not answer
+    /// is out of date if it names one of that node's own replicas.
+    fn parent(&self, probes: &[Probe<'_>]) -> Option<u16> {
+        let above = |port: &u16| probes.iter().find(|other| other.node.port == *port)?.master();
+        let mut ancestors = iter::successors(self.master(), above).take(probes.len());
+        self.master().filter(|_| self.info.is_ok() || !ancestors.any(|port| port == self.node.port))
+    }
+
     fn offset(&self) -> Option<u64> {
         self.field("slave_repl_offset").or_else(|| self.field("master_repl_offset"))?.parse().ok()
     }
@@ -39,7 +47,8 @@ impl Probe<'_> {
 
 /// One row for each node, below its master. `running` returns a node's process ID.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
-    let info = |node: &Node| Ok(talk::ask_all(node.port, ["INFO replication", "INFO stats"])?.concat());
+    const QUESTIONS: [&str; 3] = ["INFO replication", "INFO stats", "INFO keyspace"];
+    let info = |node: &Node| Ok(talk::ask_all(node.port, QUESTIONS)?.concat());
     let probe = |node| {
         let pid = running(node);
         Probe { node, pid, info: observation::ask(pid, || info(node)) }
@@ -118,7 +127,7 @@ fn facts(probes: &[Probe<'_>]) -> Facts {
 fn tree(probes: &[Probe<'_>]) -> Vec<Row> {
     let ports: BTreeSet<u16> = probes.iter().map(|one| one.node.port).collect();
     let mut drawing = Drawing { probes, drawn: BTreeSet::new(), rows: Vec::new() };
-    for one in probes.iter().filter(|one| one.master().is_none_or(|master| !ports.contains(&master))) {
+    for one in probes.iter().filter(|one| one.parent(probes).is_none_or(|master| !ports.contains(&master))) {
         drawing.add(one, one.offset(), "", "");
     }
     // The remaining nodes are in a replication cycle.
@@ -143,9 +152,18 @@ impl Drawing<'_> {
         }
         let master =
             one.master().and_then(|master| self.probes.iter().find(|other| other.node.port == master));
-        self.rows.push(row(branch, one.node, one.pid, describe(one, master, top)));
+        let mut phrases = describe(one, master, top);
+        phrases.extend(one.info.iter().map(|info| count_keys(talk::keys(info))));
+        let mut row = row(branch, one.node, one.pid, phrases);
+        // In a short terminal, only the role and a broken link to a running master precede the keys.
+        if one.info.is_ok() {
+            let is_cut_off = one.field("master_link_status").is_some_and(|link| link != "up")
+                && master.is_none_or(|master| master.info.is_ok());
+            row.brief[1 + usize::from(is_cut_off)..].rotate_right(1);
+        }
+        self.rows.push(row);
         let children: Vec<&Probe<'_>> =
-            self.probes.iter().filter(|other| other.master() == Some(port)).collect();
+            self.probes.iter().filter(|other| other.parent(self.probes) == Some(port)).collect();
         for (index, child) in children.iter().enumerate() {
             let last = index + 1 == children.len();
             let (branch, deeper) = if last { ("└─ ", "   ") } else { ("├─ ", "│  ") };
@@ -160,6 +178,10 @@ pub(super) fn row(branch: &str, node: &Node, pid: Option<u32>, brief: Vec<String
     let details = vec![brief.join(", ") + &process];
     let summary = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
     Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details, brief }
+}
+
+pub(super) fn count_keys(keys: u64) -> String {
+    if keys == 1 { "1 key".to_owned() } else { format!("{keys} keys") }
 }
 
 /// How a replica's offset relates to its master's.
@@ -223,7 +245,8 @@ mod tests {
     #[test]
     fn replicas_are_drawn_below_their_current_master() {
         let master = "role:master\r\nconnected_slaves:2\r\nmaster_repl_offset:100\r\n\
-                      slave0:ip=127.0.0.1,port=7001,state=online,offset=90,lag=1\r\n";
+                      slave0:ip=127.0.0.1,port=7001,state=online,offset=90,lag=1\r\n\
+                      db0:keys=2,expires=0\r\ndb7:keys=10,expires=1\r\n";
         let infos = [
             Some(master.into()),
             replica(7000, 90),
@@ -232,27 +255,28 @@ mod tests {
             replica(7002, 40),
         ];
         let in_a_pipe = "
-  master           127.0.0.1:7000  ha-server     master, 2 replicas, offset 100  (process 1)
-  ├─ replica-1     127.0.0.1:7001  ha-server     replica of master, link up, offset 90, 10 bytes behind, lag 1 s  (process 1)
-  │  └─ replica-3  127.0.0.1:7003  ha-server     replica of replica-1, link up, offset 90, 10 bytes behind  (process 1)
-  └─ replica-2     127.0.0.1:7002  ha-server     replica of master, link up, offset 100, in sync  (process 1)
-     └─ replica-4  127.0.0.1:7004  ha-server     replica of replica-2, link up, offset 40, 60 bytes behind  (process 1)";
+  master           127.0.0.1:7000  ha-server     master, 2 replicas, offset 100, 12 keys  (process 1)
+  ├─ replica-1     127.0.0.1:7001  ha-server     replica of master, link up, offset 90, 10 bytes behind, lag 1 s, 0 keys  (process 1)
+  │  └─ replica-3  127.0.0.1:7003  ha-server     replica of replica-1, link up, offset 90, 10 bytes behind, 0 keys  (process 1)
+  └─ replica-2     127.0.0.1:7002  ha-server     replica of master, link up, offset 100, in sync, 0 keys  (process 1)
+     └─ replica-4  127.0.0.1:7004  ha-server     replica of replica-2, link up, offset 40, 60 bytes behind, 0 keys  (process 1)";
         let in_60_columns = "
   master           127.0.0.1:7000  ha-server
-  │       master, 2 replicas, offset 100  (process 1)
+  │       master, 2 replicas, offset 100, 12 keys
+  │       (process 1)
   ├─ replica-1     127.0.0.1:7001  ha-server
   │  │    replica of master, link up, offset 90,
-  │  │    10 bytes behind, lag 1 s  (process 1)
+  │  │    10 bytes behind, lag 1 s, 0 keys  (process 1)
   │  └─ replica-3  127.0.0.1:7003  ha-server
   │       replica of replica-1, link up, offset 90,
-  │       10 bytes behind  (process 1)
+  │       10 bytes behind, 0 keys  (process 1)
   └─ replica-2     127.0.0.1:7002  ha-server
-     │    replica of master, link up, offset 100, in sync
-     │    (process 1)
+     │    replica of master, link up, offset 100, in sync,
+     │    0 keys  (process 1)
      └─ replica-4  127.0.0.1:7004  ha-server
           replica of replica-2, link up, offset 40,
-          60 bytes behind  (process 1)";
-        for (columns, expected) in [(None, in_a_pipe), (Some(130), in_a_pipe), (Some(60), in_60_columns)] {
+          60 bytes behind, 0 keys  (process 1)";
+        for (columns, expected) in [(None, in_a_pipe), (Some(140), in_a_pipe), (Some(60), in_60_columns)] {
             assert_eq!(drawn(infos.clone(), columns), expected[1..]);
         }
     }
@@ -262,6 +286,26 @@ mod tests {
         let master = "role:master\r\nmaster_repl_offset:100\r\n";
         let text = drawn([Some(master.into()), replica(7000, 130), None, None, None], None);
         assert!(text.contains("offset 130, 30 bytes ahead"), "{text}");
+    }
+
+    #[test]
+    fn a_master_that_does_not_answer_is_not_drawn_below_its_replica() {
+        let text = drawn([replica(7001, 1), None, replica(7000, 1), None, None], None);
+        assert!(text.starts_with("  replica-1 ") && text.contains("├─ master "), "{text}");
+    }
+
+    #[test]
+    fn a_short_terminal_shows_the_keys_of_a_replica_whose_master_is_down() {
+        colored::control::set_override(false);
+        let nodes = Plan { shape: Shape::Star, ..Plan::default() }.nodes();
+        let info = "role:slave\nmaster_port:7000\nmaster_link_status:down\ndb0:keys=100,expires=0";
+        let probes = [(0, Err(Unavailable::Down)), (1, Ok(info.into()))].map(|(number, info)| Probe {
+            node: &nodes[number],
+            pid: None,
+            info,
+        });
+        let lines = Picture { rows: tree(&probes), ..Picture::default() }.compact_lines(80);
+        assert!(lines[1].ends_with("replica of master, 100 keys"), "{lines:#?}");
     }
 
     #[test]

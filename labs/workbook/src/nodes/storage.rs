@@ -13,6 +13,11 @@ use crate::repo::Repo;
 /// A durable node's configuration, in its directory.
 const CONFIG_FILE: &str = "redis.conf";
 
+/// A node's snapshot, in its directory.
+const SNAPSHOT_FILE: &str = "dump.rdb";
+
+pub(super) const DELETED: &str = "Deleted the nodes' data. Their logs stay until new nodes start.";
+
 /// The section that explains how a master's restart can empty its replicas.
 const EMPTY_RESTART_SECTION: &str = "ch01-one-replica.html#what-a-replica-does-not-give-you";
 
@@ -34,10 +39,24 @@ pub(super) fn configure(command: &mut Command, directory: &Path, node: &Node) ->
     Ok(())
 }
 
+/// The port of the master with which this node restarts. A failover changes it in a durable node's file.
+pub(super) fn configured_master(repo: &Repo, node: &Node) -> Option<u16> {
+    let Ok(text) = fs::read_to_string(nodes_folder(repo).join(&node.name).join(CONFIG_FILE)) else {
+        return node.replica_of;
+    };
+    text.lines().rev().find_map(|line| line.strip_prefix("replicaof "))?.rsplit(' ').next()?.parse().ok()
+}
+
+/// Whether `up` restarts this node as a master without keys. That is unknown for a section's server.
+pub(super) fn restarts_as_empty_master(repo: &Repo, node: &Node) -> bool {
+    let has_snapshot = nodes_folder(repo).join(&node.name).join(SNAPSHOT_FILE).exists();
+    node.process_name.is_none() && node.replica_of.is_none() && !node.is_durable && !has_snapshot
+}
+
 /// Deletes a node's persistent files, so that it next starts without the old configuration and keys.
 pub(super) fn delete(repo: &Repo, node: &Node) {
     let directory = nodes_folder(repo).join(&node.name);
-    for file in [CONFIG_FILE, sentinels::FILE, "nodes.conf", "dump.rdb"] {
+    for file in [CONFIG_FILE, sentinels::FILE, "nodes.conf", SNAPSHOT_FILE] {
         let _ = fs::remove_file(directory.join(file));
     }
     let _ = fs::remove_dir_all(directory.join("appendonlydir"));

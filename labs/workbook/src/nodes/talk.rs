@@ -65,6 +65,11 @@ fn send_with_timeout(port: u16, command: &str, timeout: Duration) -> Result<BufR
     Ok(BufReader::new(stream))
 }
 
+/// Whether the node has answered with an error, which shows that it is running.
+pub(super) fn is_error_reply(error: &anyhow::Error) -> bool {
+    error.is::<ErrorReply>()
+}
+
 /// Looks up a value in a flat list of names and values.
 pub(super) fn value<'a>(list: &'a [String], name: &str) -> Option<&'a str> {
     list.chunks(2).find(|pair| pair[0] == name)?.get(1).map(String::as_str)
@@ -72,6 +77,18 @@ pub(super) fn value<'a>(list: &'a [String], name: &str) -> Option<&'a str> {
 
 pub(super) fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.trim_end().strip_prefix(name)?.strip_prefix(':'))
+}
+
+/// The number of keys in all databases, from `INFO keyspace`.
+pub(super) fn keys(info: &str) -> u64 {
+    let count = |line: &str| line.split_once(":keys=")?.1.split(',').next()?.parse::<u64>().ok();
+    info.lines().filter(|line| line.starts_with("db")).filter_map(count).sum()
+}
+
+/// The ports of the connected replicas, from their master's `INFO`.
+pub(super) fn replicas(info: &str) -> impl Iterator<Item = u16> {
+    let port = |line: &str| line.split_once(",port=")?.1.split(',').next()?.parse().ok();
+    info.lines().filter(|line| line.starts_with("slave")).filter_map(port)
 }
 
 /// The seconds since the last acknowledgement of the replica on this port, from its master's `INFO`.

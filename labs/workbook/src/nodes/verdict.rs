@@ -8,7 +8,7 @@ use std::fmt;
 
 use colored::Colorize;
 
-use super::members::{Row, SLOTS, slots};
+use super::members::{self, Row, SLOTS, slots};
 use super::observation::{Answer, Observation, Unavailable, clause, names};
 use super::talk;
 
@@ -101,7 +101,7 @@ pub(super) fn judge(nodes: &[Observation], refusals: &[Refusal], one_deployment:
 }
 
 /// Damage to a cluster that neither a restart nor a failover repairs.
-pub(super) fn damage(nodes: &[Observation]) -> Option<String> {
+fn damage(nodes: &[Observation]) -> Option<String> {
     let alone =
         Vec::from_iter(nodes.iter().filter(|one| one.view().is_some_and(|view| view.rows.len() == 1)));
     if !alone.is_empty() {
@@ -133,15 +133,23 @@ impl Judge<'_> {
     fn cluster(&self) -> (Writes, String) {
         let served =
             slots(self.select(|one| self.is_writable(one)).iter().filter_map(|one| one.view()?.own()));
-        let distinct = BTreeSet::from_iter(&served).len();
-        if self.one_deployment && distinct < served.len() {
+        let mut covered = BTreeSet::from_iter(served.iter().copied());
+        if self.one_deployment && covered.len() < served.len() {
             return (Writes::SplitBrain, "several masters accept writes for the same slots".into());
         }
+        // We do not ask a member that the reader has started elsewhere, so the other members' view counts.
+        let newest = members::newest(self.nodes.iter().filter_map(Observation::view));
+        let mut added = newest.map(|view| view.other_members(self.nodes)).unwrap_or_default();
+        added.retain(|row| !row.slots.is_empty());
+        let (healthy, troubled): (Vec<&Row>, Vec<&Row>) =
+            added.iter().partition(|row| row.trouble().is_none());
+        if newest.is_some_and(|view| view.serves) {
+            covered.extend(slots(healthy));
+        }
+        let distinct = covered.len();
         if distinct == usize::from(SLOTS) {
             return (Writes::Accepted, "for all slots".into());
         }
-        let newest = self.nodes.iter().filter_map(Observation::view);
-        let newest = newest.max_by_key(|view| (view.current_epoch, view.rows.len()));
         let owners = self.select(|one| {
             let is_its_row = |row: &Row| row.port == one.node.port && !row.slots.is_empty();
             one.node.in_cluster && newest.is_none_or(|view| view.rows.iter().any(is_its_row))
@@ -149,12 +157,13 @@ impl Judge<'_> {
         let among_owners = |is_wanted: fn(&Observation) -> bool| {
             Vec::from_iter(owners.iter().copied().filter(|one| is_wanted(one)))
         };
-        let lost = among_owners(Observation::is_unreachable);
+        let lost = among_owners(Observation::is_unreachable).into_iter().map(|one| one.node.name.clone());
+        let lost = Vec::from_iter(lost.chain(troubled.iter().map(|row| format!("port {}", row.port))));
         let stopped = among_owners(|one| one.view().is_some_and(|view| !view.serves));
-        let reason = if !lost.is_empty() && 2 * lost.len() >= owners.len() {
-            format!("without {}, the masters lack a majority for a failover", names(&lost))
+        let reason = if !lost.is_empty() && 2 * lost.len() >= owners.len() + added.len() {
+            format!("without {}, the masters lack a majority for a failover", lost.join(", "))
         } else if !lost.is_empty() {
-            format!("no replica has taken over the slots of {}", names(&lost))
+            format!("no replica has taken over the slots of {}", lost.join(", "))
         } else if let Some(refusal) = self.refusals.first() {
             refusal.reason.clone()
         } else if let Some(damage) = damage(self.nodes) {
@@ -175,6 +184,7 @@ impl Judge<'_> {
             (0, Some(refusal)) => (Writes::Refused, refusal.reason.clone()),
             (0, None) => self
                 .behind_password()
+                .or_else(|| self.other_master())
                 .unwrap_or_else(|| (Writes::Refused, format!("no master answers{}", self.failover()))),
             (2.., _) if self.one_deployment => {
                 (Writes::SplitBrain, format!("{} each accept writes", names(&masters)))
@@ -192,6 +202,16 @@ impl Judge<'_> {
             self.select(|one| one.node.watches.is_none() && matches!(one.answer, Err(Unavailable::Password)));
         let reason = format!("{} a password", clause(&locked, "requires", "require"));
         (!locked.is_empty()).then_some((Writes::Unknown, reason))
+    }
+
+    /// A node may be connected to a master that the reader has started elsewhere.
+    fn other_master(&self) -> Option<(Writes, String)> {
+        self.nodes.iter().filter(|one| one.is_linked()).find_map(|one| {
+            let port =
+                one.master_port().filter(|port| self.nodes.iter().all(|other| other.node.port != *port))?;
+            let (name, host) = (&one.node.name, one.field("master_host")?);
+            Some((Writes::Unknown, format!("{name} follows {host}:{port}, which is none of these nodes")))
+        })
     }
 
     /// Why the sentinels have not replaced the master. Empty if there are none.

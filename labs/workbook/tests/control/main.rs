@@ -10,6 +10,7 @@ mod cluster;
 mod discovery;
 mod drill;
 mod ports;
+mod repairs;
 mod restarts;
 mod scratch;
 mod sections;

@@ -86,3 +86,41 @@ fn a_new_plan_does_not_inherit_the_files_of_crashed_nodes() {
         cargo workbook cluster up --shape pair --port 7100; echo "master: $(count 7100 old)""#;
     expect(script, &["Deleted the data of the earlier pair", "master: 0"]);
 }
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn kill_and_up_act_on_the_named_nodes_and_on_none_if_a_name_is_wrong() {
+    let script = r#"
+        running() { echo "running:" $(for port in {7000..7004}; do ha-cli -p $port ECHO $port 2> /dev/null; done).; }
+        cargo workbook cluster up master || cargo workbook cluster up --shape star
+        cargo workbook cluster kill 1 nobody || running
+        cargo workbook cluster kill 1 replica-2,7003 replica-1; running
+        cargo workbook cluster kill 4 1 || cargo workbook cluster up 1 nobody || running
+        cargo workbook cluster up 1 --shape tree || cargo workbook cluster up replica-3 1 0; running
+        cargo workbook cluster kill 0; cargo workbook cluster up master; running
+        cargo workbook cluster up replica; running"#;
+    let all = "running: 7000 7001 7002 7003 7004.";
+    let [two, four] = ["running: 7000 7004.", "running: 7000 7001 7003 7004."];
+    expect(script, &["up --shape cluster", all, two, two, "master is running already", four, four, all]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn up_restarts_only_the_named_server_of_a_section() {
+    let script = r#"
+        eval "$(cargo workbook scratch ch01-operating)"; await hello ha-cli -p 7102 GET greeting
+        cargo workbook cluster kill 7100 7101; cargo workbook cluster up 7101
+        ha-cli -p 7101 PING; ! ha-cli -p 7100 PING"#;
+    expect(script, &["can erase keys on 7102", "Restarted 7101", "PONG", "refused"]);
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_section_says_that_it_has_deleted_the_data_of_running_or_crashed_nodes() {
+    let script = r#"
+        cargo workbook cluster up; (eval "$(cargo workbook scratch)")
+        cargo workbook cluster up; for node in 0 1; do cargo workbook cluster kill $node; done
+        eval "$(cargo workbook scratch)""#;
+    let deleted = "Deleted the nodes' data";
+    expect(script, &["Stopped a pair", deleted, "has crashed", deleted]);
+}

@@ -21,7 +21,8 @@ pub(crate) enum Task {
     ///   cluster        node-0 … node-5: three masters that share the slots, and a replica of each
     ///
     /// Without an option, `up` restarts what is down in the current shape or section. If there is neither, it
-    /// starts a pair. Before you start another shape, stop the current one with `down`.
+    /// starts a pair. With names, it restarts only those nodes. Before you start another shape, stop the
+    /// current one with `down`.
     ///
     /// In the sentinel and cluster shapes, nodes have an AOF, so they restart with their keys. The other
     /// shapes have none: a crashed master can restart empty, and its replicas then lose their keys too.
@@ -35,6 +36,9 @@ pub(crate) enum Task {
     /// breaks the promise. An unknown name prints the list of promises.
     #[command(verbatim_doc_comment)]
     Up {
+        /// Restart only these nodes, named as for `kill`
+        #[arg(value_name = "NODE", value_delimiter = ',')]
+        names: Vec<String>,
         #[command(flatten)]
         options: Option<UpOptions>,
     },
@@ -46,7 +50,7 @@ pub(crate) enum Task {
         #[arg(long, hide = true)]
         after_input: bool,
     },
-    /// Show whether writes are accepted, the replication topology, and each replica's lag
+    /// Show whether writes are accepted, the replication topology, each node's keys, and each replica's lag
     ///
     /// For a cluster, this shows roles, slots, epochs, links, lag, and how each node sees the others.
     /// If no node of `up` is running, it shows the servers in scratch folders, named by their ports.
@@ -54,12 +58,13 @@ pub(crate) enum Task {
         #[command(flatten)]
         then: WatchOption,
     },
-    /// Crash a node (`up` starts it again)
+    /// Crash one or more nodes (`up` starts them again)
     Kill {
-        /// Its name (`master`, `replica-1`, `node-2`, …), its port, or its number: 0 for port 7000, …
+        /// A name (`master`, `replica-1`, `node-2`, …), a port, or a number: 0 for port 7000, …
         ///
         /// If no node is named `master` or `replica`, that word means the first node that has the role now.
-        name: String,
+        #[arg(required = true, value_name = "NODE", value_delimiter = ',')]
+        names: Vec<String>,
         #[command(flatten)]
         then: WatchOption,
     },

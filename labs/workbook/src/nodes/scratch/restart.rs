@@ -21,13 +21,15 @@ pub(super) fn remember(repo: &Repo, folder: &Path, steps: &[Setup]) -> Result<()
     Section { folder: folder.strip_prefix(&repo.root)?.to_owned(), servers: servers.collect() }.save(repo)
 }
 
-/// Starts the section's servers that are down, except on ports that the nodes of `up` have taken over.
-pub(in crate::nodes) fn missing(repo: &Repo) -> Result<()> {
+/// Starts the section's servers that are down and whose ports are wanted, except on ports that the nodes of
+/// `up` have taken over.
+pub(in crate::nodes) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) -> Result<()> {
     let Some(section) = Section::load(repo) else { return Ok(()) };
     let (folder, running) = (repo.path(&section.folder), discovery::servers(repo));
     let nodes = Plan::load(repo).map(|plan| plan.nodes()).unwrap_or_default();
     let mut may_lose_keys = false;
-    for ServerCommand { port, command, log } in section.servers {
+    for ServerCommand { port, command, log } in section.servers.into_iter().filter(|one| is_wanted(one.port))
+    {
         if discovery::pid_on(&running, port).is_some() || nodes.iter().any(|node| node.port == port) {
             continue;
         }

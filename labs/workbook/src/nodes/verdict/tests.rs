@@ -46,6 +46,19 @@ fn two_masters_for_the_same_keys_are_a_split_brain() {
 }
 
 #[test]
+fn the_slots_of_a_member_that_the_reader_has_added_count_as_served() {
+    let slots = ["1-5460", THIRDS[1], THIRDS[2], "", "", "", "0"];
+    assert_eq!(
+        verdict(Shape::Cluster, |number| member(number, "ok", &slots)),
+        "Writes are accepted for all slots."
+    );
+    // Two of four masters are no majority.
+    let without =
+        |down| verdict(Shape::Cluster, |number| member(number, "fail", &slots).filter(|_| number >= down));
+    assert!(without(1).contains("no replica has taken over") && without(2).contains("lack a majority"));
+}
+
+#[test]
 fn a_failover_needs_the_quorum_and_a_majority_of_the_sentinels() {
     for (running, quorum, are_too_few) in [(0, "2", true), (1, "1", true), (2, "2", false), (2, "3", true)] {
         let fields = ["quorum", quorum, "num-other-sentinels", "2"].map(String::from);
