@@ -198,6 +198,7 @@ fn main() -> ExitCode {
     let cli = cli.unwrap_or_else(|error| exit_with_help(&error));
     let done = match cli.command {
         Some(Task::New { folder }) => update::new(&folder).map(|()| true),
+        Some(Task::Cluster(nodes::cluster::Task::Log(options))) => nodes::log::run(&options).map(|()| true),
         command => Repo::find().and_then(|repo| run(&repo, command)),
     };
     match done {

@@ -6,7 +6,7 @@ mod replication;
 
 use super::discovery::Subject;
 use super::observation::{Observation, Unavailable, clause};
-use super::picture::{Aspect, Picture};
+use super::picture::Picture;
 use super::section::Section;
 use super::shape::Node;
 use super::verdict::{Refusal, Writes};
@@ -78,7 +78,7 @@ pub(super) fn lines(
                 "No node has keys. If this persists, start again:",
                 &["cargo workbook cluster down".into(), plan.command()],
             ),
-            false => "If this persists, see the book, troubleshooting.html".into(),
+            false => format!("{}\nIf this persists, see the book, troubleshooting.html", super::log::POINTER),
         });
     }
     let locked = nodes.iter().find(|one| matches!(one.answer, Err(Unavailable::Password)));
@@ -156,9 +156,11 @@ fn restarts(repo: &Repo, subject: &Subject, picture: &Picture) -> Vec<String> {
     };
     let down = picture.observations.iter().filter(|one| one.is_down());
     let (known, others): (Vec<_>, Vec<_>) = down.partition(is_known);
-    let is_blocked = picture.facts.keys().any(|(_, aspect)| *aspect == Aspect::ProcessOnPort);
-    let up =
-        if is_blocked { "stop the other program (see below), then: cargo workbook cluster up" } else { UP };
+    let up = if picture.has_port_conflict {
+        "stop the other program (see below), then: cargo workbook cluster up"
+    } else {
+        UP
+    };
     let groups = [(known, up), (others, BY_HAND)].into_iter().filter(|(nodes, _)| !nodes.is_empty());
     groups
         .map(|(nodes, how)| {

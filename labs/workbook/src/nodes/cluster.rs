@@ -1,4 +1,4 @@
-//! `cargo workbook cluster up | down | status | kill | partition | heal`: nodes that outlive the command.
+//! `cargo workbook cluster up | down | status | log | kill | partition | heal`: nodes that outlive the command.
 
 mod restart;
 mod task;
@@ -19,13 +19,22 @@ use super::section::Section;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
-    command, discovery, end_of_input, faults, locks, log_path, members, nodes_folder, partition, ports,
-    process, report, sentinels, storage, talk, wait_until, wait_until_ready,
+    command, discovery, end_of_input, faults, journal, locks, log, log_path, members, nodes_folder,
+    partition, ports, process, report, sentinels, storage, talk, wait_until, wait_until_ready,
 };
 use crate::repo::{self, Repo};
 
 /// Runs a subcommand.
 pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
+    // `--watch` also shows what a fault causes at once.
+    let logs = log::Follower::new();
+    let watch_or_suggest = |then: &WatchOption| {
+        if then.watch {
+            return report::watch(repo, logs);
+        }
+        say!("  To see the effect: cargo workbook cluster status --watch\n");
+        Ok(())
+    };
     match task {
         Task::Up { names, options } => {
             ensure!(
@@ -57,25 +66,16 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
             }
             Ok(())
         }
-        Task::Status { then: WatchOption { watch: true } } => report::watch(repo),
+        Task::Log(options) => log::run(options),
+        Task::Status { then: then @ WatchOption { watch: true } } => watch_or_suggest(then),
         Task::Status { .. } => {
             report::status(repo);
             Ok(())
         }
-        Task::Kill { names, then } => faults::kill(repo, names).and_then(|()| watch_or_suggest(repo, *then)),
-        Task::Partition { groups, then } => {
-            faults::cut(repo, groups).and_then(|()| watch_or_suggest(repo, *then))
-        }
-        Task::Heal { then } => faults::heal(repo).and_then(|()| watch_or_suggest(repo, *then)),
+        Task::Kill { names, then } => faults::kill(repo, names).and_then(|()| watch_or_suggest(then)),
+        Task::Partition { groups, then } => faults::cut(repo, groups).and_then(|()| watch_or_suggest(then)),
+        Task::Heal { then } => faults::heal(repo).and_then(|()| watch_or_suggest(then)),
     }
-}
-
-fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<()> {
-    if then.watch {
-        return report::watch(repo);
-    }
-    say!("  To see the effect: cargo workbook cluster status --watch\n");
-    Ok(())
 }
 
 /// The saved plan, or the default one.
@@ -127,11 +127,12 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-/// Deletes the logs of earlier nodes with the same names.
+/// Deletes the logs of earlier nodes with the same names, and begins a new journal.
 pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
     for node in nodes {
         let _ = fs::remove_file(log_path(repo, node));
     }
+    journal::begin(repo, nodes);
 }
 
 /// Starts these nodes of the plan. Those of a new plan start without data.
@@ -146,6 +147,8 @@ fn start_nodes(repo: &Repo, plan: &Plan, missing: &[&Node], is_new: bool) -> Res
     let programs = Programs::make(repo, missing)?;
     if is_new {
         storage::start_afresh(repo, missing);
+    } else {
+        journal::record(repo, "up", missing.iter().map(|node| &node.name));
     }
     plan.save(repo)?;
     for node in missing {
@@ -205,6 +208,7 @@ pub(super) fn down(repo: &Repo) -> usize {
 
 /// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
 pub(super) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
+    journal::record(repo, "down", [""; 0]);
     let mut stopped = 0;
     let mut stop_and_report = |node: &Node, pid, is_listening| {
         let result = stop(repo, node, pid, is_listening);

@@ -6,9 +6,9 @@ use std::fs;
 
 use colored::Colorize;
 
-use super::picture::{Aspect, Picture};
+use super::picture::Picture;
 use super::shape::Node;
-use super::{log_path, mine, talk};
+use super::{log_path, talk};
 use crate::exercises;
 use crate::repo::Repo;
 
@@ -34,9 +34,6 @@ fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> 
             runs.iter().map(|((lab, number), times)| format!("{lab}.{number} ×{times}")).collect();
         let pad = " ".repeat(width - node.name.len());
         picture.notes.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
-        let ids: Vec<_> = runs.iter().map(|(id, _)| *id).collect();
-        let fact = format!("has run your code for {}", mine::listed(&ids));
-        picture.facts.insert((node.name.clone(), Aspect::YourCode), fact);
     }
     if !picture.notes.is_empty() {
         picture.notes.splice(0..0, [String::new(), HEADING.to_string()]);
@@ -44,12 +41,10 @@ fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> 
     picture
 }
 
-/// Reduces what [`probe`] added to a status to one note, and no facts. A failover calls many exercises for
-/// the first time in every node, and their lists would push the failover itself off the screen of `--watch`.
+/// Reduces what [`probe`] added to a status to one note, so that the lists leave room for a failover.
 pub(super) fn summarise(mut picture: Picture) -> Picture {
-    let nodes = picture.facts.keys().filter(|(_, aspect)| *aspect == Aspect::YourCode).count();
-    picture.facts.retain(|(_, aspect), _| *aspect != Aspect::YourCode);
     if let Some(heading) = picture.notes.iter().position(|note| note == HEADING) {
+        let nodes = picture.notes[heading + 1..].iter().take_while(|note| note.contains('×')).count();
         let plural = if nodes == 1 { "" } else { "s" };
         let note = format!(
             "Your code has run in {nodes} node{plural}. Details: cargo workbook cluster status | cat"
@@ -118,12 +113,9 @@ mod tests {
         let infos = ["exercise_1.1:2", "", "exercise_1.1:1\r\nexercise_1.2:7"].map(str::to_owned);
         let mut status = draw(nodes.iter().zip(infos), 9);
         status.notes.push("Network partition".into());
-        let role = (("master".to_owned(), Aspect::Role), "master".to_owned());
-        status.facts.extend([role.clone()]);
         let summary = summarise(status);
         let note = "Your code has run in 2 nodes. Details: cargo workbook cluster status | cat";
         assert_eq!(summary.notes, ["", note, "Network partition"]);
-        assert_eq!(summary.facts, [role].into());
         assert!(summarise(Picture::default()).notes.is_empty());
     }
 

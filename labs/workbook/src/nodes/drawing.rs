@@ -8,11 +8,10 @@ use std::collections::BTreeMap;
 
 use colored::{Color, ColoredString, Colorize};
 
-use super::members::{self, NO_LINK, Row, SLOTS, View};
+use super::members::{self, Row, SLOTS, View};
 use super::observation::{self, Answer, Observation, Unavailable};
-use super::picture::{self, Aspect, Facts, Picture, padded};
+use super::picture::{self, Picture, padded};
 use super::shape::Node;
-use super::watch::HEALTHY;
 use super::{status, talk};
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
@@ -99,26 +98,27 @@ impl<'s> Drawing<'s> {
 
     fn picture(&self, columns: Option<usize>) -> Picture {
         let mut table = vec![("", HEAD.map(|word| painted(word, Some(Color::BrightBlack))), Vec::new())];
-        let mut facts = Facts::new();
+        let mut drawn = Vec::new();
         let masters = self.probes.iter().filter(|one| self.master_of(one).is_none());
         for master in masters {
-            table.push(("", self.cells(master, &mut facts), self.brief(master)));
+            table.push(("", self.cells(master), self.brief(master)));
             let port = master.node.port;
             let follows = |one: &&Probe<'_>| self.master_of(one).is_some_and(|other| other.node.port == port);
             let replicas: Vec<_> = self.probes.iter().filter(follows).collect();
+            drawn.extend(replicas.iter().map(|one| one.node.port).chain([port]));
             for (index, replica) in replicas.iter().enumerate() {
                 let branch = if index + 1 == replicas.len() { "└─ " } else { "├─ " };
-                table.push((branch, self.cells(replica, &mut facts), self.brief(replica)));
+                table.push((branch, self.cells(replica), self.brief(replica)));
             }
         }
         // The remaining nodes are in a replication cycle, or replicate from a replica.
         for one in self.probes {
-            if !facts.contains_key(&(one.node.name.clone(), Aspect::Process)) {
-                table.push(("", self.cells(one, &mut facts), self.brief(one)));
+            if !drawn.contains(&one.node.port) {
+                table.push(("", self.cells(one), self.brief(one)));
             }
         }
         let notes = [self.other_members(), vec![String::new()], self.bar(columns)].concat();
-        Picture { rows: aligned(&table), notes, facts, ..Picture::default() }
+        Picture { rows: aligned(&table), notes, ..Picture::default() }
     }
 
     /// A node's state for a short terminal. FAIL is in the failed node's own row, where it always fits.
@@ -140,47 +140,25 @@ impl<'s> Drawing<'s> {
         phrases
     }
 
-    fn cells(&self, one: &'s Probe<'s>, facts: &mut Facts) -> Cells {
+    fn cells(&self, one: &'s Probe<'s>) -> Cells {
         let node = one.node;
         let process = match one.pid {
             Some(pid) => format!("{} (process {pid})", node.program()),
             None => node.program(),
         };
-        let mut fact = |aspect: Aspect, text: &str| {
-            facts.insert((node.name.clone(), aspect), text.to_owned());
-        };
         let row = self.row(one);
         let (Ok(view), Some(row)) = (&one.view, row) else {
             let state = one.view.as_ref().map_or_else(Unavailable::label, |_| "does not know itself");
-            fact(Aspect::Process, state);
             let slots = row.map(|row| ranges(&row.slots)).unwrap_or_default();
             let [name, state, slots] =
                 [&node.name, state, &slots].map(|text| painted(text, Some(Color::Red)));
             let none = String::new;
             return [name, node.port.to_string(), state, slots, none(), none(), none(), process];
         };
-        fact(Aspect::Process, "runs");
         let is_master = row.has("master");
-        let role = match (is_master, self.master_of(one)) {
-            (true, _) => "master".to_owned(),
-            (false, Some(master)) => format!("replica of {}", master.node.name),
-            (false, None) => "replica".to_owned(),
-        };
         let sees = self.sees(view);
         let state = if view.serves { "serves" } else { "does not serve" };
-        fact(Aspect::Role, &role);
-        fact(Aspect::Slots, &if row.slots.is_empty() { "no slots".to_owned() } else { ranges(&row.slots) });
-        fact(Aspect::Epoch, &row.epoch.to_string());
-        fact(Aspect::State, state);
-        for other in view.rows.iter().filter(|other| !other.has("myself")) {
-            // Ignore links: they flap while a node is down, and would hide the important changes.
-            let trouble = other.trouble().filter(|trouble| *trouble != NO_LINK).unwrap_or(HEALTHY);
-            fact(Aspect::Sees(self.name(other)), trouble);
-        }
         let (data, linked) = self.data(one, view, is_master);
-        if !is_master {
-            fact(Aspect::Link, if linked { "link up" } else { "link down" });
-        }
         let mut slots = ranges(&row.slots);
         if row.moving > 0 {
             slots += &format!(" ({} migrating)", row.moving);

@@ -9,7 +9,9 @@ use super::picture::Picture;
 use super::process::{self, Signal};
 use super::section::Section;
 use super::shape::{Node, Plan};
-use super::{READY_TRIES, advice, cluster, overview, partition, ports, report, talk, wait_until};
+use super::{
+    READY_TRIES, advice, cluster, journal, log, overview, partition, ports, report, talk, wait_until,
+};
 use crate::repo::Repo;
 
 /// The roles by which a node can be selected.
@@ -35,6 +37,7 @@ pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
             victims.push(victim);
         }
     }
+    journal::record(repo, "kill", victims.iter().map(|victim| &victim.name));
     for victim in &victims {
         match &victim.node {
             Some(node) => kill_node(repo, node, victim.pid)?,
@@ -147,12 +150,24 @@ pub(super) fn cut(repo: &Repo, groups: &[String]) -> Result<()> {
 }
 
 pub(super) fn heal(repo: &Repo) -> Result<()> {
-    apply(repo, &Plan { partition: Vec::new(), ..saved_plan(repo)? })
+    apply(repo, &Plan { partition: Vec::new(), ..saved_plan(repo)? })?;
+    if log::has_role_change(repo) {
+        say!("  Roles have changed. {}", log::POINTER);
+    }
+    Ok(())
 }
 
 /// Applies the plan's partition to the running nodes, and saves the plan.
 fn apply(repo: &Repo, plan: &Plan) -> Result<()> {
-    let notes = partition::apply(&reachable_nodes(repo, plan)?, &plan.partition)?;
+    let nodes = reachable_nodes(repo, plan)?;
+    match &plan.partition[..] {
+        [] => journal::record(repo, "heal", [""; 0]),
+        [sides @ .., _] => {
+            let sides = partition::named(&plan.nodes(), sides).join(" | ");
+            journal::record(repo, "partition", [format!("{sides} from the others")]);
+        }
+    }
+    let notes = partition::apply(&nodes, &plan.partition)?;
     plan.save(repo)?;
     println!();
     for line in partition::describe(&plan.nodes(), &plan.partition).into_iter().chain(notes) {

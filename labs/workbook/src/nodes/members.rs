@@ -53,7 +53,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
 pub(super) const SLOTS: u16 = 16384;
 
 /// The state of a member to which there is no bus connection.
-pub(super) const NO_LINK: &str = "no link";
+const NO_LINK: &str = "no link";
 
 /// What one member reports about itself and the others.
 #[derive(Debug)]

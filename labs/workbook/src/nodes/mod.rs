@@ -10,7 +10,9 @@ mod drawing;
 pub(crate) mod drill;
 mod excerpt;
 mod faults;
+mod journal;
 mod locks;
+pub(crate) mod log;
 mod members;
 mod mine;
 mod observation;
@@ -54,6 +56,9 @@ const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
 /// Tests set this variable to a folder for their own nodes, so that they leave the reader's servers alone.
 const TEST_FOLDER: &str = "WORKBOOK_NODES";
+
+/// The name of a scratch folder in `target`, without its number.
+const SCRATCH_PREFIX: &str = "scratch-";
 
 /// How many times to poll a node for readiness, and the interval between polls.
 const READY_TRIES: u32 = 150;

@@ -1,7 +1,6 @@
 //! What one node has answered to `cluster status`, or why it has not.
 
 use super::members::View;
-use super::picture::DOWN;
 use super::shape::Node;
 use super::{process, talk};
 
@@ -36,7 +35,7 @@ impl Unavailable {
     /// The state in the node's row.
     pub(super) fn label(&self) -> &'static str {
         match self {
-            Unavailable::Down => DOWN,
+            Unavailable::Down => "down",
             Unavailable::Silent(_) => "does not answer",
             Unavailable::Password => "requires a password",
             Unavailable::Error(_) => "returns an error",

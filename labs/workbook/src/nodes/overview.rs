@@ -2,7 +2,7 @@
 
 use super::cluster::{running, watchers_and_data};
 use super::observation::Observation;
-use super::picture::{Aspect, DOWN, Facts, Picture};
+use super::picture::Picture;
 use super::shape::{Node, Plan};
 use super::{credit, discovery, drawing, partition, ports, sentinels, status, storage};
 use crate::repo::Repo;
@@ -42,16 +42,14 @@ pub(super) fn other_listener(node: &Node) -> String {
 }
 
 /// Reports other programs that listen on the ports of nodes that are down.
-fn port_conflicts(repo: &Repo, nodes: &[Node], facts: &Facts) -> Picture {
+fn port_conflicts(repo: &Repo, nodes: &[Observation]) -> Picture {
     let mut picture = Picture::default();
-    let is_down =
-        |node: &&Node| facts.get(&(node.name.clone(), Aspect::Process)).is_some_and(|state| state == DOWN);
-    for node in nodes.iter().filter(is_down) {
+    for Observation { node, .. } in nodes.iter().filter(|one| one.is_down()) {
         // The node itself may have been restarted since it was probed.
         if ports::accepts(node.port) && discovery::process_of(repo, node).is_none() {
             let conflict = other_listener(node);
             picture.notes.push(format!("{} is down, but {conflict}. {STRAY_CONNECTIONS}", node.name));
-            picture.facts.insert((node.name.clone(), Aspect::ProcessOnPort), conflict);
+            picture.has_port_conflict = true;
         }
     }
     picture
@@ -61,7 +59,7 @@ fn port_conflicts(repo: &Repo, nodes: &[Node], facts: &Facts) -> Picture {
 pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
-    picture.extend(port_conflicts(repo, &nodes, &picture.facts));
+    picture.extend(port_conflicts(repo, &picture.observations));
     picture.extend(credit::probe(&nodes, |node| running(repo, node)));
     if plan.without.is_some() {
         picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);

@@ -92,13 +92,17 @@ pub(super) fn describe(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     if sides.is_empty() {
         return vec!["All nodes reach each other.".to_string()];
     }
+    vec![format!("Network partition:  {}", named(nodes, sides).join("  ┃  "))]
+}
+
+/// The names of the nodes on each side.
+pub(super) fn named(nodes: &[Node], sides: &[Vec<u16>]) -> Vec<String> {
     let name = |number: &u16| {
         let found = nodes.iter().find(|node| node.number == *number);
         found.map_or_else(|| number.to_string(), |node| node.name.clone())
     };
     let side = |side: &Vec<u16>| side.iter().map(name).collect::<Vec<_>>().join(", ");
-    let drawn: Vec<String> = sides.iter().map(side).collect();
-    vec![format!("Network partition:  {}", drawn.join("  ┃  "))]
+    sides.iter().map(side).collect()
 }
 
 #[cfg(test)]

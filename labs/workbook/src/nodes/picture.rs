@@ -1,39 +1,7 @@
 //! The nodes at one moment, as `cluster status` shows them: one row for each node, in a terminal of any
 //! width.
 
-use std::collections::BTreeMap;
-
 use super::observation::Observation;
-
-/// The state of each node, keyed by node name and aspect. `--watch` reports the changes.
-pub(super) type Facts = BTreeMap<(String, Aspect), String>;
-
-/// The [`Aspect::Process`] of a node that is not running.
-pub(super) const DOWN: &str = "down";
-
-/// A property of a node that is watched. Changes that one poll finds are reported in this order, which is
-/// that of cause and effect in a failover.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Aspect {
-    Process,
-    /// Another program that listens on the port of a node that is down.
-    ProcessOnPort,
-    /// The node's view of the cluster member, or the sentinel's view of the master, with this name.
-    Sees(String),
-    Epoch,
-    Failover,
-    Role,
-    Slots,
-    Configuration,
-    Master,
-    Link,
-    Synchronisations,
-    State,
-    Quorum,
-    Replicas,
-    Sentinels,
-    YourCode,
-}
 
 /// The nodes at one moment.
 #[derive(Debug, Default)]
@@ -43,7 +11,8 @@ pub(super) struct Picture {
     pub(super) rows: Vec<Row>,
     /// The lines below the rows.
     pub(super) notes: Vec<String>,
-    pub(super) facts: Facts,
+    /// Whether another program listens on the port of a node that is down.
+    pub(super) has_port_conflict: bool,
     pub(super) observations: Vec<Observation>,
 }
 
@@ -67,7 +36,7 @@ impl Picture {
     pub(super) fn extend(&mut self, more: Picture) {
         self.rows.extend(more.rows);
         self.notes.extend(more.notes);
-        self.facts.extend(more.facts);
+        self.has_port_conflict |= more.has_port_conflict;
         self.observations.extend(more.observations);
     }
 

@@ -7,7 +7,7 @@ use super::observation::Observation;
 use super::picture::Picture;
 use super::shape::Plan;
 use super::{
-    advice, cluster, credit, nodes_folder, overview, programs, sentinels, shell, storage, verdict, watch,
+    advice, cluster, credit, log, nodes_folder, overview, programs, sentinels, shell, storage, verdict, watch,
 };
 use crate::repo::Repo;
 
@@ -36,12 +36,15 @@ fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
         Subject::Scratch(servers) => scratch_footer(repo, servers),
         Subject::Nothing => String::new(),
     };
+    let has_pointer = !matches!(subject, Subject::Nothing) && log::has_role_change(repo);
+    let footer =
+        if has_pointer { format!("\n  Roles have changed. {}{footer}", log::POINTER) } else { footer };
     println!("{}", layout(picture, &footer, terminal::columns(), terminal::rows()));
 }
 
-pub(super) fn watch(repo: &Repo) -> Result<()> {
+pub(super) fn watch(repo: &Repo, logs: log::Follower) -> Result<()> {
     // Search again each time, because another terminal may create a partition or begin another section.
-    watch::watch(|| picture(repo, &Subject::find(repo), false))
+    watch::watch(repo, logs, || picture(repo, &Subject::find(repo), false))
 }
 
 /// The servers below their verdict. `--watch` omits the advice, because it needs the rows for its changes.

@@ -18,11 +18,10 @@ use sessions::Group;
 use terminal::say;
 
 use super::shape::{Node, Plan, Shape};
-use super::{cluster, discovery, locks, ports, process, programs, report, shell, storage};
+use super::{
+    SCRATCH_PREFIX, cluster, discovery, journal, locks, ports, process, programs, report, shell, storage,
+};
 use crate::repo::Repo;
-
-/// The name of a scratch folder in `target`, without its number.
-const PREFIX: &str = "scratch-";
 
 /// Prints the commands for the shell. `section` names a group of blocks, whose set-up is run first. With
 /// `keep`, the commands only set PATH, and nothing is stopped.
@@ -62,6 +61,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
     check_ports(repo, group)?;
     // Choose the folder last, because a server may save a snapshot when it stops.
     let folder = empty_folder(repo)?;
+    journal::begin(repo, &[]);
     let name = folder.strip_prefix(&repo.root)?.display();
     match group.map(|group| group.blocks[0].setup()).filter(|steps| !steps.is_empty()) {
         Some(steps) => {
@@ -144,7 +144,8 @@ fn empty_folder(repo: &Repo) -> Result<PathBuf> {
         Ok(entry) => entry.is_dir() && fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()),
         Err(error) => error.kind() == ErrorKind::NotFound,
     };
-    let mut folders = (1..=u16::MAX).map(|number| repo.path("target").join(format!("{PREFIX}{number}")));
+    let mut folders =
+        (1..=u16::MAX).map(|number| repo.path("target").join(format!("{SCRATCH_PREFIX}{number}")));
     let folder = folders.find(is_usable).context("no scratch folder in `target` is empty")?;
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     Ok(folder)

@@ -6,10 +6,9 @@ use std::path::{Path, PathBuf};
 
 use colored::Colorize;
 
-use super::observation::{self, Answer, Observation, Unavailable};
-use super::picture::{Aspect, Picture};
+use super::observation::{self, Answer, Observation};
+use super::picture::Picture;
 use super::shape::Node;
-use super::watch::HEALTHY;
 use super::{READY_TRIES, status, talk, wait_until};
 
 /// The master's name in the sentinels' configuration.
@@ -76,16 +75,8 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
             let name = first_master(&info).map_or(WATCHED, |(name, _)| name);
             talk::ask_list(node.port, &format!("SENTINEL MASTER {name}"))
         });
-        let mut fact = |aspect: Aspect, text: &str| {
-            picture.facts.insert((node.name.clone(), aspect), text.to_owned());
-        };
-        fact(Aspect::Process, answer.as_ref().map_or_else(Unavailable::label, |_| "runs"));
         let phrases = match &answer {
-            Ok(fields) => {
-                let (phrases, facts) = describe(fields, epoch(node), data);
-                facts.into_iter().for_each(|(aspect, text)| fact(aspect, &text));
-                phrases
-            }
+            Ok(fields) => describe(fields, epoch(node), data),
             Err(reason) => vec![reason.label().red().to_string()],
         };
         picture.rows.push(status::row("", node, pid, phrases));
@@ -108,8 +99,8 @@ fn epoch(node: &Node) -> Option<String> {
     Some(line.trim().to_string())
 }
 
-/// Describes a reply to `SENTINEL MASTER`: as phrases, and as facts that change independently.
-fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (Vec<String>, Vec<(Aspect, String)>) {
+/// Describes a reply to `SENTINEL MASTER`, as phrases.
+fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> Vec<String> {
     let value = |name: &str| talk::value(fields, name).unwrap_or("?");
     let port = value("port");
     let known = data.iter().find(|node| node.port.to_string() == port);
@@ -121,32 +112,20 @@ fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> (Vec<Str
         (false, false) => "up".green(),
     };
     let state = talk::value(fields, "failover-state").filter(|_| has("failover_in_progress"));
-    let mut facts = vec![
-        (Aspect::Configuration, format!("configuration of epoch {}", value("config-epoch"))),
-        (Aspect::Replicas, format!("{} replicas", value("num-slaves"))),
-        (Aspect::Sentinels, format!("{} other sentinels", value("num-other-sentinels"))),
-        (Aspect::Quorum, format!("quorum {}", value("quorum"))),
-    ];
     let failover = state.map_or(String::new(), |state| format!(", failover: {state}"));
     let mut phrases = vec![format!("watches {master} ({health}{failover})")];
     phrases.extend(epoch.iter().map(|epoch| format!("epoch {epoch}")));
-    phrases.extend(facts.iter().map(|(_, text)| text.clone()));
-    // The fact names the master. Otherwise a switch to the new master would look like the old one's recovery.
-    let opinion = if has("o_down") || has("s_down") { &*health } else { HEALTHY };
-    facts.extend([
-        (Aspect::Master, format!("watches {master}")),
-        (Aspect::Sees(master), opinion.to_owned()),
-        (Aspect::Failover, state.map_or("no failover".into(), |state| format!("failover: {state}"))),
+    phrases.extend([
+        format!("configuration of epoch {}", value("config-epoch")),
+        format!("{} replicas", value("num-slaves")),
+        format!("{} other sentinels", value("num-other-sentinels")),
+        format!("quorum {}", value("quorum")),
     ]);
-    facts.extend(epoch.map(|epoch| (Aspect::Epoch, epoch)));
-    (phrases, facts)
+    phrases
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::picture::Facts;
-    use super::super::shape::{Plan, Shape};
-    use super::super::watch;
     use super::*;
 
     #[test]
@@ -156,27 +135,9 @@ mod tests {
                      config-epoch 3 num-slaves 2 num-other-sentinels 2 quorum 2";
         let fields: Vec<String> = reply.split(' ').map(String::from).collect();
         assert_eq!(
-            describe(&fields, Some("4".into()), &[]).0.join(", "),
+            describe(&fields, Some("4".into()), &[]).join(", "),
             "watches 127.0.0.1:7001 (objectively down, failover: wait_start), epoch 4, configuration of epoch 3, 2 replicas, \
              2 other sentinels, quorum 2"
-        );
-    }
-
-    #[test]
-    fn a_switch_to_the_new_master_is_not_reported_as_a_recovery() {
-        let nodes = Plan { shape: Shape::Sentinel, ..Plan::default() }.nodes();
-        let facts = |port: &str, flags: &str| -> Facts {
-            let (_, facts) = describe(&["port", port, "flags", flags].map(String::from), None, &nodes);
-            facts.into_iter().map(|(aspect, text)| (("sentinel-1".to_string(), aspect), text)).collect()
-        };
-        let down = facts("7000", "s_down,o_down,master");
-        assert_eq!(
-            watch::changes(&down, &facts("7001", "master")),
-            ["sentinel-1: watches master → watches replica-1"]
-        );
-        assert_eq!(
-            watch::changes(&down, &facts("7000", "master")),
-            ["sentinel-1 sees master: objectively down → healthy"]
         );
     }
 }

@@ -7,7 +7,7 @@ use std::iter;
 use colored::Colorize;
 
 use super::observation::{self, Answer, Observation, Unavailable};
-use super::picture::{Aspect, Facts, Picture, Row};
+use super::picture::{Picture, Row};
 use super::shape::Node;
 use super::talk;
 
@@ -47,7 +47,7 @@ impl Probe<'_> {
 
 /// One row for each node, below its master. `running` returns a node's process ID.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
-    const QUESTIONS: [&str; 3] = ["INFO replication", "INFO stats", "INFO keyspace"];
+    const QUESTIONS: [&str; 2] = ["INFO replication", "INFO keyspace"];
     let info = |node: &Node| Ok(talk::ask_all(node.port, QUESTIONS)?.concat());
     let probe = |node| {
         let pid = running(node);
@@ -55,7 +55,7 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> P
     };
     let mut probes: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
     refresh_masters(&mut probes, |one| (one.node.port, one.info.as_deref().ok()), |one| probe(one.node));
-    let picture = Picture { rows: tree(&probes), facts: facts(&probes), ..Picture::default() };
+    let picture = Picture { rows: tree(&probes), ..Picture::default() };
     let observe = |one: Probe<'_>| Observation { node: one.node.clone(), answer: one.info.map(Answer::Data) };
     Picture { observations: probes.into_iter().map(observe).collect(), ..picture }
 }
@@ -90,38 +90,6 @@ pub(super) fn refresh_masters<P>(
             probes[master] = ask_again(&probes[master]);
         }
     }
-}
-
-fn facts(probes: &[Probe<'_>]) -> Facts {
-    let mut facts = Facts::new();
-    for one in probes {
-        let mut fact = |aspect: Aspect, text: &str| {
-            facts.insert((one.node.name.clone(), aspect), text.to_owned());
-        };
-        fact(Aspect::Process, one.info.as_ref().map_or_else(Unavailable::label, |_| "runs"));
-        let master = one.master().filter(|_| one.info.is_ok());
-        let name = |port: u16| {
-            let known = probes.iter().find(|other| other.node.port == port);
-            known.map_or_else(|| port.to_string(), |other| other.node.name.clone())
-        };
-        match (one.field("role"), master) {
-            (_, Some(port)) => fact(Aspect::Role, &format!("replica of {}", name(port))),
-            (Some("master"), None) => fact(Aspect::Role, "master"),
-            _ => {}
-        }
-        if let Some(link) = one.field("master_link_status") {
-            fact(Aspect::Link, &format!("link {link}"));
-        }
-        if let (Some(full), Some(partial)) = (one.field("sync_full"), one.field("sync_partial_ok"))
-            && (full, partial) != ("0", "0")
-        {
-            fact(
-                Aspect::Synchronisations,
-                &format!("served {full} full and {partial} partial synchronisations"),
-            );
-        }
-    }
-    facts
 }
 
 fn tree(probes: &[Probe<'_>]) -> Vec<Row> {

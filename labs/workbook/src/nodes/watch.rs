@@ -1,4 +1,4 @@
-//! `cluster status --watch`: redraws the status continuously, with a list of changes below it.
+//! `cluster status --watch`: redraws the status continuously, with what the nodes log below it.
 
 use std::io::{self, IsTerminal, Write};
 use std::sync::mpsc;
@@ -7,8 +7,10 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use terminal::say;
 
-use super::picture::{Aspect, Facts, Picture};
-use super::{credit, now};
+use super::credit;
+use super::log::Follower;
+use super::picture::Picture;
+use crate::repo::Repo;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -16,12 +18,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const MAX_CHANGES: usize = 12;
 const MIN_CHANGES: usize = 3;
 
-/// How a healthy node is described.
-pub(super) const HEALTHY: &str = "healthy";
-
 /// Polls until Ctrl-C. In a terminal, redraws the status in place, and prints all changes at the end. In a
 /// pipe, prints the status once, followed by the changes.
-pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
+pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> Picture) -> Result<()> {
     let mut probe = || credit::summarise(probe());
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
@@ -29,7 +28,6 @@ pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
     })
     .context("cannot listen for Ctrl-C")?;
     let screen = (io::stdout().is_terminal() && !terminal::is_dumb()).then(Screen::open);
-    let began = now();
     let mut picture = probe();
     if screen.is_none() {
         picture.print();
@@ -39,16 +37,18 @@ pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<()> {
         if let Some(screen) = &screen {
             screen.draw(&screen_lines(&picture, &history, terminal::columns(), terminal::rows()));
         }
-        if stopped.recv_timeout(POLL_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout) {
-            break;
+        let is_stopped = stopped.recv_timeout(POLL_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout);
+        for change in if is_stopped { logs.flush(repo) } else { logs.poll(repo) } {
+            let line = format!("  {:7.1} s  {}", (change.time - logs.began) as f64 / 1000.0, change.text);
+            match screen {
+                Some(_) => history.push(line),
+                None => println!("{line}"),
+            }
         }
-        let before = std::mem::replace(&mut picture, probe()).facts;
-        let since = now().duration_since(began).as_secs_f32();
-        let news =
-            changes(&before, &picture.facts).into_iter().map(|change| format!("  {since:7.1} s  {change}"));
-        match screen {
-            Some(_) => history.extend(news),
-            None => news.for_each(|change| println!("{change}")),
+        if is_stopped {
+            break;
+        } else if screen.is_some() {
+            picture = probe();
         }
     }
     // Leaving the alternate screen erases it.
@@ -81,57 +81,6 @@ fn screen_lines(
     lines.truncate(height.saturating_sub(shown));
     lines.extend(["", heading].iter().chain(&history[history.len() - shown..]).map(|line| line.to_string()));
     lines
-}
-
-/// Describes the differences. The same change in several nodes is reported once.
-pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
-    // Each group has the observed node (if any), the change, and the nodes that report it.
-    let mut groups: Vec<(Option<&str>, String, Vec<&str>)> = Vec::new();
-    let mut facts = Vec::from_iter(after);
-    facts.sort_by_key(|((_, aspect), now)| causal_order(aspect, now));
-    for (what @ (name, aspect), now) in facts {
-        let label = |text: &str| match aspect {
-            Aspect::Epoch => format!("epoch {text}"),
-            Aspect::Slots if text != "no slots" => format!("slots {text}"),
-            _ => text.to_owned(),
-        };
-        let seen = if let Aspect::Sees(other) = aspect { Some(other.as_str()) } else { None };
-        let text = match before.get(what) {
-            Some(then) if then == now => continue,
-            // One node is named "master", so a bare role would read "master: master".
-            Some(_) if *aspect == Aspect::Role && now == "master" => "promoted to master".to_owned(),
-            Some(then) if *aspect == Aspect::Role && then == "master" => format!("demoted to {now}"),
-            None if *aspect == Aspect::Role => format!("comes up as a {now}"),
-            Some(then) => format!("{} → {}", label(then), label(now)),
-            // A node that comes back reports on all its peers again. Skip the healthy ones.
-            None if seen.is_some() && now == HEALTHY => continue,
-            None => label(now),
-        };
-        match groups.iter_mut().find(|(other, same, _)| *other == seen && *same == text) {
-            Some((.., names)) => names.push(name),
-            None => groups.push((seen, text, vec![name])),
-        }
-    }
-    let line = |(seen, text, names): (Option<&str>, String, Vec<&str>)| match (seen, &names[..]) {
-        (None, _) => format!("{}: {text}", names.join(", ")),
-        (Some(seen), [name]) => format!("{name} sees {seen}: {text}"),
-        (Some(seen), _) => format!("{} see {seen}: {text}", names.join(", ")),
-    };
-    groups.into_iter().map(line).collect()
-}
-
-/// The sort key of a change to the state `now`. One poll often finds several steps of a failover, and the
-/// order of the nodes' names would put an effect before its cause.
-fn causal_order(aspect: &Aspect, now: &str) -> (Aspect, bool) {
-    match (aspect, now) {
-        (Aspect::Sees(_), "objectively down" | "FAIL") => (aspect.clone(), true),
-        (Aspect::Role, _) => (Aspect::Role, now != "master"),
-        // These stages of a sentinel's failover follow the promotion.
-        (Aspect::Failover, "failover: reconf_slaves" | "failover: update_config" | "no failover") => {
-            (Aspect::Configuration, true)
-        }
-        _ => (aspect.clone(), false),
-    }
 }
 
 /// The terminal's alternate screen. The normal screen is restored on drop.
@@ -204,75 +153,5 @@ mod tests {
             assert!(lines[..6].iter().all(|line| line.contains("  master")), "{lines:#?}");
             assert!(["master", "replica", "23027"].iter().any(|end| lines[0].ends_with(end)), "{lines:#?}");
         }
-    }
-
-    fn sees(name: &str) -> Aspect {
-        Aspect::Sees(name.into())
-    }
-
-    fn facts(rows: &[(&str, Aspect, &str)]) -> Facts {
-        rows.iter()
-            .map(|(name, aspect, text)| ((name.to_string(), aspect.clone()), text.to_string()))
-            .collect()
-    }
-
-    #[test]
-    fn the_watch_command_reports_changes_and_nothing_else() {
-        let before = facts(&[
-            ("node-1", Aspect::Process, "runs"),
-            ("node-1", Aspect::Role, "master"),
-            ("node-4", Aspect::Role, "replica of node-1"),
-            ("node-4", Aspect::Slots, "no slots"),
-            ("node-4", Aspect::Epoch, "2"),
-            ("node-0", sees("node-1"), HEALTHY),
-            ("node-4", sees("node-1"), HEALTHY),
-            ("node-4", sees("node-2"), HEALTHY),
-        ]);
-        let after = facts(&[
-            ("node-1", Aspect::Process, "down"),
-            ("node-4", Aspect::Role, "master"),
-            ("node-4", Aspect::Slots, "5461-10922"),
-            ("node-4", Aspect::Epoch, "7"),
-            ("node-0", sees("node-1"), "FAIL"),
-            ("node-4", sees("node-1"), "FAIL"),
-            ("node-4", sees("node-2"), "PFAIL"),
-        ]);
-        assert_eq!(
-            changes(&before, &after),
-            [
-                "node-1: runs → down",
-                "node-0, node-4 see node-1: healthy → FAIL",
-                "node-4 sees node-2: healthy → PFAIL",
-                "node-4: epoch 2 → epoch 7",
-                "node-4: promoted to master",
-                "node-4: no slots → slots 5461-10922",
-            ]
-        );
-        assert!(changes(&after, &after).is_empty());
-        let back = changes(&after, &before);
-        assert_eq!(back[4..6], ["node-1: comes up as a master", "node-4: demoted to replica of node-1"]);
-    }
-
-    #[test]
-    fn the_steps_of_a_failover_within_one_poll_are_reported_in_causal_order() {
-        let steps = [
-            ("sentinel-2", sees("master"), HEALTHY, "subjectively down"),
-            ("sentinel-1", sees("master"), HEALTHY, "objectively down"),
-            ("replica-2", Aspect::Role, "replica of master", "master"),
-            ("replica-1", Aspect::Role, "replica of master", "replica of replica-2"),
-            ("sentinel-1", Aspect::Failover, "no failover", "failover: reconf_slaves"),
-        ];
-        let before = facts(&steps.clone().map(|(name, aspect, then, _)| (name, aspect, then)));
-        let after = facts(&steps.map(|(name, aspect, _, now)| (name, aspect, now)));
-        assert_eq!(
-            changes(&before, &after),
-            [
-                "sentinel-2 sees master: healthy → subjectively down",
-                "sentinel-1 sees master: healthy → objectively down",
-                "replica-2: promoted to master",
-                "replica-1: replica of master → replica of replica-2",
-                "sentinel-1: no failover → failover: reconf_slaves",
-            ]
-        );
     }
 }

@@ -9,6 +9,7 @@ mod advice;
 mod cluster;
 mod discovery;
 mod drill;
+mod log;
 mod ports;
 mod repairs;
 mod restarts;

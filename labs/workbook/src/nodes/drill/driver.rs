@@ -8,6 +8,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use colored::Colorize;
+use workbook::log::Change;
 
 use super::client::{Client, LISTS, Process};
 use super::health::{self, Member, Problem};
@@ -16,12 +17,11 @@ use super::record::{Outcome, Phase, Record, Write};
 use super::script::{Incident, Stage};
 use super::{is_interrupted, report};
 use crate::nodes::credit::{self, Credit};
-use crate::nodes::picture::{Aspect, Facts};
+use crate::nodes::log::Follower;
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{
     cluster, log_path, log_tail, nodes_folder, now, overview, partition, ports, storage, talk, wait_until,
-    watch,
 };
 use crate::repo::Repo;
 
@@ -58,7 +58,7 @@ pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, narration: &
         client: None,
         victim: None,
         members: Vec::new(),
-        facts: None,
+        logs: None,
         credits: BTreeSet::new(),
         calls: BTreeMap::new(),
         record: Record { shape: stage.plan.shape, redis, ..Record::default() },
@@ -86,8 +86,8 @@ struct Driver<'a> {
     victim: Option<Node>,
     /// The roles at the last checkpoint.
     members: Vec<Member>,
-    /// The node states that were printed last. `None` until the first checkpoint, and during a reshard.
-    facts: Option<Facts>,
+    /// `None` until the first checkpoint.
+    logs: Option<Follower>,
     /// The credits that are already in the record.
     credits: BTreeSet<Credit>,
     /// The call counts that were read last, by node number and exercise.
@@ -100,7 +100,7 @@ impl Driver<'_> {
         self.begin_phase("the nodes start".into());
         self.start()?;
         self.checkpoint()?;
-        self.facts = Some(self.facts());
+        self.logs = Some(Follower::new());
         self.print_nodes("A client writes continuously and records each acknowledgement:");
         for (incident, announcement) in &stage.incidents {
             self.narration.line(&format!("\n  {announcement}\n"));
@@ -150,7 +150,6 @@ impl Driver<'_> {
             Incident::Restart(name) => {
                 self.begin_phase(format!("{name} restarts"));
                 self.crash(self.plan.find(name)?)?;
-                self.print_changes();
                 self.victim.take().map_or(Ok(()), |node| self.start_node(&node))
             }
             Incident::Crash => {
@@ -248,13 +247,9 @@ impl Driver<'_> {
         if self.plan.mine.contains(&8) {
             self.record.add_runs(&IN_RESHARD);
         }
-        // Report only the result. The nodes answer at different moments, so in between a slot would appear to
-        // have two owners, or none.
-        let facts = self.facts.take();
         let status = self.wait_within(RESHARD_LIMIT, |_| {
             tool.0.try_wait().ok().flatten().ok_or(Problem::Unfinished("The reshard"))
         })?;
-        self.facts = facts;
         if status.success() { Ok(()) } else { Err(Problem::Ended("The reshard".into(), log_tail(&log))) }
     }
 
@@ -308,7 +303,7 @@ impl Driver<'_> {
         let masters = self.members.iter().filter(|member| member.follows.is_none());
         let phase = self.record.phases.last_mut().expect("a phase has begun");
         phase.masters = masters.map(|master| (master.node.port, master.node.name.clone())).collect();
-        self.print_changes();
+        self.print_changes(Follower::flush);
         self.end_progress_line("ok");
         Ok(())
     }
@@ -356,7 +351,7 @@ impl Driver<'_> {
             if wait_until(4, is_interrupted) {
                 return Err(Problem::Interrupted);
             }
-            self.print_changes();
+            self.print_changes(Follower::poll);
             let mut working = self.nodes.iter().filter(|node| Some(*node) != self.victim.as_ref());
             working.try_for_each(|node| self.require_running(node))?;
             if !has_client {
@@ -376,22 +371,10 @@ impl Driver<'_> {
         Ok(())
     }
 
-    fn facts(&self) -> Facts {
-        let mut facts = overview::picture(self.repo, &self.plan).facts;
-        // With the code of all labs, these lists are long enough to hide the other changes.
-        if self.narration.is_in_file() {
-            facts.retain(|(_, aspect), _| *aspect != Aspect::YourCode);
-        }
-        facts
-    }
-
-    fn print_changes(&mut self) {
-        if let Some(before) = &self.facts {
-            let facts = self.facts();
-            for change in watch::changes(before, &facts) {
-                self.narration.line(&format!("      {change}"));
-            }
-            self.facts = Some(facts);
+    /// Narrates what the nodes have logged. `read` is [`Follower::poll`] or [`Follower::flush`].
+    fn print_changes(&mut self, read: fn(&mut Follower, &Repo) -> Vec<Change>) {
+        for change in self.logs.iter_mut().flat_map(|logs| read(logs, self.repo)) {
+            self.narration.line(&format!("      {}", change.text));
         }
     }
 

@@ -24,7 +24,7 @@ impl Narration {
         Ok(Narration::File(file.with_context(|| format!("cannot write {}", path.display()))?))
     }
 
-    pub(super) fn is_in_file(&self) -> bool {
+    fn is_in_file(&self) -> bool {
         matches!(self, Narration::File(_))
     }
 
@@ -72,8 +72,8 @@ mod tests {
         let narration = Narration::to_file(&path).expect("a file");
         narration.title("A pair");
         narration.progress("    master crashes …");
-        narration.line("master: runs → \x1b[31mdown\x1b[0m");
+        narration.line("master: \x1b[31mshuts down\x1b[0m");
         narration.picture(&Picture { notes: vec!["Epoch  7".into()], ..Picture::default() });
-        assert_eq!(fs::read_to_string(path).unwrap(), "\n  A pair\nmaster: runs → down\n  Epoch  7\n");
+        assert_eq!(fs::read_to_string(path).unwrap(), "\n  A pair\nmaster: shuts down\n  Epoch  7\n");
     }
 }

@@ -9,7 +9,7 @@ use terminal::say;
 use super::{search_path, setup};
 use crate::nodes::section::{Section, ServerCommand};
 use crate::nodes::shape::Plan;
-use crate::nodes::{READY_TRIES, discovery, log_tail, ports, storage, talk, wait_until};
+use crate::nodes::{READY_TRIES, discovery, journal, log_tail, ports, storage, talk, wait_until};
 use crate::repo::Repo;
 
 /// Saves the commands of the servers among these steps.
@@ -36,6 +36,7 @@ pub(in crate::nodes) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) ->
         if let Some(message) = ports::taken(repo, &[port]) {
             bail!(message);
         }
+        journal::record(repo, "up", [port]);
         let log = folder.join(log);
         let mut child = setup::start_server(&command, &log, &folder, &search_path(repo)?)?;
         wait_until(4 * READY_TRIES, || ports::accepts(port) || !matches!(child.try_wait(), Ok(None)));

@@ -11,9 +11,8 @@ use processes::Process;
 use rustix::process::{Signal, kill_process};
 use terminal::say;
 
-use super::PREFIX;
 use crate::nodes::section::Section;
-use crate::nodes::{READY_TRIES, TEST_FOLDER, process, wait_until};
+use crate::nodes::{READY_TRIES, SCRATCH_PREFIX, TEST_FOLDER, process, wait_until};
 use crate::repo::Repo;
 
 /// How many poll intervals a server gets before it is killed.
@@ -67,7 +66,7 @@ pub(in crate::nodes) fn is_scratch_server(repo: &Repo, process: &Process) -> boo
     let identity = |folder: &Path| folder.metadata().ok().map(|folder| (folder.dev(), folder.ino()));
     let Some(target) = identity(&repo.path("target")).filter(|_| process.is_server()) else { return false };
     let is_scratch_folder = |folder: &Path| {
-        let number = folder.file_name().and_then(|name| name.to_str()?.strip_prefix(PREFIX));
+        let number = folder.file_name().and_then(|name| name.to_str()?.strip_prefix(SCRATCH_PREFIX));
         let parent = || identity(&processes::as_seen_by(process.id(), folder.parent()?));
         number.is_some_and(|number| number.parse::<u16>().is_ok()) && parent() == Some(target)
     };

@@ -1,0 +1,282 @@
+//! Tests with logs recorded from Redis 7.0 and 8.8. The system tests compare accounts with live servers.
+
+use chrono::TimeDelta;
+use core_types::Rng;
+
+use super::timestamp::{Timestamp, date};
+use super::{FORMAT, Layout, Reader, Timeline, line, outcome, symptoms};
+
+/// node-0 was frozen after a `SET` of 53 bytes that its replica node-4 had not received.
+const PARTITION: [(&str, &str); 3] = [
+    ("node-0", include_str!("recorded/node-0.log")),
+    ("node-1", include_str!("recorded/node-1.log")),
+    ("node-4", include_str!("recorded/node-4.log")),
+];
+
+/// One failover, as two sentinels saw it. The third one was the leader.
+const SENTINELS: [(&str, &str); 2] =
+    [("s1", include_str!("recorded/sentinel-1.log")), ("s2", include_str!("recorded/sentinel-2.log"))];
+
+fn read(logs: &[(&str, impl AsRef<[u8]>)]) -> Timeline {
+    colored::control::set_override(false);
+    let mut reader = Reader::default();
+    logs.iter().for_each(|(name, text)| reader.read(name, text.as_ref()).unwrap());
+    reader.finish()
+}
+
+fn account(logs: &[(&str, impl AsRef<[u8]>)]) -> String {
+    read(logs).report(Layout { all: true, ..Layout::default() })
+}
+
+fn time_of(line: &str) -> chrono::NaiveDateTime {
+    let Some(Timestamp::Local(time)) = Timestamp::parse(line::parse(line).unwrap().timestamp) else {
+        panic!("{line}")
+    };
+    date(time)
+}
+
+fn shifted(log: &str, millis: i64) -> String {
+    let shift = |text| {
+        let time = time_of(text) + TimeDelta::milliseconds(millis);
+        text.replace(line::parse(text).unwrap().timestamp, &time.format(FORMAT).to_string()) + "\n"
+    };
+    log.lines().map(shift).collect()
+}
+
+/// A log of one process, with each message at the given second.
+fn log(role: char, lines: &[(u32, &str)]) -> String {
+    let line = |(second, message): &(u32, &str)| {
+        format!("7:{role} 02 Jan 2027 10:{:02}:{:02}.000 * {message}\n", second / 60, second % 60)
+    };
+    lines.iter().map(line).collect()
+}
+
+#[test]
+fn a_partition_is_told_with_its_cost_within_80_columns_and_24_rows() {
+    let text = read(&PARTITION).report(Layout { all: false, columns: Some(80), rows: Some(24) });
+    assert!(text.starts_with("  Failover in epoch 7: node-4 replaced node-0"), "{text}");
+    assert!(
+        text.contains("node-0 discarded 53 bytes of its replication stream that node-4 never got."),
+        "{text}"
+    );
+    assert!(text.contains("node-1, 4  flag node-0 as FAIL"), "{text}");
+    assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
+}
+
+/// One of the forms in which a server writes a line.
+fn reformatted(text: &str, form: u64) -> String {
+    let (line::Line { pid, role, timestamp, message, .. }, time) =
+        (line::parse(text).unwrap(), time_of(text));
+    let role = format!("{role:?}").to_lowercase().replace("master", "primary");
+    match form {
+        0 => text.replace(timestamp, &time.format("%Y-%m-%dT%H:%M:%S%.3f+08:00").to_string()),
+        1 => format!(r#"pid={pid} role={role} timestamp="{timestamp}" level=notice message="{message}""#),
+        2 => serde_json::json!({ "pid": pid, "role": role, "timestamp": timestamp, "message": message })
+            .to_string(),
+        3 => text
+            .replace(message, &message.replace("MASTER", "PRIMARY").replace("with master", "with primary")),
+        4 => text
+            .replace("REPLICA ", "SLAVE ")
+            .replace("with replica", "with slave")
+            .replace("* Replica", "* Slave"),
+        _ => text.to_owned(),
+    }
+}
+
+/// One of the forms in which a tool passes a node's line on.
+fn wrapped(node: &str, line: &str, form: u64) -> String {
+    match form {
+        0 => format!("\x1b[36m{node}  |\x1b[0m {line}\r"),
+        1 => format!("[pod/{node}/redis] 2027-01-02T21:03:28.472554652Z {line}"),
+        2 => format!("Jan 02 21:03:28 {node} redis-server[812]: {line}"),
+        3 => format!("logs/{node}.log:17:{line}"),
+        4 => serde_json::json!({ "log": format!("{line}\n"), "kubernetes": { "pod_name": node } })
+            .to_string()
+            .replace('<', "\\u003c"),
+        _ => format!("> {node} \x1b[33m{line}\x1b[m"),
+    }
+}
+
+#[test]
+fn the_account_does_not_depend_on_format_wrapper_or_order() {
+    let expected = account(&PARTITION);
+    for seed in 0..40 {
+        let mut rng = Rng::new(seed);
+        let mut lines = Vec::new();
+        for (node, log) in PARTITION {
+            let (form, wrapper) = (rng.below(6), rng.below(6));
+            lines.extend(
+                log.lines().map(|line| (time_of(line), wrapped(node, &reformatted(line, form), wrapper))),
+            );
+        }
+        if rng.below(2) == 0 {
+            lines.sort_by_key(|(time, _)| *time);
+        }
+        if rng.below(2) == 0 {
+            lines.reverse();
+        }
+        let stream: String = lines.into_iter().map(|(_, line)| line + "\n").collect();
+        // The rows of one millisecond may change places.
+        let sorted = |text: &str| std::collections::BTreeSet::from_iter(text.lines().map(str::to_owned));
+        assert_eq!(sorted(&account(&[("-", stream)])), sorted(&expected), "seed {seed}");
+    }
+}
+
+#[test]
+fn damaged_logs_cause_no_panic_and_send_no_control_character_to_the_terminal() {
+    let whole = [PARTITION.map(|(_, log)| log).concat(), SENTINELS.map(|(_, log)| log).concat()].concat();
+    let noise = [
+        "\x1b]0;title\x07",
+        "\x1b[2J",
+        "\u{9b}",
+        "\u{202e}",
+        "\r",
+        "\x08",
+        "{",
+        "}",
+        " ",
+        "é",
+        "\n",
+        "9999999999999999999",
+    ];
+    for seed in 0..60 {
+        let (mut rng, mut bytes) = (Rng::new(seed), whole.clone().into_bytes());
+        for _ in 0..200 {
+            let at = rng.below(bytes.len() as u64 - 20) as usize;
+            bytes.splice(
+                at..at + rng.below(20) as usize,
+                noise[rng.below(noise.len() as u64) as usize].bytes(),
+            );
+        }
+        let timeline = read(&[("a\x1b[1mb", bytes)]);
+        let text = timeline.report(Layout::default()) + &timeline.lines(true);
+        assert!(text.chars().all(|ch| ch == '\n' || !(ch.is_control() || ch == '\u{202e}')), "seed {seed}");
+    }
+}
+
+#[test]
+fn utf_16_and_logs_without_a_year_are_read() {
+    let expected = account(&PARTITION);
+    let wide = |log: &str| Vec::from_iter(format!("\u{feff}{log}").encode_utf16().flat_map(u16::to_le_bytes));
+    assert_eq!(account(&PARTITION.map(|(node, log)| (node, wide(log)))), expected);
+    let old = PARTITION.map(|(node, log)| (node, log.replace(" Jan 2027 ", " Jan ")));
+    assert_eq!(account(&old), expected.replace(" Jan 2027", " Jan"));
+
+    let new_year = "7:S 01 Jan 00:00:01.000 * MASTER MODE enabled\n7:S 31 Dec 23:59:59.000 # Connection with master lost.";
+    let text = account(&[("a", new_year)]);
+    assert!(text.find("23:59:59") < text.find("00:00:01") && text.contains("(31 Dec)"), "{text}");
+}
+
+#[test]
+fn an_old_replica_that_copies_a_tiny_snapshot_is_reported_without_certainty() {
+    let lines = [
+        "Connecting to MASTER 10.0.0.1:6379",
+        "Trying a partial resynchronization (request ab:9001).",
+        "Full resync from master: cd:1",
+        "MASTER <-> SLAVE sync: receiving 76 bytes from master",
+        "MASTER <-> SLAVE sync: Finished with success",
+    ];
+    for head in ["7:S ", "[7] ", ""] {
+        let text =
+            account(&[("a", lines.map(|line| format!("{head}02 Mar 13:35:21.947 * {line}\n")).concat())]);
+        assert!(text.contains("a copied a nearly empty master") && text.contains("only 76 bytes"), "{text}");
+    }
+}
+
+#[test]
+fn nodes_in_one_stream_are_told_apart_by_their_processes() {
+    let text = account(&[("all.log", PARTITION.map(|(_, log)| log).concat())]);
+    assert!(text.contains("all:21124 replaced all:21120"), "{text}");
+    let with_headings = PARTITION.map(|(node, log)| format!("==> /var/log/{node}.log <==\n{log}\n")).concat();
+    assert_eq!(account(&[("all.log", with_headings)]), account(&PARTITION));
+}
+
+#[test]
+fn a_failover_counts_once_although_the_clocks_disagree() {
+    let same = account(&SENTINELS);
+    assert!(
+        !same.contains("clocks") && same.contains("The leader's election is not in these logs"),
+        "{same}"
+    );
+    for (millis, note) in [(40_000, "s2 is 40.0 s ahead of s1"), (-3_600_000, "s1 is 60 min ahead of s2")] {
+        let text = account(&[("s1", SENTINELS[0].1.to_owned()), ("s2", shifted(SENTINELS[1].1, millis))]);
+        assert!(text.contains(note), "{text}");
+        assert_eq!(text.matches("Failover in epoch 1").count(), 1, "{text}");
+    }
+}
+
+#[test]
+fn a_sentinel_that_learns_late_has_no_wrong_clock() {
+    let switch = "+switch-master shop 10.0.0.1 6379 10.0.0.2 6379";
+    let (prompt, late) =
+        (log('X', &[(1, "+new-epoch 1"), (2, switch)]), log('X', &[(40, "+new-epoch 1"), (40, switch)]));
+    let text = account(&[("a", prompt), ("b", late)]);
+    assert!(
+        !text.contains("clocks") && text.contains("Failover in epoch 1: 10.0.0.2:6379 replaced"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_loss_is_claimed_only_as_far_as_the_lines_go() {
+    let [_, _, new_master] = PARTITION;
+    let (before, _) = new_master.1.split_once("* Starting BGSAVE").unwrap();
+    let text = account(&[("new", before)]);
+    assert!(text.contains("would discard 53 bytes") && text.contains("No log could be matched to"), "{text}");
+    let (before, _) = new_master.1.split_once("asks for synchronization").unwrap();
+    assert!(account(&[("new", before)]).contains("No line shows that 127.0.0.1:21120 has synchronised"));
+}
+
+#[test]
+fn a_line_that_troubleshooting_quotes_needs_no_rule() {
+    let refusal = "Unable to AUTH to PRIMARY: -WRONGPASS invalid username-password pair or user is disabled.";
+    let text = account(&[("a", log('S', &[(1, refusal), (2, refusal), (3, refusal)]))]);
+    assert!(
+        text.contains("(3 times in 2.0 s)") && text.contains("troubleshooting.html#masterauth"),
+        "{text}"
+    );
+    for id in
+        [outcome::EMPTY_MASTER, outcome::NO_CLUSTER_FAILOVER, outcome::SPLIT_BRAIN, outcome::CLUSTER_LOSS]
+    {
+        assert!(symptoms::has_entry(id), "{id}");
+    }
+}
+
+#[test]
+fn a_slow_reader_has_one_incident_and_the_next_fault_begins_another() {
+    let you = log('M', &[(10, "You: kill a"), (400, "You: up a"), (405, "You: kill a"), (410, "You: down")]);
+    let replica = log(
+        'S',
+        &[
+            (0, "Connecting to MASTER h:1"),
+            (10, "Connection with master lost."),
+            (200, "MASTER MODE enabled"),
+            (411, "MASTER MODE enabled"),
+        ],
+    );
+    let timeline = read(&[("you", you), ("b", replica)]);
+    let all = timeline.report(Layout { all: true, ..Layout::default() });
+    assert!(
+        all.contains("Promotion by a command: b replaced h:1") && all.contains("390.0 s  you  up a"),
+        "{all}"
+    );
+    let latest = timeline.report(Layout::default());
+    assert!(!latest.contains("Promotion") && latest.contains("Earlier: 1 incident"), "{latest}");
+}
+
+#[test]
+fn routine_and_repeated_lines_take_no_memory() {
+    let messages =
+        ["DB saved on disk", "Connecting to MASTER h:1", "Error condition on socket for SYNC: refused"];
+    let hour = Vec::from_iter((0..60).flat_map(|minute| messages.map(|message| (minute * 60, message))));
+    let mut reader = Reader::default();
+    reader.read("a", log('S', &hour).as_bytes()).unwrap();
+    assert_eq!((reader.entries.len(), reader.entries[1].count), (2, 60));
+}
+
+#[test]
+fn unreadable_lines_are_counted() {
+    let text = account(&[("a", format!("my master's log:\n\n{}{}\n", PARTITION[0].1, "x".repeat(200_000)))]);
+    assert!(text.contains("Lines that could not be read: 2 of "), "{text}");
+    assert!(!read(&[("a", "GET / HTTP/1.1\n")]).has_lines());
+}

@@ -1,0 +1,156 @@
+//! `cargo workbook cluster log`, and the same rows for `--watch` and drills while they happen.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use flate2::bufread::MultiGzDecoder;
+use workbook::log::{self, Change, Layout, Reader, Seen, Timeline, YOU};
+
+use super::shape::Plan;
+use super::{TEST_FOLDER, journal, nodes_folder, report};
+use crate::repo::{self, Repo};
+
+/// The line with which other commands point here.
+pub(super) const POINTER: &str = "To see what happened: cargo workbook cluster log";
+
+const GZIP: [u8; 2] = [0x1f, 0x8b];
+
+/// The options of `cluster log`.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct Options {
+    /// Logs of Redis, Valkey or ha-server, or - for standard input (default: those of the current or last nodes)
+    #[arg(value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Show every incident, with all its rows
+    #[arg(long)]
+    all: bool,
+    /// Print the merged original lines instead of the account
+    #[arg(long)]
+    lines: bool,
+}
+
+/// Prints the account. With files, this needs no workbook.
+pub(crate) fn run(options: &Options) -> Result<()> {
+    let mut reader = if options.lines { Reader::with_routine_lines() } else { Reader::default() };
+    if options.files.is_empty() {
+        let repo = Repo::find().context("name the log files, or - for standard input")?;
+        let logs = own_logs(&repo);
+        ensure!(
+            !logs.is_empty(),
+            "no node has run here yet, and no file is named.\n  {}",
+            report::START_SOME
+        );
+        read_own(&repo, &logs, &mut reader)?;
+    }
+    for file in &options.files {
+        read_file(&mut reader, &file.to_string_lossy(), file)?;
+    }
+    let timeline = reader.finish();
+    ensure!(
+        timeline.has_lines(),
+        "no line is from the log of Redis, Valkey or ha-server (lines read: {}). Such a line looks like this, \
+         after any prefix:\n\n  1:M 02 Jan 2027 20:00:00.000 * Ready to accept connections\n\n\
+         Valkey's logfmt and JSON work too.",
+        timeline.unreadable_lines()
+    );
+    let layout = Layout { all: options.all, columns: terminal::columns(), rows: terminal::rows() };
+    print!("{}", if options.lines { timeline.lines(options.all) } else { timeline.report(layout) });
+    Ok(())
+}
+
+fn read_file(reader: &mut Reader, name: &str, path: &Path) -> Result<()> {
+    let mut read = || -> io::Result<()> {
+        let mut input: Box<dyn BufRead> = match path == Path::new("-") {
+            true => Box::new(io::stdin().lock()),
+            false => Box::new(BufReader::with_capacity(1 << 16, File::open(path)?)),
+        };
+        if input.fill_buf()?.starts_with(&GZIP) {
+            input = Box::new(BufReader::new(MultiGzDecoder::new(input)));
+        }
+        reader.read(name, input)
+    };
+    read().with_context(|| format!("cannot read {}", name.escape_debug()))
+}
+
+fn read_own(repo: &Repo, logs: &[PathBuf], reader: &mut Reader) -> Result<()> {
+    // Nodes that an earlier release has started have no journal.
+    let actions = std::fs::read(journal::path(repo)).unwrap_or_default();
+    reader.read(YOU, &actions[..])?;
+    logs.iter().try_for_each(|log| read_file(reader, &log.to_string_lossy(), log))
+}
+
+/// The logs of the nodes that were started last, and those that servers in scratch folders have written since.
+fn own_logs(repo: &Repo) -> Vec<PathBuf> {
+    let planned = || Plan::load(repo).iter().flat_map(Plan::nodes).map(|node| node.name).collect();
+    let (began, names) =
+        journal::beginning(repo).map_or_else(|| (None, planned()), |(time, names)| (Some(time), names));
+    let mut logs = Vec::from_iter(names.iter().map(|name| nodes_folder(repo).join(format!("{name}.log"))));
+    if let Some(began) = began.filter(|_| std::env::var_os(TEST_FOLDER).is_none()) {
+        let entries = |folder: &Path| repo::sorted_entries(folder).unwrap_or_default();
+        let is_scratch = |folder: &PathBuf| {
+            folder.file_name().is_some_and(|name| name.to_string_lossy().starts_with(super::SCRATCH_PREFIX))
+        };
+        let is_current = |file: &PathBuf| {
+            file.extension().is_some_and(|ending| ending == "log")
+                && file.metadata().and_then(|file| file.modified()).is_ok_and(|time| time > began)
+        };
+        let folders = entries(&repo.path("target")).into_iter().filter(is_scratch);
+        logs.extend(folders.flat_map(|folder| entries(&folder)).filter(is_current));
+    }
+    logs.retain(|log| log.is_file());
+    logs
+}
+
+fn own_timeline(repo: &Repo, logs: &[PathBuf]) -> Option<Timeline> {
+    let mut reader = Reader::default();
+    read_own(repo, logs, &mut reader).ok().map(|()| reader.finish())
+}
+
+/// Whether the current nodes have logged a promotion or a demotion.
+pub(super) fn has_role_change(repo: &Repo) -> bool {
+    own_timeline(repo, &own_logs(repo)).is_some_and(|timeline| timeline.has_role_change())
+}
+
+/// Reports what the current nodes log from now on.
+pub(super) struct Follower {
+    pub(super) began: i64,
+    seen: Seen,
+    /// The logs as they were last read, and their total length then.
+    timeline: Option<Timeline>,
+    length: u64,
+}
+
+impl Follower {
+    /// Lines wait for this many milliseconds, because a later line may complete their row.
+    const DELAY: i64 = 400;
+
+    pub(super) fn new() -> Follower {
+        Follower { began: log::now(), seen: Seen::default(), timeline: None, length: 0 }
+    }
+
+    /// The rows that are new since the last call.
+    pub(super) fn poll(&mut self, repo: &Repo) -> Vec<Change> {
+        self.read_until(repo, log::now() - Follower::DELAY)
+    }
+
+    /// Like [`Follower::poll`], but with the very latest lines too.
+    pub(super) fn flush(&mut self, repo: &Repo) -> Vec<Change> {
+        self.read_until(repo, i64::MAX)
+    }
+
+    fn read_until(&mut self, repo: &Repo, until: i64) -> Vec<Change> {
+        let logs = own_logs(repo);
+        let files = logs.iter().cloned().chain([journal::path(repo)]);
+        let length = files.filter_map(|file| Some(file.metadata().ok()?.len())).sum();
+        if std::mem::replace(&mut self.length, length) != length {
+            self.timeline = own_timeline(repo, &logs);
+        }
+        self.timeline
+            .iter()
+            .flat_map(|timeline| timeline.changes(self.began..until, &mut self.seen))
+            .collect()
+    }
+}

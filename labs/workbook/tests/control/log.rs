@@ -1,0 +1,49 @@
+//! `cluster log`, and the commands that point to it or share its rows.
+
+use crate::workbook::Workbook;
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn the_log_has_the_readers_actions_and_survives_down_but_not_new_nodes() {
+    let script = r#"
+        cargo workbook cluster up --shape pair > /dev/null
+        cargo workbook cluster partition replica > /dev/null
+        ha-cli -p 7000 SET order lost; ha-cli -p 7001 REPLICAOF NO ONE
+        cargo workbook cluster heal
+        ha-cli -p 7000 REPLICAOF 127.0.0.1 7001; await connected ha-cli -p 7000 ROLE
+        cargo workbook cluster status
+        cargo workbook cluster down > /dev/null
+        cargo workbook cluster log; cargo workbook cluster log --lines
+        (cd / && cat "$OLDPWD/target/cluster/replica.log" | cargo workbook cluster log -)
+        cargo workbook cluster up --shape star > /dev/null; cargo workbook cluster log"#;
+    let pointer = "Roles have changed. To see what happened: cargo workbook cluster log";
+    let account =
+        ["replica replaced master", "partition: replica from the others", "heal", "master discarded"];
+    let rest = ["Requested offset for second ID", "node replaced 127.0.0.1:7000", "show no failure"];
+    let screen = Workbook::new().expect(script, &[&[pointer, pointer][..], &account, &rest].concat());
+    assert!(!screen.contains("shuts down"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_section_has_a_log_without_the_earlier_nodes() {
+    let script = r#"
+        cargo workbook cluster up --shape pair > /dev/null; cargo workbook cluster kill master > /dev/null
+        eval "$(cargo workbook scratch ch02-restart 2> /dev/null)"
+        ha-cli -p 7111 REPLICAOF NO ONE; cargo workbook cluster log --all"#;
+    let screen = Workbook::new().expect(script, &["7111 replaced 7110"]);
+    assert!(!screen.contains("kill master"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn watch_reports_what_the_nodes_log_and_nothing_about_a_slow_node() {
+    let script = r#"
+        cargo workbook cluster up --shape pair > /dev/null
+        cargo workbook cluster status --watch > screen & await "link up" cat screen
+        ha-cli -p 7000 CLIENT PAUSE 3000 ALL; ha-cli -p 7000 PING
+        ha-cli -p 7001 REPLICAOF NO ONE; await "replica: promoted to master" cat screen
+        cat screen"#;
+    let screen = Workbook::new().expect(script, &[]);
+    assert!(!screen.contains("does not answer"), "{screen}");
+}
