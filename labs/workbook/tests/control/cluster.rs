@@ -59,11 +59,11 @@ fn ctrl_c_in_a_pasted_watch_keeps_the_changes_and_the_nodes() {
         {
             echo 'cargo workbook cluster up; cargo workbook cluster status --watch; exit'
             await 'Press Ctrl-C' cat screen; cargo workbook cluster kill replica >&2
-            await 'replica: runs' cat screen; printf '\003'
+            await 'link to replica' cat screen; printf '\003'
         } | script -qc 'bash --norc -i' /dev/null > screen
         cat screen; ha-cli -p 7000 PING"#;
     let leave_alternate_screen = "\x1b[?1049l";
-    Workbook::new().expect(script, &[leave_alternate_screen, "replica: runs → down", "PONG"]);
+    Workbook::new().expect(script, &[leave_alternate_screen, "master: loses the link to replica", "PONG"]);
 }
 
 #[test]

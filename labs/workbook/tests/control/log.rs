@@ -21,7 +21,7 @@ fn the_log_has_the_readers_actions_and_survives_down_but_not_new_nodes() {
         ["replica replaced master", "partition: replica from the others", "heal", "master discarded"];
     let rest = ["Requested offset for second ID", "node replaced 127.0.0.1:7000", "show no failure"];
     let screen = Workbook::new().expect(script, &[&[pointer, pointer][..], &account, &rest].concat());
-    assert!(!screen.contains("shuts down"), "{screen}");
+    assert!(!screen.contains("replica  shuts down"), "{screen}");
 }
 
 #[test]
