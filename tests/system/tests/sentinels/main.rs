@@ -1,5 +1,7 @@
-//! Our sentinels, compared with Redis's and in one quorum with them.
+//! Our sentinels, compared with Redis's and in one quorum with them. The modules `log` and
+//! `upstream_bugs` also have failovers in a cluster.
 
+mod log;
 mod partition;
 mod quorums;
 mod sentinel_bad_input;
