@@ -12,11 +12,13 @@
 //! | [`mod@bus`] | packets of the cluster bus | a packet survives a round trip |
 //! | [`mod@dump`] | a `RESTORE` payload | commands work on the value, and it survives a round trip |
 //! | [`paste`] | text pasted into the sandbox | |
+//! | [`mod@log`] | logs for `cluster log` | no control character is printed |
 //! | [`kit_frame`] | RESP in lab 12 | a frame does not depend on the bytes after it |
 //! | [`kit_snapshot`] | a snapshot in lab 12 | a truncated snapshot is refused |
 //!
-//! In all but `paste`, the result must not depend on how the input is split into chunks, and memory must stay
-//! proportional to the bytes received, whatever lengths they declare ([`bounded`]). The fuzzer detects hangs.
+//! In all but `paste` and `log`, the result must not depend on how the input is split into chunks, and memory
+//! must stay proportional to the bytes received, whatever lengths they declare ([`bounded`]). The fuzzer
+//! detects hangs.
 //!
 //! # How to run them
 //!
@@ -37,7 +39,8 @@
 //!
 //! `cargo run -p fuzz --example seeds` regenerates the seeds with a real `redis-server`. The seeds of `bus`
 //! are packets captured by the tests of the crate `bus`, and those of `paste` are samples from the reader's
-//! tests. Those of `kit_snapshot` are fixtures of the crate `kit`. The rest are handwritten: unusual RESP,
+//! tests. Those of `kit_snapshot` are fixtures of the crate `kit`. Those of `log` are excerpts from real
+//! servers' logs, some with added prefixes or actions of the reader. The rest are handwritten: unusual RESP,
 //! and RDB encodings that Redis 7.0 does not write (`older-*`, `newer-*`, `opcodes.rdb`).
 
 pub mod aof;
@@ -46,6 +49,7 @@ pub mod commands;
 pub mod dump;
 pub mod kit_frame;
 pub mod kit_snapshot;
+pub mod log;
 mod memory;
 mod mutate;
 pub mod paste;
@@ -61,7 +65,7 @@ pub use pieces::{Pieces, in_all_chunkings};
 pub type Target = (&'static str, fn(&[u8]));
 
 /// Every target.
-pub const TARGETS: [Target; 9] = [
+pub const TARGETS: [Target; 10] = [
     ("commands", commands::check),
     ("replies", replies::check),
     ("rdb", rdb::check),
@@ -69,6 +73,7 @@ pub const TARGETS: [Target; 9] = [
     ("dump", dump::check),
     ("bus", bus::check),
     ("paste", paste::check),
+    ("log", log::check),
     ("kit_frame", kit_frame::check),
     ("kit_snapshot", kit_snapshot::check),
 ];

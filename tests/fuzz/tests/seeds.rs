@@ -8,6 +8,7 @@ use fuzz::dump::VERSION;
 use fuzz::{TARGETS, mutate};
 use keyspace::Keyspace;
 use keyspace::rdb::{Options, crc64, load, restore};
+use workbook::log::Reader;
 
 /// Mutations per seed. `FUZZ_MUTATIONS` overrides it.
 const MUTATIONS: u64 = 250;
@@ -30,6 +31,7 @@ fn is_good(target: &str, bytes: &[u8]) -> bool {
     match target {
         "rdb" => load(bytes, 4, 1, Options::default()).is_ok(),
         "kit_snapshot" => kit::read_snapshot(bytes).is_ok(),
+        "log" => fuzz::log::read(Reader::default(), bytes).has_lines(),
         "dump" => {
             let mut payload = [bytes, &VERSION.to_le_bytes()].concat();
             payload.extend_from_slice(&crc64(&payload).to_le_bytes());
