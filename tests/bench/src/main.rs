@@ -3,6 +3,7 @@
 //! `cargo run --release -p bench` runs `redis-benchmark` against each server ([`throughput`]). `-t all`
 //! selects all of its default tests. `… -- --help` lists the other benchmarks, each of which has a module.
 //! `cargo run -p bench -- waits` compares the build times of two commits, and needs no Redis ([`waits`]).
+//! Neither does `… -- log`, which reads a large log ([`mod@log`]).
 //!
 //! The two sides alternate over several rounds, so that other load on the machine affects both alike, and
 //! medians are shown. Each command stops all processes that it has started.
@@ -12,6 +13,7 @@ mod cluster;
 mod cluster_failover;
 mod failovers;
 mod load;
+mod log;
 mod measure;
 mod memory;
 mod parts;
@@ -70,11 +72,13 @@ enum Benchmark {
     Proxy(proxies::Options),
     /// The time from a fresh clone to the first page, score, nodes and drill, for two commits.
     Waits(waits::Options),
+    /// The time and memory that `cluster log` needs for 1 GB of routine lines.
+    Log(log::Options),
 }
 
 fn main() -> anyhow::Result<()> {
     let options = Options::parse();
-    if !matches!(options.benchmark, Some(Benchmark::Waits(_))) {
+    if !matches!(options.benchmark, Some(Benchmark::Waits(_) | Benchmark::Log(_))) {
         build_servers()?;
     }
     let table = match &options.benchmark {
@@ -92,6 +96,7 @@ fn main() -> anyhow::Result<()> {
         Some(Benchmark::ClusterFailover(options)) => cluster_failover::run(options),
         Some(Benchmark::Proxy(options)) => proxies::run(options),
         Some(Benchmark::Waits(options)) => waits::run(options),
+        Some(Benchmark::Log(options)) => log::run(options),
     };
     println!("{}", table?);
     Ok(())

@@ -128,8 +128,20 @@ pub(crate) fn cpu_time_nanos(pid: u32) -> Option<u64> {
 
 /// The resident memory of a process in MiB. Linux only.
 pub(crate) fn resident(pid: u32) -> Result<f64> {
+    memory_field(pid, "VmRSS:")
+}
+
+/// The peak resident memory of this process during `work`, in MiB. Linux only.
+pub(crate) fn peak_resident(work: impl FnOnce() -> Result<()>) -> Result<f64> {
+    // This value resets the peak: see proc_pid_clear_refs(5).
+    std::fs::write("/proc/self/clear_refs", "5").context("this system does not tell peak memory")?;
+    work()?;
+    memory_field(std::process::id(), "VmHWM:")
+}
+
+fn memory_field(pid: u32, name: &str) -> Result<f64> {
     let text = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
-    let line = text.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"));
+    let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_suffix("kB"));
     let kibibytes = line.and_then(|number| number.trim().parse::<f64>().ok());
     Ok(kibibytes.context("this system does not tell resident memory")? / 1024.0)
 }
