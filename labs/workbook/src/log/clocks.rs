@@ -1,8 +1,8 @@
 //! Finds clocks that disagree, from events that two nodes have both logged.
 //!
-//! A late line alone proves little, because a node that was cut off or frozen is late too. But such a node logs
-//! all that it has missed at once, and it never replies before the request. So the evidence is either a reply
-//! at an impossible time, or several separate events with the same delay.
+//! A late line alone proves little, because a node that was cut off or frozen is late too. But such a node
+//! logs all that it has missed at once, and it never replies before the request. So the evidence is either a
+//! reply at an impossible time, or several separate events with the same delay.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -54,8 +54,8 @@ enum Part {
     Reply,
 }
 
-/// One event in two logs: the time in the first, how much later the second has it, and whether only the clocks
-/// can explain that.
+/// One event in two logs: the time in the first, how much later the second has it, and whether only the
+/// clocks can explain that.
 type Delay = (i64, i64, bool);
 
 /// The clocks that differ from that of the first node with which they share events.

@@ -51,7 +51,7 @@ pub(super) fn find(steps: &[Step], names: &Names) -> Vec<Failover> {
                     .push(Failover { epoch: step.epoch.filter(|_| is_elected), ..own(By::Cluster, old) });
             }
             Some(Kind::ConfigEpoch) => {
-                won.get(node).into_iter().for_each(|at| failovers[*at].epoch = step.epoch)
+                won.get(node).into_iter().for_each(|at| failovers[*at].epoch = step.epoch);
             }
             Some(Kind::FormerMaster) => {
                 won.get(node).into_iter().for_each(|at| failovers[*at].old = Some(names.of(&step.values[0])));

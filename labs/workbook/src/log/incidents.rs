@@ -1,7 +1,8 @@
 //! Divides the timeline into incidents.
 //!
 //! An incident begins with a failure, and includes the recovery, however late that comes: people wait for
-//! minutes before they restart a node. The next failure begins another incident if the last one has gone quiet.
+//! minutes before they restart a node. The next failure begins another incident if the last one has gone
+//! quiet.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -79,6 +80,12 @@ fn failures(timeline: &Timeline, steps: &[Step]) -> Vec<bool> {
             _ => false,
         }
     }));
+    // A refusal's incident begins with the request.
+    for sync in &timeline.syncs {
+        if sync.reason_step.is_some_and(|refusal| failures.get(refusal) == Some(&true)) {
+            failures[sync.step] = true;
+        }
+    }
     // The old master's return is part of the failover, also after a long time.
     for (index, step) in steps.iter().enumerate() {
         let is_replaced = || {

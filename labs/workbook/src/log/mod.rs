@@ -2,7 +2,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `line`, `timestamp`, `wrapper` | find the server's line inside whatever a container or a collector adds |
+//! | `line`, `timestamp`, `wrapper` | find the server's line inside whatever wraps it |
 //! | `rules`, `symptoms` | recognise the messages that matter |
 //! | `reader` | read as a stream, and keep only those messages |
 //! | `nodes`, `clocks`, `names` | tell the nodes apart, align their clocks, and name IDs and addresses |

@@ -1,7 +1,8 @@
 //! Tells the nodes in the logs apart, and names them.
 //!
 //! One stream can hold several nodes, and one node has a new process after each restart. So a process belongs
-//! to an earlier node of its stream only if it logs a start, after that node's last line, and on the same port.
+//! to an earlier node of its stream only if it logs a start, after that node's last line, and on the same
+//! port.
 
 use std::collections::BTreeMap;
 
@@ -95,7 +96,8 @@ fn name(nodes: &mut [Node], files: &[String]) {
         let stem = if files[*file] == "-" { "node" } else { file_stem(&files[*file]) };
         node.name = label.as_deref().filter(|_| !is_own_file).unwrap_or(stem).to_owned();
     }
-    let details: [&dyn Fn(&Node) -> Option<String>; 5] = [
+    type Detail<'a> = &'a dyn Fn(&Node) -> Option<String>;
+    let details: [Detail<'_>; 5] = [
         &|node| node.process.is_sentinel.then(|| format!("{}/sentinel", node.name)),
         &|node| Some(format!("{}/{}", file_stem(folder(&files[node.process.file])), node.name)),
         &|node| Some(format!("{}:{}", node.name, node.port.as_ref()?)),

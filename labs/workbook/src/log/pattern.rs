@@ -1,8 +1,8 @@
 //! Patterns for log messages, in the wording of Redis 5 to 8.
 //!
 //! A pattern matches the start of a message. `{}` captures the text up to whatever follows it, and `…` skips
-//! such text, as in `symptoms.toml`. Each pattern also matches in the wording of Redis 3 and 4 (`slave`), and in
-//! that of Valkey (`primary`).
+//! such text, as in `symptoms.toml`. Each pattern also matches in the wording of Redis 3 and 4 (`slave`), and
+//! in that of Valkey (`primary`).
 
 const OLDER: [(&str, &str); 3] = [("REPLICA", "SLAVE"), ("Replica", "Slave"), ("replica", "slave")];
 const VALKEY: [(&str, &str); 3] = [("MASTER", "PRIMARY"), ("Master", "Primary"), ("master", "primary")];

@@ -126,8 +126,8 @@ impl Kind {
 }
 
 /// A pattern, its kind, and its row in the timeline. In a row, `{0}` is a capture, `{@0}` is a capture that
-/// names a node, `{master}` is the node's master, and `{s}` ends a verb with a single subject. An empty row is
-/// not shown.
+/// names a node, `{master}` is the node's master, and `{s}` ends a verb with a single subject. An empty row
+/// is not shown.
 pub(super) type Rule = (&'static str, Kind, &'static str);
 
 /// The row that repeats the message.

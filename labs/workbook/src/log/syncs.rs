@@ -117,7 +117,7 @@ pub(super) fn find(steps: &mut [Step], names: &Names) -> Vec<Sync> {
                 served.insert(node, at);
             }
             Kind::SecondChannel => {
-                second_channels.extend(served.get(node).map(|at| (syncs[*at].replica.clone(), *at)))
+                second_channels.extend(served.get(node).map(|at| (syncs[*at].replica.clone(), *at)));
             }
             Kind::Diverged
             | Kind::NotInBacklog

@@ -228,6 +228,18 @@ fn a_loss_is_claimed_only_as_far_as_the_lines_go() {
 }
 
 #[test]
+fn an_excerpt_that_begins_with_a_refused_request_has_its_loss() {
+    let refusal = "Partial resynchronization not accepted: Requested offset for second ID was 129, but I can reply up to 60";
+    let lines = [
+        (0, "Replica h:1 asks for synchronization"),
+        (0, refusal),
+        (0, "Synchronization with replica h:1 succeeded"),
+    ];
+    let text = account(&[("a", log('M', &lines))]);
+    assert!(text.contains("h:1 discarded 69 bytes"), "{text}");
+}
+
+#[test]
 fn a_line_that_troubleshooting_quotes_needs_no_rule() {
     let refusal = "Unable to AUTH to PRIMARY: -WRONGPASS invalid username-password pair or user is disabled.";
     let text = account(&[("a", log('S', &[(1, refusal), (2, refusal), (3, refusal)]))]);

@@ -284,7 +284,7 @@ fn describe(steps: &mut [Step], names: &Names) -> Vec<usize> {
                 step.row = format!("vote{{s}} for {} in epoch {}", names.of(&step.values[1]), step.values[2]);
             }
             Kind::Asked | Kind::ReplicaLost | Kind::Vote if step.entry.role == Role::Master => {
-                state.is_master = true
+                state.is_master = true;
             }
             _ => {}
         }

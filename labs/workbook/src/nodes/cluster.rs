@@ -1,4 +1,5 @@
-//! `cargo workbook cluster up | down | status | log | kill | partition | heal`: nodes that outlive the command.
+//! `cargo workbook cluster up | down | status | log | kill | partition | heal`: nodes that outlive the
+//! command.
 
 mod restart;
 mod task;

@@ -21,7 +21,8 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// The options of `cluster log`.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Options {
-    /// Logs of Redis, Valkey or ha-server, or - for standard input (default: those of the current or last nodes)
+    /// Logs of Redis, Valkey or ha-server, or - for standard input (default: those of the current or last
+    /// nodes)
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Show every incident, with all its rows
@@ -82,7 +83,8 @@ fn read_own(repo: &Repo, logs: &[PathBuf], reader: &mut Reader) -> Result<()> {
     logs.iter().try_for_each(|log| read_file(reader, &log.to_string_lossy(), log))
 }
 
-/// The logs of the nodes that were started last, and those that servers in scratch folders have written since.
+/// The logs of the nodes that were started last, and those that servers in scratch folders have written
+/// since.
 fn own_logs(repo: &Repo) -> Vec<PathBuf> {
     let planned = || Plan::load(repo).iter().flat_map(Plan::nodes).map(|node| node.name).collect();
     let (began, names) =

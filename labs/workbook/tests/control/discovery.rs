@@ -22,7 +22,7 @@ fn a_second_terminal_finds_watches_kills_and_stops_the_servers() {
     workbook.expect("cargo workbook cluster status; cargo workbook scratch --keep", &expected);
     let script = "
         cargo workbook cluster status --watch > screen & await watches cat screen
-        cargo workbook cluster kill master; await 'link to 7100' cat screen; kill -INT $!; wait
+        cargo workbook cluster kill master; await 'connect to 7100' cat screen; kill -INT $!; wait
         cargo workbook cluster status | grep '^  7100 .* down'
         cargo workbook cluster down; cargo workbook cluster status";
     workbook.expect(script, &["7100 (process", "Stopped 4 servers", "No node is running"]);

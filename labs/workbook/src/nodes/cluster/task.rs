@@ -61,8 +61,8 @@ pub(crate) enum Task {
     /// Tell what happened, from the nodes' logs: who replaced whom, and what was discarded
     ///
     /// This merges the logs into one timeline, with names in place of IDs and addresses, and shows the latest
-    /// incident. It also reads the logs of Redis 3 to 8 and of Valkey, with the prefixes of Compose, kubectl or
-    /// journald, and needs no workbook for that: `kubectl logs --prefix -l app=redis --tail=-1 | workbook cluster log -`
+    /// incident. It also reads the logs of Redis 3 to 8 and of Valkey, with the prefixes of Compose, kubectl
+    /// or journald, and needs no clone for that.
     Log(crate::nodes::log::Options),
     /// Crash one or more nodes (`up` starts them again)
     Kill {
