@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use core_types::Frame;
+use system::cluster::NodeLine;
 use system::reply::{pair_value, text_of};
 use system::{Client, Sentinel, Server, cluster, wait, words};
 
@@ -42,7 +43,15 @@ pub(crate) fn check(roles: &Roles, servers: &[Server], sentinel: Option<&Sentine
             .and_then(State::read)
             .ok_or_else(|| format!("{} does not reply", port(node)))?;
         let master = roles.masters[node].map(|master| servers[master].port_text()).unwrap_or_default();
-        require(state.get("master_port") == master, node, "has the wrong role or master")?;
+        if state.get("master_port") != master {
+            let has_timed_out = servers[node].log().contains("Manual failover timed out");
+            let hint = if has_timed_out {
+                " (a manual failover has timed out: is the machine very busy?)"
+            } else {
+                ""
+            };
+            return Err(format!("{} has the wrong role or master{hint}", port(node)));
+        }
         require(state.get("master_failover_state") == "no-failover", node, "is in a failover")?;
         check_files(node, &state)?;
         states.insert(node, state);
@@ -148,19 +157,48 @@ fn check_sentinel(sentinel: &Sentinel, roles: &Roles, servers: &[Server]) -> Res
 
 fn check_view(node: usize, roles: &Roles, servers: &[Server]) -> Result<(), String> {
     let view = cluster::nodes(&servers[node]);
+    let line_of = |other: usize| view.iter().find(|line| line.port == servers[other].port());
     for other in roles.running().chain(VOTERS) {
-        let is_master = VOTERS.contains(&other) || roles.masters[other].is_none();
-        let flags = [if is_master { "master" } else { "slave" }];
-        let line = view.iter().find(|line| line.port == servers[other].port());
-        let is_right = line
-            .is_some_and(|line| line.connected && line.flags == flags && line.slots.is_empty() != is_master);
-        if !is_master && line.is_some_and(|line| line.is("master")) {
+        let master = if VOTERS.contains(&other) { None } else { roles.masters[other] };
+        let (line, master_id) = (line_of(other), master.map(|at| line_of(at).map_or("", |line| &line.id)));
+        if master.is_some() && line.is_some_and(|line| line.master.as_deref() != master_id) {
             // A Redis replica does not broadcast its role, and with our long node timeout it is chance when
             // it pings this node. A `MEET` carries the role, too.
             servers[other].meet(&servers[node]);
         }
-        let seen = line.map(|line| (&line.flags, line.connected, &line.slots));
-        require(is_right, node, &format!("sees the flags, link and slots of {} as {seen:?}", port(other)))?;
+        let is_right = line.is_some_and(|line| has_role(line, master_id));
+        let seen = line.map(|line| (&line.flags, line.master.is_some(), line.connected, &line.slots));
+        require(
+            is_right,
+            node,
+            &format!("sees the flags, master, link and slots of {} as {seen:?}", port(other)),
+        )?;
     }
     require(servers[node].cluster_info("cluster_state") == "ok", node, "reports that the cluster is down")
+}
+
+/// Whether a line shows a connected master with slots, or a connected replica of the master with this ID.
+fn has_role(line: &NodeLine, master_id: Option<&str>) -> bool {
+    let flags = [if master_id.is_none() { "master" } else { "slave" }];
+    line.connected
+        && line.flags == flags
+        && line.master.as_deref() == master_id
+        && line.slots.is_empty() == master_id.is_some()
+}
+
+/// A node that has learned of a replica by gossip lists it as `slave -`, and ignores its `CLUSTER FAILOVER`.
+#[test]
+fn a_replica_is_not_known_until_its_master_is() {
+    let replica = |master: Option<&str>| NodeLine {
+        id: "replica".into(),
+        port: 7001,
+        flags: vec!["slave".into()],
+        master: master.map(str::to_owned),
+        epoch: 1,
+        connected: true,
+        slots: Vec::new(),
+    };
+    assert!(has_role(&replica(Some("master")), Some("master")));
+    assert!(!has_role(&replica(None), Some("master")));
+    assert!(!has_role(&replica(Some("voter")), Some("master")));
 }
