@@ -11,7 +11,7 @@ use crate::{Error, Result};
 pub const LAB: u32 = 12;
 
 /// The optional file, in the lab's folder, that names commands to run in place of the Rust programs.
-pub const COMMANDS: &str = "commands.toml";
+pub const COMMANDS: &str = regions::lab_files::COMMANDS;
 
 /// One of the lab's programs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

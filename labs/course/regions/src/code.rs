@@ -109,6 +109,26 @@ pub fn function(line: &str) -> Option<&str> {
     line[..before].split_whitespace().all(is_word).then_some(&name[..length])
 }
 
+/// The identifiers, literals and punctuation marks of a source file, each with its byte range.
+pub(crate) fn words(text: &str) -> Vec<(std::ops::Range<usize>, &str)> {
+    let is_identifier = |ch: char| ch.is_alphanumeric() || ch == '_';
+    let (mut words, mut start) = (Vec::new(), 0);
+    while start < text.len() {
+        let mut end = end_of_token(text, start).unwrap_or(text.len());
+        if text[start..end].chars().all(is_identifier) {
+            // A raw identifier, such as `r#type`, is one word.
+            end += usize::from(text[start..].starts_with("r#"));
+            end = text.len() - text[end..].trim_start_matches(is_identifier).len();
+        }
+        let word = &text[start..end];
+        if !word.trim().is_empty() && !word.starts_with("//") && !word.starts_with("/*") {
+            words.push((start..end, word));
+        }
+        start = end;
+    }
+    words
+}
+
 /// The literals and the other single characters of a source file, without its comments.
 fn tokens(text: &str) -> impl Iterator<Item = &str> {
     let mut end = 0;

@@ -15,7 +15,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::region::{self, Region};
-use crate::{Result, files, seals};
+use crate::{Result, files, lab_files, seals};
 
 /// The environment variable that selects choices at run time: a comma-separated list of their names.
 pub const CHOSEN: &str = "HA_MISTAKES";
@@ -47,7 +47,7 @@ pub fn reference(solution: &Path) -> Result<Vec<Source>> {
         let text = region::replace(&text, &regions, |_| bodies.next());
         Ok(Source { regions: region::parse(&path, &text)?, file, text })
     };
-    files::rust_files(&folder)?.into_iter().map(read).collect()
+    lab_files::rust_sources(solution).into_iter().map(read).collect()
 }
 
 /// An alternative body for a region.

@@ -1,9 +1,10 @@
 //! Digests of a learner's code, which show whether an answer has changed since it was scored.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::code::{is_todo, normalised};
+use crate::lab_files::lab_files;
 use crate::region;
 
 /// The extensions of the source files of whole programs, which may be in any language.
@@ -35,25 +36,16 @@ struct File {
 }
 
 impl Sources {
-    /// Reads the source files in a lab's folder, and skips those that cannot be read.
-    pub fn read(folder: &Path) -> Sources {
-        let mut entries = Vec::from_iter(fs::read_dir(folder).into_iter().flatten().flatten());
-        entries.sort_by_key(fs::DirEntry::file_name);
-        let mut files = Vec::new();
-        for entry in entries {
-            let (path, name) = (entry.path(), entry.file_name());
-            if is_generated(&name.to_string_lossy()) || name == "tests" || name == "Cargo.toml" {
-                continue;
-            }
-            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                files.extend(Sources::read(&path).0);
-            } else if is_source(name.as_ref())
-                && let Ok(bytes) = fs::read(&path)
-            {
-                files.push(File::parse(&path, &String::from_utf8_lossy(&bytes)));
-            }
-        }
-        Sources(files)
+    /// Reads a [lab's files](lab_files) except its manifest, and skips those that cannot be read.
+    pub fn read(lab: &Path) -> Sources {
+        let read = |path: PathBuf| Some(File::parse(&path, &String::from_utf8_lossy(&fs::read(&path).ok()?)));
+        Sources(
+            lab_files(lab)
+                .into_iter()
+                .filter(|path| !path.ends_with("Cargo.toml"))
+                .filter_map(read)
+                .collect(),
+        )
     }
 
     /// A digest of the code that decides the score of exercise `id`: its regions, those of the exercises

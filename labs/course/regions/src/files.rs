@@ -46,19 +46,27 @@ pub fn sorted_entries(directory: &Path) -> Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-/// The entries of a directory that have this extension, sorted by name.
-pub fn with_extension(directory: &Path, extension: &str) -> Result<Vec<PathBuf>> {
+/// Like [`sorted_entries`], but without hidden files, such as an editor's lock file `.#name`.
+pub fn visible_entries(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut paths = sorted_entries(directory)?;
+    paths.retain(|path| path.file_name().is_some_and(|name| !name.as_encoded_bytes().starts_with(b".")));
+    Ok(paths)
+}
+
+/// The visible entries of a directory that have this extension, sorted by name.
+pub fn with_extension(directory: &Path, extension: &str) -> Result<Vec<PathBuf>> {
+    let mut paths = visible_entries(directory)?;
     paths.retain(|path| path.extension().is_some_and(|found| found == extension));
     Ok(paths)
 }
 
-/// All `.rs` files below a directory, as sorted relative paths.
+/// All visible `.rs` files below a directory, as sorted relative paths. For a lab or a solution, use
+/// [`rust_sources`](crate::lab_files::rust_sources), which leaves out spare copies.
 pub fn rust_files(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     let mut left = vec![directory.to_path_buf()];
     while let Some(next) = left.pop() {
-        for path in sorted_entries(&next)? {
+        for path in visible_entries(&next)? {
             if path.is_dir() {
                 left.push(path);
             } else if path.extension().is_some_and(|extension| extension == "rs")

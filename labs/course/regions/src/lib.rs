@@ -7,6 +7,8 @@ pub mod code;
 pub mod copy;
 pub mod digest;
 pub mod files;
+pub mod lab_files;
+pub mod modules;
 pub mod region;
 pub mod seals;
 
