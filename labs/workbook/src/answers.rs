@@ -29,12 +29,13 @@ pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<()> {
     }
     let what = &name.to_string();
     let (lab, exercise) = exercises::find(repo, what)?;
-    let path = lab.lab.join(&exercise.file);
     if lab.has_programs() {
+        let path = lab.lab.join(&exercise.file);
         // The whole file is the learner's, who may have removed the markers.
         let file = generate::files(repo, &lab)?.remove_entry(&path).into_iter().collect();
         return restore_starter(repo, &format!("exercise {what}"), &lab, vec![exercise.id], file, yes);
     }
+    let path = source::file_of(repo, &lab, &exercise);
     let text = source::read(&repo.path(&path))?;
     let regions = region::parse(&path, &text)?;
     ensure!(regions.iter().any(|region| region.id == *what), missing_marker(&path, what));
@@ -173,7 +174,7 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<()> {
         say!("  {}", heading.bold());
         let reference = regions_of(repo, &lab.solution.join(&exercise.file), &exercise.id)?;
         let (unwritten, buggy) = (generate::unwritten(&exercise), exercise.buggy_bodies());
-        for (name, yours) in regions_of(repo, &lab.lab.join(&exercise.file), &exercise.id)? {
+        for (name, yours) in regions_of(repo, &source::file_of(repo, lab, &exercise), &exercise.id)? {
             let other = reference.iter().find(|(other, _)| *other == name);
             let first = buggy.get(&name).copied().unwrap_or(&unwritten);
             let other = other.map_or("", |(_, body)| if starter { first } else { body });

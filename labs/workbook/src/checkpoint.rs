@@ -21,7 +21,7 @@ fn pointer(repo: &Repo, id: &str) -> PathBuf {
 /// Saves the learner's answer to an exercise.
 pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
-    let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
+    let (id, path) = (&exercise.id, source::file_of(repo, &lab, &exercise));
     // Fail now if the markers are missing, because `undo` will need them.
     answers::regions_of(repo, &path, id)?;
     let copy = backup::make(repo, [&path])?.join(&path);
@@ -36,7 +36,7 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
 /// Restores an answer and removes its checkpoint, so that an old checkpoint cannot overwrite later work.
 pub(crate) fn undo(repo: &Repo, name: Name) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
-    let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
+    let (id, path) = (&exercise.id, source::file_of(repo, &lab, &exercise));
     let copy = fs::read_to_string(pointer(repo, id)).ok().with_context(|| no_checkpoint(repo, &path, id))?;
     let text = restored(repo, &path, Path::new(&copy), id)
         .map_err(|why| anyhow!("{why:#}\nNothing was changed. Your checkpoint is {copy}"))?;
@@ -85,7 +85,8 @@ fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::small_workbook;
+    use crate::fixture::{add_spares, small_workbook};
+    use crate::progress::Progress;
 
     const FILE: &str = "labs/lab-0-wire/src/lib.rs";
     const NAME: Name = Name { lab: 0, exercise: Some(1) };
@@ -101,6 +102,24 @@ mod tests {
         assert_eq!(repo::read(&repo.path(FILE)).unwrap(), later);
         assert_eq!(repo::read(&repo.path("progress-backup/002").join(FILE)).unwrap(), experiment);
         assert!(undo(&repo, NAME).unwrap_err().to_string().starts_with("0.1 has no checkpoint"));
+    }
+
+    #[test]
+    fn commands_act_on_the_compiled_module_and_not_on_a_spare_file() {
+        let (_folder, repo) = small_workbook();
+        let answer = repo::read(&repo.path(FILE)).unwrap();
+        let module = repo.path("labs/lab-0-wire/src/one/mod.rs");
+        repo::write(&module, &answer).unwrap();
+        repo::write(&repo.path(FILE), "mod one;\n").unwrap();
+        let spares = add_spares(&repo.path(FILE), &answer);
+        answers::diff(&repo, NAME, answers::Other::Starter).unwrap();
+        checkpoint(&repo, NAME).unwrap();
+        answers::reset(&repo, NAME, true).unwrap();
+        assert!(repo::read(&module).unwrap().contains("todo!"));
+        assert!(Progress::default().unscored(&repo, &repo.labs[0]).unwrap().is_empty());
+        undo(&repo, NAME).unwrap();
+        assert_eq!(repo::read(&module).unwrap(), answer);
+        assert_eq!(repo::read(&spares[0]).unwrap(), answer);
     }
 
     #[test]

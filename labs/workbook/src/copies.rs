@@ -4,19 +4,20 @@
 //! Cargo builds the labs and their dependents as usual, and shares everything else with other builds. This
 //! program acts as `RUSTC_WRAPPER`, and [`compile`] passes the copies' sources to the compiler instead.
 
+mod diagnostics;
+
 use std::env;
+use std::io::{self, BufReader, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, ExitStatus, Stdio};
 
 use crate::repo::{Lab, Repo};
 
 /// The environment variable that tells the wrapper where the copies are.
 pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
 
-/// The path shown for compiler errors in reference bodies, which occur if the learner has removed a needed
-/// import.
-const REFERENCE_PATH: &str =
-    "reference answers (they need the `use` lines and functions that the starter had)";
+/// The folder, in `target`, of the copies for nodes. Only these are built for learners.
+const NODES: &str = "mine";
 
 /// The purpose of a set of copies. Cargo keeps a separate build for each.
 #[derive(Clone, Copy)]
@@ -29,7 +30,7 @@ pub(crate) enum Purpose {
 impl Purpose {
     fn all_copies(self, repo: &Repo) -> PathBuf {
         repo.path("target").join(match self {
-            Purpose::Nodes => "mine",
+            Purpose::Nodes => NODES,
             Purpose::Mistakes => "mistakes",
             Purpose::Mutants => "mutants",
         })
@@ -56,13 +57,29 @@ impl Purpose {
 pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
     let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
     let copy = copies.join(env::var_os("CARGO_PKG_NAME").unwrap_or_default());
-    match Command::new(compiler).env_remove(COPIES).args(with_copy(&copy, args)).status() {
+    match run_compiler(compiler, args, &copy, &mut io::stderr()) {
         Ok(status) => ExitCode::from(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1)),
         Err(error) => {
             eprintln!("cannot run {compiler}: {error}");
             ExitCode::FAILURE
         }
     }
+}
+
+/// Runs the compiler on `copy`, if that exists, and writes the messages that may be shown to `out`.
+pub(crate) fn run_compiler(
+    compiler: &str,
+    args: &[String],
+    copy: &Path,
+    out: &mut impl Write,
+) -> io::Result<ExitStatus> {
+    let mut command = Command::new(compiler);
+    command.env_remove(COPIES).args(with_copy(copy, args));
+    let mut child = command.stderr(Stdio::piped()).spawn()?;
+    let messages = child.stderr.take().map(BufReader::new);
+    let forwarded = messages.map_or(Ok(()), |messages| diagnostics::forward(messages, out));
+    let status = child.wait();
+    forwarded.and(status)
 }
 
 fn with_copy(copy: &Path, args: &[String]) -> Vec<String> {
@@ -73,7 +90,10 @@ fn with_copy(copy: &Path, args: &[String]) -> Vec<String> {
         let Some(arg) = found.filter(|_| copy.join(&root).is_file()) else { continue };
         let own = Path::new(arg).parent().unwrap_or(Path::new("")).display().to_string();
         *arg = copy.join(root).display().to_string();
-        for (part, shown) in [(folder, &*own), ("reference", REFERENCE_PATH)] {
+        // Authors need to see the errors in the bodies that are hidden from learners.
+        let is_for_learner = copy.parent().is_some_and(|copies| copies.ends_with(NODES));
+        let hidden = diagnostics::HIDDEN.into_iter().filter(|_| is_for_learner);
+        for (part, shown) in [(folder, &*own)].into_iter().chain(hidden) {
             args.push(format!("--remap-path-prefix={}={shown}", copy.join(part).display()));
         }
     }
@@ -93,6 +113,6 @@ mod tests {
         crate::repo::write(&source.join("lib.rs"), "").expect("a file");
         let args = with_copy(copy.path(), &call);
         assert_eq!(args[1], source.join("lib.rs").display().to_string());
-        assert_eq!(args[2], format!("--remap-path-prefix={}=labs/x/src", source.display()));
+        assert_eq!(args[2..], [format!("--remap-path-prefix={}=labs/x/src", source.display())]);
     }
 }

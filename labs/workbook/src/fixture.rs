@@ -1,5 +1,8 @@
 //! A small workbook in a temporary folder, for tests.
 
+use std::fs;
+use std::path::{Path, PathBuf};
+
 use tempfile::TempDir;
 
 use crate::repo::{self, Repo};
@@ -29,6 +32,19 @@ choice = [
     { text = "No.", why = "Writes are lost.", result = "2", mistake = "two" },
 ]
 "#;
+
+/// Adds spare copies of `file` with this text, and the files that editors leave beside it. Returns their paths.
+pub(crate) fn add_spares(file: &Path, text: &str) -> Vec<PathBuf> {
+    let stem = file.file_stem().expect("a file").to_string_lossy();
+    let path = |name: &str| file.with_file_name(name.replace("NAME", &stem));
+    let copies = ["NAME_old.rs", "NAME copy.rs", "old/NAME.rs", "NAME.rs~", "#NAME.rs#"].map(path);
+    copies.iter().for_each(|copy| repo::write(copy, text).expect("a file"));
+    let binary = [".NAME.rs.swp", "._NAME.rs"].map(path);
+    binary.iter().for_each(|file| fs::write(file, b"\0\xff\n// </exercise>\n").expect("a file"));
+    #[cfg(unix)]
+    std::os::unix::fs::symlink("ann@host.1234", path(".#NAME.rs")).expect("a lock file");
+    [&copies[..], &binary].concat()
+}
 
 /// A workbook with one lab, two questions, and one exercise that the learner has answered with `2`.
 pub(crate) fn small_workbook() -> (TempDir, Repo) {

@@ -140,7 +140,7 @@ pub(crate) fn of_failure<'a>(topics: &'a [Topic], score: &Score) -> Option<&'a T
 
 /// The label of the first region that is still a `todo!`, if another region of the exercise is written.
 fn missing_function(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Option<String> {
-    let path = lab.lab.join(&exercise.file);
+    let path = source::file_of(repo, lab, exercise);
     let text = source::read(&repo.path(&path)).ok()?;
     let own = region::parse(&path, &text).ok()?.into_iter().filter(|region| region.id == exercise.id);
     let (missing, written): (Vec<_>, Vec<_>) =

@@ -50,7 +50,7 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
                 say!("  {}  {name}", "Next".bold());
             }
             say!("        read the book, {}", exercise.chapter);
-            say!("        write    {}", repo::here().show(lab.lab.join(&exercise.file)));
+            say!("        write    {}", repo::here().show(crate::source::file_of(repo, &lab, &exercise)));
             say!("        score    cargo test -p {}", lab.package());
             say!("        stuck?   cargo workbook hint {}\n", exercise.id);
         }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 pub(crate) use lessons::labs::Lab;
 pub(crate) use lessons::read_toml;
-pub(crate) use regions::files::{read, rust_files, slashes, sorted_entries, write};
+pub(crate) use regions::files::{read, slashes, sorted_entries, write};
 use terminal::Folder;
 
 /// The repository and its labs.

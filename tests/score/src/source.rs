@@ -9,6 +9,7 @@ use formats::catalog::Exercise;
 use regions::code::{function, is_todo, normalised};
 use regions::copy::CHOSEN;
 use regions::digest::Sources;
+use regions::lab_files::exercise_file;
 use regions::region::{self, Region};
 
 use crate::snapshot;
@@ -28,7 +29,7 @@ pub(crate) fn design(text: &str) -> String {
 pub(crate) fn is_started(exercise: &Exercise) -> bool {
     let buggy = Vec::from_iter(exercise.bug.iter().flat_map(|bug| &bug.starter).map(|body| normalised(body)));
     let is_own = |code: &String| !is_todo(code) && !buggy.contains(code);
-    read(&exercise.id, &exercise.file).is_some_and(|text| {
+    text_of(exercise).is_some_and(|text| {
         regions(&text).iter().any(|(region, code)| region.id == exercise.id && is_own(code))
     })
 }
@@ -37,8 +38,7 @@ pub(crate) fn is_started(exercise: &Exercise) -> bool {
 pub(crate) fn is_starter(exercise: &Exercise, starter: &str) -> bool {
     let todo = format!("todo!(\"lab {}: {}\")", exercise.id, exercise.title);
     // Normalise again, because without the `todo!` the block ends with a semicolon.
-    read(&exercise.id, &exercise.file)
-        .is_some_and(|text| normalised(&design(&text).replace(&todo, "")) == normalised(starter))
+    text_of(exercise).is_some_and(|text| normalised(&design(&text).replace(&todo, "")) == normalised(starter))
 }
 
 /// Whether the exercise is a bug to fix, and its bodies are still the starter's.
@@ -72,7 +72,7 @@ pub(crate) struct Functions {
 }
 
 pub(crate) fn functions(exercise: &Exercise) -> Functions {
-    let text = read(&exercise.id, &exercise.file).unwrap_or_default();
+    let text = text_of(exercise).unwrap_or_default();
     let mut functions = Functions::default();
     for (region, _) in regions(&text).into_iter().filter(|(region, _)| region.id == exercise.id) {
         functions.inner.extend(region.body(&text).into_iter().filter_map(function).map(String::from));
@@ -98,6 +98,16 @@ pub(crate) fn digests(exercises: &[Exercise]) -> BTreeMap<String, u64> {
         exercises.iter().find_map(|one| folder(one)?.parent().map(Sources::read)).unwrap_or_default();
     let digest = |one: &Exercise| sources.digest(&one.id, one.needs.as_deref().unwrap_or_default());
     exercises.iter().map(|exercise| (exercise.id.clone(), digest(exercise))).collect()
+}
+
+/// Reads the file that has the exercise's regions.
+fn text_of(exercise: &Exercise) -> Option<String> {
+    let starter = snapshot::root(exercise.lab()?)?.join(&exercise.file);
+    let current = folder(exercise).and_then(|src| {
+        let lab = src.parent()?;
+        Some(lab.join(exercise_file(lab, starter.strip_prefix(lab).ok()?, &exercise.id)))
+    });
+    fs::read_to_string(current.unwrap_or(starter)).ok()
 }
 
 /// Reads a file of the lab of exercise `id`. `file` is relative to the repository root.

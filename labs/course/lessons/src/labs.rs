@@ -90,7 +90,10 @@ pub fn topics(root: &Path) -> BTreeMap<u32, String> {
         let number = |file: String| file.strip_suffix(".toml")?.split_once('.')?.0.parse().ok();
         Some((names(&solutions.join(&topic).join("exercises")).find_map(number)?, topic))
     };
-    names(&solutions).filter_map(chapter).collect()
+    // A spare copy of a folder has a longer name than the original, and the last entry for a chapter stays.
+    let mut topics = Vec::from_iter(names(&solutions));
+    topics.sort_by_key(|topic| std::cmp::Reverse(topic.len()));
+    topics.into_iter().filter_map(chapter).collect()
 }
 
 /// The folder of a chapter's reference answers, including `root`.

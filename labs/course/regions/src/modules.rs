@@ -62,6 +62,9 @@ impl Modules {
         }
         self.files.insert(file.clone());
         let text = files::decode(&fs::read(&file).unwrap_or_default());
+        if !may_name_files(&text) {
+            return;
+        }
         let (ranges, words): (Vec<_>, Vec<_>) = code::words(&text).into_iter().unzip();
         let folder = file.parent().unwrap_or(package);
         let top = Scope { by_name: folder.join(subfolder.unwrap_or_default()), by_path: folder.into() };
@@ -107,6 +110,14 @@ impl Modules {
             }
         }
     }
+}
+
+/// A quick test that spares most files the scan, which is slow in an unoptimised build.
+fn may_name_files(text: &str) -> bool {
+    let mut after_mod = text.split("mod").skip(1);
+    let mut after_include = text.split("include").skip(1);
+    after_mod.any(|rest| !rest.starts_with(char::is_alphanumeric))
+        || after_include.any(|rest| rest.trim_start().starts_with(['!', '_']))
 }
 
 /// Whether these words end inside `#[…]`.

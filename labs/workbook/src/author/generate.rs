@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use lessons::programs::Program;
+use regions::lab_files::rust_sources;
 
 use crate::author::{catalog, route, shim};
 use crate::exercises::{self, Exercise};
@@ -21,6 +22,8 @@ pub(crate) type Files = BTreeMap<PathBuf, String>;
 pub(crate) fn generate(repo: &Repo) -> Result<()> {
     let mut written = 0;
     for lab in &repo.labs {
+        // Only the old sources still name these modules.
+        let orphans = orphans(repo, lab)?;
         for (path, text) in files(repo, lab)? {
             let absolute = repo.path(&path);
             if source::has_text(&absolute, &text) {
@@ -30,7 +33,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<()> {
             println!("  wrote {}", repo::slashes(&path));
             written += 1;
         }
-        for path in orphans(repo, lab)? {
+        for path in orphans {
             fs::remove_file(repo.path(&path)).with_context(|| format!("cannot remove {}", path.display()))?;
             println!("  removed {}, which no longer has a counterpart", repo::slashes(&path));
             written += 1;
@@ -57,7 +60,7 @@ pub(crate) fn files(repo: &Repo, lab: &Lab) -> Result<Files> {
 pub(crate) fn orphans(repo: &Repo, lab: &Lab) -> Result<Vec<PathBuf>> {
     let wanted = files(repo, lab)?;
     let source = lab.lab.join("src");
-    let existing = repo::rust_files(&repo.path(&source))?.into_iter().map(|file| source.join(file));
+    let existing = rust_sources(&repo.path(&lab.lab)).into_iter().map(|file| source.join(file));
     Ok(existing.filter(|path| !wanted.contains_key(path)).collect())
 }
 
@@ -66,7 +69,7 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
     let mut files = Files::new();
     let mut seen = Vec::new();
     let source = lab.solution.join("src");
-    for file in repo::rust_files(&repo.path(&source))? {
+    for file in rust_sources(&repo.path(&lab.solution)) {
         if is_for_tests(&file) {
             continue;
         }
@@ -209,6 +212,7 @@ fn with_introduction(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixture::{add_spares, small_workbook};
 
     #[test]
     fn a_starter_is_the_solution_without_answers_and_tests() {
@@ -258,6 +262,26 @@ pub fn twice(n: u8) -> u8 {
             starter(&Lab::default(), Path::new("solutions/wire/src/a.rs"), "use std::fmt;\n", &exercises)
                 .unwrap();
         assert_eq!(module, "use std::fmt;\n");
+    }
+
+    #[test]
+    fn spare_files_are_neither_generated_nor_removed() {
+        let (_folder, repo) = small_workbook();
+        let expected = files(&repo, &repo.labs[0]).unwrap();
+        let [lab, solution] = ["labs/lab-0-wire", "solutions/wire"].map(|folder| repo.path(folder));
+        let starter = repo::read(&lab.join("src/lib.rs")).unwrap();
+        let spares = add_spares(&lab.join("src/lib.rs"), &starter);
+        add_spares(&solution.join("src/lib.rs"), &starter);
+        for copy in ["solutions/wire copy", "solutions/a copy of wire"] {
+            repo::write(&repo.path(copy).join("exercises/0.1.toml"), "").unwrap();
+        }
+        let repo = Repo::open(&repo.root).unwrap();
+        assert_eq!(files(&repo, &repo.labs[0]).unwrap(), expected);
+        // A module that the solution no longer has is still removed.
+        repo::write(&lab.join("src/lib.rs"), "mod gone;").unwrap();
+        repo::write(&lab.join("src/gone.rs"), "").unwrap();
+        generate(&repo).unwrap();
+        assert!(spares.iter().all(|spare| spare.exists()) && !lab.join("src/gone.rs").exists());
     }
 
     #[test]

@@ -80,6 +80,9 @@ pub(crate) fn make(repo: &Repo, tracked: &[PathBuf], target: &Path, handout: &Ha
     // Skip labs that are not committed yet.
     for lab in repo.labs.iter().filter(|lab| tracked.iter().any(|path| path.starts_with(&lab.solution))) {
         solution(repo, lab, tracked, &mut changes, &mut count)?;
+        // A lab's sources are generated. Any other file beside them may have the teacher's answers.
+        let own = tracked.iter().filter(|path| path.starts_with(lab.lab.join("src")));
+        changes.extend(own.map(|path| (path.clone(), None)));
         changes.extend(generate::files(repo, lab)?.into_iter().map(|(path, text)| (path, Some(text))));
     }
     let lock = repo::read(&repo.path("Cargo.lock"))?;
@@ -118,11 +121,13 @@ fn solution(
     changes: &mut Changes,
     count: &mut Count,
 ) -> Result<()> {
+    let sources = regions::lab_files::rust_sources(&repo.path(&lab.solution));
     for path in tracked.iter().filter(|path| path.starts_with(&lab.solution)) {
         let inside = path.strip_prefix(&lab.solution)?;
+        let is_source = sources.iter().any(|file| Path::new("src").join(file) == inside);
         let change = match inside.components().next() {
             _ if !repo.path(path).is_file() => None,
-            Some(folder) if folder.as_os_str() == "src" && !generate::is_for_tests(inside) => {
+            _ if is_source && !generate::is_for_tests(inside) => {
                 Some(sealed(path, &repo::read(&repo.path(path))?, count)?)
             }
             // The score's shim is added later, with the generated files.
@@ -194,6 +199,7 @@ fn with_seals(lock: &str, labs: &[Lab]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixture::{add_spares, small_workbook};
 
     #[test]
     fn the_seal_dependency_is_sorted_into_the_lock_file() {
@@ -234,6 +240,22 @@ mod tests {
             "{encoded}"
         );
         assert_eq!(count.sealed, 1);
+    }
+
+    #[test]
+    fn a_handout_omits_spare_files_that_were_committed() {
+        let (_folder, repo) = small_workbook();
+        for (file, text) in [("Cargo.lock", ""), ("solutions/wire/promises.toml", "promise = []")] {
+            repo::write(&repo.path(file), text).expect("a file");
+        }
+        let sources = ["labs/lab-0-wire/src/lib.rs", "solutions/wire/src/lib.rs"].map(|file| repo.path(file));
+        let spares = Vec::from_iter(sources.iter().flat_map(|file| add_spares(file, "the teacher's answer")));
+        let inside = |path: &PathBuf| path.strip_prefix(&repo.root).expect("inside").to_path_buf();
+        let tracked = Vec::from_iter(sources.iter().chain(&spares).map(inside));
+        let target = tempfile::tempdir().expect("a temporary folder");
+        make(&repo, &tracked, target.path(), &Handout::with_key(None)).expect("a handout");
+        let copied = tracked.iter().filter(|path| target.path().join(path).exists());
+        assert_eq!(Vec::from_iter(copied), Vec::from_iter(&tracked[..2]));
     }
 
     /// This test is skipped without git and inside a handout, because it cannot make a handout there.

@@ -88,7 +88,7 @@ impl Answers {
         for lab in &repo.labs {
             let source = lab.solution.join("src");
             let starter = exercises::task(repo, lab)?.and_then(|task| task.starter).unwrap_or_default();
-            for file in repo::rust_files(&repo.path(&source))? {
+            for file in regions::lab_files::rust_sources(&repo.path(&lab.solution)) {
                 let path = source.join(file);
                 let text = repo::read(&repo.path(&path))?;
                 for region in region::parse(&path, &text)? {

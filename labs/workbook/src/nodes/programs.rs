@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use terminal::say;
 
 use super::building::{Target, build, locked_binary_advice};
@@ -169,6 +169,7 @@ pub(super) fn build_mine(repo: &Repo, mine: &[u32], mistakes: &[String]) -> Resu
         }),
     };
     build_into(repo, &target, &[], &mine_folder(repo))
+        .map_err(|error| anyhow!("{error:#}{}", mine::changes_to_given_code(repo, mine).unwrap_or_default()))
 }
 
 /// Builds `ha-server`, `ha-cli` and the `extra` programs, and returns the paths of the first two in `folder`.

@@ -41,7 +41,7 @@ fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
     if Program::of(&exercise.id).is_some_and(|program| matches!(program.command(&folder), Ok(Some(_)))) {
         return true;
     }
-    let path = folder.join(&exercise.file);
+    let path = repo.path(source::file_of(repo, lab, exercise));
     let Ok(text) = source::read(&path) else { return false };
     let mut regions = region::parse(&path, &text).unwrap_or_default();
     regions.retain(|region| region.id == exercise.id);

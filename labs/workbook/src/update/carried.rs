@@ -25,6 +25,8 @@ pub(crate) fn tree() -> Result<Option<Tree>> {
 pub(crate) fn around(repo: &Repo) -> Result<Tree> {
     let mut tree = Tree::of_folder(&repo.root)?;
     for lab in &repo.labs {
+        // Helper modules and spare copies are the learner's work too.
+        tree.0.retain(|path, _| !path.starts_with(&lab.lab) || *path == lab.lab.join("Cargo.toml"));
         for (path, text) in generate::files(repo, lab)? {
             tree.0.insert(path, File::text(text));
         }

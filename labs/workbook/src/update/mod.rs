@@ -10,7 +10,7 @@ mod base;
 pub(crate) mod carried;
 mod copies;
 pub(crate) mod git;
-mod imports;
+pub(crate) mod imports;
 mod lines;
 mod merge;
 mod new;

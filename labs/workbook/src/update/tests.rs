@@ -124,6 +124,31 @@ fn uncommitted_answers_stay_uncommitted() {
 }
 
 #[test]
+fn spare_files_and_helper_modules_stay_untouched() {
+    let world = World::new();
+    world.answer();
+    let lab = world.path("mine").join(LAB);
+    let mut files = crate::fixture::add_spares(&lab, &STARTER.replace("todo!(\"lab 0.1: One\")", "2"));
+    repo::write(&lab, &(repo::read(&lab).expect("the lab") + "\nmod helper;\n")).expect("a file");
+    world.write("mine/labs/lab-0-wire/src/helper/mod.rs", "fn helper() {}\n");
+    files.push(lab.with_file_name("helper/mod.rs"));
+    let contents = || Vec::from_iter(files.iter().map(|file| fs::read(file).expect("a file")));
+    let before = contents();
+    world.update().expect("an update");
+    assert_eq!(contents(), before);
+    let text = repo::read(&lab).expect("the lab");
+    assert!(["Better docs.", "    1\n", "mod helper;"].iter().all(|part| text.contains(part)), "{text}");
+}
+
+#[test]
+fn a_new_workbook_gets_no_spare_files_from_the_enclosing_one() {
+    let (_folder, repo) = crate::fixture::small_workbook();
+    let expected = carried::around(&repo).expect("a release");
+    crate::fixture::add_spares(&repo.path(LAB), "an answer");
+    assert_eq!(carried::around(&repo).expect("a release"), expected);
+}
+
+#[test]
 fn committed_answers_get_a_merge_commit() {
     let world = World::new();
     world.git("mine", &["switch", "--quiet", "--create", "answers"]);

@@ -52,7 +52,8 @@ impl Tree {
                     && EXCLUDED_PATHS.iter().all(|path| inside != Path::new(path));
                 if is_included && entry.path().is_dir() {
                     left.push(inside);
-                } else if is_included {
+                } else if is_included && entry.path().is_file() {
+                    // This skips an editor's lock file, which is a symbolic link to nothing.
                     let bytes = fs::read(entry.path()).with_context(context)?;
                     tree.0.insert(inside, File { bytes, executable: is_executable(&entry.path()) });
                 }
