@@ -36,7 +36,9 @@ pub(super) fn prelude(own: Location<'_>, reference: Location<'_>) -> String {
         }
     }
     let Some((own, reference)) = signatures(own, reference) else { return prelude };
-    let (own, reference) = (patterns(&own), patterns(&reference));
+    let all_parts =
+        |signature: &str| Vec::from_iter(patterns(signature).iter().flat_map(|pattern| parts(pattern)));
+    let (own, reference) = (all_parts(&own), all_parts(&reference));
     for (index, pattern) in reference.iter().enumerate().filter(|(_, pattern)| !own.contains(pattern)) {
         let by_name = own.iter().find(|own| variable(own).is_some() && variable(own) == variable(pattern));
         let is_new = |own: &&String| reference.iter().all(|pattern| variable(pattern) != variable(own));
@@ -111,6 +113,12 @@ fn patterns(signature: &str) -> Vec<String> {
     patterns
 }
 
+/// The elements of an array or tuple pattern, such as `[open, close]`. Any other pattern is its own only part.
+fn parts(pattern: &str) -> Vec<String> {
+    let parts = pattern.split(['[', ']', '(', ')', ',']).map(str::trim);
+    parts.filter(|part| !part.is_empty()).map(String::from).collect()
+}
+
 /// The variable that a pattern binds, if the pattern is only a name.
 fn variable(pattern: &str) -> Option<&str> {
     let name = pattern.strip_prefix("mut ").unwrap_or(pattern).trim();
@@ -119,6 +127,8 @@ fn variable(pattern: &str) -> Option<&str> {
 
 /// A signature without the names of its parameters.
 fn without_names(signature: &str) -> String {
-    let names = patterns(signature).into_iter().filter(|pattern| variable(pattern).is_some());
+    let names = patterns(signature)
+        .into_iter()
+        .filter(|pattern| parts(pattern).iter().all(|part| variable(part).is_some()));
     names.fold(signature.to_string(), |text, name| text.replacen(&format!("{name}:"), ":", 1))
 }

@@ -78,6 +78,16 @@ fn hidden_bodies_compile_after_the_edits_of_cargo_fix() {
 }
 
 #[test]
+fn the_names_inside_a_parameters_pattern_are_restored() {
+    let sandbox = edited(&[("add: F", "add: F, [_open, _close]: [u8; 2]")]);
+    let solution =
+        SOLUTION.replace("add: F", "add: F, [open, close]: [u8; 2]").replace("= 1;", "= open + close;");
+    repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &solution).expect("a file");
+    assert!(compile(&sandbox).0);
+    assert_eq!(changes_to_given_code(&sandbox.repo, &[5]).expect("a lab"), "");
+}
+
+#[test]
 fn an_error_in_a_hidden_body_names_the_exercise_and_quotes_nothing() {
     for edit in [
         ("pair: (u8, u8)", "pair: u8"),
