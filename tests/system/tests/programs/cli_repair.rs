@@ -310,23 +310,22 @@ fn read_until(child: &mut Child, text: &str) {
 
 #[cfg(unix)]
 #[test]
-fn the_first_signal_finishes_the_open_slots_and_the_second_exits() {
+fn the_first_ctrl_c_finishes_the_open_slots_and_the_second_exits() {
     let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
     nodes.servers[0].ok("SET {06S}key value");
     let rebalance = format!("rebalance {} --cluster-weight {}=0", nodes.address(0), nodes.id(1));
-    let interrupt = |line: &str, source: &system::Server, signal: &str| {
+    let interrupt = |line: &str, source: &system::Server| {
         // The pause holds up the migration of slot 0.
         source.ok("CLIENT PAUSE 600000 WRITE");
         let mut child = spawn(&format!("{line} --cluster-yes"));
         let is_open = |server: &system::Server| server.text("CLUSTER NODES").contains("[0-");
         wait::until("slot 0 to open", || nodes.servers.iter().any(is_open));
-        bounded::signal(child.id(), "-HUP");
-        bounded::signal(child.id(), signal);
+        bounded::signal(child.id(), "-INT");
         read_until(&mut child, "Finishing the slots in progress");
         child
     };
 
-    let child = interrupt(&nodes.reshard(0, 1, 100), &nodes.servers[0], "-INT");
+    let child = interrupt(&nodes.reshard(0, 1, 100), &nodes.servers[0]);
     nodes.servers[0].ok("CLIENT UNPAUSE");
     let output = bounded::end_of(child);
     let (text, _) = bounded::printed(&output);
@@ -334,9 +333,32 @@ fn the_first_signal_finishes_the_open_slots_and_the_second_exits() {
     assert_eq!(output.status.code(), Some(130));
     nodes.check();
 
-    let mut child = interrupt(&rebalance, &nodes.servers[1], "-TERM");
+    let mut child = interrupt(&rebalance, &nodes.servers[1]);
     bounded::signal(child.id(), "-INT");
     assert_eq!(bounded::status_of(&mut child).code(), Some(130));
+}
+
+#[cfg(unix)]
+#[test]
+fn sigterm_ends_a_migration_at_once_as_in_redis_cli_and_fix_finishes_it() {
+    use std::os::unix::process::ExitStatusExt;
+
+    let Some(real) = system::redis_tool_or_skip("redis-cli") else { return };
+    let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
+    nodes.servers[0].ok("SET {06S}key value");
+    for (program, source, target) in [(ha_cli(), 0, 1), (real, 1, 0)] {
+        // The pause holds up the migration of slot 0.
+        nodes.servers[source].ok("CLIENT PAUSE 600000 WRITE");
+        let line = format!("--cluster {} --cluster-yes", nodes.reshard(source, target, 1));
+        let mut command = std::process::Command::new(&program);
+        let mut child = command.args(line.split(' ')).stdout(std::process::Stdio::null()).spawn().unwrap();
+        wait::until("slot 0 to open", || nodes.servers[source].text("CLUSTER NODES").contains("[0-"));
+        bounded::signal(child.id(), "-TERM");
+        assert_eq!(bounded::status_of(&mut child).signal(), Some(15), "{program:?}");
+        nodes.servers[source].ok("CLIENT UNPAUSE");
+        system::cluster::manage(&ha_cli(), &format!("fix {}", nodes.address(0)));
+        assert_eq!(nodes.servers[target].text("GET {06S}key"), "value");
+    }
 }
 
 #[cfg(unix)]
