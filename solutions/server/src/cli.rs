@@ -19,6 +19,11 @@
 //!   is refused directly after a lost connection. `redis-cli` reconnects and runs the remaining commands.
 //! - A script on standard input stops with exit code 1 at the first command without a reply, and with `-e`
 //!   at the first error reply. `redis-cli` continues with the next line.
+//! - A closed output pipe ends only what would not end by itself (`MONITOR`, a subscription, `-r -1`,
+//!   `--stat`, `--latency`, `--tally` and the prompt), and `--scan`, which does nothing but print.
+//!   `redis-cli` also finishes a script, but SIGPIPE kills it halfway through `-r 100`, `--pipe` or
+//!   `--cluster`.
+//! - If the output cannot be written for another reason, such as a full disk, the exit code is 1.
 //! - `--until TEXT` repeats a command until its output contains the text, even after a lost connection, so
 //!   use it only with commands that are safe to repeat. `redis-cli` has no such option.
 //! - The history is in `~/.ha-cli-history`. The prompt, passwords and key patterns accept only UTF-8.
@@ -26,9 +31,17 @@
 //! - Not supported: `--latency-dist`, `--intrinsic-latency`, `--lru-test`, `--rdb`, `--functions-rdb`,
 //!   `--replica`, Lua (`--eval`, `--ldb`), TLS, `~/.redisclirc`, and options added after Redis 7.0.
 
-/// A `println!` that ignores a closed pipe, as in `ha-cli … | head`.
+// The standard macros panic if the pipe is closed.
+#![warn(clippy::print_stdout, clippy::print_stderr)]
+
+/// A `println!` that survives a closed pipe, as in `ha-cli … | head`.
 macro_rules! outln {
-    ($($arg:tt)*) => { $crate::cli::print_line(format_args!($($arg)*)) };
+    ($($arg:tt)*) => {{ $crate::cli::output::print(format!($($arg)*) + "\n"); }};
+}
+
+/// An `eprintln!` that survives a closed pipe, as in `ha-cli … 2>&1 | head`.
+macro_rules! errln {
+    ($($arg:tt)*) => { $crate::cli::output::print_error(format_args!("{}\n", format_args!($($arg)*))) };
 }
 
 mod args;
@@ -56,7 +69,7 @@ mod uri;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{IsTerminal, Read, Write};
+use std::io::{IsTerminal, Read};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
@@ -69,6 +82,8 @@ use survey::{Survey, SurveyOptions};
 
 /// Runs `ha-cli`. `args` excludes the program name.
 pub fn main(args: &[OsString]) -> ExitCode {
+    #[cfg(unix)]
+    until::end_attempt_with_parent();
     let succeeded = match args::parse(args) {
         Ok(invocation) => {
             match (invocation.until().filter(|_| !until::is_attempt()).map(String::from), invocation) {
@@ -83,7 +98,7 @@ pub fn main(args: &[OsString]) -> ExitCode {
             !error.use_stderr()
         }
     };
-    if succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if succeeded && !output::has_failed() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn run_client(mut args: ClientArgs) -> bool {
@@ -94,10 +109,13 @@ fn run_client(mut args: ClientArgs) -> bool {
     if args.askpass {
         args.login.password = ask_password();
     }
-    let Ok(command) = read_command(&args).inspect_err(|why| eprintln!("{why:#}")) else { return false };
+    let Ok(command) = read_command(&args).inspect_err(|why| errln!("{why:#}")) else { return false };
     let settings = Settings::new(&args, resolved.db);
     if args.survey.tally {
         return tally::run(settings, args.sentinel);
+    }
+    if args.survey.delete_tally {
+        return tally::delete(settings, args.sentinel);
     }
     let mut session = Session::new(settings);
     if args.pipe {
@@ -115,12 +133,6 @@ fn run_client(mut args: ClientArgs) -> bool {
     } else {
         lines::run(&mut session, std::io::stdin().lock())
     }
-}
-
-fn print_line(line: std::fmt::Arguments<'_>) {
-    let mut stdout = std::io::stdout().lock();
-    // Continue even if the pipe is closed: a half-migrated slot would be worse than a lost line.
-    let _ = writeln!(stdout, "{line}");
 }
 
 /// Returns one field of an `INFO`-style text.
@@ -143,7 +155,7 @@ fn text(frame: &Frame) -> String {
 }
 
 fn warn_about_password() {
-    eprintln!(
+    errln!(
         "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe."
     );
 }
@@ -154,7 +166,7 @@ fn ask_password() -> Option<String> {
     if !(std::io::stdin().is_terminal() && terminal.is_term()) {
         return std::io::stdin().lines().next()?.ok();
     }
-    eprint!("Please input password: ");
+    output::print_error(format_args!("Please input password: "));
     terminal.read_secure_line().ok()
 }
 

@@ -21,7 +21,7 @@ use crate::signals::Signals;
 use crate::{allocator, clock, daemon, files, limits, listen, reason, unwritten};
 
 /// If this variable is set, the process exits at the end of standard input.
-const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
+pub(crate) const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
 /// Runs `ha-server`. `args` excludes the program name.
 pub fn main(args: &[String]) -> ExitCode {

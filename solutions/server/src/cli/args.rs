@@ -77,6 +77,7 @@ pub(super) struct Resolved {
 /// Runs the given command and exits. Without one, reads commands from standard input or from a prompt.
 #[derive(Parser, Clone, Debug)]
 #[command(name = "ha-cli", version, disable_help_flag = true, arg_required_else_help = false)]
+#[command(group = ArgGroup::new("tallies").args(["tally", "delete_tally"]))]
 #[command(after_help = "Clusters: `ha-cli --cluster help`. At the prompt: `help`, and Tab.")]
 #[command(mut_arg("until", |until| until.requires("command").conflicts_with_all(["stdin_is_last", "stdin_tag", "askpass"])))]
 pub(super) struct ClientArgs {
@@ -156,8 +157,8 @@ pub(super) struct ClientArgs {
     pub(super) quoted_pattern: Option<String>,
     #[command(flatten)]
     pub(super) survey: Survey,
-    /// With --tally: ask the sentinel at -h and -p for the master with this name
-    #[arg(long, value_name = "name", requires = "tally", conflicts_with = "cluster_mode")]
+    /// With --tally or --delete-tally: ask the sentinel at -h and -p for the master with this name
+    #[arg(long, value_name = "name", requires = "tallies", conflicts_with = "cluster_mode")]
     pub(super) sentinel: Option<String>,
     /// Manage a cluster: create, check, reshard, … (see `--cluster help`)
     #[arg(long, value_name = "command")]
@@ -234,7 +235,7 @@ pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
     };
     let cluster = ClusterArgs::try_parse_from(named(&sorted.args))?;
     for option in sorted.ignored {
-        eprintln!("Warning: {option} has no effect on this command.");
+        errln!("Warning: {option} has no effect on this command.");
     }
     Ok(Invocation::Cluster(Box::new(cluster)))
 }
@@ -337,6 +338,8 @@ mod tests {
             "--show-pushes perhaps",
             "--sentinel shop",
             "--tally --stat",
+            "--tally --delete-tally",
+            "--sentinel shop --stat",
             "--memkeys-samples 0 --stat",
             "--until PONG",
             "--until OK -x SET a",

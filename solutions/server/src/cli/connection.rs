@@ -26,7 +26,7 @@ impl Connection {
         };
         let mut connection = Connection { client: Client::new(stream), db: 0, is_ready: false };
         match connection.client.log_in(settings.user.as_deref(), settings.password.as_deref())? {
-            Frame::Error(why) => eprintln!("AUTH failed: {why}"),
+            Frame::Error(why) => errln!("AUTH failed: {why}"),
             _ => connection.finish_handshake(settings)?,
         }
         Ok(connection)
@@ -37,14 +37,14 @@ impl Connection {
         if settings.db != self.db
             && let Frame::Error(why) = self.client.call(&["SELECT", &settings.db.to_string()])?
         {
-            eprintln!("SELECT {} failed: {why}", settings.db);
+            errln!("SELECT {} failed: {why}", settings.db);
             return Ok(());
         }
         self.db = settings.db;
         if let Some(protocol) = settings.protocol
             && let Frame::Error(why) = self.client.call(&hello(protocol))?
         {
-            eprintln!("HELLO {} failed: {why}", hello(protocol)[1]);
+            errln!("HELLO {} failed: {why}", hello(protocol)[1]);
             return Ok(());
         }
         self.is_ready = true;

@@ -13,6 +13,7 @@ use super::format::Style;
 use super::help;
 use super::hints::Hints;
 use super::lines::{self, Line};
+use super::output;
 use super::session::Session;
 use crate::clock::instant;
 
@@ -35,7 +36,7 @@ const BEFORE_PASSWORD: [&str; 10] = [
 
 type Prompt = Editor<Hints, FileHistory>;
 
-/// Runs the prompt until the user quits. Returns false if the terminal fails.
+/// Runs the prompt until the user quits. Returns false if the terminal fails or the output is closed.
 pub(super) fn run(session: &mut Session) -> bool {
     // Disable bracketed paste, which would deliver several pasted commands as one line.
     let config = Config::builder().bracketed_paste(false).auto_add_history(false);
@@ -51,7 +52,10 @@ pub(super) fn run(session: &mut Session) -> bool {
     session.connect();
     editor.set_helper(Some(Hints::new(Docs::default())));
     let mut logins_at_last_fetch = 0;
-    while session.is_output_open() {
+    while output::is_open() {
+        if session.take_unreachable() {
+            errln!("The next command will try again. To use another server, type: connect HOST PORT");
+        }
         if let Some(hints) = editor.helper_mut()
             && hints.docs.commands.is_empty()
             && session.logins > logins_at_last_fetch
@@ -69,12 +73,13 @@ pub(super) fn run(session: &mut Session) -> bool {
                     }
                 }
                 if !execute_line(session, &mut editor, &line) {
-                    break;
+                    return true;
                 }
             }
             // As in a shell, Ctrl-C discards the line and Ctrl-D exits.
             Err(ReadlineError::Interrupted) => {}
-            Err(ReadlineError::Eof) => break,
+            Err(ReadlineError::Eof) => return true,
+            Err(error) if is_broken_pipe(&error) => break,
             Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
                 #[cfg(unix)]
                 discard_pending_input();
@@ -82,16 +87,26 @@ pub(super) fn run(session: &mut Session) -> bool {
                 if console::user_attended() {
                     let _ = console::Term::stdout().clear_to_end_of_screen();
                 }
-                eprintln!("Error: The input is not UTF-8, and was discarded.");
-                eprintln!(r#"Set the terminal to UTF-8, or write the bytes as in "\xd6\xd0"."#);
+                errln!("Error: The input is not UTF-8, and was discarded.");
+                errln!(r#"Set the terminal to UTF-8, or write the bytes as in "\xd6\xd0"."#);
             }
             Err(error) => {
-                eprintln!("Error: cannot read from the terminal: {error}");
+                errln!("Error: cannot read from the terminal: {error}");
                 return false;
             }
         }
     }
-    true
+    errln!("Error: The prompt cannot be shown, because standard output is closed.");
+    false
+}
+
+fn is_broken_pipe(error: &ReadlineError) -> bool {
+    match error {
+        ReadlineError::Io(error) => error.kind() == io::ErrorKind::BrokenPipe,
+        #[cfg(unix)]
+        ReadlineError::Errno(errno) => *errno as i32 == libc::EPIPE,
+        _ => false,
+    }
 }
 
 /// Discards the rest of a paste, which could otherwise continue in the middle of a line.

@@ -1,10 +1,35 @@
+//! Ctrl-C. As in `redis-cli`, all other signals keep their default action.
+
 use std::net::Shutdown;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::{io, thread};
 
 use socket2::Socket;
 
 use super::client::Client;
+
+/// The exit code that shells report after Ctrl-C.
+pub(super) const EXIT_CODE: i32 = 130;
+
+/// From now on, calls `handler` on another thread at each Ctrl-C.
+///
+/// The `ctrlc` crate does not fit. Other programs of the workspace enable its `termination` feature, with
+/// which it would also catch SIGTERM and SIGHUP, even under `nohup`.
+pub(super) fn on_ctrl_c(mut handler: impl FnMut() + Send + 'static) -> io::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    let _context = runtime.enter();
+    #[cfg(unix)]
+    let mut presses = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::interrupt())?;
+    #[cfg(windows)]
+    let mut presses = tokio::signal::windows::ctrl_c()?;
+    thread::spawn(move || {
+        while runtime.block_on(presses.recv()).is_some() {
+            handler();
+        }
+    });
+    Ok(())
+}
 
 /// Makes Ctrl-C cancel the running command instead of exiting the program.
 ///
@@ -22,7 +47,7 @@ impl Interrupt {
     pub(super) fn listen(&self) {
         let me = self.clone();
         // If this fails, Ctrl-C exits the program, which is acceptable.
-        let _ = ctrlc::set_handler(move || {
+        let _ = on_ctrl_c(move || {
             let stream = me.waits_on.lock().unwrap_or_else(PoisonError::into_inner).take();
             match stream {
                 Some(stream) => {
@@ -30,7 +55,7 @@ impl Interrupt {
                     // The socket may already be closed.
                     let _ = stream.shutdown(Shutdown::Both);
                 }
-                None => std::process::exit(130),
+                None => std::process::exit(EXIT_CODE),
             }
         });
     }

@@ -68,7 +68,7 @@ pub(super) fn run(session: &mut Session, input: impl BufRead) -> bool {
             Ok(Line::Connect(address)) => session.go_to(address),
             Ok(Line::Command { args, times }) => session.repeat(&args, Some(times.into())),
             Err(error) => {
-                eprintln!("Error: cannot read standard input: {}", reason(&error));
+                errln!("Error: cannot read standard input: {}", reason(&error));
                 false
             }
         };

@@ -69,21 +69,21 @@ fn report(received: io::Result<()>, timeout: u64, mut count: Count) -> bool {
             true
         }
         Err(error) if is_timeout(&error) => {
-            eprintln!("No replies for {timeout} seconds: exiting.");
+            errln!("No replies for {timeout} seconds: exiting.");
             count.errors += 1;
             false
         }
         Err(error) => failed("Error reading from the server", &error),
     };
     if !arrived {
-        eprintln!("The outcome of the commands without a reply is unknown: they may have been executed.");
+        errln!("The outcome of the commands without a reply is unknown: they may have been executed.");
     }
     outln!("errors: {}, replies: {}", count.errors, count.replies);
     arrived && count.errors == 0
 }
 
 fn failed(what: &str, error: &io::Error) -> bool {
-    eprintln!("{what}: {}", reason(error));
+    errln!("{what}: {}", reason(error));
     false
 }
 
@@ -114,7 +114,7 @@ fn receive(
                 count.replies += 1;
                 if let Frame::Error(text) = reply {
                     count.errors += 1;
-                    eprintln!("{text}");
+                    errln!("{text}");
                 }
             }
             Err(error) if is_timeout(&error) => {

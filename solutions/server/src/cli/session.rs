@@ -15,7 +15,7 @@ use super::client::Client;
 use super::connection::Connection;
 use super::docs::Docs;
 use super::interrupt::Interrupt;
-use super::output::Output;
+use super::output;
 use super::settings::Settings;
 use super::smart::Smart;
 use crate::clock::{pause, seconds};
@@ -40,7 +40,10 @@ pub(super) struct Session {
     transaction: Transaction,
     /// The connection that carried the last command is gone.
     has_lost_connection: bool,
-    output: Output,
+    /// `MONITOR` or a subscription has lost its reader. It would never have ended, so no command follows it.
+    has_abandoned_stream: bool,
+    /// An attempt to connect has failed since the last call of [`Session::take_unreachable`].
+    has_failed_to_connect: bool,
 }
 
 impl Session {
@@ -57,7 +60,8 @@ impl Session {
             connections: BTreeMap::new(),
             transaction: Transaction::default(),
             has_lost_connection: false,
-            output: Output::default(),
+            has_abandoned_stream: false,
+            has_failed_to_connect: false,
         }
     }
 
@@ -86,9 +90,15 @@ impl Session {
     pub(super) fn connect(&mut self) -> bool {
         let connected = self.connect_to(&self.here.clone());
         if let Err(error) = &connected {
-            eprintln!("Could not connect to Redis at {}: {}", self.settings.show(&self.here), reason(error));
+            errln!("Could not connect to Redis at {}: {}", self.settings.show(&self.here), reason(error));
+            self.has_failed_to_connect = true;
         }
         connected.is_ok()
+    }
+
+    /// Whether a server was unreachable since the last call, and no other one has taken its place.
+    pub(super) fn take_unreachable(&mut self) -> bool {
+        std::mem::take(&mut self.has_failed_to_connect) && !self.connections.contains_key(&self.here)
     }
 
     fn connect_to(&mut self, address: &Endpoint) -> std::io::Result<()> {
@@ -123,14 +133,15 @@ impl Session {
         connection.is_ready.then_some(connection.client)
     }
 
-    /// Repeats a command at the interval of `-i`, until it fails or is interrupted. `None` sets no limit.
+    /// Repeats a command at the interval of `-i`, until it fails or is interrupted. Without a limit,
+    /// it also ends when nobody reads the replies.
     pub(super) fn repeat(&mut self, command: &[Vec<u8>], times: Option<u64>) -> bool {
         let mut done = 0;
         while times.is_none_or(|times| done < times) {
-            if done > 0 && self.is_output_open() {
+            if done > 0 {
                 pause(seconds(self.settings.interval));
             }
-            if !self.run(command) || self.interrupted {
+            if !self.run(command) || self.interrupted || (times.is_none() && !output::is_open()) {
                 return false;
             }
             done += 1;
@@ -138,14 +149,10 @@ impl Session {
         true
     }
 
-    pub(super) fn is_output_open(&self) -> bool {
-        self.output == Output::Open
-    }
-
     /// Runs one command and prints the reply. Returns false if the command was not sent or got no reply, or
     /// for an error reply under `-e`.
     fn run(&mut self, command: &[Vec<u8>]) -> bool {
-        if !self.is_output_open() {
+        if self.has_abandoned_stream {
             return false;
         }
         self.interrupted = false;
@@ -167,7 +174,7 @@ impl Session {
             // Ctrl-C has closed the connection. Reconnect for the prompt.
             self.connect();
         }
-        succeeded && self.output != Output::Failed
+        succeeded
     }
 
     /// Fetches `COMMAND DOCS`. The result is empty if there is no connection or the server refuses, and

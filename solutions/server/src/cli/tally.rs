@@ -14,6 +14,9 @@
 //! With `-c` it follows redirections (chapter 8). With `--sentinel name` it asks the sentinels for the
 //! master, and asks again after each failure (chapter 5). Otherwise it always writes to the same server.
 //!
+//! The lists are deleted at the end, unless they contradict the replies. They also stay if a signal other
+//! than Ctrl-C ends the program. The next tally then refuses to start, and suggests `--delete-tally`.
+//!
 //! With `--json`, which `cargo workbook drill` uses, it prints one line for each write and one for the
 //! result. With `HA_EXIT_WITH_PARENT=1`, the end of standard input acts like Ctrl-C. So does a closed output
 //! pipe, as in `--tally --json | head`.
@@ -23,6 +26,7 @@
 //! {"lost":[7],"unexpected":0,"misordered":0}
 //! ```
 
+mod cleanup;
 mod ledger;
 mod router;
 
@@ -37,8 +41,9 @@ use node::layers::sharding::key_slot;
 
 use super::format::Style;
 use super::settings::Settings;
-use super::survey::put;
+use super::{interrupt, output};
 use crate::clock::{instant, pause, seconds};
+pub(super) use cleanup::delete;
 use ledger::Ledger;
 use router::{Outcome, Router};
 
@@ -54,9 +59,9 @@ const BATCH_SIZE: usize = 10_000;
 pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
     let interval = seconds(settings.interval);
     let is_json = matches!(settings.style, Style::Json { .. });
-    let mut router = Router::new(settings, sentinel);
+    let mut router = Router::new(settings.clone(), sentinel.clone());
     let lists: Vec<String> = (0..LISTS).map(list).collect();
-    if let Err(why) = require_absent(&mut router, &lists) {
+    if let Err(why) = cleanup::require_absent(&mut router, &settings, sentinel.as_deref()) {
         return fail_with(why);
     }
     let stop = until_interrupt();
@@ -70,7 +75,7 @@ pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
         let json = is_json.then(|| ledger.json(&outcome, router.last_server(), sent, done));
         let change = ledger.enter(outcome, done);
         if let Some(line) = json.or(change)
-            && !put(line + "\n")
+            && !output::print(line + "\n")
         {
             break;
         }
@@ -86,19 +91,9 @@ pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
 fn verify(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
     let mut balance = ledger.balance();
     for list in ledger.lists() {
-        let mut at = 0;
-        loop {
-            let (from, to) = (at.to_string(), (at + BATCH_SIZE - 1).to_string());
-            let elements = match read(router, &["LRANGE", list, &from, &to]) {
-                Ok(Frame::Array(elements)) => elements,
-                Ok(other) => return fail_with(format!("{list} is not a list: {other:?}")),
-                Err(why) => return fail_with(why),
-            };
-            elements.iter().for_each(|element| balance.found(list, element.as_bytes().unwrap_or_default()));
-            at += elements.len();
-            if elements.len() < BATCH_SIZE {
-                break;
-            }
+        let record = |element: &Frame| balance.found(list, element.as_bytes().unwrap_or_default());
+        if let Err(why) = for_each_element(router, list, record) {
+            return fail_with(why);
         }
     }
     outln!("{}", if is_json { balance.json() } else { balance.report(router.redirections()) });
@@ -111,7 +106,7 @@ fn verify(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
 }
 
 fn fail_with(why: impl std::fmt::Display) -> bool {
-    eprintln!("Error: {why:#}");
+    errln!("Error: {why:#}");
     false
 }
 
@@ -131,14 +126,21 @@ fn read(router: &mut Router, command: &[&str]) -> Result<Frame> {
     bail!(why)
 }
 
-/// Fails if one of the lists exists, since its old elements would distort the result.
-fn require_absent(router: &mut Router, lists: &[String]) -> Result<()> {
-    for list in lists {
-        if read(router, &["EXISTS", list])? != Frame::Integer(0) {
-            bail!("{list} exists already. --tally needs this key: check it, then delete it.");
+/// Reads a whole list, in batches.
+fn for_each_element(router: &mut Router, list: &str, mut visit: impl FnMut(&Frame)) -> Result<()> {
+    let mut at = 0;
+    loop {
+        let (from, to) = (at.to_string(), (at + BATCH_SIZE - 1).to_string());
+        let elements = match read(router, &["LRANGE", list, &from, &to])? {
+            Frame::Array(elements) => elements,
+            other => bail!("{list} is not a list: {other:?}"),
+        };
+        elements.iter().for_each(&mut visit);
+        at += elements.len();
+        if elements.len() < BATCH_SIZE {
+            return Ok(());
         }
     }
-    Ok(())
 }
 
 /// A list name that hashes into range `part` of the sixteen slot ranges.
@@ -159,9 +161,9 @@ fn until_interrupt() -> Arc<AtomicBool> {
     }
     let flag = Arc::clone(&stop);
     // If this fails, Ctrl-C exits without a report.
-    let _ = ctrlc::set_handler(move || {
+    let _ = interrupt::on_ctrl_c(move || {
         if flag.swap(true, Ordering::SeqCst) {
-            std::process::exit(130);
+            std::process::exit(interrupt::EXIT_CODE);
         }
     });
     stop

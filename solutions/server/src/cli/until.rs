@@ -62,7 +62,7 @@ pub(super) fn run(text: &str, args: &[OsString], changes_cluster: bool) -> bool 
         // The text is looked for in the output that a terminal would get.
         Wait::new(text, limits, &mut io::stderr()).run(Command::new(program).arg("--no-raw").args(args))
     });
-    waited.map_err(|error| eprintln!("Error: {error:#}")).is_ok()
+    waited.map_err(|error| errln!("Error: {error:#}")).is_ok()
 }
 
 /// If this process is an attempt, tells the waiting process that a server has replied.
@@ -78,6 +78,26 @@ pub(super) fn report_reply() {
 /// Whether this process is an attempt, which ignores `--until` and runs the command once.
 pub(super) fn is_attempt() -> bool {
     std::env::var_os(REPORT_REPLY).is_some()
+}
+
+/// If this process is an attempt, makes it stop when a signal has killed the waiting process, which holds the
+/// other end of its standard input. Otherwise a blocked `BLPOP` would stay behind, and take an element.
+#[cfg(unix)]
+pub(super) fn end_attempt_with_parent() {
+    use std::fs::File;
+
+    if !(is_attempt() && crate::start::ends_with_parent()) {
+        return;
+    }
+    // The command gets an empty input instead, so that a question of `--cluster` does not wait for an answer.
+    if let (Ok(pipe), Ok(null)) = (rustix::io::dup(io::stdin()), File::open("/dev/null"))
+        && rustix::stdio::dup2_stdin(null).is_ok()
+    {
+        thread::spawn(move || {
+            let _ = io::copy(&mut File::from(pipe), &mut io::sink());
+            super::cluster::stop::request();
+        });
+    }
 }
 
 /// A wait in progress.
@@ -124,6 +144,8 @@ impl<'a> Wait<'a> {
 
     fn run(&mut self, command: &mut Command) -> Result<()> {
         command.env(REPORT_REPLY, "1").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        #[cfg(unix)]
+        command.env(crate::start::EXIT_WITH_PARENT, "1").stdin(Stdio::piped());
         let deadline = instant() + self.limits.total;
         let mut last = format!("{NO_REPLY}.");
         while instant() < deadline {

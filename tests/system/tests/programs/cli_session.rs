@@ -25,7 +25,7 @@ impl Terminal {
         let mut command = Command::new("script");
         // On a dumb terminal the prompt is printed once for each line, and never redrawn.
         command.args(["-qec", &line, "/dev/null"]).env("TERM", "dumb").env("HOME", home.path());
-        command.env_remove("REDISCLI_AUTH").env_remove("REDISCLI_HISTFILE");
+        command.env("SHELL", "/bin/sh").env_remove("REDISCLI_AUTH").env_remove("REDISCLI_HISTFILE");
         command.stdin(Stdio::piped()).stdout(File::create(home.path().join("screen")).unwrap());
         let child = command.spawn().inspect_err(|_| skipped("script")).ok()?;
         let terminal = Terminal { child, home };
@@ -210,19 +210,32 @@ fn the_prompt_survives_input_that_is_not_utf8() {
 }
 
 #[test]
-fn endless_output_ends_with_its_pipe() {
-    let server = Server::start(Kind::Ours, &[]);
-    for args in ["MONITOR", "SUBSCRIBE news", "-r -1 PING"] {
-        let (_, writer) = std::io::pipe().unwrap();
-        let mut command = Command::new(ha_cli());
-        let mut child =
-            command.args(["-p", &server.port_text()]).args(args.split(' ')).stdout(writer).spawn().unwrap();
-        wait::until("ha-cli to exit", || {
-            server.run("PUBLISH news hello");
-            child.try_wait().unwrap().is_some()
-        });
-        child.wait().unwrap();
+fn the_prompt_suggests_connect_while_its_server_is_unreachable() {
+    let other = Server::start(Kind::Ours, &[]);
+    for options in ["", "-c"] {
+        let mut server = Server::start(Kind::Ours, &[]);
+        let Some(mut terminal) = Terminal::open(&server, options) else { return };
+        server.kill();
+        terminal.enter("GET k", "type: connect HOST PORT");
+        terminal.enter(&format!("connect 127.0.0.1 {}", other.port()), &plain_prompt(&other));
+        terminal.enter("PING", "PONG");
+        assert_eq!(terminal.read("screen").matches("connect HOST PORT").count(), 1);
+        // A script cannot follow the advice.
+        assert!(!run_on(&server, &ha_cli(), &[], "GET k\n").1.contains("HOST"));
     }
+}
+
+#[test]
+fn the_prompt_says_why_it_ends_with_its_pipe() {
+    let server = Server::start(Kind::Ours, &[]);
+    // The reader takes the first byte of the prompt, closes the pipe, and then shows a prompt of its own.
+    let reader = "| (head -c 1 > /dev/null; exec <&-; printf 'closed> ')";
+    let Some(mut terminal) = Terminal::open(&server, reader) else { return };
+    terminal.press(b"3 INCR n\n");
+    system::bounded::status_of(&mut terminal.child);
+    let screen = terminal.read("screen");
+    assert!(screen.contains("standard output is closed"), "{screen}");
+    assert_eq!(server.text("GET n"), "3");
 }
 
 #[test]

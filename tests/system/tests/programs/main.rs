@@ -1,9 +1,11 @@
 //! `ha-server`, `ha-cli` and `ha-proxy` as operators use them, compared with Redis and Twemproxy.
 
 mod cli;
+mod cli_closed_pipes;
 mod cli_cluster;
 mod cli_repair;
 mod cli_session;
+mod cli_signals;
 mod cluster_prompts;
 mod distribution;
 mod lifecycle;

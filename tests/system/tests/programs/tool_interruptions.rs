@@ -7,7 +7,7 @@ use system::scripted::ScriptedMaster;
 use system::{Kind, Server, bounded, ha_cli, wait};
 
 /// A running `ha-cli`. It is killed when dropped, because some tools outlive their server.
-struct Tool(Child);
+pub(crate) struct Tool(pub(crate) Child);
 
 impl Tool {
     fn start(port: u16, args: &str) -> Tool {

@@ -1,10 +1,12 @@
 //! Output and prompts of the cluster commands, with the prefixes and colours of `redis-cli --cluster`.
 
 use std::fmt::{self, Display};
-use std::io::{self, BufRead, Write};
+use std::io::{self, BufRead};
 
 use colored::Colorize;
 use indicatif::{ProgressBar, ProgressStyle};
+
+use crate::cli::output;
 
 /// The error of a command that has already printed why it failed.
 #[derive(Debug)]
@@ -40,9 +42,7 @@ pub(super) fn remark(text: impl Display) {
 
 /// Prompts for one line. Returns `None` at the end of the input.
 pub(super) fn ask(question: impl Display) -> Option<String> {
-    // Unlike `print!`, this does not panic if the pipe is closed.
-    let mut stdout = io::stdout();
-    let _ = write!(stdout, "{question} ").and_then(|()| stdout.flush());
+    output::print(format!("{question} "));
     // Read bytes, because a line that is not UTF-8 is only a wrong answer.
     let line = io::stdin().lock().split(b'\n').next().and_then(Result::ok);
     if line.is_none() {

@@ -7,8 +7,8 @@
 //! # Differences from Redis
 //!
 //! - It migrates sixteen slots concurrently. Each slot goes through the same steps in the same order.
-//! - The first Ctrl-C or SIGTERM finishes the slots in progress, and SIGHUP does not stop a migration.
-//!   `redis-cli` exits at once, and may leave a slot open.
+//! - The first Ctrl-C finishes the slots in progress. `redis-cli` exits at once, and may leave a slot open,
+//!   as both programs do on SIGTERM and SIGHUP.
 //! - `fix` finishes an interrupted migration, and assigns a slot only after its keys have arrived.
 //!   `redis-cli` first assigns it to the master with the most keys, which then answers for keys that it
 //!   lacks.
@@ -51,7 +51,7 @@ mod ready;
 mod rebalance;
 mod repair;
 mod reshard;
-mod stop;
+pub(super) mod stop;
 mod view;
 
 use std::ffi::OsString;

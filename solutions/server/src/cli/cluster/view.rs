@@ -27,8 +27,7 @@ impl View {
         let mut view = View { entry: entry.clone(), members: vec![own], unreachable: Vec::new() };
         for other in others {
             let has_no_address = ["noaddr", "handshake"].iter().any(|flag| other.has(flag));
-            let answer =
-                (!has_no_address).then(|| ask(links, &other.at).inspect_err(|why| eprintln!("{why}")));
+            let answer = (!has_no_address).then(|| ask(links, &other.at).inspect_err(|why| errln!("{why}")));
             if let Some(Ok((itself, _))) = answer {
                 view.members.push(itself);
             } else if !other.is_replica() {

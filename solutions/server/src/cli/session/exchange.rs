@@ -6,7 +6,7 @@ use core_types::Frame;
 
 use super::Session;
 use crate::cli::format::{Style, raw};
-use crate::cli::output::Output;
+use crate::cli::output;
 use crate::cli::reply_mode::{ReplyMode, is_queued, is_shutdown, is_verbatim_text};
 use crate::cli::settings::Settings;
 use crate::reason;
@@ -40,13 +40,13 @@ impl Session {
         let is_in_doubt = ReplyMode::of(command) == ReplyMode::Reply;
         match result {
             Ok(outcome) => return outcome,
-            Err(_) if self.interrupted && is_in_doubt => eprintln!("\nInterrupted. {UNKNOWN}"),
+            Err(_) if self.interrupted && is_in_doubt => errln!("\nInterrupted. {UNKNOWN}"),
             Err(_) if self.interrupted => outln!(""),
             Err(error) if error.kind() == io::ErrorKind::InvalidData || !is_in_doubt => {
-                eprintln!("Error: {}", reason(&error));
+                errln!("Error: {}", reason(&error));
             }
             Err(_) if is_shutdown(command) => return Outcome::Finished,
-            Err(error) => eprintln!("Error: {}\n{UNKNOWN}", reason(&error)),
+            Err(error) => errln!("Error: {}\n{UNKNOWN}", reason(&error)),
         }
         Outcome::Lost
     }
@@ -61,26 +61,28 @@ impl Session {
         if mode == ReplyMode::Subscribe && !matches!(self.settings.style, Style::Plain { .. }) {
             outln!("Reading messages... (press Ctrl-C to quit)");
         }
-        while self.output == Output::Open {
+        loop {
             match (client.next_frame()?, mode) {
                 // An unrelated push may precede the reply. For subscriptions, the push is the reply.
                 (push @ Frame::Push(_), ReplyMode::Reply | ReplyMode::Monitor) => {
                     if self.settings.show_pushes {
-                        self.output.print(&self.settings.style.show(&push));
+                        output::print(self.settings.style.show(&push));
                     }
                 }
                 (error @ Frame::Error(_), _) => return Ok(Outcome::Reply(error)),
                 (message, ReplyMode::Subscribe | ReplyMode::Monitor) => {
-                    self.output.print(&show(&self.settings, command, &message));
+                    if !output::print(show(&self.settings, command, &message)) {
+                        self.has_abandoned_stream = true;
+                        return Ok(Outcome::Finished);
+                    }
                 }
                 (reply, _) if expected > 1 => {
                     expected -= 1;
-                    self.output.print(&show(&self.settings, command, &reply));
+                    output::print(show(&self.settings, command, &reply));
                 }
                 (reply, _) => return Ok(Outcome::Reply(reply)),
             }
         }
-        Ok(Outcome::Finished)
     }
 
     /// Prints a reply, which may be an error. Returns false for an error reply under `-e`.
@@ -88,10 +90,10 @@ impl Session {
         if let Frame::Error(text) = reply
             && self.settings.error_is_failure
         {
-            eprintln!("{text}");
+            errln!("{text}");
             return false;
         }
-        self.output.print(&show(&self.settings, command, reply));
+        output::print(show(&self.settings, command, reply));
         true
     }
 }

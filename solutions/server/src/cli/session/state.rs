@@ -55,7 +55,7 @@ impl Session {
         let is_in_multi = self.transaction.is_in_multi();
         match (name.as_slice(), self.transaction.abort_reason) {
             (b"wait" | b"waitaof", None) if self.has_lost_connection => {
-                eprintln!("Error: The connection was lost, so its writes can no longer be confirmed.");
+                errln!("Error: The connection was lost, so its writes can no longer be confirmed.");
             }
             (_, None) | (b"reset", _) => return None,
             (b"discard" | b"unwatch", _) if name == b"discard" || !is_in_multi => {
@@ -63,9 +63,9 @@ impl Session {
                 return Some(Outcome::Reply(Frame::Simple("OK".into())));
             }
             (_, Some(reason)) => {
-                eprintln!("Error: The transaction was aborted, because {reason}.");
+                errln!("Error: The transaction was aborted, because {reason}.");
                 if name != b"exec" {
-                    eprintln!("This command was not sent. DISCARD ends the transaction.");
+                    errln!("This command was not sent. DISCARD ends the transaction.");
                 }
             }
         }

@@ -8,10 +8,11 @@ use std::time::Duration;
 use anyhow::bail;
 use core_types::Frame;
 
+use super::SurveyOptions;
 use super::poll::poll;
-use super::{SurveyOptions, put};
 use crate::cli::client::Client;
 use crate::cli::format::Style;
+use crate::cli::output;
 use crate::clock::{instant, pause, seconds};
 
 /// The pause between two samples.
@@ -74,7 +75,7 @@ pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -
         }
         samples.add(u64::try_from(round_trip.as_millis()).unwrap_or(u64::MAX));
         // Formatted output redraws its line after each sample.
-        if is_live && !put(format!("\x1b[0G\x1b[2K{}", samples.show(&settings.style))) {
+        if is_live && !output::print(format!("\x1b[0G\x1b[2K{}", samples.show(&settings.style))) {
             return Ok(());
         }
         if begin.elapsed() >= span && (history || !is_live) {
@@ -82,7 +83,7 @@ pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -
                 true => format!(" -- {:.2} seconds range\n", begin.elapsed().as_secs_f64()),
                 false => samples.show(&settings.style) + "\n",
             };
-            if !put(&line) || !history {
+            if !output::print(&line) || !history {
                 return Ok(());
             }
             (begin, samples) = (instant(), Samples::NONE);

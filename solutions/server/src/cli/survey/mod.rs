@@ -25,8 +25,6 @@ mod sizes;
 mod stat;
 mod walk;
 
-use std::io::Write;
-
 use anyhow::{Result, bail};
 use clap::Args;
 use core_types::Frame;
@@ -71,6 +69,9 @@ pub(super) struct Survey {
     /// Write numbers until Ctrl-C, then check whether any were lost (with -c in a cluster)
     #[arg(long)]
     pub(super) tally: bool,
+    /// Delete the lists that an earlier --tally has left behind, and no other key
+    #[arg(long)]
+    pub(super) delete_tally: bool,
 }
 
 /// Options shared by the inspection tools.
@@ -95,7 +96,7 @@ pub(super) fn run(mut client: Client, survey: &Survey, options: &SurveyOptions) 
         Survey { stat: true, .. } => stat::run(&mut client, options),
         Survey { latency_history, .. } => latency::run(&mut client, latency_history, options),
     };
-    ended.inspect_err(|why| eprintln!("Error: {why:#}")).is_ok()
+    ended.inspect_err(|why| errln!("Error: {why:#}")).is_ok()
 }
 
 /// Sends one command. An error reply becomes an `Err`.
@@ -122,10 +123,4 @@ fn shown(key: &[u8]) -> String {
     let mut out = Vec::new();
     quote(key, &mut out);
     String::from_utf8_lossy(&out).into_owned()
-}
-
-/// Prints and flushes, without a line break. Returns false if the pipe is closed.
-pub(super) fn put(text: impl AsRef<[u8]>) -> bool {
-    let mut out = std::io::stdout().lock();
-    out.write_all(text.as_ref()).and_then(|()| out.flush()).is_ok()
 }

@@ -3,10 +3,11 @@
 use std::io::{self, ErrorKind, IsTerminal};
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use core_types::Frame;
 
 use crate::cli::client::Client;
+use crate::cli::output;
 use crate::cli::session::Session;
 use crate::cli::settings::Settings;
 use crate::clock::{instant, pause};
@@ -27,19 +28,21 @@ pub(super) fn poll(client: &mut Client, settings: &Settings, command: &str) -> R
             Err(error) => {
                 // On a terminal, `--latency` leaves the cursor at the end of its line.
                 let line_break = if io::stderr().is_terminal() { "\n" } else { "" };
-                eprintln!("{line_break}{}. Reconnecting... (press Ctrl-C to quit)", reason(&error));
-                *client = reconnect(settings);
+                errln!("{line_break}{}. Reconnecting... (press Ctrl-C to quit)", reason(&error));
+                *client = reconnect(settings)?;
             }
         }
     }
 }
 
-/// Connects and logs in. The session prints the reason for each failed attempt.
-fn reconnect(settings: &Settings) -> Client {
-    loop {
+/// Connects and logs in. The session prints the reason for each failed attempt. Nothing else is printed
+/// meanwhile, so only these messages can reveal that the reader of `--stat 2>&1 | head` has exited.
+fn reconnect(settings: &Settings) -> Result<Client> {
+    while output::is_stderr_open() {
         pause(RECONNECT_DELAY);
         if let Some(client) = Session::new(settings.clone()).into_client() {
-            return client;
+            return Ok(client);
         }
     }
+    bail!("standard error is closed")
 }

@@ -4,8 +4,9 @@ use anyhow::{Context, Result, bail};
 use core_types::Frame;
 
 use super::poll::poll;
-use super::{SurveyOptions, field, number, put};
+use super::{SurveyOptions, field, number};
 use crate::cli::client::Client;
+use crate::cli::output;
 use crate::clock::{pause, seconds};
 
 /// The header is repeated after this many lines.
@@ -38,7 +39,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
             number(&info, "total_connections_received"),
             child(&info),
         );
-        if !put(&text) {
+        if !output::print(&text) {
             return Ok(());
         }
         pause(interval);

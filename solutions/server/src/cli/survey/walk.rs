@@ -7,9 +7,10 @@ use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use core_types::Frame;
 
-use super::{SurveyOptions, ask, put};
+use super::{SurveyOptions, ask};
 use crate::cli::client::Client;
 use crate::cli::format::{Style, quote};
+use crate::cli::{interrupt, output};
 use crate::clock::{pause, seconds};
 use crate::os_error;
 
@@ -49,10 +50,10 @@ impl<'a> Walk<'a> {
         client.call(&["READONLY"]).map_err(os_error)?;
         let (sender, receiver) = mpsc::channel();
         let mut sender = Some(sender);
-        ctrlc::set_handler(move || match sender.take() {
+        interrupt::on_ctrl_c(move || match sender.take() {
             // The walk may have ended already.
             Some(sender) => _ = sender.send(()),
-            None => std::process::exit(130),
+            None => std::process::exit(interrupt::EXIT_CODE),
         })?;
         Ok(Walk { total_keys: size.unsigned_abs(), interrupts: Some(receiver), ..Walk::new(options) })
     }
@@ -116,7 +117,7 @@ pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result
             }
             lines.push(b'\n');
         }
-        if !put(&lines) {
+        if !output::print(&lines) {
             break;
         }
     }
