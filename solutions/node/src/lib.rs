@@ -35,10 +35,10 @@
 //! - One snapshot serves both kinds of replica: it is streamed to those that support an EOF marker, and
 //!   buffered whole for the others. Redis uses one format for all. A buffered snapshot is saved as the RDB
 //!   file, as in Redis, but it is sent from memory.
-//! - `repl-diskless-load` decides only whether the snapshot becomes the replica's RDB file, and, with
-//!   `swapdb`, that `REPLICAOF` and similar commands are refused while a newer snapshot of the same history
-//!   is loading. `repl-disable-tcp-nodelay` is accepted, but the driver never delays a write to fill a
-//!   segment.
+//! - `repl-diskless-load` decides only whether the snapshot becomes the replica's RDB file, whether `INFO`
+//!   reports the transfer as `loading`, and, with `swapdb`, that `REPLICAOF` and similar commands are refused
+//!   while a newer snapshot of the same history is loading. `repl-disable-tcp-nodelay` is accepted, but the
+//!   driver never delays a write to fill a segment.
 //! - The time of day has a resolution of one millisecond, so the microseconds in `TIME`, `MONITOR` and
 //!   `server_time_usec` end in 000.
 //! - For tests, and only if the configuration allows it, a node can be partitioned from its peers: see

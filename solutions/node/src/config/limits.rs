@@ -144,6 +144,17 @@ pub enum DisklessLoad {
     SwapDb,
 }
 
+impl DisklessLoad {
+    /// Whether Redis loads a snapshot straight from the socket, if it holds this data.
+    pub(crate) fn applies_to(self, keyspace: &keyspace::Keyspace) -> bool {
+        match self {
+            DisklessLoad::Disabled => false,
+            DisklessLoad::OnEmptyDb => keyspace.is_empty(),
+            DisklessLoad::SwapDb => true,
+        }
+    }
+}
+
 impl Choice for DisklessLoad {
     const WORDS: &'static [(&'static str, Self)] =
         &[("disabled", Self::Disabled), ("on-empty-db", Self::OnEmptyDb), ("swapdb", Self::SwapDb)];

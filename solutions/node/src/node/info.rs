@@ -134,10 +134,12 @@ impl Node {
                 ("clients_in_timeout_table", self.blocking.clients_with_deadline().to_string()),
             ]),
             "memory" => self.info_memory(),
-            "persistence" => {
-                let is_receiving = self.replication.is_receiving();
-                self.persistence.info(self.now, &self.config, is_receiving, self.is_async_loading())
-            }
+            "persistence" => self.persistence.info(
+                self.now,
+                &self.config,
+                self.reports_sync_load(),
+                self.is_async_loading(),
+            ),
             "stats" => self.info_stats(),
             "replication" => self.replication.info(self.now, &self.config),
             "cpu" => self.gauges.cpu_info(),

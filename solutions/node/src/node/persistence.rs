@@ -117,6 +117,14 @@ impl Node {
         self.persistence.is_reading_data()
     }
 
+    /// Whether `INFO` reports our master's snapshot as loading. By default Redis first receives it into a
+    /// file, and a sentinel can promote the replica meanwhile. With `key-load-delay` it is the load that
+    /// takes the time, not the transfer.
+    pub(super) fn reports_sync_load(&self) -> bool {
+        let is_diskless = self.config.repl_diskless_load.applies_to(&self.keyspace);
+        self.replication.is_receiving() && (is_diskless || self.config.key_load_delay != 0)
+    }
+
     /// Redis's `async_loading`: with `repl-diskless-load swapdb`, the old data is served while a newer
     /// snapshot of the same history loads. Some commands are rejected meanwhile.
     pub(super) fn is_async_loading(&self) -> bool {

@@ -7,13 +7,13 @@ use super::job::Purpose;
 use crate::config::Config;
 
 impl Persistence {
-    /// The fields of `INFO persistence`. `is_receiving` is true while a master's snapshot is arriving.
+    /// The fields of `INFO persistence`. `is_sync_load` is true if Redis would be loading a master's snapshot.
     /// `is_async` is true if Redis would serve the old data meanwhile.
     pub(crate) fn info(
         &self,
         now: Millis,
         config: &Config,
-        is_receiving: bool,
+        is_sync_load: bool,
         is_async: bool,
     ) -> Vec<(String, String)> {
         let aof = &self.aof;
@@ -30,7 +30,7 @@ impl Persistence {
         let since = job.map(|job| now.since(job.started));
         // We always serve the old data while a master's snapshot loads. INFO still reports `loading` in the
         // cases where Redis would.
-        add("loading", flag(self.is_loading() || (is_receiving && !is_async)));
+        add("loading", flag(self.is_loading() || (is_sync_load && !is_async)));
         add("async_loading", flag(is_async));
         add("current_save_keys_processed", written.to_string());
         add("current_save_keys_total", keys.to_string());

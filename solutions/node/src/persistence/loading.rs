@@ -393,6 +393,7 @@ impl Context<'_> {
 
     /// Replaces the data set with one from a file or from our master. The old one is freed in the background.
     pub(crate) fn replace_data(&mut self, keyspace: Keyspace) {
+        self.persistence.last_load = ((0..keyspace.databases()).map(|db| keyspace.len(db) as u64).sum(), 0);
         let old = std::mem::replace(self.keyspace, keyspace);
         self.keyspace.free_later(old);
         self.config.apply_to(self.keyspace);

@@ -7,7 +7,6 @@
 use bytes::Bytes;
 
 use super::machine::{Context, Output};
-use crate::config::DisklessLoad;
 use crate::effect::{FileEffect, FileEvent, FileId};
 
 /// What becomes of the snapshot that our master is sending.
@@ -27,11 +26,7 @@ impl Context<'_> {
     /// Prepares for our master's snapshot.
     pub(crate) fn begin_sync_file(&mut self) {
         self.discard_sync_file();
-        let is_diskless = match self.config.repl_diskless_load {
-            DisklessLoad::Disabled => false,
-            DisklessLoad::OnEmptyDb => self.keyspace.is_empty(),
-            DisklessLoad::SwapDb => true,
-        };
+        let is_diskless = self.config.repl_diskless_load.applies_to(self.keyspace);
         self.persistence.sync_file = if is_diskless || !self.persistence.has_files {
             None
         } else if self.config.rdb_del_sync_files && self.config.save.is_empty() {

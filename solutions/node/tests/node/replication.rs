@@ -19,14 +19,16 @@ fn loading(net: &mut Network) -> [String; 2] {
 
 #[test]
 fn a_replica_serves_its_old_data_while_loading_a_snapshot() {
-    for how in ["disabled", "swapdb"] {
+    // As in Redis, a transfer counts as loading only if the snapshot does not go through a file.
+    for (how, is_loading) in [("disabled", "0"), ("on-empty-db", "0"), ("swapdb", "1")] {
         let mut net = slow_master();
         net.start(7001, "");
         net.call_on_new_conn(7001, "SET mine v");
         net.call_on_new_conn(7001, &format!("CONFIG SET repl-diskless-load {how}"));
         net.call_on_new_conn(7001, "REPLICAOF 127.0.0.1 7000");
         net.pass(500);
-        assert_eq!(loading(&mut net), ["1", "0"], "{how}: {:#?}", net.log);
+        assert_eq!(net.info(7001, "master_sync_in_progress"), "1");
+        assert_eq!(loading(&mut net), [is_loading, "0"], "{how}: {:#?}", net.log);
         assert_eq!(net.call_on_new_conn(7001, "GET mine"), "$1\r\nv\r\n");
         net.cut(7000, 7001);
         assert_eq!(loading(&mut net), ["0", "0"]);
