@@ -2,8 +2,11 @@
 
 use std::fmt;
 
+use solution_0::split_inline;
+
 use super::{NAME, VERSION};
 use crate::acl::UserError;
+use crate::sentinel::{UNRESOLVED_HOST, failed_to_resolve};
 
 /// How many characters of a line an error quotes.
 const EXCERPT: usize = 300;
@@ -37,10 +40,21 @@ pub struct WrongLine {
     pub why: String,
 }
 
+impl WrongLine {
+    /// The host of `sentinel DIRECTIVE MASTER HOST …`, if that is what makes the line invalid.
+    fn unresolved_host(&self) -> Option<String> {
+        let words = split_inline(self.text.as_bytes()).ok().filter(|_| self.why == UNRESOLVED_HOST)?;
+        Some(String::from_utf8_lossy(words.as_args().get(3)?).into_owned())
+    }
+}
+
 impl fmt::Display for LoadError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             LoadError::Lines(lines) => {
+                for host in lines.iter().filter_map(WrongLine::unresolved_host) {
+                    writeln!(f, "{}", failed_to_resolve(&host))?;
+                }
                 write!(f, "\n*** FATAL CONFIG FILE ERROR ({NAME} {VERSION}) ***")?;
                 for WrongLine { file, number, text, why } in lines {
                     let file = if file.is_empty() { "the configuration file" } else { file };

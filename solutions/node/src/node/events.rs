@@ -145,6 +145,9 @@ impl Node {
         if self.must_wait(id) {
             return self.postpone(Event::ConnectFailed(id, error, why.into()));
         }
+        if error == ConnectError::UnknownHost {
+            self.sentinel_link_unresolved(id);
+        }
         let conn = self.forget_conn(id);
         self.link_lost(id, Some(why));
         self.sentinel_link_lost(id, why);

@@ -193,8 +193,11 @@ impl Node {
         let (limit, waiting) = (trees::OutputLimit { hard, soft, patience }, conn.out.len() as u64);
         if conn.over_limit.check(self.now, waiting, &limit).is_some() && !conn.closing {
             let text = format!(
-                "Client id={} addr={} scheduled to be closed ASAP for overcoming of output buffer limits.",
-                conn.client_id, conn.addr
+                "Client id={} addr={} flags={} omem={waiting} scheduled to be closed ASAP for overcoming of output \
+                 buffer limits.",
+                conn.client_id,
+                conn.addr,
+                super::commands::client_flags(conn)
             );
             self.log(LogLevel::Warning, text);
             self.drop_taken(conn);

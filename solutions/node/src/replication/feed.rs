@@ -98,9 +98,11 @@ impl Context<'_> {
         let waiting = self.replication.waiting_for(id);
         let Some(replica) = self.replication.replica_mut(id) else { return };
         let on_connection = if replica.payload == Payload::None { replica.unsent() as u64 } else { 0 };
-        if replica.over_limit.check(self.now, on_connection + waiting, &limit).is_some() {
+        let pending = on_connection + waiting;
+        if replica.over_limit.check(self.now, pending, &limit).is_some() {
             let text = format!(
-                "Client id={} addr={} scheduled to be closed ASAP for overcoming of output buffer limits.",
+                "Client id={} addr={} flags=S omem={pending} scheduled to be closed ASAP for overcoming of output \
+                 buffer limits.",
                 replica.client.id, replica.client.addr
             );
             self.warn(text);

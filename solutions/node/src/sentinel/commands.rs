@@ -6,7 +6,7 @@ use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId};
 
 use super::choice::Trigger;
 use super::manual::NO_SUCH_MASTER;
-use super::{Key, Sentinel, Settings};
+use super::{Key, Sentinel};
 use crate::effect::ConnId;
 use crate::layers::failover::votes_needed;
 use crate::layers::wire::parse_integer;
@@ -110,6 +110,7 @@ impl Sentinel {
         };
         let candidate = RunId::parse(&args[5]).ok().filter(|_| &args[5] != b"*");
         let host = String::from_utf8_lossy(&args[2]).into_owned();
+        self.check_host(&host);
         let port = u16::try_from(port).unwrap_or(0);
         let (down, vote) = self.give_opinion(self.now, &host, port, epoch, candidate);
         reply.array(3);
@@ -180,7 +181,7 @@ impl Sentinel {
             return reply.error("ERR Invalid IP address or hostname specified");
         }
         let Ok(port) = u16::try_from(port) else { return reply.error("ERR Invalid port number.") };
-        if self.monitor(self.now, &name, Endpoint::new(host, port), Settings::new(quorum)).is_err() {
+        if self.monitor(self.now, &name, Endpoint::new(host, port), self.default_settings(quorum)).is_err() {
             return reply.error("ERR Duplicate master name.");
         }
         self.announce_watch(&name);
@@ -193,13 +194,6 @@ impl Sentinel {
         let master = &self.masters[name];
         let text = format!(" quorum {}", master.settings.quorum);
         self.event(LogLevel::Warning, "+monitor", master.key, &text);
-    }
-
-    /// Whether a host is acceptable: an IP address, or a name if `resolve-hostnames` is on.
-    pub(crate) fn accepts_host(&self, host: &str) -> bool {
-        // Host names are written to the file without quotes, so reject a name that would need them.
-        let is_word = !host.is_empty() && crate::quoted::quoted(host) == host;
-        host.parse::<std::net::IpAddr>().is_ok() || (self.resolve_hostnames && is_word)
     }
 
     fn show_infos(&self, names: &[String], reply: &mut dyn Reply) {

@@ -66,7 +66,6 @@ impl Sentinel {
             .map(|key| self.instance(*key))
             .map(|peer| Peer { id: peer.run_id, at: self.resolved(&peer.at) })
             .collect();
-        let reachable = self.accepts_host(&hello.from.host);
         let sender = match sighting(&self.id, &known, &hello.id, &self.resolved(&hello.from)) {
             Sighting::Myself => return,
             Sighting::Known(index) => Some(peers[index]),
@@ -75,6 +74,7 @@ impl Sentinel {
                 if let Some(index) = replaces {
                     self.replaced(peers[index]);
                 }
+                let reachable = self.check_host(&hello.from.host);
                 let found =
                     reachable.then(|| self.add_sentinel(&name, hello.from.clone(), hello.id)).flatten();
                 if let Some(key) = found {
@@ -111,7 +111,7 @@ impl Sentinel {
         let text = format!(" ip {} port {} for {}", hello.from.host, hello.from.port, hello.id);
         self.event(LogLevel::Notice, "+sentinel-address-switch", master, &text);
         self.save();
-        let reachable = self.accepts_host(&hello.from.host);
+        let reachable = self.check_host(&hello.from.host);
         reachable.then(|| self.add_sentinel(name, hello.from.clone(), hello.id)).flatten()
     }
 
@@ -150,7 +150,7 @@ impl Sentinel {
         if at == advertised && is_overtaken && master.promoted_master().is_none() {
             self.give_up(name, "-failover-abort-not-elected");
         }
-        if (at == advertised && !leads_elsewhere) || !self.accepts_host(&hello.master.host) {
+        if (at == advertised && !leads_elsewhere) || !self.check_host(&hello.master.host) {
             return;
         }
         self.event(LogLevel::Warning, "+config-update-from", sender, "");

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use core_types::{ArgsBuf, Endpoint, Frame, LogLevel, Millis};
 
-use super::{Key, Output, Sentinel};
+use super::{Key, Output, Sentinel, failed_to_resolve};
 use crate::layers::failover::{Failover, Stage};
 use crate::layers::safeguards::sentinel::needs_fresh_info;
 use crate::layers::watching::schedule::INFO_PERIOD_IN_TROUBLE;
@@ -150,6 +150,13 @@ impl Sentinel {
                 self.ping(key);
             }
             Which::Hellos => self.send_on(key, which, Asked::Subscription, &["SUBSCRIBE", HELLO_CHANNEL]),
+        }
+    }
+
+    /// Logs that a connection's host name does not resolve. Both links fail together, so only one is logged.
+    pub(crate) fn link_unresolved(&mut self, link: LinkId) {
+        if let Some((key, Which::Commands)) = self.owner(link) {
+            self.log(LogLevel::Warning, failed_to_resolve(&self.instance(key).at.host));
         }
     }
 

@@ -54,7 +54,9 @@
 //! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
 //!   own, which costs more connections but makes removing a master simple.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
-//!   then. Redis also resolves it when reading it, and blocks meanwhile.
+//!   then. Redis also resolves it when reading it, and blocks meanwhile. So `SENTINEL MONITOR` accepts a name
+//!   that does not resolve, which Redis refuses, and `Failed to resolve hostname` follows in the log. If a
+//!   name stops resolving, new connections fail, while Redis falls back to the last address.
 //! - If a sentinel has promoted a replica and then receives a newer configuration with the *old* master, it
 //!   aborts its failover and switches back. Redis continues, and announces its own master with the other
 //!   epoch, so two sentinels disagree until the next failover (see `solutions/sim`, family `sentinels`).
@@ -100,6 +102,7 @@ use crate::layers::watching::{Kind, Tilt, TiltStep};
 
 pub(crate) use instance::{Instance, Key, Master, Role, Settings};
 pub(crate) use links::{HELLO_CHANNEL, LinkId};
+pub(crate) use names::{UNRESOLVED_HOST, failed_to_resolve};
 pub use report::listed_replica;
 
 /// What a sentinel asks of its node.

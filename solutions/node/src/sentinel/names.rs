@@ -5,11 +5,36 @@
 
 use std::net::IpAddr;
 
-use core_types::Endpoint;
+use core_types::{Endpoint, LogLevel, show_bytes};
 
 use super::{Key, Sentinel};
 
+/// The error for a line of the file whose host is not acceptable.
+pub(crate) const UNRESOLVED_HOST: &str = "Can't resolve instance hostname.";
+
+/// Redis's log line for a name that does not resolve, or that `resolve-hostnames no` forbids.
+pub(crate) fn failed_to_resolve(host: &str) -> String {
+    format!("Failed to resolve hostname '{}'", show_bytes(host.as_bytes()))
+}
+
 impl Sentinel {
+    /// Whether a host is acceptable: an IP address, or a name if `resolve-hostnames` is on.
+    pub(crate) fn accepts_host(&self, host: &str) -> bool {
+        // Host names are written to the file without quotes, so reject a name that would need them.
+        let is_word = !host.is_empty() && crate::quoted::quoted(host) == host;
+        host.parse::<IpAddr>().is_ok() || (self.resolve_hostnames && is_word)
+    }
+
+    /// Like `accepts_host`, for a host that another process has named. Logs a refusal, because nothing else
+    /// would tell the operator why an instance is missing.
+    pub(super) fn check_host(&mut self, host: &str) -> bool {
+        let is_accepted = self.accepts_host(host);
+        if !is_accepted {
+            self.log(LogLevel::Warning, failed_to_resolve(host));
+        }
+        is_accepted
+    }
+
     /// The endpoint with its host resolved, if the address is known.
     pub(super) fn resolved(&self, at: &Endpoint) -> Endpoint {
         let host = self.addresses.get(&at.host).unwrap_or(&at.host);

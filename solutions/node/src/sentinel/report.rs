@@ -132,7 +132,9 @@ impl Sentinel {
         if self.instance(key).kind == Kind::Master {
             self.master_mut(&master).advance_handover(HandoverStage::Answered, HandoverStage::Observed);
             for at in report.replicas.clone() {
-                if let Some(found) = self.add_replica(&master, at) {
+                if self.check_host(&at.host)
+                    && let Some(found) = self.add_replica(&master, at)
+                {
                     self.instance_mut(found).foreign = true;
                     self.event(LogLevel::Notice, "+slave", found, "");
                     self.save();

@@ -3,7 +3,7 @@
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId, show_bytes};
 use keyspace::ErrorReply;
 
-use super::{Sentinel, Settings};
+use super::{Defaults, Sentinel, Settings, UNRESOLVED_HOST};
 use crate::layers::watching::Kind;
 use crate::quoted::quoted;
 use crate::reply::ReplyExt;
@@ -13,6 +13,12 @@ impl Sentinel {
     pub(crate) fn check(lines: &[Vec<String>]) -> Result<(), (usize, &'static str)> {
         let dummy_id = RunId::random(&mut core_types::Rng::new(0));
         Sentinel::new(dummy_id, 0, 0, Millis::ZERO).load(Millis::ZERO, lines)
+    }
+
+    /// The settings of a new master. `SENTINEL DEBUG` can change two of the defaults.
+    pub(super) fn default_settings(&self, quorum: usize) -> Settings {
+        let Defaults { down_after, failover_timeout, .. } = self.defaults;
+        Settings { down_after, failover_timeout, ..Settings::new(quorum) }
     }
 
     /// `SENTINEL SET name option value …`: applies the options up to the first invalid one.
@@ -94,11 +100,7 @@ impl Sentinel {
                     return Err("Quorum must be 1 or greater.");
                 }
                 let at = self.endpoint(host, port)?;
-                let settings = Settings {
-                    down_after: self.defaults.down_after,
-                    failover_timeout: self.defaults.failover_timeout,
-                    ..Settings::new(quorum)
-                };
+                let settings = self.default_settings(quorum);
                 self.monitor(now, name, at, settings).map_err(|()| "Duplicate master name.")?;
             }
             ("myid", [id]) => {
@@ -172,7 +174,7 @@ impl Sentinel {
         for (name, master) in &self.masters {
             let at = self.master_address(name).expect("a master that is watched has an address");
             let settings = &master.settings;
-            let defaults = Settings::new(settings.quorum);
+            let defaults = self.default_settings(settings.quorum);
             let quoted_name = quoted(name);
             let mut add =
                 |option: &str, value: String| lines.push(format!("sentinel {option} {quoted_name} {value}"));
@@ -238,7 +240,7 @@ impl Sentinel {
 
     fn endpoint(&self, host: &str, port: &str) -> Result<Endpoint, &'static str> {
         if !self.accepts_host(host) {
-            return Err("Can't resolve instance hostname.");
+            return Err(UNRESOLVED_HOST);
         }
         match u16::try_from(read_number(port)) {
             Ok(port) => Ok(Endpoint::new(host, port)),

@@ -2,7 +2,8 @@
 //! nodes report IP addresses.
 
 use system::reply::{elements, text_of};
-use system::{Kind, Sentinel, Server, WATCHED, has_redis, watching};
+use system::topology::together;
+use system::{Kind, Sentinel, Server, WATCHED, both, has_redis, newer_or_skip, wait, watching};
 
 fn agree(announce: &str, shown: &str) {
     if !has_redis() {
@@ -43,4 +44,24 @@ fn a_hostname_is_reported_as_its_address_by_default() {
 #[test]
 fn a_hostname_is_announced_if_configured() {
     agree("yes", "localhost");
+}
+
+/// The resolver rejects `no..host` without a DNS query.
+#[test]
+fn an_unusable_hostname_is_logged_as_in_redis_and_newer_servers() {
+    let master = Server::start(Kind::Ours, &[]);
+    let _replica = Server::start_replica(Kind::Ours, &master, &["--replica-announce-ip", "localhost"]);
+    together([both(), newer_or_skip()].concat(), |&kind| {
+        let wait_for_failure = |sentinel: &Sentinel, host: &str| {
+            let line = format!("Failed to resolve hostname '{host}'");
+            wait::until(&line, || sentinel.log().contains(&line));
+        };
+        let lines = "sentinel resolve-hostnames yes\nsentinel monitor gone no..host 1 1\n";
+        wait_for_failure(&Sentinel::with_lines(kind, lines), "no..host");
+
+        // Without `resolve-hostnames yes`, a replica that announces a name is ignored.
+        let sentinel = Sentinel::start(kind, master.port(), 1);
+        wait_for_failure(&sentinel, "localhost");
+        assert_eq!(sentinel.master_field("num-slaves"), "0");
+    });
 }

@@ -340,7 +340,8 @@ fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
     )
 }
 
-fn flags(conn: &Conn) -> String {
+/// The `flags` field of `CLIENT LIST`.
+pub(crate) fn flags(conn: &Conn) -> String {
     let mut flags = String::new();
     let mut add = |holds: bool, flag| {
         if holds {

@@ -12,7 +12,7 @@ mod server;
 
 use core_types::{Args, Reply};
 
-pub(crate) use client::describe as describe_client;
+pub(crate) use client::{describe as describe_client, flags as client_flags};
 pub(crate) use rewrite::{Rewrite, RewriteFor};
 
 use super::cluster;

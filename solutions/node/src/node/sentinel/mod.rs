@@ -122,6 +122,15 @@ impl Node {
         self.serve_sentinel();
     }
 
+    /// Handles an attempt whose host name does not resolve, if it is a sentinel link.
+    pub(crate) fn sentinel_link_unresolved(&mut self, id: ConnId) {
+        if let Some(Kind::Sentinel(own)) = self.conns.get(id).map(|conn| &conn.kind)
+            && let Some(host) = &mut self.sentinel
+        {
+            host.machine.link_unresolved(own.link);
+        }
+    }
+
     /// Handles a closed connection or a failed attempt, if it is a sentinel link.
     pub(crate) fn sentinel_link_lost(&mut self, id: ConnId, why: &str) {
         let now = self.now;
