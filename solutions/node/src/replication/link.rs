@@ -107,9 +107,7 @@ impl Context<'_> {
         upstream.cut_short |= was_loading;
         upstream.pairing.has_failed |= std::mem::take(&mut upstream.pairing.is_attaching);
         upstream.forget_received();
-        if upstream.keepalive.take().is_some() {
-            upstream.since_down = Some(self.now);
-        }
+        upstream.mark_down(self.now);
         if was_loading {
             self.ask(Output::DiscardLoad);
         }

@@ -36,7 +36,8 @@ pub(super) struct Upstream {
     pub(super) wants_set_slot: bool,
     /// While online: the times of the last read and of the last ACK.
     pub(super) keepalive: Option<Keepalive>,
-    /// When the link last went up or down; `None` if it has never been up.
+    /// When a link to any master last went up or down; `None` if none has been up since the node became a
+    /// replica.
     pub(super) since_down: Option<Millis>,
     /// `PSYNC` has been sent on this connection.
     pub(super) asked: bool,
@@ -81,15 +82,22 @@ impl Upstream {
         }
     }
 
-    /// Switches to another master, and keeps the stream position.
+    /// Switches to another master. The data stay the same, so they keep their stream position and their age.
+    /// Otherwise a failover would make a stale replica look current, and the next one could promote it.
     pub(super) fn repoint(&mut self, link: Link, now: Millis) {
         self.forget_received();
         self.link = link;
-        self.keepalive = None;
+        self.mark_down(now);
         self.asked = false;
         self.pairing = Pairing::default();
         self.halted = false;
-        self.since_down = self.since_down.map(|_| now);
+    }
+
+    /// Records that the connection has ended. Only a link that was online starts to count its downtime.
+    pub(super) fn mark_down(&mut self, now: Millis) {
+        if self.keepalive.take().is_some() {
+            self.since_down = Some(now);
+        }
     }
 
     /// Records that the data match the master's.

@@ -3,8 +3,10 @@
 mod bus;
 mod clients;
 mod cluster;
+mod data_age;
 mod directions;
 mod harness;
+mod log_lines;
 mod persistence;
 mod replication;
 mod resync;

@@ -15,6 +15,7 @@ mod partial_sync;
 mod partition;
 mod real_redis;
 mod roles;
+mod sentinel_fields;
 mod stream;
 mod sync_files;
 mod trees;
