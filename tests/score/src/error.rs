@@ -14,6 +14,13 @@ pub(crate) enum Error {
     NoExercise(u32, String),
     /// `--in-process` was given for a lab of whole programs.
     ProgramInProcess,
+    /// This file has changed without a newer modification time. The command makes cargo rebuild the lab.
+    StaleBuild {
+        file: String,
+        command: String,
+    },
+    /// This file was saved after the compiler had read it.
+    EditedDuringBuild(String),
     /// The catalog of this lab is invalid.
     Catalog(u32, serde_json::Error),
     /// The suite of this lab is not in or above the current directory.
@@ -42,6 +49,18 @@ impl fmt::Display for Error {
             }
             Error::ProgramInProcess => f.write_str(
                 "--in-process does not work for whole programs. labs/README.md explains how to debug them",
+            ),
+            Error::StaleBuild { file, command } => write!(
+                f,
+                "the build is stale, so nothing was scored.\n\
+                 {file} has changed since it was compiled.\n\
+                 Cargo has not noticed, because the file's modification time is older than the build.\n\
+                 Type this, and then run the tests again:\n\n    {command}\n"
+            ),
+            Error::EditedDuringBuild(file) => write!(
+                f,
+                "the build is stale, so nothing was scored.\n\
+                 {file} was saved after it was compiled. Run `cargo test` again"
             ),
             Error::Catalog(lab, error) => write!(f, "tests/lab-{lab}/catalog.json: {error}"),
             Error::NoRepository(lab) => {

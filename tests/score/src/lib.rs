@@ -19,6 +19,8 @@
 //! filter, `--ignored` or `--include-ignored` selects them. The design task affects the result only if it is
 //! scored alone. A lab of whole [`Program`]s passes if one of them passes and no started one fails.
 //!
+//! If a file has changed since it was compiled, nothing is scored or saved, and the error says how to rebuild.
+//!
 //! For a debugger, `--in-process` runs the exercises in this process and without timeouts. Because a score
 //! depends on those limits, the result is not saved.
 //!
@@ -48,6 +50,7 @@ mod settings;
 mod sleep;
 mod snapshot;
 mod source;
+mod stale;
 mod task;
 mod test_file;
 mod verdict;
@@ -137,6 +140,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
     }
     // Read the code first, because the learner may edit it during a long run.
     let digests = source::digests(&exercises);
+    stale::check(lab)?;
     match arguments.color {
         Some(color) => colored::control::set_override(color),
         None => terminal::init_colors(),

@@ -1,5 +1,8 @@
 //! Calls a fake lab as cargo and nextest do. This binary is also that lab, if `FAKE_LAB` is set.
 
+#[path = "tools/stale_build.rs"]
+mod stale_build;
+
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::{env, fs, thread};
@@ -11,6 +14,7 @@ use regions::digest::Sources;
 use regions::files;
 use score::{Check, Lab, Program, Task};
 use serde_json::json;
+use stale_build::*;
 use tempfile::TempDir;
 
 const IDS: [&str; 8] = ["9.1", "9.2", "9.3", "9.4", "9.5", "9.6", "9.7", "9.8"];
@@ -35,11 +39,13 @@ fn lab(has_programs: bool) -> Lab {
 struct Checkout {
     root: TempDir,
     kind: &'static str,
+    program: PathBuf,
 }
 
 impl Checkout {
     fn untouched(kind: &'static str) -> Checkout {
-        let checkout = Checkout { root: tempfile::tempdir().unwrap(), kind };
+        let checkout =
+            Checkout { root: tempfile::tempdir().unwrap(), kind, program: env::current_exe().unwrap() };
         fs::create_dir_all(checkout.path("tests/lab-9")).unwrap();
         for id in IDS {
             checkout.write(id, "other", &format!("todo!(\"lab {id}: A\")"));
@@ -59,7 +65,7 @@ impl Checkout {
 
     /// Whether the lab succeeds, and what it prints. Calls with `--exact` belong to one run of nextest.
     fn run(&self, arguments: &str) -> (bool, String) {
-        let mut lab = Command::new(env::current_exe().unwrap());
+        let mut lab = Command::new(&self.program);
         lab.env("FAKE_LAB", self.kind).env("INSTA_WORKSPACE_ROOT", self.root.path()).env("COLUMNS", "100");
         lab.env("CARGO_TARGET_DIR", self.path("target")).env_remove("NEXTEST_RUN_ID");
         lab.envs(arguments.contains("--exact").then_some(("NEXTEST_RUN_ID", "a")));
@@ -138,6 +144,8 @@ fn parallel_processes_keep_all_results() {
 
 fn a_run_records_the_code_that_it_scored() {
     let checkout = Checkout::untouched("programs");
+    let modules = "#[path = \"9.1.rs\"] mod one; #[path = \"9.2.rs\"] mod two;";
+    files::write(&checkout.path("lab/src/lib.rs"), modules).unwrap();
     checkout.run("");
     checkout.write("9.1", "one", "1");
     checkout.write("9.2", "two", "2");
@@ -179,6 +187,10 @@ fn main() -> ExitCode {
         a_run_records_the_code_that_it_scored,
         a_run_for_a_debugger_is_not_saved,
         programs_cannot_run_in_process,
+        a_stale_build_is_neither_scored_nor_saved,
+        a_stale_program_is_found_after_another_was_rebuilt,
+        an_edit_during_the_build_is_not_scored,
+        an_unchanged_lab_gets_no_warning,
     ];
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
