@@ -20,6 +20,7 @@ mod nodes;
 mod overview;
 mod progress;
 mod quiz;
+mod rebuild;
 mod repo;
 mod scoring;
 mod show;

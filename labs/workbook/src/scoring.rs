@@ -17,6 +17,7 @@ use crate::exercises::{self, Exercise};
 use crate::name::Name;
 use crate::progress::Progress;
 use crate::progress::history::{self, Digests};
+use crate::rebuild;
 use crate::repo::{self, Lab, Repo};
 
 /// The cargo that started this program, so that a toolchain override also applies to child processes.
@@ -205,7 +206,7 @@ pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: Name, rows: Option<u
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
     let (only, digests) = (named_exercises(&[name], lab.id), history::digests(repo, lab)?);
     warn_of_long_build(repo, lab);
-    let output = capture(command, &only)?;
+    let output = capture(repo, &lab.package(), command, &only)?;
     output.report.iter().try_for_each(|report| remember(repo, lab, report, &digests, Some(&only)))?;
     Ok(output)
 }
@@ -260,7 +261,7 @@ pub(crate) struct Output {
 /// because of a compile error.
 pub(crate) fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool) -> Result<Option<Report>> {
     let command = if show { suite_for_reader(repo, package) } else { suite(repo, package) };
-    let Output { report, compiler, screen } = capture(command, only)?;
+    let Output { report, compiler, screen } = capture(repo, package, command, only)?;
     if show || report.is_none() {
         eprint!("{compiler}");
     }
@@ -274,7 +275,7 @@ pub(crate) fn run_suite(repo: &Repo, package: &str, only: &[String], show: bool)
 pub(crate) fn plain_screen(repo: &Repo, package: &str, arguments: &[String]) -> Result<String> {
     let mut command = suite(repo, package);
     command.env("NO_COLOR", "1").env_remove("CLICOLOR_FORCE").env_remove("COLUMNS").env_remove("SCORE_ROWS");
-    Ok(capture(command, arguments)?.screen)
+    Ok(capture(repo, package, command, arguments)?.screen)
 }
 
 /// The suite's command, set up to use this terminal's colours and width although its output is captured.
@@ -304,10 +305,10 @@ pub(crate) fn compiler_messages(stderr: &[u8]) -> String {
     String::from_utf8_lossy(stderr).split_inclusive('\n').map(convert).collect()
 }
 
-fn capture(mut suite: Command, only: &[String]) -> Result<Output> {
+fn capture(repo: &Repo, package: &str, mut suite: Command, only: &[String]) -> Result<Output> {
     let path = temporary_file()?;
     suite.env("SCORE_JSON", &path).arg("--").args(only);
-    let output = output_with_progress(&mut suite)?;
+    let output = fresh_output(repo, package, &mut suite)?;
     let report = Report::read(&path);
     // Drop cargo's "test failed" line: the score screen already shows that.
     let is_needed = |line: &&str| report.is_none() || !line.contains("test failed, to rerun pass");
@@ -315,8 +316,23 @@ fn capture(mut suite: Command, only: &[String]) -> Result<Output> {
     Ok(Output { report, compiler, screen: String::from_utf8_lossy(&output.stdout).into_owned() })
 }
 
+/// Runs a package's suite on the code that is on disk, and captures its output.
+pub(crate) fn fresh_output(repo: &Repo, package: &str, suite: &mut Command) -> Result<process::Output> {
+    /// One rebuild is enough, unless the learner saves a file during it.
+    const MAX_REBUILDS: usize = 3;
+    let mut output = output_with_progress(suite)?;
+    let Some(lab) = repo.labs.iter().find(|lab| lab.package() == package) else { return Ok(output) };
+    for _ in 0..MAX_REBUILDS {
+        if !rebuild::is_needed(repo, lab, &output)? {
+            break;
+        }
+        output = output_with_progress(suite)?;
+    }
+    Ok(output)
+}
+
 /// Runs a suite and captures its output, except that the progress of a long score is shown at once.
-pub(crate) fn output_with_progress(suite: &mut Command) -> Result<process::Output> {
+fn output_with_progress(suite: &mut Command) -> Result<process::Output> {
     let mut child =
         suite.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().context("cannot run cargo")?;
     let stderr = child.stderr.take().expect("standard error is piped");

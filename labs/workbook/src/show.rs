@@ -44,7 +44,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     let score = |options: &[&str]| {
         let mut suite = scoring::suite(repo, &lab.package());
         suite.env("SCORE_RUNS", &file).envs(scoring::users_folder()).args(["--", &exercise.id]);
-        scoring::output_with_progress(suite.args(options))
+        scoring::fresh_output(repo, &lab.package(), suite.args(options))
     };
     let output = score(&[])?;
     if output.status.success() && SCHEDULES.contains(&exercise.id.as_str()) {

@@ -1,17 +1,17 @@
 //! `cargo workbook watch`: scores a lab each time a file is saved. The key `h` shows a hint, and `q` quits.
 
+mod poll;
+
 use std::io::{self, IsTerminal, Read, Write};
-use std::path::Path;
-use std::sync::mpsc::{self, Receiver, Sender};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use colored::Colorize;
-use notify::{RecommendedWatcher, RecursiveMode, Watcher};
-use regions::digest::is_source;
 use terminal::say;
 
+use self::poll::Poller;
 use crate::hints;
 use crate::name::Name;
 use crate::repo::{self, Lab, Repo};
@@ -42,10 +42,9 @@ pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<()> {
     scoring::require(repo, name)?;
     let lab = repo.lab(name.lab)?;
     let (sender, events) = mpsc::channel();
-    let _watcher = watch_sources(repo, lab, sender.clone())
-        .with_context(|| format!("cannot watch {}", lab.lab.display()))?;
+    let mut poller = Poller::new(&repo.path(&lab.lab));
     let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();
-    let _keys = is_interactive.then(|| read_keys(sender));
+    let _keys = is_interactive.then(|| read_keys(sender.clone()));
     let mut hint_for = name;
     let mut event = Event::Saved;
     loop {
@@ -54,6 +53,7 @@ pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<()> {
                 if let Some(exercise) = score(repo, lab, name)? {
                     hint_for = exercise;
                 }
+                poller.ignore_touch();
                 footer(lab, is_interactive);
             }
             Event::Key(b'h') => {
@@ -66,39 +66,23 @@ pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<()> {
             Event::Key(b'q' | 4) | Event::Interrupted => return Ok(()),
             Event::Key(_) => {}
         }
-        event = next_event(&events);
+        event = next_event(&events, &mut poller);
     }
 }
 
-fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Result<RecommendedWatcher> {
-    let has_programs = lab.has_programs();
-    let folder = repo.path(if has_programs { lab.lab.clone() } else { lab.lab.join("src") });
-    let root = folder.clone();
-    // A program runs in its lab's folder. If its logs and caches counted, each score would cause another.
-    let is_watched = move |path: &Path| !has_programs || is_source(path.strip_prefix(&root).unwrap_or(path));
-    let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
-        let Ok(notify::Event { kind, paths, .. }) = event else { return };
-        if (kind.is_create() || kind.is_modify() || kind.is_remove())
-            && paths.iter().any(|path| is_watched(path))
-        {
-            let _ = sender.send(Event::Saved);
-        }
-    })?;
-    watcher.watch(&folder, RecursiveMode::Recursive)?;
-    Ok(watcher)
-}
-
-/// Waits for an event, and debounces file changes. Keys other than `q` are dropped while debouncing.
-fn next_event(events: &Receiver<Event>) -> Event {
-    let first = events.recv().unwrap_or(Event::Interrupted);
-    if matches!(first, Event::Saved) {
-        while let Ok(event) = events.recv_timeout(QUIET) {
-            if matches!(event, Event::Key(b'q') | Event::Interrupted) {
-                return event;
-            }
+/// Waits for a key or a change, and debounces changes. Keys other than `q` are dropped while debouncing.
+fn next_event(events: &Receiver<Event>, poller: &mut Poller) -> Event {
+    let mut is_changing = false;
+    loop {
+        match events.recv_timeout(if is_changing { QUIET } else { poller.interval() }) {
+            Ok(Event::Key(key)) if is_changing && key != b'q' => {}
+            Ok(event) => return event,
+            Err(RecvTimeoutError::Disconnected) => return Event::Interrupted,
+            Err(RecvTimeoutError::Timeout) if poller.poll() => is_changing = true,
+            Err(RecvTimeoutError::Timeout) if is_changing => return Event::Saved,
+            Err(RecvTimeoutError::Timeout) => {}
         }
     }
-    first
 }
 
 /// Scores and draws the screen. Returns the exercise for which the screen offers a hint.
@@ -203,19 +187,4 @@ mod single_keys {
 #[cfg(not(unix))]
 mod single_keys {
     pub(super) fn enable() {}
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn files_that_a_program_writes_cause_no_score() {
-        for path in ["src/replica.rs", "commands.toml", "replica.py", "client/main.go"] {
-            assert!(is_source(path.as_ref()), "{path}");
-        }
-        for path in ["__pycache__/resp.pyc", "replica.log", "client", "obj/Info.cs", ".venv/a.py"] {
-            assert!(!is_source(path.as_ref()), "{path}");
-        }
-    }
 }

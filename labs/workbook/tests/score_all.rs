@@ -4,8 +4,13 @@
 //! untouched lab really reports "not started" for every exercise.
 #![cfg(unix)]
 
+#[cfg(target_os = "linux")]
+#[path = "score_all/polling.rs"]
+mod polling;
 #[path = "score_all/progress.rs"]
 mod progress;
+#[path = "score_all/rebuild.rs"]
+mod rebuild;
 #[path = "score_all/unscored.rs"]
 mod unscored;
 #[cfg(target_os = "linux")]

@@ -7,7 +7,7 @@ mod recorded;
 mod watch;
 
 use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 
@@ -48,13 +48,16 @@ const WORKERS: usize = 4;
 pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Result<()> {
     let recorded = options.run.as_deref().map(Recorded::read).transpose()?;
     let mut site = Site::listen(options.output.clone(), &options.hostname, options.port)?;
+    let mut watch = watch::Watch::new(workspace);
     let mut built = build(workspace, Some(&options.output));
+    watch.also(&built.sources);
     for line in built.report(workspace) {
         eprintln!("{line}");
     }
     site.live.show(built.report(workspace));
     // A recorded run needs no engine, which would take a while to build.
     if recorded.is_none() && !options.mine.is_empty() {
+        engine::touch_stale_labs(&workspace.root, &options.mine)?;
         site = site.with_engine(engine::program(&workspace.root, &options.mine))?;
     }
     site.recorded = recorded;
@@ -66,17 +69,12 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
     if options.open {
         open(&url);
     }
-    let mut watch = watch::Watch::new(workspace)?;
     loop {
-        watch.also(&built.sources);
-        let changed = watch.wait()?;
+        let changed = watch.wait();
         println!("{} changed", workspace.show(&changed));
         // If a chapter is broken, keep serving the old pages, and show the errors on top of them.
-        let sources = std::mem::take(&mut built.sources);
         built = build(workspace, Some(&options.output));
-        if !built.is_good() {
-            built.sources.extend(sources);
-        }
+        watch.also(&built.sources);
         for line in built.report(workspace) {
             eprintln!("{line}");
         }
@@ -238,8 +236,4 @@ fn with_script(page: &[u8], script: &str) -> Vec<u8> {
     let text = String::from_utf8_lossy(page);
     let at = text.rfind("</body>").unwrap_or(text.len());
     format!("{}{script}{}", &text[..at], &text[at..]).into_bytes()
-}
-
-fn folder_of(path: &Path) -> &Path {
-    path.parent().unwrap_or(Path::new("."))
 }

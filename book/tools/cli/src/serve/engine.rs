@@ -10,6 +10,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Sender, channel};
 
 use anyhow::{Context, Result};
+use formats::build::{self, Build};
 use tiny_http::{Method, Request, Response};
 
 use super::{header, respond};
@@ -103,6 +104,16 @@ pub(super) fn program(root: &Path, mine: &[u32]) -> Command {
         command.args(["--features", &format!("lab-{lab}")]);
     }
     command
+}
+
+/// Makes cargo rebuild those of these labs in which a file was replaced by an older one.
+pub(super) fn touch_stale_labs(root: &Path, mine: &[u32]) -> Result<()> {
+    let program = std::env::current_exe()?;
+    let Some(profile) = build::profile_folder(&program) else { return Ok(()) };
+    for build in mine.iter().flat_map(|&lab| Build::all(root, &profile.with_file_name("reader"), lab)) {
+        build.touch_if_stale().with_context(|| format!("cannot touch {}", build.library().display()))?;
+    }
+    Ok(())
 }
 
 /// The engine's process. It exits when its input is closed.
