@@ -7,23 +7,6 @@ use crate::code::{is_todo, normalised};
 use crate::lab_files::lab_files;
 use crate::region;
 
-/// The extensions of the source files of whole programs, which may be in any language.
-const SOURCES: &str = "rs toml py go js mjs cjs ts rb java kt scala clj c h cc cpp hpp cs fs swift zig \
-                       ex exs erl hs ml lua php pl tcl sh nim cr dart jl";
-
-/// The folders in which build tools write source files of their own.
-const GENERATED: [&str; 6] = ["target", "build", "_build", "dist", "obj", "node_modules"];
-
-/// Whether a path, relative to a lab's folder, is a source file rather than a log or a cache.
-pub fn is_source(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| SOURCES.split(' ').any(|known| extension == known))
-        && !path.iter().any(|name| is_generated(&name.to_string_lossy()))
-}
-
-fn is_generated(name: &str) -> bool {
-    name.starts_with('.') || GENERATED.contains(&name)
-}
-
 /// The code of a lab. Rust is kept without its comments and layout.
 #[derive(Default)]
 pub struct Sources(Vec<File>);
