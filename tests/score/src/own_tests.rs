@@ -9,6 +9,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use formats::catalog::Catalog;
+use regions::lab_files::lab_files;
 
 use crate::args::Arguments;
 use crate::{Lab, settings, source};
@@ -49,13 +50,27 @@ pub(crate) fn run(lab: &Lab, catalog: &Catalog, arguments: &Arguments) -> Option
     Some(status.is_ok_and(|status| status.success()))
 }
 
-fn has_tests(path: &Path) -> bool {
-    match fs::read_dir(path) {
-        Ok(entries) => entries.flatten().any(|entry| has_tests(&entry.path())),
-        Err(_) if path.extension().is_some_and(|extension| extension == "rs") => {
-            let code = regions::code::normalised(&fs::read_to_string(path).unwrap_or_default());
-            code.contains("#[test]") || code.contains("#[tokio::test")
-        }
-        Err(_) => false,
+fn has_tests(src: &Path) -> bool {
+    let files = lab_files(src.parent().unwrap_or(src));
+    files.iter().filter(|file| file.extension().is_some_and(|extension| extension == "rs")).any(|file| {
+        let code = regions::code::normalised(&fs::read_to_string(file).unwrap_or_default());
+        code.contains("#[test]") || code.contains("#[tokio::test")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_tests_in_compiled_files_count() {
+        let lab = tempfile::tempdir().unwrap();
+        let src = lab.path().join("src");
+        fs::create_dir(&src).unwrap();
+        fs::write(src.join("lib.rs"), "").unwrap();
+        fs::write(src.join("spare.rs"), "#[test] fn works() {}").unwrap();
+        assert!(!has_tests(&src));
+        fs::write(src.join("lib.rs"), "mod spare;").unwrap();
+        assert!(has_tests(&src));
     }
 }
