@@ -33,7 +33,8 @@ choice = [
 ]
 "#;
 
-/// Adds spare copies of `file` with this text, and the files that editors leave beside it. Returns their paths.
+/// Adds spare copies of `file` with this text, and the files that editors leave beside it. Returns their
+/// paths.
 pub(crate) fn add_spares(file: &Path, text: &str) -> Vec<PathBuf> {
     let stem = file.file_stem().expect("a file").to_string_lossy();
     let path = |name: &str| file.with_file_name(name.replace("NAME", &stem));

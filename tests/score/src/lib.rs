@@ -19,7 +19,8 @@
 //! filter, `--ignored` or `--include-ignored` selects them. The design task affects the result only if it is
 //! scored alone. A lab of whole [`Program`]s passes if one of them passes and no started one fails.
 //!
-//! If a file has changed since it was compiled, nothing is scored or saved, and the error says how to rebuild.
+//! If a file has changed since it was compiled, nothing is scored or saved, and the error says how to
+//! rebuild.
 //!
 //! For a debugger, `--in-process` runs the exercises in this process and without timeouts. Because a score
 //! depends on those limits, the result is not saved.

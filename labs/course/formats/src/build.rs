@@ -1,4 +1,5 @@
-//! Finds out whether a lab's build is stale, which means that it was compiled from other code than is on disk.
+//! Finds out whether a lab's build is stale, which means that it was compiled from other code than is on
+//! disk.
 //!
 //! Cargo rebuilds a crate only if a source file is newer than the build. A file that is restored with `mv` or
 //! `cp -p` keeps its old modification time, so cargo goes on running the code that the file has replaced.
@@ -144,8 +145,8 @@ impl Build {
         &self.library
     }
 
-    /// If this build is stale and cargo would not notice, touches the lab's [library](Build::library). Returns
-    /// whether it did.
+    /// If this build is stale and cargo would not notice, touches the lab's [library](Build::library).
+    /// Returns whether it did.
     pub fn touch_if_stale(&self) -> io::Result<bool> {
         if !self.looks_fresh() || self.changed_file().is_none() {
             return Ok(false);

@@ -29,7 +29,8 @@ pub fn lab_files(lab: &Path) -> Vec<PathBuf> {
     Vec::from_iter(files)
 }
 
-/// The `.rs` files in the `src` folder of a lab or a solution that are compiled, sorted and relative to `src`.
+/// The `.rs` files in the `src` folder of a lab or a solution that are compiled, sorted and relative to
+/// `src`.
 pub fn rust_sources(package: &Path) -> Vec<PathBuf> {
     let src = absolute(package).join("src");
     let mut code = modules(package).code;

@@ -136,7 +136,8 @@ fn point_to_originals(lab: &Path, sources: &mut [Source]) {
     }
 }
 
-/// Lists the given code that the learner has changed in these labs, which may be why the nodes do not compile.
+/// Lists the given code that the learner has changed in these labs, which may be why the nodes do not
+/// compile.
 pub(super) fn changes_to_given_code(repo: &Repo, labs: &[u32]) -> Result<String> {
     let mut text = String::new();
     for &id in labs {

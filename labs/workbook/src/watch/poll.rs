@@ -1,7 +1,7 @@
 //! Notices changes to a lab's files by polling.
 //!
-//! File events would fail some learners: there are none on WSL's `/mnt/c` or in many shared folders, and other
-//! programs can use up the inotify watches. A lab has few files, so polling costs next to nothing.
+//! File events would fail some learners: there are none on WSL's `/mnt/c` or in many shared folders, and
+//! other programs can use up the inotify watches. A lab has few files, so polling costs next to nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

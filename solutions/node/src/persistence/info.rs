@@ -7,8 +7,8 @@ use super::job::Purpose;
 use crate::config::Config;
 
 impl Persistence {
-    /// The fields of `INFO persistence`. `is_sync_load` is true if Redis would be loading a master's snapshot.
-    /// `is_async` is true if Redis would serve the old data meanwhile.
+    /// The fields of `INFO persistence`. `is_sync_load` is true if Redis would be loading a master's
+    /// snapshot. `is_async` is true if Redis would serve the old data meanwhile.
     pub(crate) fn info(
         &self,
         now: Millis,

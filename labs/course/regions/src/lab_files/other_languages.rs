@@ -56,8 +56,8 @@ fn collect(folder: &Path, found: &mut Vec<PathBuf>, copies: &mut Vec<PathBuf>) {
     }
 }
 
-/// Whether `path` is named like a copy of `original`: `replica_old.py`, or `replica (2).py`. File managers add
-/// a word in the user's language, but always with a space, which the name of a module never has.
+/// Whether `path` is named like a copy of `original`: `replica_old.py`, or `replica (2).py`. File managers
+/// add a word in the user's language, but always with a space, which the name of a module never has.
 fn is_copy_of(path: &Path, original: &Path) -> bool {
     let (name, original_name) = (stem(path).to_lowercase(), stem(original).to_lowercase());
     let added = name.strip_prefix(&original_name).or_else(|| name.strip_suffix(&original_name));

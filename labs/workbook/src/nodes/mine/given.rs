@@ -113,7 +113,8 @@ fn patterns(signature: &str) -> Vec<String> {
     patterns
 }
 
-/// The elements of an array or tuple pattern, such as `[open, close]`. Any other pattern is its own only part.
+/// The elements of an array or tuple pattern, such as `[open, close]`. Any other pattern is its own only
+/// part.
 fn parts(pattern: &str) -> Vec<String> {
     let parts = pattern.split(['[', ']', '(', ')', ',']).map(str::trim);
     parts.filter(|part| !part.is_empty()).map(String::from).collect()
