@@ -25,9 +25,16 @@ fn two_stars() -> Report {
 }
 
 fn write(copy: &TempDir, id: &str, body: &str) {
-    let name = if id == "2.10" { "task" } else { id };
-    let code = format!("// <exercise {id}>\n{body}\n// </exercise>\n");
-    fs::write(copy.path().join(format!("labs/lab-2-offsets/src/{name}.rs")), code).unwrap();
+    let name = if id == "2.10" { "task".into() } else { format!("exercise_{}", id.replace('.', "_")) };
+    let src = copy.path().join("labs/lab-2-offsets/src");
+    fs::write(src.join(format!("{name}.rs")), format!("// <exercise {id}>\n{body}\n// </exercise>\n"))
+        .unwrap();
+    // Only a file that is compiled belongs to the lab.
+    let (modules, module) =
+        (fs::read_to_string(src.join("lib.rs")).unwrap_or_default(), format!("mod {name};\n"));
+    if !modules.contains(&module) {
+        fs::write(src.join("lib.rs"), modules + &module).unwrap();
+    }
 }
 
 #[track_caller]
