@@ -221,6 +221,8 @@ impl Driver<'_> {
     fn crash(&mut self, node: Node) -> Result<(), Problem> {
         self.require_running(&node)?;
         cluster::crash(self.repo, &node)?;
+        // A killed node logs nothing, so the logs do not supply this event.
+        self.narration.line(&format!("      {}: runs → down", node.name));
         self.calls.retain(|(number, _), _| *number != node.number);
         self.victim = Some(node);
         Ok(())
