@@ -52,7 +52,7 @@ fn the_slots_of_a_member_that_the_reader_has_added_count_as_served() {
         verdict(Shape::Cluster, |number| member(number, "ok", &slots)),
         "Writes are accepted for all slots."
     );
-    // Two of four masters are no majority.
+    // Two of four masters are not a majority.
     let without =
         |down| verdict(Shape::Cluster, |number| member(number, "fail", &slots).filter(|_| number >= down));
     assert!(without(1).contains("no replica has taken over") && without(2).contains("lack a majority"));
