@@ -53,6 +53,7 @@
 //! - The time in the log line `Next failover delay` is in UTC. Redis uses the local time zone.
 //! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
 //!   own, which costs more connections but makes removing a master simple.
+//! - The sentinel starts even if its file lists one replica under two names. Redis refuses such a file.
 //! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
 //!   then. Redis also resolves it when reading it, and blocks meanwhile. So `SENTINEL MONITOR` accepts a name
 //!   that does not resolve, which Redis refuses, and `Failed to resolve hostname` follows in the log. If a

@@ -16,6 +16,7 @@
 //! - `--cluster-search-multiple-owners` also notices stranded keys that Redis 8.8 leaves out of
 //!   `CLUSTER COUNTKEYSINSLOT`.
 //! - A node ID may be shortened to a unique prefix, except for `del-node`.
+//! - `add-node` replies `No such master ID` to a replica's ID. `redis-cli` goes on, and fails later.
 //! - After an unknown node ID, `reshard` asks again. `redis-cli` exits.
 //! - Before it changes a cluster, and after it has moved slots, it waits up to ten seconds until the nodes
 //!   agree and all masters are serving. With `redis-cli`, a second command may come too early.
