@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use core_types::format_double;
 
-use crate::element::{Element, Sink};
+use crate::element_writer::{Element, Sink};
 use crate::value::Digits;
 use crate::{Entry, Libraries, Value};
 

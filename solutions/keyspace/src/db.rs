@@ -1,10 +1,10 @@
 use core_types::{Broken, Millis, Rng};
 
-use crate::dense::{Chunks, Dense, Slot};
-use crate::leftovers::Leftovers;
+use crate::access_stats::AccessStats;
+use crate::dict::{Chunks, Dense, Slot};
+use crate::lazy_free::Leftovers;
 use crate::slots::{SlotIndex, SlotOf};
 use crate::snapshot::Capture;
-use crate::usage::AccessStats;
 use crate::{Entry, Usage, Value};
 
 /// One database, with its keys in a deterministic order.

@@ -1,6 +1,6 @@
 use crate::Compact;
-use crate::dense::{Chunks, Dense, Slot};
-use crate::element::Element;
+use crate::dict::{Chunks, Dense, Slot};
+use crate::element_writer::Element;
 use crate::packed::{At, Item, Packed};
 
 /// A hash: fields, each with a value.

@@ -1,6 +1,6 @@
 //! Parsing of scores and range bounds.
 
-use crate::extended::Extended;
+use crate::long_double::Extended;
 
 /// Parses like C's `strtod`. Also returns whether the value is out of range. `None` if invalid or NaN.
 fn read(text: &[u8]) -> Option<(f64, bool)> {

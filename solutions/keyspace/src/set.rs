@@ -1,5 +1,5 @@
-use crate::dense::{Chunks, Dense, Slot};
-use crate::element::Element;
+use crate::dict::{Chunks, Dense, Slot};
+use crate::element_writer::Element;
 use crate::intset::IntSet;
 use crate::keyspace::Compact;
 use crate::packed::Item;

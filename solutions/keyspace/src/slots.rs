@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 
 use core_types::{Broken, Slot};
 
-use crate::dense::Chunks;
+use crate::dict::Chunks;
 
 /// Computes the hash slot of a key.
 pub type SlotOf = fn(&[u8]) -> Slot;

@@ -3,8 +3,8 @@
 use core_types::Args;
 
 use crate::commands::{
-    bits, counters, dump, elements, expiry, generic, hashes, lcs, list_moves, lists, memory, object, scan,
-    server, set_algebra, sets, sort, strings, zset_algebra, zset_pops, zset_ranges, zsets,
+    bits, counters, dump, expiry, generic, hashes, lcs, list_moves, lists, memory, object, sample_and_scan,
+    scan, server, set_algebra, sets, sort, strings, zset_algebra, zset_pops, zset_ranges, zsets,
 };
 use crate::context::run;
 use crate::{CommandSpec, Ctx, command_table};
@@ -47,8 +47,8 @@ pub static COMMANDS: &[(CommandSpec, Handler)] = command_table! {
     "smismember"  -3 "set" [READONLY FAST] keys(FIRST [RO access]) => sets::smismember;
     "smembers"     2 "set" [READONLY] keys(FIRST [RO access]) tips(ORDER_VARIES) => sets::smembers;
     "spop"        -2 "set" [WRITE FAST] keys(FIRST [RW access delete]) tips(VARIES) => sets::spop;
-    "srandmember" -2 "set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => elements::srandmember;
-    "sscan"       -3 "set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => elements::sscan;
+    "srandmember" -2 "set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => sample_and_scan::srandmember;
+    "sscan"       -3 "set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => sample_and_scan::sscan;
     "sinter"      -2 "set" [READONLY] keys(ALL [RO access]) tips(ORDER_VARIES) => set_algebra::sinter;
     "sinterstore" -3 "set" [WRITE DENYOOM] keys(ALL [RW update] [RO access]) => set_algebra::sinterstore;
     "sintercard"  -3 "set" [READONLY MOVABLE_KEYS] keys(NONE [RO access]) numkeys(1) => set_algebra::sintercard;
@@ -96,8 +96,8 @@ pub static COMMANDS: &[(CommandSpec, Handler)] = command_table! {
     "hvals"         2 "hash" [READONLY] keys(FIRST [RO access]) tips(ORDER_VARIES) => hashes::hvals;
     "hincrby"       4 "hash" [WRITE DENYOOM FAST] keys(FIRST [RW access update]) => hashes::hincrby;
     "hincrbyfloat"  4 "hash" [WRITE DENYOOM FAST] keys(FIRST [RW access update]) => hashes::hincrbyfloat;
-    "hrandfield"   -2 "hash" [READONLY] keys(FIRST [RO access]) tips(VARIES) => elements::hrandfield;
-    "hscan"        -3 "hash" [READONLY] keys(FIRST [RO access]) tips(VARIES) => elements::hscan;
+    "hrandfield"   -2 "hash" [READONLY] keys(FIRST [RO access]) tips(VARIES) => sample_and_scan::hrandfield;
+    "hscan"        -3 "hash" [READONLY] keys(FIRST [RO access]) tips(VARIES) => sample_and_scan::hscan;
 
     "zadd"             -4 "sorted-set" [WRITE DENYOOM FAST] keys(FIRST [RW update]) => zsets::zadd;
     "zincrby"           4 "sorted-set" [WRITE DENYOOM FAST] keys(FIRST [RW access update]) => zsets::zincrby;
@@ -107,8 +107,8 @@ pub static COMMANDS: &[(CommandSpec, Handler)] = command_table! {
     "zmscore"          -3 "sorted-set" [READONLY FAST] keys(FIRST [RO access]) => zsets::zmscore;
     "zrank"             3 "sorted-set" [READONLY FAST] keys(FIRST [RO access]) => zsets::zrank;
     "zrevrank"          3 "sorted-set" [READONLY FAST] keys(FIRST [RO access]) => zsets::zrevrank;
-    "zrandmember"      -2 "sorted-set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => elements::zrandmember;
-    "zscan"            -3 "sorted-set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => elements::zscan;
+    "zrandmember"      -2 "sorted-set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => sample_and_scan::zrandmember;
+    "zscan"            -3 "sorted-set" [READONLY] keys(FIRST [RO access]) tips(VARIES) => sample_and_scan::zscan;
     "zcount"            4 "sorted-set" [READONLY FAST] keys(FIRST [RO access]) => zset_ranges::zcount;
     "zlexcount"         4 "sorted-set" [READONLY FAST] keys(FIRST [RO access]) => zset_ranges::zlexcount;
     "zrange"           -4 "sorted-set" [READONLY] keys(FIRST [RO access]) => zset_ranges::zrange;

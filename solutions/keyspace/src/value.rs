@@ -2,8 +2,8 @@ use std::ops::Range;
 
 use core_types::Millis;
 
-use crate::leftovers::{FEW_PARTS, Parts};
-use crate::shared_bytes::{BytesView, SharedBytes};
+use crate::copy_on_write_bytes::{BytesView, SharedBytes};
+use crate::lazy_free::{FEW_PARTS, Parts};
 use crate::{Hash, List, Set, Usage, Zset};
 
 /// What a key holds.
@@ -46,7 +46,7 @@ impl Value {
         }
     }
 
-    /// See [`Chunks::reclaim`](crate::dense::Chunks::reclaim).
+    /// See [`Chunks::reclaim`](crate::dict::Chunks::reclaim).
     #[inline]
     pub(crate) fn reclaim(&mut self) -> Option<bool> {
         match self {

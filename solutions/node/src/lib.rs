@@ -62,14 +62,14 @@ mod migrate;
 mod node;
 mod persistence;
 mod propagated;
-mod quoted;
+mod quoting;
 pub mod replication;
 mod reply;
 mod sentinel;
 mod table;
 
 pub use bus_node::{BusEffect, BusNode};
-pub use cluster::{ClusterView, MemberView, nodes_file::ListedMember};
+pub use cluster::{ClusterView, MemberView, nodes_conf::ListedMember};
 pub use config::REDIS_VERSION;
 pub use effect::{ConnId, ConnectError, Effect, FileEffect, FileEvent, FileId, Peer, ProgramEnd};
 pub use meters::{Host, Meters, OomScore};

@@ -9,7 +9,7 @@ use crate::config::Spread;
 use crate::links::Link;
 use crate::proxy::Effect;
 use crate::server::Requester;
-use crate::{LinkId, Proxy, own};
+use crate::{LinkId, Proxy, local_commands};
 
 /// The minimum time between log messages about HTTP requests. A web page may send many.
 const HTTP_LOG_INTERVAL: Millis = Millis(60_000);
@@ -54,7 +54,7 @@ impl Proxy {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return };
         let pool = &mut self.pools[client.pool];
         let name = args.name();
-        if own::is_http(name) {
+        if local_commands::is_http(name) {
             client.hang_up(b"");
             if self.http_logged.is_none_or(|before| self.now >= before + HTTP_LOG_INTERVAL) {
                 self.http_logged = Some(self.now);
@@ -63,11 +63,11 @@ impl Proxy {
             }
             return;
         }
-        if !client.authenticated && !own::before_auth(name) {
+        if !client.authenticated && !local_commands::before_auth(name) {
             return client.reply(b"-NOAUTH Authentication required.\r\n");
         }
         if let Some(rate) = &mut pool.rate
-            && !own::is_handshake(name)
+            && !local_commands::is_handshake(name)
             && !rate.take(self.now)
         {
             let text = format!("-ERR the rate limit of pool {} is reached\r\n", pool.config.name);
@@ -120,8 +120,8 @@ impl Proxy {
             }
             // The proxy answers handshake commands itself, including some that the router refuses.
             Route::Own | Route::Refuse(_) => {
-                let context = own::Context { pool, now: self.now, clients };
-                match (own::answer(args, client, &context), route) {
+                let context = local_commands::Context { pool, now: self.now, clients };
+                match (local_commands::answer(args, client, &context), route) {
                     (Some(reply), _) => client.reply(&reply),
                     (None, Route::Refuse(refusal)) if refusal != Refusal::Unknown => {
                         client.reply(format!("-{refusal}\r\n").as_bytes());

@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::config::{self, Config, Spread};
 use crate::failure::Failure;
 use crate::links::{Link, Links};
-use crate::rate::Rate;
+use crate::rate_limit::Rate;
 use crate::server::Server;
 
 /// How many clients a proxy accepts by default, like a node's `maxclients`.

@@ -3,7 +3,7 @@
 //! It runs one command from its arguments, reads commands from standard input, or shows a prompt with
 //! history, completion and hints. Like `redis-cli`, it formats replies on a terminal and prints them raw into
 //! a pipe. `--pipe` does mass insertion; `--bigkeys`, `--stat` and `--latency` inspect a server (see
-//! [`survey`]); `--tally` detects lost writes (see [`mod@tally`]); and `--cluster` manages a cluster (see
+//! [`diagnostics`]); `--tally` detects lost writes (see [`mod@tally`]); and `--cluster` manages a cluster (see
 //! [`cluster`]).
 //!
 //! # Differences from Redis
@@ -47,22 +47,22 @@ macro_rules! errln {
 mod args;
 mod client;
 mod cluster;
+mod cluster_routing;
 mod connection;
+mod diagnostics;
 mod docs;
 mod format;
 mod help;
 mod hints;
+mod input_line;
 mod interactive;
 mod interrupt;
-mod lines;
 mod output;
 mod pipe;
 mod reply_mode;
 mod session;
 mod settings;
-mod smart;
-mod stream;
-mod survey;
+mod socket;
 mod tally;
 mod until;
 mod uri;
@@ -76,9 +76,9 @@ use anyhow::{Context, Result};
 use core_types::Frame;
 
 use args::{ClientArgs, Invocation};
+use diagnostics::{Survey, SurveyOptions};
 use session::Session;
 use settings::Settings;
-use survey::{Survey, SurveyOptions};
 
 /// Runs `ha-cli`. `args` excludes the program name.
 pub fn main(args: &[OsString]) -> ExitCode {
@@ -123,15 +123,15 @@ fn run_client(mut args: ClientArgs) -> bool {
     } else if args.survey != Survey::default() {
         let pattern = args.pattern.or(args.quoted_pattern);
         let options = SurveyOptions { pattern, settings: session.settings.clone() };
-        session.into_client().is_some_and(|client| survey::run(client, &args.survey, &options))
+        session.into_client().is_some_and(|client| diagnostics::run(client, &args.survey, &options))
     } else if let Some(topic) = help::topic(&command) {
-        lines::print_help(&mut session, &topic)
+        input_line::print_help(&mut session, &topic)
     } else if !command.is_empty() {
         session.repeat(&command, session.settings.repeat)
     } else if std::io::stdin().is_terminal() {
         interactive::run(&mut session)
     } else {
-        lines::run(&mut session, std::io::stdin().lock())
+        input_line::run(&mut session, std::io::stdin().lock())
     }
 }
 

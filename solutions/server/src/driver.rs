@@ -19,7 +19,7 @@ use crate::disk::Disk;
 use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
 use crate::meters::used_memory;
-use crate::programs::{self, Programs};
+use crate::sentinel_scripts::{self, Programs};
 use crate::socket::Socket;
 use crate::tasks::{ConnState, Connections, Timer, Writers, scratch};
 use crate::{clock, reason};
@@ -121,7 +121,7 @@ impl Driver {
             // The whole node runs on this thread, so sleeping stalls it.
             Effect::Stall { time } => clock::pause(Duration::from_millis(time.0)),
             Effect::Run { id, path, args } => {
-                drop(spawn_local(programs::run(Rc::clone(self), id, path, args)));
+                drop(spawn_local(sentinel_scripts::run(Rc::clone(self), id, path, args)));
             }
             Effect::EndRun { id } => self.programs.end(id),
             Effect::Partition => self.partition(),

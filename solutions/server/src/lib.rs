@@ -38,15 +38,15 @@ mod daemon;
 mod disk;
 mod driver;
 mod files;
-mod host;
 mod limits;
 mod listen;
 mod listeners;
 mod log;
 mod meters;
-mod programs;
+mod process_settings;
 #[cfg(feature = "proxy")]
 pub mod proxy;
+mod sentinel_scripts;
 mod signals;
 mod socket;
 mod start;

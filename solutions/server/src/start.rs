@@ -12,11 +12,11 @@ use tokio::task::{LocalSet, spawn_local};
 
 use crate::disk::Disk;
 use crate::driver::Driver;
-use crate::host::Process;
 use crate::listen::Opened;
 use crate::listeners::Listeners;
 use crate::log::Log;
 use crate::meters::ProcessMeters;
+use crate::process_settings::Process;
 use crate::signals::Signals;
 use crate::{allocator, clock, daemon, files, limits, listen, reason, unwritten};
 

@@ -10,7 +10,7 @@
 
 use std::io::Write;
 
-use sim::nodes::experiments::gossip::record::{FILE, HEAD, plan};
+use sim::nodes::measurements::gossip::record::{FILE, HEAD, plan};
 
 fn main() -> std::io::Result<()> {
     let wanted = std::env::args().nth(1);

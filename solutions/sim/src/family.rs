@@ -7,7 +7,7 @@
 //! - `SIM_SURVEY=1` continues after a failure, and lists all failing seeds by rule. With `--features switch`
 //!   and `HA_MISTAKES=9.3/votes-twice`, this shows how often that wrong answer is caught.
 //!
-//! The regression seeds in `kept.rs` run first.
+//! The regression seeds in `regression_seeds.rs` run first.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,7 +17,7 @@ use std::sync::{Mutex, PoisonError};
 
 use core_types::Broken;
 
-use crate::kept::KEPT;
+use crate::regression_seeds::KEPT;
 use crate::{Tally, Trace};
 
 /// The text of a rule. Each constant of this type needs a case that makes it fire: see `cases.rs`.

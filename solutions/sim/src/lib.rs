@@ -10,15 +10,15 @@
 #[cfg(feature = "switch")]
 pub mod cases;
 pub mod family;
-mod kept;
 #[cfg(feature = "drills")]
 pub mod nodes;
+mod regression_seeds;
 pub mod resp;
 #[cfg(any(test, feature = "switch"))]
 mod rule_list;
-mod tally;
+mod statistics;
 pub mod world;
 
-pub use tally::Tally;
+pub use statistics::Tally;
 pub use trace::{self, Trace};
 pub use world::{Boot, Conn, Disk, Fault, FaultMix, FaultPlan, Host, HostId, Input, Io, Profile, World};

@@ -6,7 +6,7 @@
 //! - [`sentinels`] has the invariants of Sentinel. [`SentinelClient`] is a Sentinel-aware client.
 //! - [`clusters`] has the invariants of a cluster, and a cluster client.
 //! - [`tamper`] makes faulty nodes, to test that the rules catch them.
-//! - [`Group`] runs scripts such as the [`experiments`]. [`drills`] play a learner's schedule.
+//! - [`Group`] runs scripts such as the [`measurements`]. [`drills`] play a learner's schedule.
 
 mod client;
 pub mod clusters;
@@ -16,13 +16,13 @@ mod digest;
 mod disk;
 pub mod drills;
 #[cfg(feature = "nodes")]
-pub mod experiments;
-#[cfg(feature = "nodes")]
 mod group;
 #[cfg(feature = "nodes")]
 mod ledger;
 mod link;
 pub mod load;
+#[cfg(feature = "nodes")]
+pub mod measurements;
 pub mod resync;
 pub mod rules;
 mod sentinel_client;
@@ -49,6 +49,10 @@ pub use ledger::Ledger;
 pub use sentinel_client::SentinelClient;
 pub use setup::{BUS_PORT, NODES_FILE, PORT, SENTINEL_PORT, SHOP, config, run_id};
 pub use wait_client::WaitClient;
+
+// The earlier name, kept for existing callers.
+#[doc(hidden)]
+pub use measurements as experiments;
 
 use clusters::Wiretap;
 use disk::{Delay, Drive, Liar};

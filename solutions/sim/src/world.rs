@@ -16,10 +16,10 @@
 mod disk;
 mod fault;
 mod host;
+mod link_speed;
 mod net;
 mod repair;
 mod step;
-mod wires;
 
 use std::any::Any;
 use std::cell::RefCell;

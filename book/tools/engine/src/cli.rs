@@ -3,10 +3,10 @@
 
 use core_types::Frame;
 
-#[path = "../../../../solutions/server/src/cli/format/people.rs"]
-mod people;
+#[path = "../../../../solutions/server/src/cli/format/human_readable.rs"]
+mod human_readable;
 
 /// Formats a reply as `ha-cli` does on a terminal.
 pub(crate) fn print(reply: &Frame) -> Vec<u8> {
-    people::for_people(reply)
+    human_readable::for_people(reply)
 }

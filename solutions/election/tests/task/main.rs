@@ -6,7 +6,7 @@ mod starter;
 
 mod odd_even;
 mod redis;
-mod singly;
+mod vote_per_ticket;
 mod votes;
 
 use core_types::Rng;
@@ -119,7 +119,7 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
             ("taking turns, with a majority behind each ticket", launch::<Reference>),
             (&redis, launch::<redis::Process>),
             ("votes for the newer copy, and a heartbeat every 100 ms", launch::<Votes<NONE>>),
-            ("a majority for each ticket, and no election", launch::<singly::Process>),
+            ("a majority for each ticket, and no election", launch::<vote_per_ticket::Process>),
         ],
     );
 }

@@ -4,9 +4,9 @@
 #[path = "../../exercises/7.10.rs"]
 mod starter;
 
-mod faithful;
 mod mistakes;
 mod redis;
+mod reliable_broadcast;
 mod ring;
 
 use design::launch;
@@ -29,7 +29,12 @@ fn slow_or_costly_designs_fail_the_liveness_or_cost_criterion() {
     loses::<Hundred>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
     loses::<Hundred>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
     loses::<Hundred>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
-    loses::<Hundred>("one node notifies all until they reply", launch::<faithful::Process>, Lean, "`Died`");
+    loses::<Hundred>(
+        "one node notifies all until they reply",
+        launch::<reliable_broadcast::Process>,
+        Lean,
+        "`Died`",
+    );
 }
 
 #[test]
@@ -68,7 +73,7 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
         &[
             ("notify four nodes, then compare, as in the reference", launch::<Reference>),
             ("forward along a ring", launch::<ring::Process>),
-            ("one node notifies all until they reply", launch::<faithful::Process>),
+            ("one node notifies all until they reply", launch::<reliable_broadcast::Process>),
             ("the same with Redis's packets and heartbeats", launch::<redis::Process>),
         ],
     );

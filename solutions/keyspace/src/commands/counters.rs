@@ -2,7 +2,7 @@ use core_types::Args;
 
 use super::{Ctx, integer};
 use crate::context::Outcome;
-use crate::extended::Extended;
+use crate::long_double::Extended;
 use crate::value::{Digits, Str, Value};
 use crate::{Classes, errors};
 

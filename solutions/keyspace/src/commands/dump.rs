@@ -1,10 +1,10 @@
 use core_types::{Args, ArgsBuf, show_bytes};
 
-use super::times::{self, Unit};
+use super::time_arguments::{self, Unit};
 use super::{Ctx, integer};
+use crate::access_stats::AccessStats;
 use crate::context::{ErrorReply, Outcome};
 use crate::rdb::{self, BadDump, RdbErrorKind};
-use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Classes, errors};
 
@@ -86,7 +86,7 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
     let unit = if options.absolute { Unit::PXAT } else { Unit::PX };
     let until = (ttl > 0).then(|| unit.instant(ttl, ctx.now).unwrap_or(i64::MAX));
-    if until.is_some_and(|until| times::is_past(ctx.expired, ctx.now, until)) {
+    if until.is_some_and(|until| time_arguments::is_past(ctx.expired, ctx.now, until)) {
         if exists {
             ctx.delete(key);
             ctx.changed();
@@ -98,7 +98,7 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let db = ctx.keyspace.db_mut(ctx.db);
     let entry = db.entry_with_stats(value, options.stats, ctx.now);
     let position = db.insert_entry(key, entry);
-    db.set_expire_at(position, until.map(times::millis));
+    db.set_expire_at(position, until.map(time_arguments::millis));
     ctx.event(Classes::NEW, "new", key);
     ctx.event(Classes::GENERIC, "restore", key);
     ctx.announce(ctx.db, key);

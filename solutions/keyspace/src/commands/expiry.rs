@@ -1,6 +1,6 @@
 use core_types::{Args, Millis};
 
-use super::times::{self, Unit};
+use super::time_arguments::{self, Unit};
 use super::{Ctx, integer};
 use crate::context::{ErrorReply, Outcome};
 use crate::value::Digits;
@@ -74,11 +74,11 @@ fn set_expiry(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> O
     if !condition.holds(db.at(position).1.expire_at(), instant) {
         return ctx.reply_integer(0);
     }
-    if times::is_past(ctx.expired, ctx.now, instant) {
+    if time_arguments::is_past(ctx.expired, ctx.now, instant) {
         ctx.delete(key);
         ctx.effects.propagate_as([b"DEL", key]);
     } else {
-        db.set_expire_at(position, Some(times::millis(instant)));
+        db.set_expire_at(position, Some(time_arguments::millis(instant)));
         ctx.event(Classes::GENERIC, "expire", key);
         if unit != Unit::PXAT {
             let mut digits = Digits::default();

@@ -2,8 +2,8 @@ use core_types::Args;
 
 use super::{Ctx, integer, remove, reply_item};
 use crate::context::{ErrorReply, Outcome};
-use crate::extended::Extended;
 use crate::hash::Hash;
+use crate::long_double::Extended;
 use crate::packed::Item;
 use crate::value::{Digits, Value};
 use crate::{Classes, Keyspace, WrongType, errors};

@@ -13,7 +13,7 @@
 use core_types::Args;
 
 use super::lists::{create_list, pop_event, push_event, take};
-use super::times::timeout;
+use super::time_arguments::timeout;
 use super::{Ctx, NUMKEYS, at_least};
 use crate::context::{ErrorReply, Outcome, TimeoutReply};
 use crate::list::End;

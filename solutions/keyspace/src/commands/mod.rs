@@ -2,9 +2,7 @@
 
 pub(crate) mod bits;
 pub(crate) mod counters;
-mod draw;
 pub(crate) mod dump;
-pub(crate) mod elements;
 pub(crate) mod expiry;
 pub(crate) mod generic;
 pub(crate) mod hashes;
@@ -13,13 +11,15 @@ pub(crate) mod list_moves;
 pub(crate) mod lists;
 pub(crate) mod memory;
 pub(crate) mod object;
+mod random;
+pub(crate) mod sample_and_scan;
 pub(crate) mod scan;
 pub(crate) mod server;
 pub(crate) mod set_algebra;
 pub(crate) mod sets;
 pub(crate) mod sort;
 pub(crate) mod strings;
-mod times;
+mod time_arguments;
 pub(crate) mod zset_algebra;
 pub(crate) mod zset_pops;
 pub(crate) mod zset_ranges;

@@ -1,6 +1,6 @@
 use core_types::{Args, ArgsBuf};
 
-use super::{Ctx, NOT_POSITIVE, at_least, draw, remove, reply_item};
+use super::{Ctx, NOT_POSITIVE, at_least, random, remove, reply_item};
 use crate::context::{ErrorReply, Outcome};
 use crate::value::Value;
 use crate::{Classes, Keyspace, Set, errors};
@@ -103,7 +103,7 @@ fn pop_one(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let Some(position) = ctx.write(key) else { return ctx.reply_null() };
     let keyspace = &mut *ctx.keyspace;
     let len = found(keyspace, ctx.db, Some(position))?.map_or(0, Set::len);
-    let index = draw::one(&mut keyspace.rng, len);
+    let index = random::one(&mut keyspace.rng, len);
     let member = keyspace.db_mut(ctx.db).at_mut(position).value.as_set_mut()?.take(index);
     ctx.event(Classes::SET, "spop", key);
     ctx.drop_if_empty(key, position);
@@ -136,7 +136,7 @@ fn pop_many(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let mut removals = Vec::with_capacity(count);
     for left in (len - count + 1..=len).rev() {
         let keyspace = &mut *ctx.keyspace;
-        let index = draw::one(&mut keyspace.rng, left);
+        let index = random::one(&mut keyspace.rng, left);
         let member = keyspace.db_mut(ctx.db).at_mut(position).value.as_set_mut()?.take(index);
         ctx.reply.bulk(&member);
         removals.push(ArgsBuf::from_parts([b"SREM", key, &member]));

@@ -2,7 +2,7 @@ use std::ops::Range;
 
 use core_types::{Args, Millis};
 
-use super::times::{self, Unit};
+use super::time_arguments::{self, Unit};
 use super::{Ctx, integer};
 use crate::context::{ErrorReply, Outcome};
 use crate::value::{Digits, Str, Value};
@@ -133,7 +133,7 @@ pub(crate) fn set(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
     let options = SetOptions::parse(args)?;
     let ttl = match options.expiry {
-        Some((unit, time)) => Ttl::At(times::expiry(ctx, time, unit, "set")?),
+        Some((unit, time)) => Ttl::At(time_arguments::expiry(ctx, time, unit, "set")?),
         None if options.keep_ttl => Ttl::Keep,
         None => Ttl::Clear,
     };
@@ -182,7 +182,7 @@ pub(crate) fn psetex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 fn set_for(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> Outcome {
-    let at = times::expiry(ctx, &args[2], unit, command)?;
+    let at = time_arguments::expiry(ctx, &args[2], unit, command)?;
     let found = ctx.write(&args[1]);
     put(ctx, &args[1], &args[3], found, Ttl::At(at));
     propagate_set_pxat(ctx, &args[1], &args[3], at);
@@ -224,14 +224,16 @@ pub(crate) fn getex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let Some(position) = ctx.read(key) else { return ctx.reply_null() };
     let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
     let until = match expiry {
-        Some((unit, time)) => Some((unit, times::expiry(ctx, time, unit, "getex")?)),
+        Some((unit, time)) => Some((unit, time_arguments::expiry(ctx, time, unit, "getex")?)),
         None => None,
     };
     ctx.reply.bulk(string.as_bytes(&mut Digits::default()));
 
     let db = ctx.keyspace.db_mut(ctx.db);
     match until {
-        Some((unit, at)) if unit.is_absolute() && times::is_past(ctx.expired, ctx.now, at.0 as i64) => {
+        Some((unit, at))
+            if unit.is_absolute() && time_arguments::is_past(ctx.expired, ctx.now, at.0 as i64) =>
+        {
             ctx.delete(key);
             ctx.effects.propagate_as([b"DEL", key]);
         }

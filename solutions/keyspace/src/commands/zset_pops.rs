@@ -3,7 +3,7 @@
 use core_types::{Args, Protocol};
 
 use super::list_moves::parse_many;
-use super::times::timeout;
+use super::time_arguments::timeout;
 use super::zsets::found;
 use super::{Ctx, NOT_POSITIVE, at_least};
 use crate::context::{ErrorReply, Outcome, TimeoutReply};

@@ -1,6 +1,6 @@
-use super::build::Builder;
 use super::crc64::crc64;
 use super::input::Input;
+use super::value_builder::Builder;
 use super::write::{kind_of, write_libraries, write_value};
 use super::{Options, RdbErrorKind, VALKEY_VERSION, VERSION, WITH_META, kind, opcode};
 use crate::{Keyspace, Libraries, Library, Value};

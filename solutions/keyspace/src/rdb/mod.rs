@@ -32,14 +32,14 @@
 //! - Function libraries are loaded without being compiled. Those in the format of Redis 7.0's release
 //!   candidates are skipped, with a warning in the log.
 
-mod build;
 mod crc64;
 mod dump;
 mod input;
 mod listpack;
 mod load;
 mod lzf;
-mod parts;
+mod skip;
+mod value_builder;
 mod write;
 mod ziplist;
 

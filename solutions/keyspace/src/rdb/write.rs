@@ -2,8 +2,8 @@ use core_types::Millis;
 
 use super::crc64::crc64;
 use super::{Aux, VERSION, kind, opcode};
-use crate::element::{Element, Sink};
-use crate::usage::AccessStats;
+use crate::access_stats::AccessStats;
+use crate::element_writer::{Element, Sink};
 use crate::value::Digits;
 use crate::{Entry, Item, Keyspace, Libraries, Str, Value, parse_i64};
 

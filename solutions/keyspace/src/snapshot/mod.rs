@@ -23,7 +23,7 @@
 //! selected several times, which the format allows.
 //!
 //! A large value is never encoded in one go. The snapshot takes a copy-on-write view of it instead
-//! ([`large`]), and writes the view over many steps. Taking the view costs one pointer per chunk, much as
+//! ([`large_value`]), and writes the view over many steps. Taking the view costs one pointer per chunk, much as
 //! `fork` copies page tables. A write then copies only what it touches: an element of a hash, set or sorted
 //! set, a node of a list, a page of a string. A large sorted set is written in the order of its table, not by
 //! score.
@@ -31,18 +31,18 @@
 //! The same walk writes either an RDB file or, for a readable append-only file, commands that rebuild the
 //! data set.
 
-mod ahead;
-mod large;
+mod encode_ahead;
+mod large_value;
 mod queue;
 
 use core_types::Millis;
 
 use crate::db::KeyEntry;
-use crate::dense::{Chunks, Dense};
+use crate::dict::{Chunks, Dense};
 use crate::rdb::{self, Aux, Crc64};
 use crate::{Db, Entry, Keyspace, Usage, aof};
-use ahead::Ahead;
-use large::is_large;
+use encode_ahead::Ahead;
+use large_value::is_large;
 use queue::Queue;
 
 /// A database's state for the running snapshot.

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use super::Form;
-use super::large::{LargeValue, is_large};
+use super::large_value::{LargeValue, is_large};
 use crate::{Entry, Keyspace};
 
 /// Encoded bytes are kept in buffers of about this size, so that no buffer is expensive to grow.

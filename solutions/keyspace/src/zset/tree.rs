@@ -2,8 +2,8 @@ use std::cmp::Ordering;
 
 use core_types::Rng;
 
-use crate::dense::{Chunks, Dense, Slot};
-use crate::element::Element;
+use crate::dict::{Chunks, Dense, Slot};
+use crate::element_writer::Element;
 use crate::packed::Item;
 
 /// The large encoding of a sorted set, with lookup by member, by score and by rank.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use core_types::Rng;
 use keyspace::Compact;
 
-use crate::random::{self, member};
+use crate::random_commands::{self, member};
 use crate::support::{Pair, Shell, strings};
 
 /// A shell with low limits for the compact encodings, so that both encodings and the conversion are tested.
@@ -164,7 +164,7 @@ fn a_replica_matches_its_master_after_random_commands() {
         let mut rng = Rng::new(seed);
         let mut pair = Pair::new(seed, shell().keyspace.compact);
         for _ in 0..500 {
-            pair.run(&random::command(&mut rng, 3));
+            pair.run(&random_commands::command(&mut rng, 3));
             pair.master.pass(rng.below(4));
         }
     }

@@ -4,7 +4,7 @@ use core_types::{Millis, Rng};
 use keyspace::rdb::{Aux, Loader, Options, RdbErrorKind, load, save};
 
 use crate::support::Shell;
-use crate::{collections, random};
+use crate::{collections, random_commands};
 
 /// Written by Redis 7.0.15: intsets of each width, and sets and sorted sets in their compact and large
 /// encodings, one with an expiry.
@@ -108,7 +108,7 @@ fn saved_collections_load_in_pieces_of_any_size() {
         let mut shell = collections::shell();
         shell.may_block = false;
         for _ in 0..200 {
-            shell.run(&random::command(&mut rng, 3));
+            shell.run(&random_commands::command(&mut rng, 3));
         }
         let mut bytes = Vec::new();
         save(&shell.keyspace, &Aux::default(), &mut bytes);

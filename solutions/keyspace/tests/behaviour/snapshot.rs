@@ -5,7 +5,7 @@ use keyspace::rdb::{Aux, Options, load};
 use keyspace::{Keyspace, Snapshot};
 use solution_0::{CommandDecoder, Limits};
 
-use crate::random;
+use crate::random_commands;
 use crate::support::Shell;
 
 const DATABASES: u64 = 4;
@@ -17,9 +17,9 @@ fn draw(rng: &mut Rng, keys: u64) -> String {
         0 => "FLUSHALL".into(),
         1..3 => "FLUSHDB".into(),
         3..5 => format!("SWAPDB {one} {other}"),
-        5..13 => random::fill(rng, keys, &format!("MOVE K {one}")),
-        13..21 => random::fill(rng, keys, &format!("COPY K K DB {one} REPLACE")),
-        _ => random::command(rng, keys),
+        5..13 => random_commands::fill(rng, keys, &format!("MOVE K {one}")),
+        13..21 => random_commands::fill(rng, keys, &format!("COPY K K DB {one} REPLACE")),
+        _ => random_commands::command(rng, keys),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use super::catalogue;
+use super::command_index;
 use super::selector::Selector;
 use super::user::User;
 use crate::table::CATEGORIES;
@@ -84,7 +84,7 @@ impl Selector {
             so_far.allow_category(category, !self.future);
             let _ = write!(text, " {sign}@{}", CATEGORIES[category]);
         }
-        let all = catalogue::all();
+        let all = command_index::all();
         // Sort, so that a command precedes its subcommands: a rule for the command also changes them.
         let mut indexes: Vec<usize> = (0..all.len()).collect();
         indexes.sort_by_key(|index| all[*index].name);
@@ -108,7 +108,7 @@ impl Selector {
         let mut found = Vec::new();
         loop {
             let fits = |category: usize| {
-                let indexes = (0..rest.commands.len()).filter(|at| catalogue::all()[*at].is_in(category));
+                let indexes = (0..rest.commands.len()).filter(|at| command_index::all()[*at].is_in(category));
                 let (same, other): (Vec<usize>, Vec<usize>) =
                     indexes.partition(|index| rest.commands[*index] != self.future);
                 (same.len(), other.len())

@@ -21,10 +21,10 @@
 //! - `requirepass` protects `default` even if an ACL file omits that user. Redis then accepts every client.
 //! - Only one `ACL LOAD` or `ACL SAVE` runs at a time. A second client gets an error.
 
-mod catalogue;
+mod command_index;
 mod describe;
 mod file;
-mod journal;
+mod log;
 mod selector;
 mod user;
 
@@ -34,9 +34,9 @@ use core_types::Args;
 
 use crate::table::Call;
 
-pub(crate) use catalogue::is_command;
+pub(crate) use command_index::is_command;
 pub(crate) use file::{Users, read_users};
-pub(crate) use journal::{Context, Denial, Journal, Reason};
+pub(crate) use log::{Context, Denial, Journal, Reason};
 pub(crate) use selector::{Denied, Selector};
 pub(crate) use user::{User, UserError, is_word, rules_of};
 

@@ -7,7 +7,7 @@ use std::fmt;
 use core_types::Args;
 use keyspace::{CommandSpec, Flags, KeyAccess};
 
-use super::catalogue;
+use super::command_index;
 use crate::table::Call;
 
 /// Why a command is denied. If several selectors deny it, the greatest value is reported.
@@ -84,7 +84,7 @@ impl Selector {
     /// A selector that allows nothing, except possibly all channels (`acl-pubsub-default`).
     pub(super) fn new(all_channels: bool) -> Selector {
         Selector {
-            commands: vec![false; catalogue::all().len()],
+            commands: vec![false; command_index::all().len()],
             future: false,
             words: BTreeMap::new(),
             all_keys: false,
@@ -116,12 +116,12 @@ impl Selector {
                 }
                 [b'&', pattern @ ..] => self.add_channels(pattern)?,
                 [sign @ (b'+' | b'-'), b'@', category @ ..] => {
-                    let category = catalogue::category(category).ok_or(RuleError::Unknown)?;
+                    let category = command_index::category(category).ok_or(RuleError::Unknown)?;
                     self.allow_category(category, *sign == b'+');
                 }
                 [b'+', command @ ..] => self.allow_command(command)?,
                 [b'-', command @ ..] => {
-                    self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, false);
+                    self.allow(command_index::find(command).ok_or(RuleError::Unknown)?, false);
                 }
                 _ => return Err(RuleError::Syntax),
             },
@@ -136,7 +136,7 @@ impl Selector {
     }
 
     pub(super) fn allow_category(&mut self, category: usize, allowed: bool) {
-        for (index, entry) in catalogue::all().iter().enumerate() {
+        for (index, entry) in command_index::all().iter().enumerate() {
             if entry.is_in(category) {
                 self.allow(index, allowed);
             }
@@ -147,26 +147,26 @@ impl Selector {
     pub(super) fn allow(&mut self, index: usize, allowed: bool) {
         self.commands[index] = allowed;
         self.words.remove(&index);
-        for sub in catalogue::subcommands(index) {
+        for sub in command_index::subcommands(index) {
             self.commands[sub] = allowed;
         }
     }
 
     fn allow_command(&mut self, command: &[u8]) -> Result<(), RuleError> {
         let Some(bar) = command.iter().rposition(|byte| *byte == b'|') else {
-            self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, true);
+            self.allow(command_index::find(command).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         };
         let (name, word) = (&command[..bar], &command[bar + 1..]);
-        let index = catalogue::find(name).ok_or(RuleError::Unknown)?;
+        let index = command_index::find(name).ok_or(RuleError::Unknown)?;
         if name.contains(&b'|') {
             return Err(RuleError::WordOfSubcommand);
         }
         if word.is_empty() {
             return Err(RuleError::Syntax);
         }
-        if catalogue::subcommands(index).next().is_some() {
-            self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, true);
+        if command_index::subcommands(index).next().is_some() {
+            self.allow(command_index::find(command).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         }
         let words = self.words.entry(index).or_default();

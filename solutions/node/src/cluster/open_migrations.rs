@@ -19,7 +19,7 @@
 use bus::Bitmap;
 use core_types::{Epoch, LogLevel, NodeId};
 
-use super::migration_notes::note;
+use super::replicated_migrations::note;
 use super::{Cluster, Context, Output};
 use crate::layers::safeguards::migration::{Open, replaces_peer};
 use crate::layers::sharding::from_wire;

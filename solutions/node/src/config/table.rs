@@ -3,15 +3,15 @@ use core_types::Millis;
 use super::Config;
 use super::endpoints::announced_name;
 use super::error::ValueError;
-use super::inert::{INERT, Shape};
+use super::ignored::{INERT, Shape};
 use super::limits;
-use super::newer::{self, NEWER};
+use super::newer_versions::{self, NEWER};
 use super::process;
-use super::values::{self, Choice};
-use super::words::{
+use super::structured_values::{
     any_text, plain_append_name, plain_file_name, plain_folder_name, set_bind, set_events, set_replicaof,
     set_save, show_replicaof, show_save,
 };
+use super::values::{self, Choice};
 
 pub(super) struct Directive {
     pub(super) name: &'static str,
@@ -120,7 +120,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Directive> {
 
 /// Finds a directive by its current, older or newer name, ignoring case.
 pub(super) fn find(name: &str) -> Option<&'static Directive> {
-    let name = newer::name_in_redis_7(name);
+    let name = newer_versions::name_in_redis_7(name);
     let name = ALIASES.iter().find(|(old, _)| old.eq_ignore_ascii_case(name)).map_or(name, |(_, new)| new);
     all().find(|directive| directive.name.eq_ignore_ascii_case(name))
 }

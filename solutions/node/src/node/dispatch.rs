@@ -8,11 +8,11 @@ use crate::layers::wire::{Encoder, Limits};
 use crate::node::Node;
 use crate::node::commands::HANDLERS;
 use crate::node::conn::{Conn, Input, Kind, Replies};
-use crate::node::events::OUTPUT_HIGH_WATER;
+use crate::node::conn_events::OUTPUT_HIGH_WATER;
 use crate::node::http::is_http;
+use crate::node::latency_monitor::LatencyEvent;
 use crate::node::monitor::is_monitored;
 use crate::node::pubsub::subscriber_error;
-use crate::node::spikes::LatencyEvent;
 use crate::table::{Call, Run};
 
 impl Node {

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use core_types::Millis;
 
 use crate::effect::{Effect, FileEffect, FileEvent, FileId, FileIds};
-use crate::node::{Node, commands, users_file};
+use crate::node::{Node, acl_file, commands};
 
 #[derive(Default)]
 pub(super) struct Files {
@@ -14,7 +14,7 @@ pub(super) struct Files {
     /// The temporary files of `replace_file` that have not been renamed yet.
     temporary: BTreeSet<FileId>,
     /// The read or write of the ACL file that is in progress.
-    pub(super) users: Option<users_file::FileJob>,
+    pub(super) users: Option<acl_file::FileJob>,
     /// The rewrite of the configuration file that is in progress.
     pub(super) rewrite: Option<commands::Rewrite>,
     /// The driver decides when to flush the append-only file.

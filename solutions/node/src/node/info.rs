@@ -8,7 +8,7 @@ use keyspace::Keyspace;
 use crate::config::{Choice, REDIS_VERSION};
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
-use crate::node::learner;
+use crate::node::exercise_calls;
 use crate::node::pubsub::Space;
 
 /// Redis's sections in Redis's order, followed by our own.
@@ -84,7 +84,7 @@ impl Node {
         for section in SECTIONS {
             let on_sentinel =
                 ["server", "clients", "cpu", "stats", "sentinel", "exercises"].contains(&section);
-            if (section == "exercises" && !learner::HAS_OWN_CODE)
+            if (section == "exercises" && !exercise_calls::HAS_OWN_CODE)
                 || (self.sentinel.is_some() && !on_sentinel)
                 || (self.sentinel.is_none() && section == "sentinel")
             {
@@ -153,7 +153,7 @@ impl Node {
                 let errors = self.stats.errors.iter();
                 errors.map(|(word, count)| (format!("errorstat_{word}"), format!("count={count}"))).collect()
             }
-            "exercises" => learner::info(),
+            "exercises" => exercise_calls::info(),
             "cluster" => fields([("cluster_enabled", u8::from(self.cluster.is_some()).to_string())]),
             _ => info_keyspace(&self.keyspace, self.now),
         }

@@ -22,9 +22,9 @@ use crate::effect::ConnId;
 use crate::layers::offsets::BLOCK;
 use crate::layers::trees::{self, OverLimit};
 use crate::node::Node;
+use crate::node::background::PARTS;
 use crate::node::conn::{Conn, Kind};
-use crate::node::spikes::LatencyEvent;
-use crate::node::upkeep::PARTS;
+use crate::node::latency_monitor::LatencyEvent;
 
 pub(crate) const OUT_OF_MEMORY: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 

@@ -18,43 +18,43 @@
 //! | `observe`, `learner`, `partition` | support for tests and exercises |
 //! | `process`, `shutdown`, `http` | the process and its end; peers that speak HTTP |
 
-mod barrier;
+mod accessors;
+mod acl_file;
+mod auth;
+mod background;
 mod blocked_transaction;
 mod blocking;
 mod cluster;
 mod commands;
 mod conn;
+mod conn_events;
 mod dispatch;
-mod events;
+mod durability_barrier;
+mod exercise_calls;
 mod expiry;
 mod files;
-mod gauges;
 mod http;
 mod info;
-mod latency;
-mod learner;
+mod latency_histogram;
+mod latency_monitor;
 mod memory;
 mod migrate;
 mod monitor;
-mod observe;
 mod output;
 mod partition;
 mod pause;
-mod permit;
 mod persistence;
 mod process;
 mod propagate;
 mod pubsub;
 mod replication;
+mod resource_usage;
 mod sentinel;
 mod shutdown;
 mod slowlog;
-mod spikes;
 mod stats;
 mod timers;
 mod transaction;
-mod upkeep;
-mod users_file;
 mod watch;
 
 use std::collections::BTreeSet;
@@ -98,9 +98,9 @@ pub struct Node {
     keyspace: Keyspace,
     propagation: propagate::Propagation,
     expiry: expiry::Expiry,
-    upkeep: upkeep::Upkeep,
+    upkeep: background::Upkeep,
     files: files::Files,
-    barrier: barrier::Barrier,
+    barrier: durability_barrier::Barrier,
 
     // The state machines, and the state of their hosts.
     replication: Replication,
@@ -113,7 +113,7 @@ pub struct Node {
 
     // Statistics and diagnostics.
     stats: stats::Stats,
-    gauges: gauges::Gauges,
+    gauges: resource_usage::Gauges,
     diagnostics: Diagnostics,
 }
 
@@ -123,7 +123,7 @@ struct Diagnostics {
     /// The connections that have sent `MONITOR`.
     monitors: BTreeSet<ConnId>,
     slowlog: slowlog::Slowlog,
-    spikes: spikes::Spikes,
+    spikes: latency_monitor::Spikes,
     http_warnings: http::HttpWarnings,
 }
 
@@ -219,7 +219,7 @@ impl Node {
 
     /// Sets the driver's meters. Without them, durations and memory are reported as zero.
     pub fn set_meters(&mut self, meters: Box<dyn Meters>) {
-        self.gauges = gauges::Gauges::new(meters);
+        self.gauges = resource_usage::Gauges::new(meters);
     }
 
     /// Sets the interface through which `CONFIG SET` changes the process. By default only `Config` changes.
@@ -249,7 +249,7 @@ impl Node {
 
     fn log_as(&mut self, as_replica: bool, level: LogLevel, text: String) {
         if level >= self.config.loglevel {
-            let text = if learner::HAS_OWN_CODE { learner::with_credit(text) } else { text };
+            let text = if exercise_calls::HAS_OWN_CODE { exercise_calls::with_credit(text) } else { text };
             self.outbox.push(Effect::Log { level, role: log_mark(&self.config, as_replica), text });
         }
     }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use crate::effect::{ConnId, Effect};
 use crate::migrate::Ended;
 use crate::node::conn::{Conn, Input, Kind};
-use crate::node::{Node, learner};
+use crate::node::{Node, exercise_calls};
 
 /// Work that is queued for the driver.
 #[derive(Default)]
@@ -40,7 +40,7 @@ impl Node {
             if !self.files.deferred {
                 self.flush_files(self.now);
             }
-            if learner::HAS_OWN_CODE {
+            if exercise_calls::HAS_OWN_CODE {
                 self.log_first_runs();
             }
         }

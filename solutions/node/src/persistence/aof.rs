@@ -16,11 +16,11 @@ use bytes::BytesMut;
 use core_types::Millis;
 use keyspace::Snapshot;
 
-use super::feed::{Piece, timestamp_line};
-use super::job::Purpose;
+use super::aof_feed::{Piece, timestamp_line};
+use super::aof_manifest::{Manifest, Part};
+use super::aof_write_results::WriteFailure;
 use super::machine::Context;
-use super::manifest::{Manifest, Part};
-use super::outcome::WriteFailure;
+use super::snapshot_job::Purpose;
 use crate::config::Config;
 use crate::effect::{FileEffect, FileId};
 

@@ -2,8 +2,8 @@
 
 use keyspace::ErrorReply;
 
-use super::job::Purpose;
 use super::machine::Context;
+use super::snapshot_job::Purpose;
 use crate::effect::ConnId;
 
 const IN_PROGRESS: &str = "ERR Background save already in progress";

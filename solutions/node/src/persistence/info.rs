@@ -3,7 +3,7 @@
 use core_types::Millis;
 
 use super::Persistence;
-use super::job::Purpose;
+use super::snapshot_job::Purpose;
 use crate::config::Config;
 
 impl Persistence {

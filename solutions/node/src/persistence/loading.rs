@@ -16,12 +16,12 @@
 use core_types::{ArgsBuf, Millis, Position};
 use keyspace::{Keyspace, rdb};
 
+use super::aof_manifest::Manifest;
+use super::aof_open::Step;
+use super::aof_replay::Commands;
 use super::error::LoadError;
 use super::machine::{Context, Output};
-use super::manifest::Manifest;
-use super::opening::Step;
 use super::reload::Reload;
-use super::replay::Commands;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
 use crate::layers::sharding::key_slot;
 

@@ -31,30 +31,30 @@
 //!   them after the first 2 MB of a snapshot. So neither answers `LOADING` if there is nothing to load.
 
 mod aof;
+mod aof_feed;
+mod aof_manifest;
+mod aof_open;
+mod aof_replay;
+mod aof_tail;
+mod aof_write_results;
 mod commands;
 mod error;
-mod feed;
 mod info;
-mod job;
 mod loading;
 mod machine;
-mod manifest;
-mod opening;
-mod outcome;
 mod rdb_file;
 mod reload;
-mod replay;
-mod sync_file;
-mod tail;
+mod replica_rdb;
+mod snapshot_job;
 
 use core_types::Millis;
 
 use crate::effect::{ConnId, FileEvent, FileId};
 use aof::Aof;
-use job::Job;
 use loading::Loading;
 pub(crate) use machine::{Context, HostState, Output};
 pub(crate) use rdb_file::NO_SHUTDOWN;
+use snapshot_job::Job;
 
 /// The state of snapshots, the append-only file and loading.
 #[derive(Default)]
@@ -69,7 +69,7 @@ pub(crate) struct Persistence {
     /// The snapshot in progress.
     job: Option<Box<Job>>,
     /// The copy on disk of the snapshot that our master is sending.
-    sync_file: Option<sync_file::SyncFile>,
+    sync_file: Option<replica_rdb::SyncFile>,
     pub(crate) aof: Aof,
     /// The names of the files in `appenddirname` at startup.
     pub(crate) aof_files: Vec<String>,
@@ -144,7 +144,7 @@ impl Persistence {
     }
 
     /// Is the snapshot in progress for this kind of file?
-    fn writes(&self, purpose: job::Purpose) -> bool {
+    fn writes(&self, purpose: snapshot_job::Purpose) -> bool {
         self.job.as_ref().is_some_and(|job| job.purpose() == Some(purpose))
     }
 

@@ -3,8 +3,8 @@
 use core_types::Millis;
 use keyspace::{ErrorReply, rdb};
 
-use super::job::{Job, Purpose};
 use super::machine::{Context, Output};
+use super::snapshot_job::{Job, Purpose};
 use super::{Exit, Persistence};
 use crate::config::Config;
 use crate::effect::{ConnId, Effect, FileEvent, FileId};

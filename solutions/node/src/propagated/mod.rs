@@ -10,7 +10,7 @@
 //! - `run`: running a write without a client.
 
 mod functions;
-mod newer;
+mod newer_versions;
 mod run;
 
 use std::fmt;
@@ -117,7 +117,7 @@ pub(crate) fn decode(
     args: Args<'_>,
 ) -> Result<(Action, Option<&'static Command>), ApplyError> {
     let Some(command) = names.lookup_propagated(args.name()) else {
-        let action = newer::decode(args)?;
+        let action = newer_versions::decode(args)?;
         let command = if let Action::Write(write) = &action { Some(write.command) } else { None };
         return Ok((action, command));
     };
@@ -125,7 +125,7 @@ pub(crate) fn decode(
     let action = match command.run {
         _ if !spec.accepts(args.len()) => None,
         Run::Data(handler) if spec.flags.contains(Flags::WRITE) => {
-            let translated = newer::without_condition(spec, args);
+            let translated = newer_versions::without_condition(spec, args);
             Some(Action::Write(Write { command, handler, translated }))
         }
         // Skip reads. No server propagates them, and `SRANDMEMBER key -4000000000000000000` never ends.
@@ -148,7 +148,7 @@ fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
         // (`EVAL`, `EVALSHA`) is an error here.
         "script" if has_subcommand(&["load", "flush"]) => Some(Action::Nothing),
         "function" => LibraryChange::decode(args).map(Action::Functions),
-        "cluster" => newer::cluster_action(args),
+        "cluster" => newer_versions::cluster_action(args),
         _ => None,
     }
 }

@@ -13,7 +13,7 @@
 
 use core_types::{Args, Endpoint, Millis, Offset};
 
-use super::hello::NO_INTEGER;
+use super::replconf::NO_INTEGER;
 use super::{Client, Context, Output, Replica, Replication};
 use crate::layers::one_replica::ReplicaOf;
 use crate::layers::safeguards::sentinel::accepts_handover;

@@ -49,13 +49,13 @@
 mod failover;
 mod feed;
 mod heartbeat;
-mod hello;
 mod info;
 mod invariants;
 mod link;
 mod log;
 mod machine;
 mod psync;
+mod replconf;
 mod replica;
 mod role;
 mod snapshot;
@@ -74,10 +74,10 @@ use crate::layers::trees::Fanout;
 
 use failover::Failover;
 pub use failover::FailoverRequest;
-pub use hello::{Client, Hello, Replconf};
 use log::Turn;
 pub use machine::{Activity, Context, Output};
 pub use psync::SyncCounts;
+pub use replconf::{Client, Hello, Replconf};
 use replica::Replica;
 pub use role::Saved;
 use snapshot::Outgoing;

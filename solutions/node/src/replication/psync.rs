@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use core_types::{Args, History, Millis, Offset, ReplId};
 
-use super::hello::NO_INTEGER;
+use super::replconf::NO_INTEGER;
 use super::{Client, Context, Output, Replica, Replication};
 use crate::layers::offsets::{Verdict, Why, psync};
 use crate::layers::one_replica::Attachment;

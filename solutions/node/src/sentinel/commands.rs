@@ -4,8 +4,8 @@
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId};
 
-use super::choice::Trigger;
-use super::manual::NO_SUCH_MASTER;
+use super::manual_failover::NO_SUCH_MASTER;
+use super::replica_selection::Trigger;
 use super::{Key, Sentinel};
 use crate::effect::ConnId;
 use crate::layers::failover::votes_needed;

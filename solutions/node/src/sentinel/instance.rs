@@ -3,8 +3,8 @@
 use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 
 use super::links::Link;
-use super::restart::LastSeen;
-use super::storage::Storage;
+use super::master_restart::LastSeen;
+use super::persistence_info::Storage;
 use crate::layers::failover::{Attempt, Ballot, Failover, Reconfiguration, Stage};
 use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
 use crate::layers::watching::{Contact, Kind, Opinions};

@@ -70,26 +70,26 @@
 //! - Smaller differences in commands, files and hellos are listed at the top of
 //!   `tests/system/tests/sentinels/sentinel_*.rs`.
 
-mod act;
-mod choice;
 mod commands;
-mod copies;
+mod coordinated_failover;
+mod data_lineage;
 mod date;
+mod down_state;
 mod events;
-mod greeting;
-mod handover;
+mod failover;
+mod hello;
+mod hostnames;
+mod info_reply;
 mod instance;
-mod itself;
-mod judge;
+mod instance_fields;
 mod links;
-mod manual;
-mod names;
-mod report;
-mod restart;
+mod manual_failover;
+mod master_restart;
+mod own_settings;
+mod persistence_info;
+mod replica_selection;
 mod scripts;
 mod settings;
-mod show;
-mod storage;
 #[cfg(test)]
 mod tests;
 
@@ -101,10 +101,10 @@ use crate::effect::ConnId;
 use crate::layers::failover::Stage;
 use crate::layers::watching::{Kind, Tilt, TiltStep};
 
+pub(crate) use hostnames::{UNRESOLVED_HOST, failed_to_resolve};
+pub use info_reply::listed_replica;
 pub(crate) use instance::{Instance, Key, Master, Role, Settings};
 pub(crate) use links::{HELLO_CHANNEL, LinkId};
-pub(crate) use names::{UNRESOLVED_HOST, failed_to_resolve};
-pub use report::listed_replica;
 
 /// What a sentinel asks of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -193,7 +193,7 @@ pub(crate) struct Sentinel {
     pub(crate) failures: SimulatedFailures,
     scripts: scripts::Scripts,
     /// The `SENTINEL FAILOVER` commands that wait for `INFO` replies, at most one for each master.
-    requests: Vec<manual::Request>,
+    requests: Vec<manual_failover::Request>,
     /// The last write of the file has failed.
     unsaved: bool,
     rng: Rng,

@@ -5,7 +5,7 @@ use keyspace::ErrorReply;
 
 use super::{Defaults, Sentinel, Settings, UNRESOLVED_HOST};
 use crate::layers::watching::Kind;
-use crate::quoted::quoted;
+use crate::quoting::quoted;
 use crate::reply::ReplyExt;
 
 impl Sentinel {

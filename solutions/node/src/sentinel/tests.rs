@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use core_types::{Args, Endpoint, Epoch, Frame, Millis, Offset, Rng, RunId};
 
-use super::choice::Trigger;
+use super::down_state::answer_without_vote;
 use super::instance::Settings;
-use super::judge::answer_without_vote;
 use super::links::pong_or_error;
+use super::replica_selection::Trigger;
 use super::{LinkId, Output, Sentinel};
 use crate::layers::failover::{Ballot, Vote};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use core_types::{Args, Reply};
 use keyspace::CommandSpec;
 
-use super::facts::{self, Argument};
+use super::docs_parser::{self, Argument};
 use super::{Call, Names};
 use crate::layers::wire::Encoder;
 use crate::reply::ReplyExt;
@@ -78,7 +78,7 @@ pub(super) fn docs(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is_se
 /// Writes a command's name and documentation, in Redis's order (`addReplyCommandDocs`).
 fn explain(reply: &mut Encoder<'_>, spec: &CommandSpec, subs: &[CommandSpec]) {
     reply.bulk(spec.name.as_bytes());
-    let Some(facts) = facts::all().get(spec.name) else { return reply.map(0) };
+    let Some(facts) = docs_parser::all().get(spec.name) else { return reply.map(0) };
     let mut text = vec![("summary", facts.summary), ("since", facts.since), ("group", spec.group)];
     text.extend(facts.complexity.map(|complexity| ("complexity", complexity)));
     let flags: Vec<&str> = [("deprecated", facts.deprecated.is_some()), ("syscmd", facts.is_internal)]

@@ -10,16 +10,16 @@ use keyspace::{CommandSpec, ErrorReply, Handler};
 mod categories;
 mod command;
 mod docs;
-mod facts;
+mod docs_parser;
 pub(crate) mod help;
-mod names;
-mod own;
+mod rename_command;
+mod server_commands;
 
 pub(crate) use categories::{CATEGORIES, categories};
 pub(crate) use command::command;
-pub(crate) use names::Names;
-pub(crate) use own::OWN;
-use own::SUBCOMMANDS;
+pub(crate) use rename_command::Names;
+pub(crate) use server_commands::OWN;
+use server_commands::SUBCOMMANDS;
 
 /// How a command is run.
 #[derive(Clone, Copy)]

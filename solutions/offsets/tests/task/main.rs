@@ -5,7 +5,7 @@
 mod starter;
 
 mod mistakes;
-mod prints;
+mod prefix_hashes;
 mod redis;
 
 use design::launch;
@@ -100,7 +100,7 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
         &[
             ("a new ID at each promotion, as in the reference", launch::<Reference>),
             ("two replication IDs and full resync, as in Redis", launch::<redis::Process>),
-            ("checksums instead of IDs", launch::<prints::Process>),
+            ("checksums instead of IDs", launch::<prefix_hashes::Process>),
         ],
     );
 }

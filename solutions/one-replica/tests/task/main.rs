@@ -5,8 +5,8 @@
 mod starter;
 
 mod mistakes;
-mod patient;
 mod redis;
+mod stop_and_wait;
 
 use design::launch;
 use mistakes::{Process as Wrong, *};
@@ -92,7 +92,7 @@ fn alternative_designs_have_the_scores_and_costs_shown_in_the_book() {
         &[
             ("the keys changed since a version, as in the reference", launch::<Reference>),
             ("a snapshot, then every write, as in Redis", launch::<redis::Process>),
-            ("one message at a time", launch::<patient::Process>),
+            ("one message at a time", launch::<stop_and_wait::Process>),
         ],
     );
 }

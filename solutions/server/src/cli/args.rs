@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, ArgGroup, ArgMatches, Args, CommandFactory, FromArgMa
 use solution_0::split_inline;
 
 use super::cluster::{ClusterArgs, options};
-use super::survey::Survey;
+use super::diagnostics::Survey;
 use super::uri::Uri;
 
 /// Connection and login options, shared by the client and `--cluster`.

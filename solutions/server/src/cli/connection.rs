@@ -6,7 +6,7 @@ use core_types::{Endpoint, Frame};
 
 use super::client::{Client, hello};
 use super::settings::Settings;
-use super::stream;
+use super::socket;
 
 pub(super) struct Connection {
     pub(super) client: Client,
@@ -21,8 +21,8 @@ impl Connection {
     /// stays usable, so that the user can enter `AUTH`.
     pub(super) fn open(address: &Endpoint, settings: &Settings) -> io::Result<Connection> {
         let stream = match &settings.socket {
-            Some(path) if *path == address.host => stream::unix(path)?,
-            _ => stream::tcp(&address.host, address.port, None)?,
+            Some(path) if *path == address.host => socket::unix(path)?,
+            _ => socket::tcp(&address.host, address.port, None)?,
         };
         let mut connection = Connection { client: Client::new(stream), db: 0, is_ready: false };
         match connection.client.log_in(settings.user.as_deref(), settings.password.as_deref())? {

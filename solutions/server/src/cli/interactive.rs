@@ -12,7 +12,7 @@ use super::docs::Docs;
 use super::format::Style;
 use super::help;
 use super::hints::Hints;
-use super::lines::{self, Line};
+use super::input_line::{self, Line};
 use super::output;
 use super::session::Session;
 use crate::clock::instant;
@@ -41,7 +41,9 @@ pub(super) fn run(session: &mut Session) -> bool {
     // Disable bracketed paste, which would deliver several pasted commands as one line.
     let config = Config::builder().bracketed_paste(false).auto_add_history(false);
     let config = config.completion_type(CompletionType::List).build();
-    let Ok(mut editor) = Prompt::with_config(config) else { return lines::run(session, io::stdin().lock()) };
+    let Ok(mut editor) = Prompt::with_config(config) else {
+        return input_line::run(session, io::stdin().lock());
+    };
     let history = history_path();
     if let Some(path) = &history {
         // The file does not exist on the first run.

@@ -15,7 +15,7 @@ use core_types::{Frame, Rng, RunId, write_command};
 use socket2::Socket;
 
 use super::client::Client;
-use super::stream::is_timeout;
+use super::socket::is_timeout;
 use crate::reason;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -12,12 +12,12 @@ use std::collections::BTreeMap;
 use core_types::{Endpoint, Frame};
 
 use super::client::Client;
+use super::cluster_routing::Smart;
 use super::connection::Connection;
 use super::docs::Docs;
 use super::interrupt::Interrupt;
 use super::output;
 use super::settings::Settings;
-use super::smart::Smart;
 use crate::clock::{pause, seconds};
 use crate::reason;
 use exchange::Outcome;

@@ -95,7 +95,7 @@ pub(super) fn end_attempt_with_parent() {
     {
         thread::spawn(move || {
             let _ = io::copy(&mut File::from(pipe), &mut io::sink());
-            super::cluster::stop::request();
+            super::cluster::interrupt::request();
         });
     }
 }

@@ -61,9 +61,9 @@ mod layout;
 mod lineage;
 #[cfg(feature = "nodes")]
 mod losses;
-mod mover;
 #[cfg(feature = "nodes")]
 mod node_record;
+mod slot_migration;
 #[cfg_attr(not(feature = "nodes"), expect(dead_code, reason = "only the audits read what it records"))]
 mod wiretap;
 
@@ -81,7 +81,7 @@ pub use layout::{Layout, Member};
 pub use lineage::{Lineage, ShardId};
 #[cfg(feature = "nodes")]
 pub use losses::{LOST, LOST_IN_RESTART};
-pub use mover::Mover;
+pub use slot_migration::Mover;
 pub(super) use wiretap::Wiretap;
 
 /// How long a manual failover may take: Redis's `CLUSTER_MF_TIMEOUT`.

@@ -22,16 +22,16 @@
 #[cfg(feature = "nodes")]
 mod audit;
 #[cfg(feature = "nodes")]
-mod choice;
-#[cfg(feature = "nodes")]
 mod convergence;
 #[cfg(feature = "nodes")]
 mod data;
 #[cfg(feature = "nodes")]
+mod failover_time;
+#[cfg(feature = "nodes")]
 mod outage;
 #[cfg(feature = "nodes")]
-mod takeover;
-mod tap;
+mod replica_selection;
+mod wiretap;
 
 use node::Node;
 use node::layers::failover::Stage;
@@ -44,7 +44,7 @@ pub use audit::{Audit, Roster};
 pub use convergence::{masters, settled};
 #[cfg(feature = "nodes")]
 pub use data::ORIGIN;
-pub use tap::SentinelTap;
+pub use wiretap::SentinelTap;
 
 /// The name under which all sentinels of a scenario watch their master.
 pub const NAME: &str = "watched";

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use core_types::{Endpoint, Millis, Rng};
 
 use super::host::Conn;
-use super::wires::Wires;
+use super::link_speed::Wires;
 use super::{Fault, HostId, Profile};
 use crate::Trace;
 use crate::resp::RespLabeler;

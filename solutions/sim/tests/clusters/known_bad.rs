@@ -14,9 +14,9 @@ use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{NODES_FILE, NodeHost};
 
 use crate::hostile::each_packet;
-use crate::kinds::{ANNOUNCED, OBEYED, REPLACED, STOPS};
+use crate::parameters::{Kind, Setting};
 use crate::play::{ANSWERS, Defect, FORMED, play_changed, play_with_a_liar};
-use crate::setting::{Kind, Setting};
+use crate::run_kinds::{ANNOUNCED, OBEYED, REPLACED, STOPS};
 
 pub(crate) const CASES: &[Case] = &[
     case(KEEPS_PROMISES, &[], 0..400, |seed| of_kind(seed, Kind::Faults, forgets_its_vote)),

@@ -13,15 +13,15 @@
 //! this family plays a tenth of `SIM_SEEDS`. `--nocapture` shows election, failover and loss statistics.
 
 mod chaos;
+mod handshake;
 mod hostile;
-mod kinds;
 #[cfg(feature = "switch")]
 mod known_bad;
-mod meeting;
 mod operator;
+mod parameters;
 mod play;
+mod run_kinds;
 mod scenarios;
-mod setting;
 mod swarm;
 
 use sim::family;

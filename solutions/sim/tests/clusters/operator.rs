@@ -14,8 +14,8 @@ use sim::nodes::clusters::{ClusterClient, Lineage, MANUAL_TIMEOUT, Mover};
 use sim::nodes::{PORT, rules};
 use sim::{HostId, World};
 
+use crate::parameters::Kind;
 use crate::play::Run;
-use crate::setting::Kind;
 
 pub(crate) const SLOTS_SETTLE: Rule = "after all is repaired, slots on the move come to rest";
 

@@ -13,7 +13,7 @@ use sim::{Boot, HostId, Tally, Trace, World};
 use crate::chaos;
 use crate::hostile;
 use crate::operator::Operator;
-use crate::setting::{Kind, Setting};
+use crate::parameters::{Kind, Setting};
 
 pub(crate) const FORMED: Rule = "with nothing broken, a cluster is formed";
 pub(crate) const NOTHING_LOST: Rule = "with nothing broken, CLUSTER FAILOVER loses nothing";

@@ -8,8 +8,8 @@ use sim::nodes::clusters::{self, LOST, LOST_IN_RESTART};
 use sim::nodes::{Client, rules};
 use sim::{Fault, HostId, World};
 
+use crate::parameters::Setting;
 use crate::play::Run;
-use crate::setting::Setting;
 
 pub(crate) const TAKES_OVER: Rule = "with a majority on its side, a replica replaces its master";
 

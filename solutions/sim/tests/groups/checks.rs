@@ -62,13 +62,13 @@ mod cases {
     use core_types::Broken;
     use sim::cases::{Suite, case, check, check_complete};
 
-    use crate::{disks, ordinary, replication, sentinels, topologies};
+    use crate::{disks, replication, routine_operations, sentinels, topologies};
 
     #[test]
     fn each_rule_and_each_redis_mistake_has_a_case() {
         let tables = [
             disks::known_bad::CASES,
-            ordinary::known_bad::CASES,
+            routine_operations::known_bad::CASES,
             replication::known_bad::CASES,
             sentinels::known_bad::CASES,
             sentinels::known_bad::REDIS_BUGS,

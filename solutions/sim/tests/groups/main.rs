@@ -5,9 +5,9 @@ mod checks;
 mod disks;
 mod files;
 mod link_faults;
-#[cfg(feature = "switch")]
-mod ordinary;
 mod replication;
+#[cfg(feature = "switch")]
+mod routine_operations;
 mod sentinels;
 mod stories;
 mod topologies;

@@ -19,12 +19,12 @@
 mod chaos;
 #[cfg(feature = "switch")]
 pub(crate) mod known_bad;
-mod nervous;
 mod operations;
+mod parameters;
+mod pause;
 mod play;
 mod scenarios;
-mod setting;
-mod stall;
+mod short_timeout;
 
 use sim::family;
 

@@ -7,8 +7,8 @@
 
 #[cfg(feature = "switch")]
 pub(crate) mod known_bad;
+mod parameters;
 mod play;
-mod setting;
 
 use sim::family;
 

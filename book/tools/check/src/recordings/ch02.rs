@@ -1,7 +1,7 @@
 //! Plots and tables of chapter 2.
 
 use core_types::Millis;
-use sim::nodes::experiments::{self, KIB, MIB};
+use sim::nodes::measurements::{self, KIB, MIB};
 
 use chapters::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
@@ -19,9 +19,10 @@ pub(super) fn all() -> Vec<(&'static str, Recording)> {
 /// The bytes and the time needed to recover from a one-second outage, by data set size.
 fn full_or_partial() -> [Plot; 2] {
     let sizes = [64 * KIB, 256 * KIB, MIB, 4 * MIB, 16 * MIB];
-    let costs: Vec<_> = sizes.map(|size| (size, experiments::full(size), experiments::partial(size))).into();
+    let costs: Vec<_> =
+        sizes.map(|size| (size, measurements::full(size), measurements::partial(size))).into();
     let x = || Axis::log("data set", Unit::Bytes);
-    let points = |value: fn(&experiments::Cost) -> u64| {
+    let points = |value: fn(&measurements::Cost) -> u64| {
         let full = costs.iter().map(move |(size, full, _)| (*size as f64, value(full) as f64));
         let partial = costs.iter().map(move |(size, _, partial)| (*size as f64, value(partial) as f64));
         (full, partial)
@@ -50,7 +51,7 @@ fn full_or_partial() -> [Plot; 2] {
 /// The bytes that a full synchronisation transfers while clients write 1 MiB per second.
 fn sync_parts() -> Plot {
     let sizes = [4 * MIB, 8 * MIB, 16 * MIB];
-    let parts = sizes.map(|size| experiments::parts(size, MIB));
+    let parts = sizes.map(|size| measurements::parts(size, MIB));
     Plot::bars(
         "Bytes sent in a full synchronisation",
         Shape::Stacked,
@@ -75,7 +76,7 @@ fn backlog_size() -> Plot {
     for rate in [128 * KIB, 32 * KIB] {
         let name = Unit::BytesPerSecond.show(rate as f64);
         let found =
-            outages.map(|millis| (millis as f64, experiments::outage(Millis(millis), rate).smallest as f64));
+            outages.map(|millis| (millis as f64, measurements::outage(Millis(millis), rate).smallest as f64));
         plot = plot.series(&format!("{name} written"), found);
         let by_formula = [0, 15_000].map(|millis| (millis as f64, (millis * rate / 1000) as f64));
         plot = plot.formula(&format!("{name} × outage"), by_formula);
@@ -87,12 +88,12 @@ fn backlog_size() -> Plot {
 fn rules_of_thumb() -> Table {
     let size = |bytes: u64| Unit::Bytes.show(bytes as f64);
     let seconds = Millis::from_secs;
-    let busy = experiments::heals(2 * MIB, 5, seconds(5), 64 * KIB);
-    let quiet = experiments::heals(1024 * MIB, 5, seconds(5), 8 * KIB);
-    let flaps = experiments::flapping(Millis(50), seconds(1));
+    let busy = measurements::heals(2 * MIB, 5, seconds(5), 64 * KIB);
+    let quiet = measurements::heals(1024 * MIB, 5, seconds(5), 8 * KIB);
+    let flaps = measurements::flapping(Millis(50), seconds(1));
     // The data set is 8 MiB, and the buffer limit is 5 % of that.
-    let [data, ..] = experiments::SETTING;
-    let progress = experiments::sync_progress(data / 20, seconds(60), seconds(1));
+    let [data, ..] = measurements::SETTING;
+    let progress = measurements::sync_progress(data / 20, seconds(60), seconds(1));
     let healed = |healed: bool| if healed { "partial sync" } else { "full sync" };
     Table::new(
         "Rules of thumb, and a run where each fails",

@@ -1,14 +1,14 @@
 //! Plots of chapter 3.
 
 use core_types::Millis;
-use sim::nodes::experiments::{self, KIB, MIB, SyncProgress, Tree};
+use sim::nodes::measurements::{self, KIB, MIB, SyncProgress, Tree};
 
 use chapters::data::{Axis, Plot, Recording, Shape, Unit, Which};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let limits = [256 * KIB, MIB];
     let runs =
-        limits.map(|limit| (limit, experiments::sync_progress(limit, Millis::from_secs(30), Millis(200))));
+        limits.map(|limit| (limit, measurements::sync_progress(limit, Millis::from_secs(30), Millis(200))));
     vec![
         ("ch03-outgoing", outgoing().into()),
         ("ch03-spread", spread().into()),
@@ -23,7 +23,7 @@ const REPLICAS: [usize; 7] = [1, 2, 3, 4, 6, 9, 12];
 /// The bytes that the master sends for each mebibyte written.
 fn outgoing() -> Plot {
     let counted =
-        |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::outgoing(tree, replicas, MIB) as f64));
+        |tree| REPLICAS.map(|replicas| (replicas as f64, measurements::outgoing(tree, replicas, MIB) as f64));
     Plot::new(
         "Master's traffic per mebibyte written",
         Shape::Lines,
@@ -37,7 +37,7 @@ fn outgoing() -> Plot {
 /// The time until the last replica has received a burst of one mebibyte.
 fn spread() -> Plot {
     let counted =
-        |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::spread(tree, replicas, MIB).0 as f64));
+        |tree| REPLICAS.map(|replicas| (replicas as f64, measurements::spread(tree, replicas, MIB).0 as f64));
     Plot::new(
         "Time for a 1 MiB burst to reach all replicas",
         Shape::Lines,
@@ -51,8 +51,8 @@ fn spread() -> Plot {
 
 /// The time that a small write takes to reach each level of the replication tree.
 fn delay() -> Plot {
-    let layers = experiments::layers(5, 300);
-    let points = |value: fn(&experiments::Layer) -> Millis| {
+    let layers = measurements::layers(5, 300);
+    let points = |value: fn(&measurements::Layer) -> Millis| {
         let numbered = layers.iter().enumerate();
         let points: Vec<_> =
             numbered.map(|(index, layer)| ((index + 1) as f64, value(layer).0 as f64)).collect();

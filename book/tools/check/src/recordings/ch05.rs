@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use core_types::Millis;
 use sim::Trace;
-use sim::nodes::experiments::{self, Partition};
+use sim::nodes::measurements::{self, Partition};
 use sim::trace::Kind;
 use solution_5::{losses_survived, votes_needed};
 
@@ -23,7 +23,7 @@ fn partitioned() -> Result<Trace> {
     let mut trace = Trace::new("The old master behind a partition");
     let [lasts, every] = [8, 2].map(Millis::from_secs);
     let setting = Partition { gate: None, lasts, every, replica_beside: false };
-    let loss = experiments::partition(setting, Some(&mut trace));
+    let loss = measurements::partition(setting, Some(&mut trace));
     let cut = trace.events.iter().find(|event| matches!(event.kind, Kind::Fault { .. }));
     trace.begin_at(cut.context("the cable breaks")?.at);
     let (acknowledged, lost) = (loss.acknowledged, loss.lost);
@@ -52,7 +52,7 @@ fn losses() -> Table {
         let run = |gate: Option<u64>, replica_beside| {
             let every = Millis(1000 / RATE);
             let gate = gate.map(Millis::from_secs);
-            experiments::partition(Partition { gate, lasts, every, replica_beside }, None)
+            measurements::partition(Partition { gate, lasts, every, replica_beside }, None)
         };
         let [none, ten, two] = [None, Some(10), Some(2)].map(|gate| run(gate, false));
         let beside = run(Some(2), true);

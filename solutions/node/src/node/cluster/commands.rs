@@ -5,7 +5,7 @@ use keyspace::ErrorReply;
 
 use super::keys;
 use super::routing::DISABLED;
-use crate::cluster::{Cluster, Context, manual, membership, slots};
+use crate::cluster::{Cluster, Context, manual_failover, membership, slots};
 use crate::layers::sharding::key_slot;
 use crate::node::Node;
 use crate::node::commands::wrong_arguments;
@@ -56,7 +56,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.save_cluster_on_request();
             conn.encoder().simple("OK");
         }
-        b"failover" if args.len() <= 3 => act(node, conn, |context| manual::failover(context, args)),
+        b"failover" if args.len() <= 3 => act(node, conn, |context| manual_failover::failover(context, args)),
         b"count-failure-reports" => {
             let count = node.in_cluster(|context| membership::count_failure_reports(context, args));
             answer(conn, count.unwrap_or(Ok(0)));

@@ -12,8 +12,8 @@ use crate::config::Config;
 use crate::effect::{ConnId, Peer};
 use crate::layers::one_replica::ReplicaOf;
 use crate::node::Node;
-use crate::node::barrier::{Change, Record};
 use crate::node::conn::{Conn, Conns, Kind};
+use crate::node::durability_barrier::{Change, Record};
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
 

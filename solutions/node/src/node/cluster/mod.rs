@@ -6,11 +6,11 @@
 //! - `routing`: serving or redirecting each command.
 
 mod commands;
+mod fault_injection;
 mod host;
 mod keys;
+mod nodes_conf;
 mod routing;
-mod steering;
-mod storage;
 
 use core_types::NodeId;
 
@@ -23,7 +23,7 @@ pub(super) use routing::set_routing_flag;
 #[derive(Default)]
 pub(super) struct ClusterHost {
     pub(super) bus: host::BusConns,
-    storage: storage::Storage,
+    storage: nodes_conf::Storage,
     /// A replica's request for a manual failover (`MFSTART`), deferred until no keys are in flight.
     pub(super) pause_wanted: Option<(LinkId, NodeId)>,
 }

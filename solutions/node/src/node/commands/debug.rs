@@ -3,7 +3,7 @@
 use core_types::{Args, LogLevel, Millis, Reply};
 use keyspace::{Keyspace, Str, Value, rdb};
 
-use super::rewrite;
+use super::config_rewrite;
 use crate::digest::Digest;
 use crate::effect::Effect;
 use crate::layers::wire::parse_integer;
@@ -99,7 +99,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"drop-cluster-packet-filter", 3) => conn.encoder().done(node.drop_packets(args)),
         (b"clusterlink", 5) if args.is(2, "kill") => conn.encoder().done(node.kill_bus_links(args)),
-        (b"config-rewrite-force-all", 2) => rewrite::rewrite(node, conn, args, true),
+        (b"config-rewrite-force-all", 2) => config_rewrite::rewrite(node, conn, args, true),
         (b"pause-cron", 3) => {
             node.pause_cron(&args[2] != b"0");
             conn.encoder().simple("OK");

@@ -10,7 +10,7 @@ use core_types::{Args, Reply, show_bytes};
 use keyspace::rdb::{self, BadDump};
 use keyspace::{ErrorReply, Libraries};
 
-use super::absent::NOT_BUSY;
+use super::unsupported::NOT_BUSY;
 use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::propagated::LibraryChange;

@@ -1,19 +1,19 @@
 //! The commands that need more than the data set: connections, the server, replication.
 
-mod absent;
 mod acl;
 mod client;
+mod config_rewrite;
 mod connection;
 mod debug;
+mod diagnostics;
 mod function;
-mod observe;
-mod rewrite;
 mod server;
+mod unsupported;
 
 use core_types::{Args, Reply};
 
 pub(crate) use client::{describe as describe_client, flags as client_flags};
-pub(crate) use rewrite::{Rewrite, RewriteFor};
+pub(crate) use config_rewrite::{Rewrite, RewriteFor};
 
 use super::cluster;
 use super::replication::commands as replication;
@@ -32,13 +32,13 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("cluster", cluster::cluster),
     ("debug", debug::debug),
     ("function", function::function),
-    ("latency", observe::latency),
-    ("lolwut", |_, conn, args| observe::lolwut(conn, args)),
-    ("memory", observe::memory),
-    ("module", |_, conn, args| absent::module(conn, args)),
+    ("latency", diagnostics::latency),
+    ("lolwut", |_, conn, args| diagnostics::lolwut(conn, args)),
+    ("memory", diagnostics::memory),
+    ("module", |_, conn, args| unsupported::module(conn, args)),
     ("monitor", |node, conn, _| monitor::monitor(&mut node.diagnostics.monitors, conn)),
-    ("script", |_, conn, args| absent::script(conn, args)),
-    ("slowlog", |node, conn, args| observe::slowlog(&mut node.diagnostics.slowlog, conn, args)),
+    ("script", |_, conn, args| unsupported::script(conn, args)),
+    ("slowlog", |node, conn, args| diagnostics::slowlog(&mut node.diagnostics.slowlog, conn, args)),
     ("client", client::client),
     ("command", |node, conn, args| {
         table::command(&mut conn.encoder(), args, &node.config.commands, node.sentinel.is_some());

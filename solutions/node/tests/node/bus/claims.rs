@@ -2,7 +2,7 @@
 
 use bus::{Body, Kind};
 
-use super::fake::{bits, id, pong};
+use super::fake_packets::{bits, id, pong};
 use crate::harness::Process;
 
 /// Node 1 has claimed ten slots in epoch 9, and later stopped claiming slot 0. Node 2 has no slots.

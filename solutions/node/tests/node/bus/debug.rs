@@ -2,7 +2,7 @@
 
 use bus::Kind;
 
-use super::fake::{self, id};
+use super::fake_packets::{self, id};
 use crate::harness::Process;
 
 #[test]
@@ -11,12 +11,12 @@ fn debug_drops_packets_of_one_type() {
     let peer = node.add_peer(1, "10.0.0.7");
     let inbound = node.accept_from("10.0.0.7");
     node.ok("DEBUG DROP-CLUSTER-PACKET-FILTER 0");
-    node.recv(inbound, &fake::ping(peer));
+    node.recv(inbound, &fake_packets::ping(peer));
     assert_eq!(node.sent(inbound).kinds(), []);
-    node.recv(inbound, &fake::meet(peer));
+    node.recv(inbound, &fake_packets::meet(peer));
     assert_eq!(node.sent(inbound).kinds(), [Kind::Pong]);
     node.ok("DEBUG DROP-CLUSTER-PACKET-FILTER -1");
-    node.recv(inbound, &fake::ping(peer));
+    node.recv(inbound, &fake_packets::ping(peer));
     assert_eq!(node.sent(inbound).kinds(), [Kind::Pong]);
     let error = node.call_on_new_conn("DEBUG DROP-CLUSTER-PACKET-FILTER ping");
     assert_eq!(error, "-ERR value is not an integer or out of range\r\n");
@@ -30,7 +30,7 @@ fn debug_kills_links_by_direction() {
         node.call_on_new_conn(&format!("DEBUG CLUSTERLINK KILL {direction} {peer}"))
     };
     let (to, from) = (node.link(peer), node.accept_from("10.0.0.7"));
-    node.recv(from, &fake::ping(peer));
+    node.recv(from, &fake_packets::ping(peer));
     assert_eq!(kill(&mut node, "TO"), "+OK\r\n");
     assert!(node.closed(to) && !node.closed(from));
     node.pass(100);

@@ -3,7 +3,7 @@
 use bus::{Kind, message_flag, node_flag};
 use core_types::{Epoch, NodeId};
 
-use super::fake::{self, bits, id};
+use super::fake_packets::{self, bits, id};
 use crate::harness::Process;
 
 /// The slot ranges of the node (or its master) and of two other masters.
@@ -21,21 +21,21 @@ fn with_others(mut node: Process, shares: [std::ops::Range<usize>; 2]) -> Proces
         node.add_peer(number, &format!("10.0.0.{number}1"));
     }
     for (number, share) in [VICTIM, OTHER].into_iter().zip(shares.clone()) {
-        node.recv_from(id(number), &fake::pong(id(number)).owning(share, 10 + number));
+        node.recv_from(id(number), &fake_packets::pong(id(number)).owning(share, 10 + number));
     }
     for number in [REPLICA, SIBLING] {
         let link = node.link(id(number));
-        node.recv(link, &fake::pong(id(number)).following(id(VICTIM)).owning(shares[0].clone(), 11));
+        node.recv(link, &fake_packets::pong(id(number)).following(id(VICTIM)).owning(shares[0].clone(), 11));
         node.sent(link);
     }
     node
 }
 
 /// A member's usual pong.
-fn heartbeat(number: u64) -> fake::FakePacket {
+fn heartbeat(number: u64) -> fake_packets::FakePacket {
     match number {
-        VICTIM | OTHER => fake::pong(id(number)).owning(SHARES[number as usize].clone(), 10 + number),
-        _ => fake::pong(id(number)).following(id(VICTIM)).owning(SHARES[1].clone(), 11),
+        VICTIM | OTHER => fake_packets::pong(id(number)).owning(SHARES[number as usize].clone(), 10 + number),
+        _ => fake_packets::pong(id(number)).following(id(VICTIM)).owning(SHARES[1].clone(), 11),
     }
 }
 
@@ -48,19 +48,19 @@ fn voter() -> Process {
 
 /// Sends the node a `FAIL` about the victim.
 fn with_victim_down(mut node: Process) -> Process {
-    node.recv_from(id(OTHER), &fake::failure(id(OTHER), id(VICTIM)));
+    node.recv_from(id(OTHER), &fake_packets::failure(id(OTHER), id(VICTIM)));
     let victim = id(VICTIM);
     assert!(node.nodes()[&victim].contains("fail"), "{:?}", node.nodes());
     node
 }
 
 /// A vote request from a replica of the victim, with its master's slots and epoch.
-fn request(from: u64, epoch: u64) -> fake::FakePacket {
-    fake::request(id(from), epoch).following(id(VICTIM)).owning(SHARES[1].clone(), 11)
+fn request(from: u64, epoch: u64) -> fake_packets::FakePacket {
+    fake_packets::request(id(from), epoch).following(id(VICTIM)).owning(SHARES[1].clone(), 11)
 }
 
 /// Delivers a vote request, and returns the epoch of the vote if one is sent.
-fn ask(node: &mut Process, packet: &fake::FakePacket, from: u64) -> Option<Epoch> {
+fn ask(node: &mut Process, packet: &fake_packets::FakePacket, from: u64) -> Option<Epoch> {
     let link = node.link(id(from));
     node.sent(link);
     node.recv(link, packet);
@@ -114,9 +114,9 @@ fn a_vote_to_replace_a_live_master_requires_a_forced_request() {
 fn invalid_vote_requests_get_no_vote() {
     let mut node = with_victim_down(voter());
     assert_eq!(ask(&mut node, &request(REPLICA, 5), REPLICA), None, "an epoch of the past");
-    let master = fake::request(id(OTHER), 20).owning(SHARES[2].clone(), 12).forced();
+    let master = fake_packets::request(id(OTHER), 20).owning(SHARES[2].clone(), 12).forced();
     assert_eq!(ask(&mut node, &master, OTHER), None, "a master has nobody to replace");
-    let behind = fake::request(id(REPLICA), 21).following(id(VICTIM)).owning(SHARES[1].clone(), 9);
+    let behind = fake_packets::request(id(REPLICA), 21).following(id(VICTIM)).owning(SHARES[1].clone(), 9);
     assert_eq!(ask(&mut node, &behind, REPLICA), None, "the slots' owner has a newer configuration");
     assert_eq!(ask(&mut node, &request(9, 22), REPLICA), None, "nobody knows it");
     assert_eq!(ask(&mut node, &request(REPLICA, 23), REPLICA), Some(Epoch(23)));
@@ -155,7 +155,7 @@ fn replica() -> Process {
     let mut node = new_replica();
     let upstream = node.connected_to("10.0.0.11:7000");
     assert_eq!(node.take(upstream), "", "any node may be listening at that address");
-    node.recv_from(id(VICTIM), &fake::pong(id(VICTIM)).owning(0..8000, 11));
+    node.recv_from(id(VICTIM), &fake_packets::pong(id(VICTIM)).owning(0..8000, 11));
     for reply in ["+PONG", "+OK", "+OK", "+CONTINUE", "*1\r\n$4\r\nPING"] {
         node.recv_bytes(upstream, format!("{reply}\r\n").as_bytes());
     }
@@ -199,8 +199,8 @@ fn a_replica_is_elected_by_a_majority_of_masters() {
     assert_eq!(vote_request(&mut node, OTHER), None, "once");
     // One vote of two is not a majority. A repeated vote counts once, and a replica's vote does not count.
     let vote = |from: u64| match from {
-        OTHER => fake::vote(id(OTHER), epoch.0).owning(8000..16_384, 12).in_epoch(epoch.0),
-        _ => fake::vote(id(from), epoch.0).following(id(VICTIM)).in_epoch(epoch.0),
+        OTHER => fake_packets::vote(id(OTHER), epoch.0).owning(8000..16_384, 12).in_epoch(epoch.0),
+        _ => fake_packets::vote(id(from), epoch.0).following(id(VICTIM)).in_epoch(epoch.0),
     };
     for from in [OTHER, OTHER, REPLICA] {
         node.recv_from(id(from), &vote(from));
@@ -208,7 +208,7 @@ fn a_replica_is_elected_by_a_majority_of_masters() {
     assert!(node.nodes()[&me].contains("slave"), "{:?}", node.nodes());
     let victim = node.link(id(VICTIM));
     node.stop_disk();
-    node.recv(victim, &fake::vote(id(VICTIM), epoch.0).owning(0..8000, 11).in_epoch(epoch.0));
+    node.recv(victim, &fake_packets::vote(id(VICTIM), epoch.0).owning(0..8000, 11).in_epoch(epoch.0));
     assert!(node.nodes()[&me].ends_with("connected 0-7999"), "{:?}", node.nodes());
     assert_eq!(node.epoch(me), epoch);
     assert!(!claims(&mut node, OTHER, 0..8000), "its victory is not on the disk");
@@ -223,14 +223,17 @@ fn a_replica_is_elected_by_a_majority_of_masters() {
 fn each_sibling_with_a_greater_offset_delays_the_election() {
     let mut node = replica();
     let replica = node.link(id(REPLICA));
-    let pong = fake::pong(id(REPLICA)).following(id(VICTIM)).owning(0..8000, 11);
+    let pong = fake_packets::pong(id(REPLICA)).following(id(VICTIM)).owning(0..8000, 11);
     node.recv(replica, &pong.clone().with_offset(5_000));
     let mut node = with_victim_down(node);
     node.pass(1_400);
     assert_eq!(vote_request(&mut node, OTHER), None, "a second later for each that is ahead");
     // A second sibling gets ahead meanwhile.
     let sibling = node.link(id(SIBLING));
-    node.recv(sibling, &fake::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11).with_offset(99));
+    node.recv(
+        sibling,
+        &fake_packets::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11).with_offset(99),
+    );
     node.pass(900);
     assert_eq!(vote_request(&mut node, OTHER), None, "two seconds");
     node.pass(700);
@@ -255,7 +258,7 @@ fn with_validity_factor_0_an_empty_replica_is_eligible_if_its_siblings_are_empty
     for (offset, stands) in [(0, true), (99, false)] {
         let mut node = new_replica();
         node.ok("CONFIG SET cluster-replica-validity-factor 0 cluster-node-timeout 15000");
-        let sibling = fake::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11);
+        let sibling = fake_packets::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11);
         node.recv_from(id(SIBLING), &sibling.with_offset(offset));
         let mut node = with_victim_down(node);
         node.pass(4_000);
@@ -267,7 +270,7 @@ fn with_validity_factor_0_an_empty_replica_is_eligible_if_its_siblings_are_empty
 fn a_manual_failover_waits_for_the_first_sync_even_at_offset_0() {
     let mut node = new_replica();
     node.ok("CLUSTER FAILOVER");
-    node.recv_from(id(VICTIM), &fake::ping(id(VICTIM)).owning(0..8000, 11).paused_at(0));
+    node.recv_from(id(VICTIM), &fake_packets::ping(id(VICTIM)).owning(0..8000, 11).paused_at(0));
     node.pass(500);
     assert_eq!(vote_request(&mut node, OTHER), None);
 }
@@ -278,13 +281,13 @@ fn a_manual_failover_requests_votes_once_the_pause_offset_is_reached() {
     node.ok("CLUSTER FAILOVER");
     let victim = node.link(id(VICTIM));
     assert_eq!(node.sent(victim).kinds().last(), Some(&Kind::FailoverStart));
-    let packet = fake::ping(id(VICTIM)).owning(0..8000, 11);
+    let packet = fake_packets::ping(id(VICTIM)).owning(0..8000, 11);
     node.recv(victim, &packet);
     node.pass(500);
     assert_eq!(vote_request(&mut node, OTHER), None, "the master has not paused");
     // A pause announced by another master is ignored.
     let other = node.link(id(OTHER));
-    node.recv(other, &fake::ping(id(OTHER)).owning(8000..16_384, 12).paused_at(14));
+    node.recv(other, &fake_packets::ping(id(OTHER)).owning(8000..16_384, 12).paused_at(14));
     assert_eq!(vote_request(&mut node, OTHER), None);
     node.recv(victim, &packet.clone().paused_at(14));
     assert!(vote_request(&mut node, OTHER).is_some_and(|(_, forced)| forced), "it has everything");
@@ -303,7 +306,7 @@ fn master() -> Process {
     for _ in 0..30 {
         node.pass(100);
         for number in [VICTIM, OTHER, REPLICA, SIBLING] {
-            let follows_us = fake::pong(id(REPLICA)).following(me).owning(0..5000, 0);
+            let follows_us = fake_packets::pong(id(REPLICA)).following(me).owning(0..5000, 0);
             node.recv_from(id(number), &if number == REPLICA { follows_us } else { heartbeat(number) });
             node.sent_to(id(number));
         }
@@ -320,7 +323,7 @@ fn writes_paused_by_a_manual_failover_are_redirected() {
     let mut node = master();
     let me = node.me();
     let link = node.link(id(REPLICA));
-    node.recv(link, &fake::pause(id(REPLICA)).following(me).owning(0..5000, 0));
+    node.recv(link, &fake_packets::pause(id(REPLICA)).following(me).owning(0..5000, 0));
     let sent = node.sent(link);
     assert_eq!(sent.kinds(), [Kind::Ping], "it is told at once");
     assert_ne!(sent.packets()[0].header.message_flags & message_flag::PAUSED, 0);
@@ -328,7 +331,7 @@ fn writes_paused_by_a_manual_failover_are_redirected() {
     assert_eq!(node.call(client, SET), "", "writes wait");
     node.pass(100);
     assert_eq!(node.sent(link).kinds(), [Kind::Ping], "and it hears of it again and again");
-    node.recv(link, &fake::pong(id(REPLICA)).owning(0..5000, 30));
+    node.recv(link, &fake_packets::pong(id(REPLICA)).owning(0..5000, 30));
     assert_eq!(node.take(client), "-MOVED 3300 10.0.0.31:7000\r\n");
     assert!(node.nodes()[&me].contains(&format!("slave {}", id(REPLICA))), "{:?}", node.nodes());
 }
@@ -339,10 +342,13 @@ fn a_master_accepts_pause_requests_from_its_own_replicas_alone() {
     let me = node.me();
     // Requests from another master's replica and from an unknown node are ignored.
     for (from, by) in [(SIBLING, id(SIBLING)), (REPLICA, id(77))] {
-        node.recv_from(id(from), &fake::pause(by).following(id(VICTIM)).owning(SHARES[1].clone(), 11));
+        node.recv_from(
+            id(from),
+            &fake_packets::pause(by).following(id(VICTIM)).owning(SHARES[1].clone(), 11),
+        );
         assert_eq!(node.call_on_new_conn(SET), "+OK\r\n");
     }
-    node.recv_from(id(REPLICA), &fake::pause(id(REPLICA)).following(me).owning(0..5000, 0));
+    node.recv_from(id(REPLICA), &fake_packets::pause(id(REPLICA)).following(me).owning(0..5000, 0));
     let client = node.client();
     node.send(client, SET);
     node.ok("CONFIG SET cluster-node-timeout 15000");
@@ -352,7 +358,7 @@ fn a_master_accepts_pause_requests_from_its_own_replicas_alone() {
     assert_eq!(node.take(client), "+OK\r\n");
     let other = node.link(id(OTHER));
     node.sent(other);
-    node.recv(other, &fake::ping(id(OTHER)).owning(SHARES[2].clone(), 12));
+    node.recv(other, &fake_packets::ping(id(OTHER)).owning(SHARES[2].clone(), 12));
     assert_eq!(node.sent(other).packets()[0].header.message_flags & message_flag::PAUSED, 0);
 }
 
@@ -360,7 +366,7 @@ fn a_master_accepts_pause_requests_from_its_own_replicas_alone() {
 fn cluster_reset_ends_a_manual_failover() {
     let mut node = master();
     let me: NodeId = node.me();
-    node.recv_from(id(REPLICA), &fake::pause(id(REPLICA)).following(me).owning(0..5000, 0));
+    node.recv_from(id(REPLICA), &fake_packets::pause(id(REPLICA)).following(me).owning(0..5000, 0));
     let client = node.client();
     assert_eq!(node.call(client, SET), "");
     node.ok("CLUSTER RESET");

@@ -7,7 +7,7 @@ use core_types::{Epoch, Millis, NodeId};
 use node::config::Config;
 use node::{ConnId, Peer};
 
-use super::fake::{FakePacket, id, pong};
+use super::fake_packets::{FakePacket, id, pong};
 use crate::harness::{Disk, Process};
 
 /// The packets that a node has sent on one connection.

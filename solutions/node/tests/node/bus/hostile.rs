@@ -2,7 +2,7 @@
 
 use core_types::{Epoch, NodeId, Rng};
 
-use super::fake::{self, FakePacket, id};
+use super::fake_packets::{self, FakePacket, id};
 use crate::harness::Process;
 
 #[test]
@@ -11,17 +11,17 @@ fn a_packet_with_our_own_id_changes_nothing() {
     let peer = node.add_peer(1, "10.0.0.7");
     node.ok("CLUSTER ADDSLOTSRANGE 0 99");
     let inbound = node.accept_from("10.0.0.66");
-    node.recv(inbound, &fake::ping(peer).at(7000, 17001));
-    node.recv(inbound, &fake::ping(id(5)));
+    node.recv(inbound, &fake_packets::ping(peer).at(7000, 17001));
+    node.recv(inbound, &fake_packets::ping(id(5)));
     let (me, before) = (node.me(), node.nodes());
     let epoch = node.epoch(me);
     for packet in [
-        fake::ping(me).owning(500..600, 99),
-        fake::ping(me).following(peer),
-        fake::meet(me).at(1, 2),
-        fake::pong(me).named("liar.example.org"),
-        fake::failure(me, peer),
-        fake::update(me, peer, 0..50, 98),
+        fake_packets::ping(me).owning(500..600, 99),
+        fake_packets::ping(me).following(peer),
+        fake_packets::meet(me).at(1, 2),
+        fake_packets::pong(me).named("liar.example.org"),
+        fake_packets::failure(me, peer),
+        fake_packets::update(me, peer, 0..50, 98),
     ] {
         node.recv(inbound, &packet);
     }
@@ -36,8 +36,8 @@ fn an_update_packet_about_the_receiver_changes_nothing_but_its_epoch() {
     node.ok("CLUSTER ADDSLOTSRANGE 0 99");
     let (me, link) = (node.me(), node.link(peer));
     let before = node.nodes();
-    node.recv(link, &fake::update(peer, me, 0..50, 98));
-    node.recv(link, &fake::update(peer, me, 0..200, 97));
+    node.recv(link, &fake_packets::update(peer, me, 0..50, 98));
+    node.recv(link, &fake_packets::update(peer, me, 0..200, 97));
     assert_eq!((node.nodes(), node.epoch(me)), (before, Epoch(98)));
     assert!(node.nodes_conf().contains(" 98 connected 0-99"), "{}", node.nodes_conf());
 }
@@ -47,11 +47,11 @@ fn an_unknown_peer_that_does_not_read_is_disconnected() {
     let mut node = Process::member();
     let inbound = node.accept_from("10.0.0.66");
     for _ in 0..400 {
-        node.recv(inbound, &fake::ping(id(5)));
+        node.recv(inbound, &fake_packets::ping(id(5)));
     }
     assert!(!node.closed(inbound));
     for _ in 0..100 {
-        node.recv(inbound, &fake::ping(id(5)));
+        node.recv(inbound, &fake_packets::ping(id(5)));
     }
     assert!(node.closed(inbound), "half a thousand answers are more than a mebibyte");
 }
@@ -125,18 +125,18 @@ fn any_packet(rng: &mut Rng, names: &[NodeId]) -> FakePacket {
     let slots = first..rng.between(first as u64, 16384) as usize;
     let epoch = rng.below(20);
     let packet = match rng.below(14) {
-        0 => fake::failure(sender, other),
-        1 => fake::update(sender, other, slots.clone(), epoch),
-        2 => fake::message(sender, "channel", "message"),
-        3 => fake::shard_message(sender, "channel", "message"),
-        4 => fake::meet(sender),
-        5 => fake::request(sender, epoch),
-        6 => fake::request(sender, epoch).forced(),
-        7 => fake::vote(sender, epoch),
-        8 => fake::pause(sender),
-        9 => fake::ping(sender).paused_at(rng.below(100)),
-        10 | 11 => fake::ping(sender),
-        _ => fake::pong(sender),
+        0 => fake_packets::failure(sender, other),
+        1 => fake_packets::update(sender, other, slots.clone(), epoch),
+        2 => fake_packets::message(sender, "channel", "message"),
+        3 => fake_packets::shard_message(sender, "channel", "message"),
+        4 => fake_packets::meet(sender),
+        5 => fake_packets::request(sender, epoch),
+        6 => fake_packets::request(sender, epoch).forced(),
+        7 => fake_packets::vote(sender, epoch),
+        8 => fake_packets::pause(sender),
+        9 => fake_packets::ping(sender).paused_at(rng.below(100)),
+        10 | 11 => fake_packets::ping(sender),
+        _ => fake_packets::pong(sender),
     };
     let packet = if rng.chance(20) { packet.with_offset(rng.next_u64()) } else { packet };
     let packet = if rng.chance(20) { packet.in_epoch(rng.below(40)) } else { packet };

@@ -1,6 +1,6 @@
 //! A cluster node that is still loading its data set.
 
-use super::fake::{id, pong};
+use super::fake_packets::{id, pong};
 use crate::harness::{Disk, Process};
 
 /// A disk whose `nodes.conf` has this node with all slots, and one other member.

@@ -3,17 +3,17 @@
 mod claims;
 mod debug;
 mod elections;
-mod failing;
-mod fake;
+mod failure_detection;
+mod fake_packets;
 mod helpers;
 mod hostile;
 mod loading;
-mod storing;
+mod nodes_conf;
 
 use bus::{Body, Kind, message_flag, node_flag};
 use core_types::{Epoch, NodeId};
 
-use fake::{bits, id};
+use fake_packets::{bits, id};
 
 use crate::harness::Process;
 
@@ -26,11 +26,11 @@ fn cluster_meet_adds_the_peer_and_the_nodes_in_its_gossip() {
     let link = node.connected_to("10.0.0.7:17007");
     assert_eq!(node.sent(link).kinds(), [Kind::Meet], "it asks to be taken in");
     // The pong carries the peer's real ID, and gossip about a third node.
-    node.recv(link, &fake::pong(peer).gossip(third, "10.0.0.9"));
+    node.recv(link, &fake_packets::pong(peer).gossip(third, "10.0.0.9"));
     let nodes = node.nodes();
     assert!(nodes[&peer].starts_with("10.0.0.7:7000@17007 master -"), "{nodes:?}");
     assert!(!nodes.contains_key(&third), "whoever has just told its name is believed from the next word on");
-    node.recv(link, &fake::pong(peer).gossip(third, "10.0.0.9"));
+    node.recv(link, &fake_packets::pong(peer).gossip(third, "10.0.0.9"));
     assert!(node.nodes()[&third].starts_with("10.0.0.9:7100@17100 master -"));
     // The third node is already a member, so it gets a PING instead of a MEET.
     node.pass(100);
@@ -61,7 +61,7 @@ fn meeting_oneself_or_a_known_node_changes_nothing() {
         node.pass(100);
         let link = node.connected_to(&format!("{address}:17001"));
         assert_eq!(node.sent(link).kinds(), [Kind::Meet]);
-        node.recv(link, &fake::pong(name));
+        node.recv(link, &fake_packets::pong(name));
         assert_eq!(node.lines("handshake"), 0);
         assert_eq!(node.nodes().keys().collect::<Vec<_>>(), before.keys().collect::<Vec<_>>());
         assert!(node.closed(link), "the connection of the handshake is of no more use");
@@ -73,14 +73,14 @@ fn another_node_at_a_members_address_sets_noaddr() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     let link = node.link(peer);
-    node.recv(link, &fake::pong(id(9)));
+    node.recv(link, &fake_packets::pong(id(9)));
     assert!(node.nodes()[&peer].starts_with(":0@0 master,noaddr -"), "{:?}", node.nodes());
     assert!(node.closed(link));
     node.pass(1_000);
     assert_eq!(node.nodes()[&id(1)].split(' ').nth(1), Some("master,noaddr"), "nobody knows where it is");
     // The member's own ping gives us its new address.
     let inbound = node.accept_from("10.0.0.8");
-    node.recv(inbound, &fake::ping(peer).at(7008, 17008));
+    node.recv(inbound, &fake_packets::ping(peer).at(7008, 17008));
     assert!(node.nodes()[&peer].starts_with("10.0.0.8:7008@17008 master -"), "{:?}", node.nodes());
 }
 
@@ -88,17 +88,17 @@ fn another_node_at_a_members_address_sets_noaddr() {
 fn an_unknown_node_is_added_by_meet_but_not_by_ping() {
     let mut node = Process::member();
     let inbound = node.accept_from("10.0.0.7");
-    node.recv(inbound, &fake::ping(id(1)).gossip(id(2), "10.0.0.8"));
+    node.recv(inbound, &fake_packets::ping(id(1)).gossip(id(2), "10.0.0.8"));
     assert_eq!(node.sent(inbound).kinds(), [Kind::Pong]);
     assert_eq!(node.nodes().len(), 1);
     // A MEET starts a handshake in the other direction.
-    node.recv(inbound, &fake::meet(id(1)).at(7007, 17007));
+    node.recv(inbound, &fake_packets::meet(id(1)).at(7007, 17007));
     assert_eq!(node.sent(inbound).kinds(), [Kind::Pong]);
     assert_eq!(node.lines("handshake"), 1);
     node.pass(100);
     let link = node.connected_to("10.0.0.7:17007");
     assert_eq!(node.sent(link).kinds(), [Kind::Ping], "it knows us already");
-    node.recv(link, &fake::pong(id(1)).at(7007, 17007));
+    node.recv(link, &fake_packets::pong(id(1)).at(7007, 17007));
     assert!(node.nodes()[&id(1)].starts_with("10.0.0.7:7007@17007 master -"));
 }
 
@@ -117,7 +117,7 @@ fn a_silent_member_is_flagged_pfail_until_it_answers() {
     assert!(!node.nodes()[&peer].contains("fail"));
     node.pass(1_100);
     assert!(node.nodes()[&peer].contains(" master,fail? "), "{:?}", node.nodes());
-    node.recv(second, &fake::pong(peer));
+    node.recv(second, &fake_packets::pong(peer));
     assert!(node.nodes()[&peer].contains(" master "), "{:?}", node.nodes());
 }
 
@@ -128,7 +128,7 @@ fn a_node_reconnects_to_a_members_new_address() {
     let old = node.link(peer);
     node.ok(&format!("CLUSTER REPLICATE {peer}"));
     let inbound = node.accept_from("10.0.0.77");
-    node.recv(inbound, &fake::ping(peer));
+    node.recv(inbound, &fake_packets::ping(peer));
     assert!(node.nodes()[&peer].starts_with("10.0.0.77:7000@17001 "), "{:?}", node.nodes());
     assert!(node.closed(old));
     node.pass(200);
@@ -141,20 +141,20 @@ fn slot_conflicts_are_resolved_by_config_epoch() {
     let mut node = Process::member();
     let (one, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
     let (first, second) = (node.link(one), node.link(other));
-    node.recv(first, &fake::pong(one).owning(0..100, 5));
-    node.recv(second, &fake::pong(other).owning(50..60, 4));
+    node.recv(first, &fake_packets::pong(one).owning(0..100, 5));
+    node.recv(second, &fake_packets::pong(other).owning(50..60, 4));
     assert!(node.nodes()[&one].ends_with(" 0-99"));
     assert!(!node.nodes()[&other].contains("50"));
     let sent = node.sent(second);
     let update = sent.packets().into_iter().find(|packet| packet.kind == Kind::Update).expect("it is told");
     let Body::Update { config_epoch, node: owner, slots } = update.body else { panic!("an update") };
     assert_eq!((config_epoch, owner, *slots), (Epoch(5), one, bits(0..100)));
-    node.recv(second, &fake::pong(other).owning(50..60, 6));
+    node.recv(second, &fake_packets::pong(other).owning(50..60, 6));
     assert!(node.nodes()[&one].ends_with(" 0-49 60-99") && node.nodes()[&other].ends_with(" 50-59"));
     // An UPDATE about another node applies only if its epoch is greater.
-    node.recv(second, &fake::update(other, one, 0..10, 5));
+    node.recv(second, &fake_packets::update(other, one, 0..10, 5));
     assert!(node.nodes()[&one].ends_with(" 0-49 60-99"), "no newer than what is known");
-    node.recv(second, &fake::update(other, one, 0..60, 7));
+    node.recv(second, &fake_packets::update(other, one, 0..60, 7));
     assert!(node.nodes()[&one].ends_with(" 0-99") && !node.nodes()[&other].contains("50"));
 }
 
@@ -165,16 +165,16 @@ fn a_master_that_loses_its_slots_gives_up_its_keys_and_its_role() {
     node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
     node.pass(6_000);
     let link = node.link(winner);
-    node.recv(link, &fake::pong(winner));
+    node.recv(link, &fake_packets::pong(winner));
     node.pass(100);
     for key in ["foo", "bar", "{foo}2"] {
         node.ok(&format!("SET {key} value"));
     }
     // foo is in slot 12182, bar in 5061.
-    node.recv(link, &fake::pong(winner).owning(12182..12183, 50));
+    node.recv(link, &fake_packets::pong(winner).owning(12182..12183, 50));
     assert_eq!(node.call_on_new_conn("DBSIZE"), ":1\r\n");
     assert!(node.nodes()[&node.me()].contains(" master - "));
-    node.recv(link, &fake::pong(winner).owning(0..16384, 51));
+    node.recv(link, &fake_packets::pong(winner).owning(0..16384, 51));
     let me = node.me();
     assert!(node.nodes()[&me].contains(&format!(" slave {winner} ")), "{:?}", node.nodes());
     assert!(node.connects().iter().any(|to| *to == "10.0.0.7:7000"));
@@ -189,9 +189,9 @@ fn in_an_epoch_collision_the_smaller_id_takes_a_new_epoch() {
         let link = node.link(peer);
         // Both started with epoch 0, and have already resolved that collision.
         let settled = node.epoch(me);
-        node.recv(link, &fake::pong(peer).owning(0..1, settled.0.max(3)));
+        node.recv(link, &fake_packets::pong(peer).owning(0..1, settled.0.max(3)));
         let mine = node.epoch(me);
-        node.recv(link, &fake::pong(peer).owning(0..1, mine.0));
+        node.recv(link, &fake_packets::pong(peer).owning(0..1, mine.0));
         let (mine, its) = (node.epoch(me), node.epoch(peer));
         assert!(me > peer || mine != its, "{me} yields to {peer}");
         assert!(me < peer || mine == settled, "{me} waits for {peer}");
@@ -203,14 +203,14 @@ fn a_master_that_becomes_a_replica_gives_up_its_slots() {
     let mut node = Process::member();
     let (one, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
     let link = node.link(one);
-    node.recv(link, &fake::pong(one).owning(0..100, 5));
-    node.recv(link, &fake::pong(one).following(other));
+    node.recv(link, &fake_packets::pong(one).owning(0..100, 5));
+    node.recv(link, &fake_packets::pong(one).following(other));
     let nodes = node.nodes();
     assert!(
         nodes[&one].contains(&format!(" slave {other} ")) && nodes[&one].ends_with("connected"),
         "{nodes:?}"
     );
-    node.recv(link, &fake::pong(one));
+    node.recv(link, &fake_packets::pong(one));
     assert!(node.nodes()[&one].contains(" master - "));
 }
 
@@ -221,7 +221,7 @@ fn a_member_that_does_not_read_is_disconnected() {
     node.ok("CONFIG SET cluster-link-sendbuf-limit 100000");
     let inbound = node.accept_from("10.0.0.7");
     for _ in 0..60 {
-        node.recv(inbound, &fake::ping(peer));
+        node.recv(inbound, &fake_packets::ping(peer));
     }
     assert!(!node.closed(inbound));
     node.pass(100);
@@ -234,11 +234,11 @@ fn a_host_name_is_learned_and_cleared_by_heartbeats() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     let link = node.link(peer);
-    node.recv(link, &fake::pong(peer).named("one.example.org"));
+    node.recv(link, &fake_packets::pong(peer).named("one.example.org"));
     assert!(node.nodes()[&peer].starts_with("10.0.0.7:7000@17001,one.example.org "));
-    node.recv(link, &fake::pong(peer).named("no name\nof anybody"));
+    node.recv(link, &fake_packets::pong(peer).named("no name\nof anybody"));
     assert!(node.nodes()[&peer].contains(",one.example.org "), "that would spoil our file");
-    node.recv(link, &fake::pong(peer));
+    node.recv(link, &fake_packets::pong(peer));
     assert!(node.nodes()[&peer].starts_with("10.0.0.7:7000@17001 "));
 }
 
@@ -248,20 +248,20 @@ fn a_gossiped_cluster_forget_removes_and_bans_the_node() {
     let mut node = Process::member();
     let (peer, gone) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
     let (link, lost) = (node.link(peer), node.link(gone));
-    node.recv(lost, &fake::pong(gone).owning(0..10, 3));
-    let forgetting = || fake::pong(peer).forgetting(gone, 20);
+    node.recv(lost, &fake_packets::pong(gone).owning(0..10, 3));
+    let forgetting = || fake_packets::pong(peer).forgetting(gone, 20);
     node.recv(link, &forgetting());
     assert!(!node.nodes().contains_key(&gone));
     assert!(node.closed(lost));
     assert!(node.text("CLUSTER INFO").contains("cluster_slots_assigned:0"), "its slots are nobody's");
     // Gossip cannot re-add the node until the ban ends.
-    node.recv(link, &fake::pong(peer).gossip(gone, "10.0.0.9"));
+    node.recv(link, &fake_packets::pong(peer).gossip(gone, "10.0.0.9"));
     assert!(!node.nodes().contains_key(&gone));
     // The operator's own `CLUSTER FORGET` still succeeds here, but fails for a node that was never known.
     node.ok(&format!("CLUSTER FORGET {gone}"));
     assert!(node.call_on_new_conn(&format!("CLUSTER FORGET {}", id(77))).starts_with("-ERR Unknown node"));
     node.pass(20_000);
-    node.recv_from(peer, &fake::pong(peer).gossip(gone, "10.0.0.9"));
+    node.recv_from(peer, &fake_packets::pong(peer).gossip(gone, "10.0.0.9"));
     assert!(node.nodes().contains_key(&gone));
     assert_eq!(node.call_on_new_conn(&format!("CLUSTER FORGET {gone}")), "+OK\r\n");
     let again = node.call_on_new_conn(&format!("CLUSTER FORGET {gone}"));
@@ -273,24 +273,24 @@ fn a_gossiped_cluster_forget_is_validated() {
     let mut node = Process::member();
     let (peer, master) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
     let link = node.link(peer);
-    node.recv(link, &fake::pong(peer));
+    node.recv(link, &fake_packets::pong(peer));
     node.ok(&format!("CLUSTER REPLICATE {master}"));
     let me = node.me();
     // A relayed forget is ignored if it names us, our master, its sender or an unknown node, or has expired.
     for (whom, seconds) in [(me, 60), (master, 60), (peer, 60), (id(77), 60)] {
-        node.recv(link, &fake::pong(peer).forgetting(whom, seconds));
+        node.recv(link, &fake_packets::pong(peer).forgetting(whom, seconds));
     }
     let third = node.add_peer(3, "10.0.0.10");
-    node.recv(link, &fake::pong(peer).forgetting(third, 0));
+    node.recv(link, &fake_packets::pong(peer).forgetting(third, 0));
     // Ignored if the sender is unknown.
     let inbound = node.accept_from("10.0.0.11");
-    node.recv(inbound, &fake::ping(id(78)).forgetting(third, 60));
+    node.recv(inbound, &fake_packets::ping(id(78)).forgetting(third, 60));
     assert_eq!(node.nodes().len(), 4, "{:?}", node.nodes());
     // A relayed ban lasts at most a minute, like our own.
-    node.recv(link, &fake::pong(peer).forgetting(third, u64::MAX));
+    node.recv(link, &fake_packets::pong(peer).forgetting(third, u64::MAX));
     assert_eq!(node.nodes().len(), 3);
     node.pass(60_000);
-    node.recv_from(peer, &fake::pong(peer).gossip(third, "10.0.0.10"));
+    node.recv_from(peer, &fake_packets::pong(peer).gossip(third, "10.0.0.10"));
     assert_eq!(node.nodes().len(), 4);
 }
 
@@ -299,7 +299,7 @@ fn every_heartbeat_announces_support_for_extensions() {
     let mut node = Process::member();
     let peer = node.add_peer(1, "10.0.0.7");
     let link = node.link(peer);
-    node.recv(link, &fake::ping(peer));
+    node.recv(link, &fake_packets::ping(peer));
     node.pass(2_000);
     let sent = node.sent(link);
     let packets = sent.packets();
@@ -316,9 +316,9 @@ fn a_publish_packet_reaches_local_subscribers() {
     let client = node.client();
     node.call(client, "SUBSCRIBE news");
     let link = node.link(peer);
-    node.recv(link, &fake::message(peer, "news", "hello"));
+    node.recv(link, &fake_packets::message(peer, "news", "hello"));
     assert_eq!(node.take(client), "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n");
-    node.recv(link, &fake::message(id(77), "news", "from a stranger"));
+    node.recv(link, &fake_packets::message(id(77), "news", "from a stranger"));
     assert_eq!(node.take(client), "");
     node.sent(link);
     node.call_on_new_conn("PUBLISH news back");
@@ -367,7 +367,7 @@ fn a_replica_unsubscribes_clients_when_its_master_loses_slots() {
     let mut node = Process::member();
     let (master, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
     let (link, elsewhere) = (node.link(master), node.link(other));
-    node.recv(link, &fake::pong(master).owning(0..16384, 5));
+    node.recv(link, &fake_packets::pong(master).owning(0..16384, 5));
     node.ok(&format!("CLUSTER REPLICATE {master}"));
     node.pass(200);
     let client = node.client();
@@ -377,10 +377,10 @@ fn a_replica_unsubscribes_clients_when_its_master_loses_slots() {
     let reply = node.take(client);
     assert!(reply.ends_with("$3\r\nbar\r\n:2\r\n"), "{reply}");
     // foo is in slot 12182, bar in 5061.
-    node.recv(elsewhere, &fake::pong(other).owning(12000..13000, 6));
+    node.recv(elsewhere, &fake_packets::pong(other).owning(12000..13000, 6));
     assert_eq!(node.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nfoo\r\n:1\r\n");
     // The node's master becomes a replica, and loses its remaining slots.
-    node.recv(link, &fake::pong(master).following(other));
+    node.recv(link, &fake_packets::pong(master).following(other));
     assert_eq!(node.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nbar\r\n:0\r\n");
 }
 
@@ -391,7 +391,7 @@ fn a_pong_describes_this_node_and_gossips_about_others() {
     node.ok("CLUSTER ADDSLOTSRANGE 7 20");
     node.sent_to(one);
     let inbound = node.accept_from("10.0.0.7");
-    node.recv(inbound, &fake::ping(one));
+    node.recv(inbound, &fake_packets::ping(one));
     let sent = node.sent(inbound);
     let [pong] = sent.packets()[..] else { panic!("one answer") };
     let header = pong.header;

@@ -1,10 +1,10 @@
 //! Persistence: writing and loading RDB and append-only files. `transcripts/persistence.txt` has more.
 
-mod damage;
+mod corruption;
 mod expiries;
-mod foreign;
-mod refusals;
+mod other_versions;
 mod rewrites;
+mod write_errors;
 
 use core_types::Millis;
 use node::config::{Config, Fsync};

@@ -6,10 +6,10 @@ use anyhow::Result;
 use core_types::Slot;
 
 use super::console;
-use super::hidden::Count;
 use super::keys::databases;
 use super::links::Links;
 use super::member::{Member, list, show_ranges};
+use super::orphaned_keys::Count;
 use super::view::View;
 
 pub(super) struct Health {

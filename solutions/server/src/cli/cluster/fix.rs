@@ -13,12 +13,12 @@ use node::layers::redirection::{Finding, Repair};
 use super::args::{Entry, Moving};
 use super::check;
 use super::console::{self, Reported};
-use super::hidden;
+use super::interrupt;
 use super::links::Links;
 use super::member::list;
-use super::ready;
+use super::orphaned_keys;
+use super::preflight;
 use super::repair::{self, Plan};
-use super::stop;
 use super::view::View;
 
 /// The options of `fix`.
@@ -37,7 +37,7 @@ pub(super) struct Options {
 }
 
 pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
-    let mut view = ready::load(links, &options.entry.endpoint()?)?;
+    let mut view = preflight::load(links, &options.entry.endpoint()?)?;
     check::info(links, &view);
     let health = check::check(links, &view, false);
     if !health.open.is_empty() {
@@ -45,7 +45,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     }
     let mut slots = health.open.clone();
     if options.several_owners {
-        slots.extend(check::several_owners(links, &view, hidden::count_all)?);
+        slots.extend(check::several_owners(links, &view, orphaned_keys::count_all)?);
     }
     if !health.uncovered.is_empty() {
         require_reachable(&view, options, "slots coverage")?;
@@ -59,9 +59,9 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     }
     if !slots.is_empty() {
         let plans = plan_all(links, &view, &Vec::from_iter(slots.iter().copied()))?;
-        stop::defer(|| {
+        interrupt::defer(|| {
             let result = execute_all(links, &view, &plans, &health.open);
-            if result.is_err() || stop::is_requested() {
+            if result.is_err() || interrupt::is_requested() {
                 report_unfinished(links, &view);
             }
             result
@@ -69,11 +69,12 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     }
     ensure!(health.uncovered.iter().all(|slot| slots.contains(slot)), "These slots stay uncovered.");
     let view = View::load(links, &view.entry)?;
-    view.wait_for_agreement(links, ready::TIMEOUT);
+    view.wait_for_agreement(links, preflight::TIMEOUT);
     let view = View::load(links, &view.entry)?;
     outln!("");
     if check::check(links, &view, true).is_good()
-        && (!options.several_owners || check::several_owners(links, &view, hidden::count_all)?.is_empty())
+        && (!options.several_owners
+            || check::several_owners(links, &view, orphaned_keys::count_all)?.is_empty())
     {
         Ok(())
     } else {
@@ -102,7 +103,7 @@ type Findings = BTreeMap<Slot, Vec<Finding<NodeId>>>;
 fn inspect(links: &mut Links, view: &View, slots: &[Slot]) -> Result<Findings> {
     let mut found = Findings::new();
     for master in view.masters() {
-        for (slot, keys) in slots.iter().zip(hidden::count_all(links, master, slots)?) {
+        for (slot, keys) in slots.iter().zip(orphaned_keys::count_all(links, master, slots)?) {
             let mark =
                 |marks: &[(Slot, NodeId)]| marks.iter().find(|(own, _)| own == slot).map(|(_, node)| *node);
             found.entry(*slot).or_default().push(Finding {
@@ -142,9 +143,9 @@ fn execute_all(links: &mut Links, view: &View, plans: &[(Slot, Plan)], open: &BT
     let (whole, split): (Vec<_>, Vec<_>) =
         offline.into_iter().partition(|(_, plan)| matches!(plan.finish[..], [Repair::Own { .. }]));
     whole.iter().try_for_each(|(slot, plan)| repair::execute(links, view, *slot, &plan.finish))?;
-    ready::wait_until_serving(links, view);
+    preflight::wait_until_serving(links, view);
     split.iter().try_for_each(|(slot, plan)| repair::execute(links, view, *slot, &plan.finish))?;
-    for &(slot, _) in online.into_iter().take_while(|_| !stop::is_requested()) {
+    for &(slot, _) in online.into_iter().take_while(|_| !interrupt::is_requested()) {
         // Plan again: the earlier repairs may have taken long, or turned an empty master into a replica.
         let view = &View::load(links, &view.entry)?;
         let findings = inspect(links, view, &[slot])?.remove(&slot).unwrap_or_default();

@@ -7,7 +7,7 @@ use core_types::{Endpoint, Frame};
 
 use super::super::args::Login;
 use super::super::client::Client;
-use super::super::stream;
+use super::super::socket;
 use super::args::Moving;
 use crate::reason;
 
@@ -71,7 +71,7 @@ impl Links {
 
     fn client(&mut self, at: &Endpoint) -> io::Result<&mut Client> {
         if !self.open.contains_key(at) {
-            let stream = stream::tcp(&at.host, at.port, self.connect_timeout)?;
+            let stream = socket::tcp(&at.host, at.port, self.connect_timeout)?;
             // `MIGRATE` replies only when it has finished.
             let timeout = Duration::from_millis(self.moving.timeout) + Duration::from_secs(5);
             stream.set_read_timeout(Some(timeout))?;

@@ -8,7 +8,7 @@ use super::create::{empty_node, meet, replicate, wait_for_join};
 use super::keys::databases;
 use super::links::Links;
 use super::member::Member;
-use super::ready;
+use super::preflight;
 use super::reshard::master;
 use super::view::View;
 
@@ -21,7 +21,7 @@ pub(super) fn add(
     master_id: Option<&str>,
 ) -> Result<()> {
     console::step(format!("Adding node {new} to cluster {}", view.entry));
-    ready::require(links, view, false, "adding a node")?;
+    preflight::require(links, view, false, "adding a node")?;
     let chosen = match (as_replica, master_id) {
         (false, None) => None,
         (false, Some(_)) => bail!("--cluster-master-id requires --cluster-slave."),
@@ -135,6 +135,6 @@ fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<()
         bail!("Node {at} is not empty! It has no slots, but still holds keys.");
     }
     // A node that still assigns slots to the leaving node would end up with uncovered slots.
-    view.wait_for_agreement(links, ready::TIMEOUT);
+    view.wait_for_agreement(links, preflight::TIMEOUT);
     Ok(())
 }

@@ -34,25 +34,25 @@
 //! [`transfer`]: node::layers::redirection::transfer
 
 mod args;
+mod busy_key;
 mod call;
 mod check;
 mod console;
 mod create;
-mod duplicates;
 mod fix;
-mod hidden;
+pub(super) mod interrupt;
 mod keys;
 mod layout;
 mod links;
 mod member;
 mod membership;
-mod mover;
 pub(super) mod options;
-mod ready;
+mod orphaned_keys;
+mod preflight;
 mod rebalance;
 mod repair;
 mod reshard;
-pub(super) mod stop;
+mod slot_migration;
 mod view;
 
 use std::ffi::OsString;
@@ -110,8 +110,8 @@ fn perform(args: ClusterArgs) -> Result<()> {
             let view = View::load(links, &entry.endpoint()?)?;
             let is_counted = check::info(links, &view);
             let health = check::check(links, &view, false);
-            let contested =
-                several_owners && !check::several_owners(links, &view, hidden::count_or_fail)?.is_empty();
+            let contested = several_owners
+                && !check::several_owners(links, &view, orphaned_keys::count_or_fail)?.is_empty();
             if is_counted && health.is_good() && !contested { Ok(()) } else { bail!(Reported) }
         }
         Task::Info { entry } => {
@@ -122,7 +122,7 @@ fn perform(args: ClusterArgs) -> Result<()> {
         Task::Reshard(options) => reshard::run(links, &options, args.yes),
         Task::Rebalance(options) => rebalance::run(links, &options),
         Task::AddNode { new, entry, replica, master } => {
-            let view = ready::load(links, &entry.0)?;
+            let view = preflight::load(links, &entry.0)?;
             membership::add(links, &new.0, &view, replica, master.as_deref())
         }
         Task::DelNode { entry, id } => {

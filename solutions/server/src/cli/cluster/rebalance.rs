@@ -8,7 +8,7 @@ use node::layers::redirection::{Share, moves, rebalance};
 use super::args::{Entry, Moving};
 use super::console;
 use super::links::Links;
-use super::ready;
+use super::preflight;
 use super::reshard::{execute, master};
 
 /// The options of `rebalance`.
@@ -34,7 +34,7 @@ pub(super) struct Options {
 
 pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     let given = options.weight.iter().map(|text| read_weight(text)).collect::<Result<Vec<_>, _>>()?;
-    let view = &ready::load(links, &options.entry.endpoint()?)?;
+    let view = &preflight::load(links, &options.entry.endpoint()?)?;
     let mut weights = Vec::new();
     for (id, weight) in &given {
         weights.push((master(view, id)?.id, *weight));
@@ -53,7 +53,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<()> {
     if total <= 0.0 {
         bail!("All weights are zero: no master could take the slots.");
     }
-    ready::require(links, view, true, "rebalancing")?;
+    preflight::require(links, view, true, "rebalancing")?;
     // A negative threshold means the same as 0.
     let portions = rebalance(&shares, options.threshold.max(0.0));
     if portions.is_empty() {

@@ -16,8 +16,8 @@ use node::layers::redirection::{Finding, Move, Repair, close, cover};
 
 use super::keys::{self, KeyMove};
 use super::links::Links;
-use super::mover::execute_plan;
-use super::ready;
+use super::preflight;
+use super::slot_migration::execute_plan;
 use super::view::View;
 
 /// Whether this master has flagged the slot as migrating or importing.
@@ -192,7 +192,7 @@ fn execute_step(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId
         }
         Repair::Transfer { from, to } => {
             outln!("Moving slot {slot} from {} to {}", view.address(from), view.address(to));
-            ready::wait_for_epoch(links, view.address(from), view.address(to))?;
+            preflight::wait_for_epoch(links, view.address(from), view.address(to))?;
             execute_plan(links, view, &[Move { slot, from, to }])?;
         }
         Repair::MoveKeys { from, to } => {

@@ -10,11 +10,11 @@ use node::layers::redirection::{Move, Share, reshard};
 use super::args::{Entry, Moving};
 use super::check;
 use super::console;
+use super::interrupt;
 use super::links::Links;
 use super::member::{Member, list};
-use super::mover::execute_plan;
-use super::ready;
-use super::stop;
+use super::preflight;
+use super::slot_migration::execute_plan;
 use super::view::View;
 
 /// The options of `reshard`. Missing ones are prompted for.
@@ -36,8 +36,8 @@ pub(super) struct Options {
 }
 
 pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<()> {
-    let view = &ready::load(links, &options.entry.endpoint()?)?;
-    ready::require(links, view, false, "resharding")?;
+    let view = &preflight::load(links, &options.entry.endpoint()?)?;
+    preflight::require(links, view, false, "resharding")?;
     let count = number_of_slots(options)?;
     let target = target(view, options)?;
     let sources = sources(view, options, target)?;
@@ -71,7 +71,7 @@ fn available<N>(sources: &[Share<N>], count: usize) -> Result<usize> {
 
 /// Executes a plan, prints the totals, and waits until the nodes agree.
 pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<()> {
-    stop::defer(|| {
+    interrupt::defer(|| {
         execute_plan(links, view, plan).map(|moved| {
             let (slots, keys) = (console::count(moved.slots, "slot"), console::count(moved.keys, "key"));
             match plan.len() - moved.slots {
@@ -83,7 +83,7 @@ pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> 
             }
         })
     })?;
-    if !view.wait_for_agreement(links, ready::TIMEOUT) {
+    if !view.wait_for_agreement(links, preflight::TIMEOUT) {
         console::warning("The nodes do not agree yet. Wait a moment, then run `check`.");
     }
     Ok(())

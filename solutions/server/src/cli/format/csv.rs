@@ -1,6 +1,6 @@
 use core_types::{Frame, format_double};
 
-use super::people::quote;
+use super::human_readable::quote;
 use super::separated;
 
 /// Formats a reply as one line of comma-separated values. Nested collections are flattened.

@@ -1,14 +1,14 @@
 //! Replies as text, byte for byte as `redis-cli` 7.0 prints them.
 
 mod csv;
+mod human_readable;
 mod json;
-mod people;
-mod plain;
+mod raw;
 
 use core_types::Frame;
 
-pub(super) use people::{for_people, quote};
-pub(super) use plain::raw;
+pub(super) use human_readable::{for_people, quote};
+pub(super) use raw::raw;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Style {

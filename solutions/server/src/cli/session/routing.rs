@@ -7,7 +7,7 @@ use core_types::{Frame, Slot};
 use node::layers::redirection::{Answer, Next};
 
 use super::{Outcome, Session};
-use crate::cli::smart::{Smart, redirection};
+use crate::cli::cluster_routing::{Smart, redirection};
 
 impl Session {
     /// Runs a command. Inside `MULTI` it stays on the current server, which holds the transaction.

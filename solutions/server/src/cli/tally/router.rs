@@ -11,7 +11,7 @@ use node::layers::redirection::{Answer, Cache, Next, Topology, read_error};
 use super::RETRY_DELAY;
 use crate::cli::client::Client;
 use crate::cli::settings::Settings;
-use crate::cli::stream;
+use crate::cli::socket;
 use crate::clock::pause;
 use crate::reason;
 
@@ -240,8 +240,8 @@ impl Router {
 
     fn connect(&self, address: &Endpoint, db: u64) -> io::Result<Client> {
         let stream = match &self.settings.socket {
-            Some(path) if *path == address.host => stream::unix(path)?,
-            _ => stream::tcp(&address.host, address.port, Some(CONNECT_TIMEOUT))?,
+            Some(path) if *path == address.host => socket::unix(path)?,
+            _ => socket::tcp(&address.host, address.port, Some(CONNECT_TIMEOUT))?,
         };
         stream.set_read_timeout(Some(REPLY_TIMEOUT))?;
         let mut client = Client::new(stream);

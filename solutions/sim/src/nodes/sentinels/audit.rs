@@ -10,8 +10,8 @@ use node::layers::one_replica::LinkState;
 use node::{Node, Watched};
 
 use super::data::DataRecord;
+use super::failover_time::Stopwatch;
 use super::outage::Outage;
-use super::takeover::Stopwatch;
 use super::{EPOCHS_GROW, KEEPS_ID, MAJORITY, NAME, ONE_CLAIM, ONE_LEADER, ONE_VOTE, ONLY_MASTERS, QUORUM};
 use crate::Tally;
 use crate::nodes::{NodeHost, rules};

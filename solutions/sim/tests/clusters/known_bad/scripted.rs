@@ -13,12 +13,12 @@ use sim::{Boot, Fault, FaultPlan, HostId, World};
 use switch::Mistakes;
 
 use super::loses_writes;
+use crate::handshake::{self, MUTUAL, SAME_VIEW};
 use crate::hostile::each_packet;
-use crate::meeting::{self, MUTUAL, SAME_VIEW};
 use crate::operator::SLOTS_SETTLE;
+use crate::parameters::{Kind, Setting};
 use crate::play::{AGREED, Defect, EQUAL, NOTHING_LOST, Run, STAYS, WRITABLE};
 use crate::scenarios::{self, TAKES_OVER, takes_over};
-use crate::setting::{Kind, Setting};
 
 pub(crate) const CASES: &[Case] = &[
     case(ONE_VOTE, &["9.3/votes-twice"], 0..20, |seed| rivals(seed, unchecked, &[])),
@@ -49,9 +49,9 @@ pub(crate) const CASES: &[Case] = &[
     }),
     case(TAKES_OVER, &["elections/refuses-without-update"], 0..5, replica_misses_an_epoch),
     case(MUTUAL, &["identity/meets-only-once"], 0..1, |_| {
-        meeting::meet_is_repeated_after_the_other_nodes_handshake_fails()
+        handshake::meet_is_repeated_after_the_other_nodes_handshake_fails()
     }),
-    case(SAME_VIEW, &["roles/stays-sub-replica"], 0..1, |_| meeting::a_chain_of_replicas_is_flattened()),
+    case(SAME_VIEW, &["roles/stays-sub-replica"], 0..1, |_| handshake::a_chain_of_replicas_is_flattened()),
 ];
 
 #[test]

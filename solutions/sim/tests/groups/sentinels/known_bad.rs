@@ -11,8 +11,8 @@ use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, FaultPlan, HostId, World};
 
 use super::operations::{self, RANKS_LAST, REPLACED_AGAIN, SURVIVES};
+use super::parameters::Setting;
 use super::play::{AGREED, CONF, DISCOVERED, EQUAL, LOSSLESS, REPLACED, Run, STAYS, WRITABLE, play};
-use super::setting::Setting;
 
 pub(crate) const CASES: &[Case] = &[
     case(ONE_VOTE, &["5.1/vote-not-saved"], 70..1000, any_run),

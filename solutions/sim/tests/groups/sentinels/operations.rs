@@ -21,8 +21,8 @@ use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
 
 use super::chaos::{self, BUSY};
+use super::parameters::Setting;
 use super::play::{POLL, Run};
-use super::setting::Setting;
 
 pub(crate) const SURVIVES: Rule =
     "the data survive a master that returns without them, unless an election fails";

@@ -10,7 +10,7 @@ use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, rules};
 use sim::{Boot, Fault, FaultPlan, HostId, Tally, Trace, World};
 
 use super::chaos;
-use super::setting::Setting;
+use super::parameters::Setting;
 
 pub(crate) const CONF: &str = "node.conf";
 pub(crate) const DISCOVERED: Rule = "with nothing broken, all sentinels find each other and all replicas";

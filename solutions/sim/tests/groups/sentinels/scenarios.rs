@@ -6,8 +6,8 @@ use sim::nodes::sentinels::{self, NAME};
 use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
 
+use super::parameters::Setting;
 use super::play::Run;
-use super::setting::Setting;
 
 /// A master restarts empty, so a sentinel starts a failover to save the replicas' data. They are gone before
 /// it is elected. Redis would have kept this master, and replacing it now can only lose its new writes.

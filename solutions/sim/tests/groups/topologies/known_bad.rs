@@ -13,8 +13,8 @@ use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{Ledger, NodeHost, PORT, WaitClient, config, rules};
 use sim::{Boot, Disk, Fault, HostId, Profile, World};
 
+use super::parameters::Setting;
 use super::play::{ALL_EQUAL, LEVEL, Run, play};
-use super::setting::Setting;
 
 pub(crate) const CASES: &[Case] = &[
     case(ONLY_WHAT_IT_HAS, &["2.3/earlier-name-has-no-end"], 25..300, any_run),

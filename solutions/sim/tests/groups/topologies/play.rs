@@ -6,7 +6,7 @@ use sim::nodes::load::Mixture;
 use sim::nodes::{Client, Ledger, NodeHost, PORT, WaitClient, rules};
 use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
 
-use super::setting::Setting;
+use super::parameters::Setting;
 
 pub(crate) const LEVEL: Rule = "after all is repaired, offsets become equal";
 pub(crate) const ALL_EQUAL: Rule = "under one root, all nodes are equal";

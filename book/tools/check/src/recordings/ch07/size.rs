@@ -2,8 +2,8 @@
 //! stored in a file. Only the small clusters are simulated again, to check that file.
 
 use core_types::Millis;
-use sim::nodes::experiments::gossip::record::{Outcome, Run, of, plan};
-use sim::nodes::experiments::gossip::{Detection, Hearsay, Size, Traffic};
+use sim::nodes::measurements::gossip::record::{Outcome, Run, of, plan};
+use sim::nodes::measurements::gossip::{Detection, Hearsay, Size, Traffic};
 use solution_7::Plan;
 
 use chapters::data::{Axis, Cell, Plot, Recording, Shape, Table, Unit};

@@ -1,0 +1,112 @@
+//! Diagnostic commands: `SLOWLOG`, `LATENCY`, `MEMORY` and `LOLWUT`.
+
+use core_types::{Args, Reply};
+
+use crate::layers::wire::parse_integer;
+use crate::node::Node;
+use crate::node::conn::Conn;
+use crate::node::slowlog::Slowlog;
+use crate::node::{latency_histogram, latency_monitor};
+use crate::reply::ReplyExt;
+use crate::table::help;
+
+/// `SLOWLOG GET [count] | LEN | RESET`
+pub(crate) fn slowlog(slowlog: &mut Slowlog, conn: &mut Conn, args: Args<'_>) {
+    match args[1].to_ascii_lowercase().as_slice() {
+        b"get" => slowlog_get(slowlog, conn, args),
+        b"len" => conn.encoder().integer(slowlog.entries.len() as i64),
+        b"reset" => {
+            slowlog.entries.clear();
+            conn.encoder().simple("OK");
+        }
+        _ => help::answer(&mut conn.encoder(), "SLOWLOG"),
+    }
+}
+
+fn slowlog_get(slowlog: &Slowlog, conn: &mut Conn, args: Args<'_>) {
+    const DEFAULT: i64 = 10;
+    let count = match args.len() {
+        2 => Some(DEFAULT),
+        3 => parse_integer(&args[2]).filter(|count| *count >= -1),
+        _ => return super::wrong_arguments(conn, &args[1], "SLOWLOG"),
+    };
+    let Some(count) = count else {
+        return conn.encoder().error("ERR count should be greater than or equal to -1");
+    };
+    let entries = &slowlog.entries;
+    let count = usize::try_from(count).unwrap_or(usize::MAX).min(entries.len());
+    let mut reply = conn.encoder();
+    reply.array(count);
+    for slow in entries.iter().take(count) {
+        reply.array(6);
+        reply.integer(slow.id as i64);
+        reply.integer(slow.at.as_secs() as i64);
+        reply.integer(slow.micros as i64);
+        reply.list(&slow.args);
+        reply.bulk(slow.addr.as_bytes());
+        reply.bulk(&slow.name);
+    }
+}
+
+/// `LATENCY subcommand`
+pub(crate) fn latency(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
+    match args[1].to_ascii_lowercase().as_slice() {
+        b"latest" => latency_monitor::latest(&node.diagnostics.spikes, conn),
+        b"history" => latency_monitor::history(&node.diagnostics.spikes, conn, args),
+        b"reset" => latency_monitor::reset(&mut node.diagnostics.spikes, conn, args),
+        b"histogram" => latency_histogram::histogram(&node.stats, conn, args),
+        b"doctor" => {
+            latency_monitor::doctor(&node.diagnostics.spikes, node.config.latency_monitor_threshold, conn)
+        }
+        b"graph" => latency_monitor::graph(&node.diagnostics.spikes, node.now, conn, args),
+        _ => help::answer(&mut conn.encoder(), "LATENCY"),
+    }
+}
+
+/// `MEMORY USAGE key | STATS | DOCTOR | MALLOC-STATS | PURGE`
+pub(crate) fn memory(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
+    match args[1].to_ascii_lowercase().as_slice() {
+        b"usage" => {
+            if let Some((_, handler)) = keyspace::COMMANDS.iter().find(|(spec, _)| spec.name == "memory") {
+node.run_data(conn, *handler, args, false);
+            }
+        }
+        b"stats" => memory_stats(node, conn),
+        b"doctor" => conn.encoder().verbatim(
+            "txt",
+            b"Nothing is checked here. INFO memory has the figures; compare used_memory with used_memory_rss.\n",
+        ),
+        b"malloc-stats" => {
+            conn.encoder().verbatim("txt", b"The allocator of this server keeps no statistics\n");
+        }
+        b"purge" => conn.encoder().simple("OK"),
+        _ => help::answer(&mut conn.encoder(), "MEMORY"),
+    }
+}
+
+fn memory_stats(node: &mut Node, conn: &mut Conn) {
+    let used = node.gauges.meters.used_memory();
+    let clients: usize =
+        node.conns.iter().map(|conn| conn.out.capacity() + conn.input.pending.capacity()).sum();
+    let keys: usize = (0..node.keyspace.databases()).map(|index| node.keyspace.len(index)).sum();
+    let data = used.saturating_sub(clients as u64);
+    let figures = [
+        ("peak.allocated", node.gauges.peak_memory().max(used)),
+        ("total.allocated", used),
+        ("clients.normal", clients as u64),
+        ("keys.count", keys as u64),
+        ("keys.bytes-per-key", data.checked_div(keys as u64).unwrap_or(0)),
+        ("dataset.bytes", data),
+    ];
+    let mut reply = conn.encoder();
+    reply.map(figures.len());
+    for (name, value) in figures {
+        reply.number_field(name, value as i64);
+    }
+}
+
+/// `LOLWUT`: Redis draws a picture. We only print the Redis version that we are compatible with.
+pub(crate) fn lolwut(conn: &mut Conn, _: Args<'_>) {
+    let text = format!("Redis ver. {}\n", crate::config::REDIS_VERSION);
+    conn.encoder().verbatim("txt", text.as_bytes());
+}
