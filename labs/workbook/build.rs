@@ -5,9 +5,9 @@ use std::fs;
 use std::path::Path;
 
 #[cfg(feature = "packed")]
-#[path = "src/update/tree.rs"]
+#[path = "src/update/file_tree.rs"]
 #[allow(dead_code, reason = "the program unpacks with it")]
-mod tree;
+mod file_tree;
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
@@ -17,7 +17,7 @@ fn main() {
     #[cfg(feature = "packed")]
     if env::var("PROFILE").is_ok_and(|profile| profile == "release") {
         let root = Path::new(&env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default()).join("../..");
-        let files = tree::Tree::of_folder(&root).expect("the workbook can be read");
+        let files = file_tree::Tree::of_folder(&root).expect("the workbook can be read");
         for path in files.0.keys() {
             println!("cargo::rerun-if-changed={}", root.join(path).display());
         }

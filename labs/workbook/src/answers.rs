@@ -12,7 +12,7 @@ use terminal::say;
 use crate::author::generate;
 use crate::exercises;
 use crate::handout::{self, Handout};
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::progress::{self, Progress};
 use crate::region;
 use crate::repo::{self, Lab, Repo};

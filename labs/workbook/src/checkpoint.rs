@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use terminal::say;
 
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::repo::{self, Repo};
 use crate::{answers, backup, exercises, region, source};
 

@@ -7,7 +7,7 @@ use lessons::hints::{self, Topic};
 use terminal::say;
 
 use crate::exercises::{self, Exercise};
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::progress::{self, Progress, history};
 use crate::repo::{Lab, Repo};
 use crate::{design_hints, region, scoring, source};

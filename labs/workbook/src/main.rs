@@ -7,7 +7,6 @@ mod answers;
 mod author;
 mod backup;
 mod checkpoint;
-mod copies;
 mod design_hints;
 mod exercises;
 #[cfg(test)]
@@ -15,7 +14,8 @@ mod fixture;
 mod handout;
 mod help;
 mod hints;
-mod name;
+mod lab_copies;
+mod lab_name;
 mod nodes;
 mod overview;
 mod progress;
@@ -34,8 +34,8 @@ use std::process::ExitCode;
 use answers::Other;
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use name::Name;
-use regions::{code, region};
+use lab_name::Name;
+use regions::{region, scanner};
 use repo::Repo;
 
 /// The workbook's command-line tool. Without a command, it shows your progress and the next exercise.
@@ -172,7 +172,7 @@ enum Task {
     /// Later builds take seconds and work offline.
     Prepare {
         /// The labs, such as 2 5 (default: the labs on the book's main path)
-        #[arg(value_parser = name::lab)]
+        #[arg(value_parser = lab_name::lab)]
         labs: Vec<u32>,
     },
     /// Run a command until standard input closes
@@ -188,9 +188,9 @@ enum Task {
 }
 
 fn main() -> ExitCode {
-    if let Some(copies) = std::env::var_os(copies::COPIES) {
+    if let Some(copies) = std::env::var_os(lab_copies::COPIES) {
         let args: Vec<String> = std::env::args().skip(1).collect();
-        return copies::compile(copies.as_ref(), &args);
+        return lab_copies::compile(copies.as_ref(), &args);
     }
     terminal::init_colors();
     let matches = help::grouped(Cli::command()).try_get_matches();

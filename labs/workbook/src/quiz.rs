@@ -10,7 +10,7 @@ use lessons::questions::{self, Choice, Question, parse_number};
 use lessons::review::{Priority, ROUND};
 
 use crate::exercises;
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::progress::Progress;
 use crate::repo::Repo;
 

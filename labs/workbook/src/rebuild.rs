@@ -1,10 +1,10 @@
-//! Makes cargo rebuild a lab whose [build is stale](formats::build).
+//! Makes cargo rebuild a lab whose [build is stale](formats::stale_build).
 
 use std::path::Path;
 use std::process::Output;
 
 use anyhow::{Context, Result};
-use formats::build::Build;
+use formats::stale_build::Build;
 use serde_json::Value;
 
 use crate::repo::{self, Lab, Repo};

@@ -14,7 +14,7 @@ use tempfile::{NamedTempFile, TempPath};
 use terminal::say;
 
 use crate::exercises::{self, Exercise};
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::progress::Progress;
 use crate::progress::history::{self, Digests};
 use crate::rebuild;

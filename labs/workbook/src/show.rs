@@ -17,8 +17,8 @@ use terminal::say;
 use trace::Trace;
 
 use crate::exercises::{self, Exercise};
-use crate::name::Name;
-use crate::nodes::book;
+use crate::lab_name::Name;
+use crate::nodes::book_server;
 use crate::repo::{self, Repo};
 use crate::scoring;
 
@@ -145,7 +145,7 @@ fn can_be_watched(run: &FailedRun) -> bool {
 fn watch(repo: &Repo, run: &Path, open: bool) -> Result<()> {
     // Let Ctrl-C stop only the book's server, so that this program can clean up.
     ctrlc::set_handler(|| {}).context("cannot listen for Ctrl-C")?;
-    let book_server = book::english_server(repo)?;
+    let book_server = book_server::english_server(repo)?;
     let context = || "cannot serve the run";
     let mut command = Command::new(env::current_exe().with_context(context)?);
     command.arg("tend").arg(book_server).args(["serve", "--port", "0", "--run"]).arg(run);

@@ -13,7 +13,7 @@ use terminal::say;
 
 use self::poll::Poller;
 use crate::hints;
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{self, Output};
 

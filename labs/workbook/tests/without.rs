@@ -7,7 +7,7 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use lessons::exercises::{self, Exercise};
-use lessons::terminal::{self, Experiment};
+use lessons::reproductions::{self, Experiment};
 use regions::{files, region};
 use supervisor::Ports;
 
@@ -123,7 +123,7 @@ fn each_experiment_detects_its_own_broken_promise_and_no_other() {
     let chapters = env::var("CHAPTERS").unwrap_or_else(|_| "1,2,3,4,5,6,7,8,9".into());
     let mut good = true;
     for chapter in chapters.split(',').map(|chapter| chapter.parse().expect("a chapter")) {
-        let all = terminal::load(&root(), chapter).expect("experiments");
+        let all = reproductions::load(&root(), chapter).expect("experiments");
         for experiment in &all {
             thread::scope(|scope| {
                 let others = all.iter().filter(|other| !experiment.spoiled_by.contains(&other.promise));

@@ -53,7 +53,7 @@ pub(crate) fn run(lab: &Lab, catalog: &Catalog, arguments: &Arguments) -> Option
 fn has_tests(src: &Path) -> bool {
     let files = lab_files(src.parent().unwrap_or(src));
     files.iter().filter(|file| file.extension().is_some_and(|extension| extension == "rs")).any(|file| {
-        let code = regions::code::normalised(&fs::read_to_string(file).unwrap_or_default());
+        let code = regions::scanner::normalised(&fs::read_to_string(file).unwrap_or_default());
         code.contains("#[test]") || code.contains("#[tokio::test")
     })
 }

@@ -3,7 +3,7 @@
 //! The storms call a design so often that even a short sleep adds up to minutes or hours. The clock cannot
 //! tell a sleeping design from a busy machine, so the harness looks at the source instead.
 
-use regions::code::{Code, without_comments};
+use regions::scanner::{Code, without_comments};
 
 /// Whether this source file calls `thread::sleep` outside its tests.
 pub(crate) fn is_called(text: &str) -> bool {

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use formats::catalog::Exercise;
-use regions::code::{function, is_todo, normalised};
 use regions::copy::CHOSEN;
 use regions::digest::Sources;
 use regions::lab_files::exercise_file;
 use regions::region::{self, Region};
+use regions::scanner::{function, is_todo, normalised};
 
 use crate::snapshot;
 

@@ -2,7 +2,7 @@
 
 use std::env;
 
-use formats::build::Build;
+use formats::stale_build::Build;
 use regions::files::slashes;
 
 use crate::error::Error;

@@ -173,7 +173,7 @@ pub fn selects(workspace: &Workspace, part: Part, only: &Only, on: &[String]) ->
     };
     match part {
         Part::Traces => has_file(&workspace.traces(), "*.json"),
-        Part::Promises => has_file(&lessons::forks::folder(&workspace.root), "*.json"),
+        Part::Promises => has_file(&lessons::experiment_runs::folder(&workspace.root), "*.json"),
         Part::Sessions => sessions::selects(workspace, only, on),
         // These cover every page.
         _ => has_file(&workspace.src(), "*.md"),

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, thread};
 
 use anyhow::{Context, Result, anyhow};
-use lessons::{forks, promises};
+use lessons::{experiment_runs, promises};
 
 use crate::experiment::{Experiment, RECORDED_SEED, SEEDS};
 
@@ -43,12 +43,12 @@ impl Catalog {
                     Some(exercise) if !exists(exercise) => Err(anyhow!("there is no exercise {exercise}")),
                     _ => Experiment::new(&promise, &scene),
                 };
-                let name = forks::name(chapter, &promise.id);
+                let name = experiment_runs::name(chapter, &promise.id);
                 let source = lab.join("promises.toml");
                 items.push(Item { selected: selected(&name), name, source, experiment });
             }
         }
-        let folder = forks::folder(root);
+        let folder = experiment_runs::folder(root);
         let files = fs::read_dir(&folder).into_iter().flatten().flatten().map(|entry| entry.path());
         let is_orphan = |file: &PathBuf| {
             let name = file.file_name().and_then(|name| name.to_str()?.strip_suffix(".json"));

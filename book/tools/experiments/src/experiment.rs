@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
-use lessons::forks::{Fork, Line, Side};
+use lessons::experiment_runs::{Fork, Line, Side};
 use lessons::promises::Promise;
 use lessons::steps::Branch;
 use serde_json::{Map, Value, json};

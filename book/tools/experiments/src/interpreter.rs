@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use lessons::forks::Line;
+use lessons::experiment_runs::Line;
 use lessons::steps::{Branch, Step};
 use play::stepper::Entry;
 use serde_json::{Map, Value};

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Parser;
 use forks::{Catalog, Experiment, RECORDED_SEED, SEEDS};
-use lessons::forks::{Fork, Line, Side};
+use lessons::experiment_runs::{Fork, Line, Side};
 use lessons::steps::Branch;
 
 /// Plays a promise's experiment with the promise and without it, and prints both runs
@@ -45,7 +45,8 @@ fn run(cli: &Cli, out: &mut impl Write) -> Result<()> {
     let root = here.ancestors().find(|folder| folder.join("book/book.toml").is_file());
     let root = root.context("run this inside the workbook's folder")?;
     let promise = cli.promise.as_deref().unwrap_or_default();
-    let prefix = cli.chapter.map(|chapter| lessons::forks::name(chapter, promise)).unwrap_or_default();
+    let prefix =
+        cli.chapter.map(|chapter| lessons::experiment_runs::name(chapter, promise)).unwrap_or_default();
     let catalog = Catalog::load(root, |name| name.starts_with(&prefix))?;
     if let (Some(chapter), None) = (cli.chapter, catalog.experiments().next()) {
         let ids: Vec<_> =

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use forks::Catalog;
-use lessons::forks::Fork;
+use lessons::experiment_runs::Fork;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -20,8 +20,10 @@ fn load(root: &TempDir, promises: &str) -> Catalog {
 }
 
 fn recorded(root: &Path, name: &str) -> Fork {
-    serde_json::from_slice(&fs::read(lessons::forks::folder(root).join(format!("{name}.json"))).unwrap())
-        .unwrap()
+    serde_json::from_slice(
+        &fs::read(lessons::experiment_runs::folder(root).join(format!("{name}.json"))).unwrap(),
+    )
+    .unwrap()
 }
 
 #[test]

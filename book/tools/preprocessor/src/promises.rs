@@ -76,7 +76,7 @@ impl<'a> Promises<'a> {
             Entry {
                 id: &promise.id,
                 name: capitalized(&self.language.text(&promise.name, NAME)),
-                fork: lessons::forks::name(self.chapter, &promise.id),
+                fork: lessons::experiment_runs::name(self.chapter, &promise.id),
                 exercise,
                 link: known.find(|known| Some(&*known.id) == exercise).map(|known| &*known.chapter),
                 habit: promise.mistakes.is_empty(),

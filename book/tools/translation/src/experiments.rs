@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use chapters::contents::Contents;
 use chapters::language::{Language, fill};
 use chapters::workspace::Workspace;
-use lessons::forks::{self, Fork};
+use lessons::experiment_runs::{self, Fork};
 
 use crate::markdown::has_words;
 use crate::template;
@@ -38,8 +38,8 @@ pub(crate) fn translated(
         // These messages sort after the chapter's text and before its questions.
         translator.at(Path::new(&page.path), usize::MAX - 1);
         for promise in lessons::promises::load(&workspace.root, chapter)? {
-            let name = forks::name(chapter, &promise.id);
-            let file = forks::folder(&workspace.root).join(format!("{name}.json"));
+            let name = experiment_runs::name(chapter, &promise.id);
+            let file = experiment_runs::folder(&workspace.root).join(format!("{name}.json"));
             // `cargo book check` reports a missing recording.
             let (Some(experiment), Ok(text)) = (promise.experiment, std::fs::read_to_string(&file)) else {
                 continue;

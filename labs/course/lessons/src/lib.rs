@@ -4,7 +4,7 @@
 //! through this crate. It does not depend on the node, so that the book's first page builds quickly.
 
 pub mod exercises;
-pub mod forks;
+pub mod experiment_runs;
 pub mod hints;
 pub mod labs;
 pub mod mistakes;
@@ -12,10 +12,10 @@ pub mod patches;
 pub mod programs;
 pub mod promises;
 pub mod questions;
+pub mod reproductions;
 pub mod review;
 pub mod section;
 pub mod steps;
-pub mod terminal;
 
 use std::fmt;
 use std::path::{Path, PathBuf};

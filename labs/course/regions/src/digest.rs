@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::code::{is_todo, normalised};
 use crate::lab_files::lab_files;
 use crate::region;
+use crate::scanner::{is_todo, normalised};
 
 /// The code of a lab. Rust is kept without its comments and layout.
 #[derive(Default)]

@@ -3,13 +3,13 @@
 //! This is the only parser of exercise markers. The crate has no dependencies, because every lab's test
 //! builds it.
 
-pub mod code;
 pub mod copy;
 pub mod digest;
 pub mod files;
 pub mod lab_files;
 pub mod modules;
 pub mod region;
+pub mod scanner;
 pub mod seals;
 
 use std::path::PathBuf;

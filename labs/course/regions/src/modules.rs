@@ -8,7 +8,7 @@ use std::fs;
 use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
 
-use crate::{code, files};
+use crate::{files, scanner};
 
 /// A crate's files, as paths without `..`.
 #[derive(Default)]
@@ -65,7 +65,7 @@ impl Modules {
         if !may_name_files(&text) {
             return;
         }
-        let (ranges, words): (Vec<_>, Vec<_>) = code::words(&text).into_iter().unzip();
+        let (ranges, words): (Vec<_>, Vec<_>) = scanner::words(&text).into_iter().unzip();
         let folder = file.parent().unwrap_or(package);
         let top = Scope { by_name: folder.join(subfolder.unwrap_or_default()), by_path: folder.into() };
         // The scope inside each open brace, and the `path` attributes of the next item.

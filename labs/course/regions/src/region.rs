@@ -17,7 +17,7 @@
 use std::fmt::{self, Write};
 use std::path::Path;
 
-use crate::code::Code;
+use crate::scanner::Code;
 use crate::{Error, Result};
 
 /// One region of a file. Lines count from 0.

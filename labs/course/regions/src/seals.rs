@@ -1,10 +1,10 @@
 //! Sealed bodies in a handout, which a macro decodes at compile time.
 
 // This file is shared with the crate `seal`, because a proc-macro crate cannot export functions.
-#[path = "../../../workbook/seal/src/code.rs"]
-mod code;
+#[path = "../../../workbook/seal/src/encoding.rs"]
+mod encoding;
 
-pub use code::SealError;
+pub use encoding::SealError;
 
 use crate::{Error, Result};
 
@@ -14,7 +14,7 @@ const OPENS_ITEMS: &str = "seal::items!(";
 
 /// Seals a body and indents it.
 pub fn sealed(body: &str, indent: &str) -> String {
-    let lines: String = code::encode(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
+    let lines: String = encoding::encode(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
     let (opens, closes) = if indent.is_empty() { (OPENS_ITEMS, ");") } else { (OPENS, ")") };
     format!("{indent}{opens}\n{indent}    \"\n{lines}{indent}    \"\n{indent}{closes}\n")
 }
@@ -25,13 +25,13 @@ pub fn unsealed(body: &str) -> Result<String> {
     let digits = body_of(OPENS, ")").or_else(|| body_of(OPENS_ITEMS, ");"));
     match digits {
         None => Ok(body.to_string()),
-        Some(digits) => code::decode(digits.trim().trim_matches('"')).map_err(Error::Seal),
+        Some(digits) => encoding::decode(digits.trim().trim_matches('"')).map_err(Error::Seal),
     }
 }
 
 /// The checksum of a trimmed text, in hexadecimal. Used for handout keys and long fingerprints.
 pub fn checksum(key: &str) -> String {
-    format!("{:016x}", code::checksum(key.trim().as_bytes()))
+    format!("{:016x}", encoding::checksum(key.trim().as_bytes()))
 }
 
 #[cfg(test)]

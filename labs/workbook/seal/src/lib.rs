@@ -6,7 +6,7 @@
 //! compile time. This is obfuscation, not encryption: anyone who wants to can decode it.
 
 #[expect(unreachable_pub, reason = "`regions` shares this file, and exports its error")]
-mod code;
+mod encoding;
 
 use std::error::Error;
 
@@ -34,6 +34,6 @@ fn compile_error(error: &str, end: &str) -> TokenStream {
 fn decoded(input: TokenStream) -> Result<TokenStream, Box<dyn Error>> {
     let text = input.to_string();
     let digits = text.trim().strip_prefix('"').and_then(|text| text.strip_suffix('"'));
-    let body = code::decode(digits.ok_or("seal::open! takes one string")?)?;
+    let body = encoding::decode(digits.ok_or("seal::open! takes one string")?)?;
     body.parse().map_err(|error| format!("the sealed body is not valid Rust: {error}").into())
 }

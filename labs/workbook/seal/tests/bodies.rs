@@ -1,7 +1,7 @@
 //! A sealed body supports all that a plain one does: `return`, `?`, helpers, captured names, `self`, or no
 //! code.
 //!
-//! Each seal below encodes the body in the comment above it. See `code.rs` for the encoding.
+//! Each seal below encodes the body in the comment above it. See `encoding.rs` for the encoding.
 
 #![expect(
     clippy::semicolon_if_nothing_returned,

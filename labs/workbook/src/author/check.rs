@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use formats::report::State;
 
-use crate::author::{book, generate, pasted_runs, questions, topics};
+use crate::author::{book, generate, hint_topics, questions, quoted_runs};
 use crate::exercises::{self, Exercise};
 use crate::handout::Handout;
 use crate::repo::{self, Lab, Repo};
@@ -24,7 +24,7 @@ pub(crate) fn check(repo: &Repo, scored: &[Lab]) -> Result<bool> {
         generated(repo, lab, &mut problems)?;
         declared(&exercises::load(repo, lab)?, lab, with_code, &mut problems);
         patches_fit(repo, lab, &mut problems)?;
-        topics::check(repo, lab, &mut problems)?;
+        hint_topics::check(repo, lab, &mut problems)?;
         if let Some(task) = exercises::task(repo, lab)? {
             declared_task(&task, lab, &mut problems);
         }
@@ -37,7 +37,7 @@ pub(crate) fn check(repo: &Repo, scored: &[Lab]) -> Result<bool> {
         for lab in scored {
             let before = problems.len();
             untouched_is_red(repo, lab, &mut problems)?;
-            pasted_runs::check(repo, lab, &mut problems)?;
+            quoted_runs::check(repo, lab, &mut problems)?;
             solution_is_green(repo, lab, &mut problems)?;
             let result = if problems.len() == before { "good" } else { "BAD" };
             println!("  lab {} {}: {result}", lab.id, lab.title);

@@ -6,8 +6,8 @@
 use anyhow::Result;
 use regions::copy::{Choice, Source};
 
-use crate::author::choices::Runner;
 use crate::author::generate;
+use crate::author::suite_runner::Runner;
 use crate::exercises::Exercise;
 
 /// For each region of an extra, a choice that leaves it unwritten.

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use lessons::programs::Program;
 use regions::lab_files::rust_sources;
 
-use crate::author::{catalog, route, shim};
+use crate::author::{catalog, shim, starter_comments};
 use crate::exercises::{self, Exercise};
 use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
@@ -83,8 +83,12 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
             seen.push((id.clone(), path.clone()));
         }
         let text = starter(lab, &path, &text, exercises)?;
-        let text = route::with_notes(repo, lab, &path, &text, exercises)?;
-        let text = if file == Path::new("lib.rs") { route::with_route(&text, lab, exercises) } else { text };
+        let text = starter_comments::with_notes(repo, lab, &path, &text, exercises)?;
+        let text = if file == Path::new("lib.rs") {
+            starter_comments::with_route(&text, lab, exercises)
+        } else {
+            text
+        };
         files.insert(lab.lab.join("src").join(&file), text);
     }
     for exercise in exercises {
@@ -99,7 +103,7 @@ fn starters(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Files> {
     Ok(files)
 }
 
-/// Turns one source file of a solution into its starter, without the comments that [`route`] adds.
+/// Turns one source file of a solution into its starter, without the comments that [`starter_comments`] adds.
 fn starter(lab: &Lab, path: &Path, solution: &str, exercises: &[Exercise]) -> Result<String> {
     let text = without_tests(solution);
     let regions = region::parse(path, &text)?;

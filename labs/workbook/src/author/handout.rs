@@ -24,8 +24,8 @@ use crate::handout::{self, Handout};
 use crate::nodes::without;
 use crate::region;
 use crate::repo::{self, Lab, Repo};
+use crate::update::file_tree::is_empty_folder;
 use crate::update::git;
-use crate::update::tree::is_empty_folder;
 
 /// What a handout omits: the CI scripts, which build every known mistake, and the answers to earlier
 /// releases.

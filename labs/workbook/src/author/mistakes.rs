@@ -1,7 +1,7 @@
 //! `cargo workbook author mistakes`: proof that each known wrong answer is caught and named.
 //!
 //! For each lab, a crate is generated under `target/mistakes`. It is the solution, but each region has
-//! [choices](crate::author::choices). The crate is built once. A first run without a mistake must pass. Then
+//! [suite_runner](crate::author::suite_runner). The crate is built once. A first run without a mistake must pass. Then
 //! each mistake gets a run: only that mistake's exercise must fail, with the recorded fingerprint.
 //!
 //! The first run also records which exercises use which regions. A mistake cannot change an exercise that
@@ -15,11 +15,11 @@ use formats::report::{Report, Score, State};
 use regions::copy::{Choice, Source};
 
 use crate::author::catalog::Failure;
-use crate::author::choices::{self, Runner};
 use crate::author::questions::wrong_choices;
+use crate::author::suite_runner::{self, Runner};
 use crate::author::{catalog, core_only, patches};
-use crate::copies::Purpose;
 use crate::exercises;
+use crate::lab_copies::Purpose;
 use crate::repo::{self, Lab, Repo};
 
 /// The timeout for a mistake that loops forever (none does at present). It is high so that slow node
@@ -156,8 +156,8 @@ pub(super) fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
 fn build(repo: &Repo, lab: &Lab, sources: &[Source], unwritten: &[Choice]) -> Result<Runner> {
     let mut all = lessons::mistakes::choices(&repo.path(&lab.solution), sources)?;
     all.extend_from_slice(unwritten);
-    let built = choices::build(repo, lab, Purpose::Mistakes, sources, &all, None, TIMEOUT_MS)?;
-    built.map_err(|errors| choices::compile_failure("mistakes", &errors))
+    let built = suite_runner::build(repo, lab, Purpose::Mistakes, sources, &all, None, TIMEOUT_MS)?;
+    built.map_err(|errors| suite_runner::compile_failure("mistakes", &errors))
 }
 
 #[cfg(test)]

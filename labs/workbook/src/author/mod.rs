@@ -3,21 +3,21 @@
 pub(crate) mod book;
 pub(crate) mod catalog;
 mod check;
-mod choices;
 mod class;
 mod core_only;
 pub(crate) mod generate;
 pub(crate) mod handout;
+mod hint_topics;
 mod leaks;
 mod mistakes;
 mod mutants;
-mod pasted_runs;
 mod patches;
 mod questions;
+mod quoted_runs;
 mod releases;
-mod route;
 mod shim;
-mod topics;
+mod starter_comments;
+mod suite_runner;
 
 use std::path::PathBuf;
 
@@ -25,7 +25,7 @@ use anyhow::{Result, bail};
 use clap::Subcommand;
 
 use crate::handout::Handout;
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::repo::{Lab, Repo};
 
 /// The `author` subcommands.

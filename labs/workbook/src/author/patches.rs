@@ -17,8 +17,8 @@ use lessons::programs::{self, COMMANDS, Program};
 use serde_json::Value;
 
 use crate::author::{catalog, mistakes};
-use crate::copies::Purpose;
-use crate::nodes::building;
+use crate::lab_copies::Purpose;
+use crate::nodes::build_progress;
 use crate::repo::{self, Lab, Repo};
 use crate::{scoring, source};
 
@@ -93,7 +93,7 @@ impl Build {
         }
         options.sort();
         options.dedup();
-        let suite = building::executable(&messages, "score")?;
+        let suite = build_progress::executable(&messages, "score")?;
         Ok(Build { suite, options, folder: purpose.folder(repo, lab) })
     }
 

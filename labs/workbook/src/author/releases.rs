@@ -15,9 +15,9 @@ use formats::report::{Score, State};
 use serde::Deserialize;
 
 use crate::repo::{self, Repo};
+use crate::update::file_tree::{File, Tree};
 use crate::update::releases::{Base, FOLDER, Release, Releases, is_learners};
-use crate::update::tree::{File, Tree};
-use crate::update::{answers, carried, git, plan};
+use crate::update::{answers, embedded_release, git, plan};
 use crate::{region, scoring};
 
 /// The answers to earlier releases, relative to the repository root. Handouts omit them.
@@ -94,7 +94,7 @@ struct Learner {
 /// the last release's reference answers in its labs. Returns true if all exercises pass, except those
 /// declared as changed or wrong. A `sample` has only the oldest and the newest release.
 pub(super) fn check(repo: &Repo, folder: &Path, sample: bool) -> Result<bool> {
-    let release = carried::around(repo)?;
+    let release = embedded_release::around(repo)?;
     release.write_changes(folder)?;
     let copy = Repo::open(&std::path::absolute(folder)?)?;
     let releases = Releases::of(&release)?;

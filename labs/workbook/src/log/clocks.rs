@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::rules::Kind;
+use super::messages::Kind;
 use super::timeline::Step;
 
 /// News takes up to two seconds to spread among sentinels, so a smaller difference is no evidence.

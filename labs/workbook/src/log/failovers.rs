@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::messages::Kind;
 use super::names::Names;
-use super::rules::Kind;
 use super::timeline::Step;
 
 /// A sentinel learns of the promotion that it has ordered within this many milliseconds.

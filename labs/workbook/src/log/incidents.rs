@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::rules::Kind;
+use super::messages::Kind;
 use super::timeline::{Step, Timeline};
 
 /// A failure after this many milliseconds of silence is a new incident.

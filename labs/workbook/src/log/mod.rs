@@ -13,9 +13,11 @@
 //! The account claims only what the lines show. Where a log or a step is missing, it says so.
 
 mod clocks;
+mod envelope;
 mod failovers;
 mod incidents;
 mod line;
+mod messages;
 mod names;
 mod nodes;
 mod outcome;
@@ -23,14 +25,12 @@ mod pattern;
 mod reader;
 mod report;
 mod rows;
-mod rules;
 mod symptoms;
 mod syncs;
 #[cfg(test)]
 mod tests;
 mod timeline;
 mod timestamp;
-mod wrapper;
 
 pub use reader::Reader;
 pub use report::Layout;

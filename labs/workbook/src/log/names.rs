@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::messages::Kind;
 use super::nodes::Node;
-use super::rules::Kind;
 use super::timeline::Step;
 
 /// A request and its reply are logged within this many milliseconds of each other.

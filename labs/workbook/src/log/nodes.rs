@@ -6,11 +6,11 @@
 
 use std::collections::BTreeMap;
 
+use super::envelope::file_stem;
 use super::line::Role;
+use super::messages::Kind;
 use super::reader::Process;
-use super::rules::Kind;
 use super::timeline::Step;
-use super::wrapper::file_stem;
 
 /// A server, across its restarts.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::failovers::{By, Failover};
-use super::rules::Kind;
+use super::messages::Kind;
 use super::symptoms;
 use super::syncs::Sync;
 use super::timeline::{Step, Timeline};

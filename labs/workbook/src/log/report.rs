@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use colored::Colorize;
 
+use super::messages::Kind;
 use super::rows::{self, Row};
-use super::rules::Kind;
 use super::timeline::{Step, Timeline};
 use super::timestamp::{date, duration};
 use super::{incidents, outcome};

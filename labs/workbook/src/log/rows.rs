@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use super::rules::Kind;
+use super::messages::Kind;
 use super::timeline::{Step, Timeline};
 use super::timestamp::duration;
 

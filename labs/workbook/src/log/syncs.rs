@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::messages::Kind;
 use super::names::Names;
-use super::rules::Kind;
 use super::timeline::Step;
 use super::timestamp::duration;
 

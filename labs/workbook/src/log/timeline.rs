@@ -6,10 +6,10 @@ use super::YOU;
 use super::clocks::{self, Skew};
 use super::failovers::{self, Failover};
 use super::line::Role;
+use super::messages::{self, Kind};
 use super::names::Names;
 use super::nodes::{self, Node};
 use super::reader::{Counts, Entry, Reader};
-use super::rules::{self, Kind};
 use super::syncs::{self, Sync};
 use super::timestamp::{self, Timestamp};
 
@@ -146,7 +146,7 @@ fn in_order(entries: Vec<Entry>, file_of: impl Fn(&Entry) -> usize) -> Vec<Step>
     }
     let mut keyed = Vec::from_iter((0_i64..).zip(entries).zip(times).map(|((index, entry), time)| {
         let file = file_of(&entry);
-        let captures = rules::recognise(entry.message()).map(|(_, captures)| captures).unwrap_or_default();
+        let captures = messages::recognise(entry.message()).map(|(_, captures)| captures).unwrap_or_default();
         let values = captures.into_iter().map(str::to_owned).collect();
         let order = if direction[&file] < 0 { -index } else { index };
         let step = Step {

@@ -4,13 +4,13 @@
 mod membership;
 mod replication;
 
+use super::availability::{Refusal, Writes};
 use super::discovery::Subject;
-use super::observation::{Observation, Unavailable, clause};
-use super::picture::Picture;
-use super::section::Section;
+use super::node_status::{Observation, Unavailable, clause};
+use super::section_servers::Section;
 use super::shape::Node;
-use super::verdict::{Refusal, Writes};
-use super::{cluster, process, programs, sentinels, talk};
+use super::status_table::Picture;
+use super::{client, cluster, process, programs, sentinels};
 use crate::repo::Repo;
 
 /// The problems, each with the command that repairs it. Empty if all is well.
@@ -111,7 +111,7 @@ fn monitor(client: &str, nodes: &[Observation]) -> Option<String> {
     let monitors_nothing = |one: &&Observation| {
         one.node.watches.is_some()
             && matches!(one.answer, Err(Unavailable::Error(_)))
-            && talk::ask(one.node.port, "INFO sentinel")
+            && client::ask(one.node.port, "INFO sentinel")
                 .is_ok_and(|info| sentinels::first_master(&info).is_none())
     };
     let Node { name, port, .. } = &nodes.iter().find(monitors_nothing)?.node;

@@ -16,12 +16,12 @@ use terminal::say;
 
 use super::process::{Candidate, Signal};
 use super::programs::Programs;
-use super::section::Section;
+use super::section_servers::Section;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
-    command, discovery, end_of_input, faults, journal, locks, log, log_path, members, nodes_folder,
-    partition, ports, process, report, sentinels, storage, talk, wait_until, wait_until_ready,
+    action_log, client, cluster_members, command, discovery, end_of_input, faults, locks, log, log_path,
+    nodes_folder, partition, ports, process, sentinels, status, storage, wait_until, wait_until_ready,
 };
 use crate::repo::{self, Repo};
 
@@ -31,7 +31,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
     let logs = log::Follower::new();
     let watch_or_suggest = |then: &WatchOption| {
         if then.watch {
-            return report::watch(repo, logs);
+            return status::watch(repo, logs);
         }
         say!("  To see the effect: cargo workbook cluster status --watch\n");
         Ok(())
@@ -60,7 +60,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
             #[cfg(unix)]
             let stopped = stopped + if *after_input { 0 } else { super::scratch::servers::stop(repo)? };
             if stopped == 0 {
-                say!("  {}", report::NOTHING_RUNS);
+                say!("  {}", status::NOTHING_RUNS);
             }
             if let Some(plan) = plan {
                 say!("  To start again: {}", plan.command());
@@ -70,7 +70,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<()> {
         Task::Log(options) => log::run(options),
         Task::Status { then: then @ WatchOption { watch: true } } => watch_or_suggest(then),
         Task::Status { .. } => {
-            report::status(repo);
+            status::status(repo);
             Ok(())
         }
         Task::Kill { names, then } => faults::kill(repo, names).and_then(|()| watch_or_suggest(then)),
@@ -103,7 +103,7 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
     // A scratch server can stand in for a crashed node, but is no part of a new plan.
     let missing = nodes.iter().filter(|node| is_new || discovery::process_of(repo, node).is_none());
     start_nodes(repo, &plan, &Vec::from_iter(missing), is_new)?;
-    report::show_plan(repo, &plan);
+    status::show_plan(repo, &plan);
     if is_new { suggest(repo, &plan) } else { Ok(()) }
 }
 
@@ -133,7 +133,7 @@ pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
     for node in nodes {
         let _ = fs::remove_file(log_path(repo, node));
     }
-    journal::begin(repo, nodes);
+    action_log::begin(repo, nodes);
 }
 
 /// Starts these nodes of the plan. Those of a new plan start without data.
@@ -149,7 +149,7 @@ fn start_nodes(repo: &Repo, plan: &Plan, missing: &[&Node], is_new: bool) -> Res
     if is_new {
         storage::start_afresh(repo, missing);
     } else {
-        journal::record(repo, "up", missing.iter().map(|node| &node.name));
+        action_log::record(repo, "up", missing.iter().map(|node| &node.name));
     }
     plan.save(repo)?;
     for node in missing {
@@ -169,7 +169,7 @@ fn start_nodes(repo: &Repo, plan: &Plan, missing: &[&Node], is_new: bool) -> Res
 /// Waits until nodes that have just been started know each other.
 pub(super) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     if nodes[0].in_cluster {
-        members::make_cluster(repo, programs, nodes)?;
+        cluster_members::make_cluster(repo, programs, nodes)?;
     }
     let (watchers, data) = watchers_and_data(nodes);
     // Sentinels only know the master's direct replicas.
@@ -209,7 +209,7 @@ pub(super) fn down(repo: &Repo) -> usize {
 
 /// Like [`down`], but passes the line about each stopped node to `report`. Errors are still printed.
 pub(super) fn stop_all(repo: &Repo, report: impl Fn(&str)) -> usize {
-    journal::record(repo, "down", [""; 0]);
+    action_log::record(repo, "down", [""; 0]);
     let mut stopped = 0;
     let mut stop_and_report = |node: &Node, pid, is_listening| {
         let result = stop(repo, node, pid, is_listening);
@@ -256,13 +256,14 @@ pub(super) fn orphans(repo: &Repo) -> Vec<(Node, Candidate)> {
 
 /// Whether this process is the one that answers on the node's port.
 fn is_listening(node: &Node, pid: u32) -> bool {
-    talk::ask(node.port, "INFO").is_ok_and(|info| talk::field(&info, "process_id") == Some(&pid.to_string()))
+    client::ask(node.port, "INFO")
+        .is_ok_and(|info| client::field(&info, "process_id") == Some(&pid.to_string()))
 }
 
 /// Stops a node with `SHUTDOWN` if it is listening, and kills it if that does not work.
 fn stop(repo: &Repo, node: &Node, pid: u32, is_listening: bool) -> Result<()> {
     if is_listening {
-        let _ = talk::ask(node.port, "SHUTDOWN NOSAVE NOW");
+        let _ = client::ask(node.port, "SHUTDOWN NOSAVE NOW");
     }
     if !wait_for_exit(repo, node, pid, if is_listening { 40 } else { 0 }) {
         process::signal(pid, Signal::Kill)?;

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 
-use super::picture::Picture;
-use super::section::Section;
+use super::section_servers::Section;
 use super::shape::{BUS_PORT_OFFSET, Node, Plan};
-use super::{cluster, overview, ports, sentinels, talk};
+use super::status_table::Picture;
+use super::{client, cluster, combined_status, ports, sentinels};
 use crate::repo::{self, Repo};
 
 /// What `cluster status` shows, and `cluster kill` chooses from.
@@ -60,8 +60,8 @@ impl Server {
         ensure!(self.program != "ha-proxy", "is a proxy");
         let port = self.ports[0];
         // A server that is frozen or requires a password has no `INFO`, but still gets a row.
-        let info = talk::ask(port, "INFO").unwrap_or_default();
-        ensure!(talk::field(&info, "sentinel_masters") != Some("0"), "monitors no master");
+        let info = client::ask(port, "INFO").unwrap_or_default();
+        ensure!(client::field(&info, "sentinel_masters") != Some("0"), "monitors no master");
         Ok(Node {
             watches: sentinels::first_master(&info).map(|(_, port)| port),
             in_cluster: self.ports.iter().any(|other| other - port == BUS_PORT_OFFSET),
@@ -135,7 +135,7 @@ pub(super) fn picture(repo: &Repo, servers: &[Server]) -> Picture {
     let in_cluster = nodes.iter().any(|node| node.in_cluster);
     nodes.extend(exited(repo, servers).into_iter().map(|port| Node { in_cluster, ..node_on(port, "") }));
     nodes.sort_by_key(|node| node.port);
-    let mut picture = overview::probe(&nodes, |node| pid(node.port));
+    let mut picture = combined_status::probe(&nodes, |node| pid(node.port));
     picture.notes.extend(notes);
     picture
 }

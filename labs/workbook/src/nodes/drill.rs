@@ -1,7 +1,7 @@
 //! `cargo workbook drill`: runs the learner's code in real nodes under write load, injects faults, and checks
 //! the recovery.
 //!
-//! A drill has one or two [stages](script), each with its own nodes and a list of incidents. After each
+//! A drill has one or two [stages](stages), each with its own nodes and a list of incidents. After each
 //! incident the [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes
 //! succeed, and every replica has them. At the end the client reads its writes back, and the [record] decides
 //! whether the promises allow what is lost.
@@ -9,17 +9,17 @@
 //! No verdict depends on the nodes' speed, except that each wait has a generous timeout.
 //!
 //! Lab 12's answers are whole programs, so they have [their own drill](from_scratch). The reader's own client
-//! library has [another](application).
+//! library has [another](client_library).
 
-mod application;
 mod client;
+mod client_library;
 mod driver;
 mod from_scratch;
 mod health;
 mod narration;
 mod record;
 mod report;
-mod script;
+mod stages;
 mod testbed;
 
 use std::env;
@@ -38,10 +38,10 @@ use super::programs::Programs;
 use super::shape::{FIRST_PORT, Node, Plan, first_port};
 use super::{cluster, locks, nodes_folder, ports, process};
 use crate::repo::Repo;
-use crate::{exercises, name, scoring};
+use crate::{exercises, lab_name, scoring};
 use narration::Narration;
 use record::Record;
-use script::Stage;
+use stages::Stage;
 
 /// Set by Ctrl-C and by termination signals.
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
@@ -75,7 +75,7 @@ pub(crate) struct Options {
     #[arg(long, hide = true)]
     server: Option<PathBuf>,
     #[command(flatten)]
-    client: application::Options,
+    client: client_library::Options,
 }
 
 /// Whose code is drilled.
@@ -105,25 +105,25 @@ fn scope(text: &str) -> Result<Scope> {
     if let Some(program) = Program::of(text) {
         return Ok(Scope::Program(program));
     }
-    name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all or client")
+    lab_name::lab(text).map(Scope::Lab).context("name a lab, such as 5 or lab-5, or type all or client")
 }
 
 /// Runs a drill, and prints its report. Returns true only if the nodes recovered and kept their promises.
 pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
     let _lock = locks::drill(repo)?;
     let scope = match options.subject {
-        Subject::Client => return application::run(repo, options),
+        Subject::Client => return client_library::run(repo, options),
         Subject::Answers(scope) => scope,
     };
     ensure!(
-        options.client == application::Options::default(),
+        options.client == client_library::Options::default(),
         "name only one lab. A command, --shape and --fault are only for `drill client`"
     );
     let mut stages = match scope {
         Scope::Lab(programs::LAB) => return from_scratch::run(repo, &programs::ALL, options),
         Scope::Program(program) => return from_scratch::run(repo, &[program], options),
-        Scope::Lab(lab) => vec![script::of_lab(lab)?],
-        Scope::All => script::capstone(&mine::begun(repo)?),
+        Scope::Lab(lab) => vec![stages::of_lab(lab)?],
+        Scope::All => stages::capstone(&mine::begun(repo)?),
     };
     ensure!(!options.reference && options.server.is_none(), "--reference and --server are only for lab 12");
     let mut authors = Vec::new();

@@ -4,13 +4,14 @@ use anyhow::{Context, Result, bail, ensure};
 use terminal::say;
 
 use super::discovery::{self, Server, Subject};
-use super::observation::{self, Observation, Unavailable};
-use super::picture::Picture;
+use super::node_status::{self, Observation, Unavailable};
 use super::process::{self, Signal};
-use super::section::Section;
+use super::section_servers::Section;
 use super::shape::{Node, Plan};
+use super::status_table::Picture;
 use super::{
-    READY_TRIES, advice, cluster, journal, log, overview, partition, ports, report, talk, wait_until,
+    READY_TRIES, action_log, advice, client, cluster, combined_status, log, partition, ports, status,
+    wait_until,
 };
 use crate::repo::Repo;
 
@@ -37,7 +38,7 @@ pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
             victims.push(victim);
         }
     }
-    journal::record(repo, "kill", victims.iter().map(|victim| &victim.name));
+    action_log::record(repo, "kill", victims.iter().map(|victim| &victim.name));
     for victim in &victims {
         match &victim.node {
             Some(node) => kill_node(repo, node, victim.pid)?,
@@ -46,7 +47,7 @@ pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
     }
     let picture = match &subject {
         Subject::Plan(plan) if plan.shape.is_durable() => return Ok(()),
-        Subject::Plan(plan) => overview::state(repo, plan),
+        Subject::Plan(plan) => combined_status::state(repo, plan),
         _ => discovery::picture(repo, &discovery::servers(repo)),
     };
     let ports = Vec::from_iter(victims.iter().filter_map(|victim| victim.port));
@@ -80,7 +81,7 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
                 format!("no server \"{name}\" is running. To see the servers: cargo workbook cluster status")
             })
         }
-        Subject::Nothing => bail!("cannot kill {name}.\n  {}", report::without_servers(repo).join("\n  ")),
+        Subject::Nothing => bail!("cannot kill {name}.\n  {}", status::without_servers(repo).join("\n  ")),
     }
 }
 
@@ -89,7 +90,11 @@ fn kill_node(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
     say!("  {} (process {pid}) has crashed. To restart it: {}", node.name, advice::UP);
     // A process that has just exited may hold its sockets a moment longer.
     if !wait_until(ports::RELEASE_POLLS, || !ports::accepts(node.port)) {
-        say!("  Meanwhile, {}. {}", overview::other_listener(node), overview::STRAY_CONNECTIONS);
+        say!(
+            "  Meanwhile, {}. {}",
+            combined_status::other_listener(node),
+            combined_status::STRAY_CONNECTIONS
+        );
     }
     Ok(())
 }
@@ -109,7 +114,7 @@ fn resolve_role(repo: &Repo, plan: &Plan, name: &str) -> Result<String> {
     if !ROLES.contains(&name) {
         return Ok(name.to_owned());
     }
-    let nodes = overview::state(repo, plan).observations;
+    let nodes = combined_status::state(repo, plan).observations;
     let holder = first_with_role(&nodes, name);
     let Some(named) = nodes.iter().find(|one| one.node.name == name) else { return holder };
     if let Some(role) = role(named).filter(|role| *role != name) {
@@ -161,10 +166,10 @@ pub(super) fn heal(repo: &Repo) -> Result<()> {
 fn apply(repo: &Repo, plan: &Plan) -> Result<()> {
     let nodes = reachable_nodes(repo, plan)?;
     match &plan.partition[..] {
-        [] => journal::record(repo, "heal", [""; 0]),
+        [] => action_log::record(repo, "heal", [""; 0]),
         [sides @ .., _] => {
             let sides = partition::named(&plan.nodes(), sides).join(" | ");
-            journal::record(repo, "partition", [format!("{sides} from the others")]);
+            action_log::record(repo, "partition", [format!("{sides} from the others")]);
         }
     }
     let notes = partition::apply(&nodes, &plan.partition)?;
@@ -189,7 +194,7 @@ pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
         bail!("{UNCHANGED}\n  {resume}\n  Then repeat this command.");
     }
     for (pid, node @ Node { name, port, .. }) in ours() {
-        if let Err(reason) = observation::ask(Some(*pid), || talk::request(*port, &["PING"])?.into_text()) {
+        if let Err(reason) = node_status::ask(Some(*pid), || client::request(*port, &["PING"])?.into_text()) {
             let remedy = match reason {
                 Unavailable::Password => advice::remove_password(repo, node).replace('\n', "\n  "),
                 _ => format!("To continue without it: cargo workbook cluster kill {name}"),
@@ -203,6 +208,6 @@ pub(super) fn reachable_nodes(repo: &Repo, plan: &Plan) -> Result<Vec<Node>> {
 /// The plan for `partition` and `heal`, which need a setting that `up` gives its nodes.
 fn saved_plan(repo: &Repo) -> Result<Plan> {
     Plan::load(repo).with_context(|| {
-        format!("this needs nodes of `cluster up`, and none is running.\n  {}", report::START_SOME)
+        format!("this needs nodes of `cluster up`, and none is running.\n  {}", status::START_SOME)
     })
 }

@@ -10,7 +10,7 @@ use flate2::bufread::MultiGzDecoder;
 use workbook::log::{self, Change, Layout, Reader, Seen, Timeline, YOU};
 
 use super::shape::Plan;
-use super::{TEST_FOLDER, journal, nodes_folder, report};
+use super::{TEST_FOLDER, action_log, nodes_folder, status};
 use crate::repo::{self, Repo};
 
 /// The line with which other commands point here.
@@ -42,7 +42,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         ensure!(
             !logs.is_empty(),
             "no node has run here yet, and no file is named.\n  {}",
-            report::START_SOME
+            status::START_SOME
         );
         read_own(&repo, &logs, &mut reader)?;
     }
@@ -78,7 +78,7 @@ fn read_file(reader: &mut Reader, name: &str, path: &Path) -> Result<()> {
 
 fn read_own(repo: &Repo, logs: &[PathBuf], reader: &mut Reader) -> Result<()> {
     // Nodes that an earlier release has started have no journal.
-    let actions = std::fs::read(journal::path(repo)).unwrap_or_default();
+    let actions = std::fs::read(action_log::path(repo)).unwrap_or_default();
     reader.read(YOU, &actions[..])?;
     logs.iter().try_for_each(|log| read_file(reader, &log.to_string_lossy(), log))
 }
@@ -88,7 +88,7 @@ fn read_own(repo: &Repo, logs: &[PathBuf], reader: &mut Reader) -> Result<()> {
 fn own_logs(repo: &Repo) -> Vec<PathBuf> {
     let planned = || Plan::load(repo).iter().flat_map(Plan::nodes).map(|node| node.name).collect();
     let (began, names) =
-        journal::beginning(repo).map_or_else(|| (None, planned()), |(time, names)| (Some(time), names));
+        action_log::beginning(repo).map_or_else(|| (None, planned()), |(time, names)| (Some(time), names));
     let mut logs = Vec::from_iter(names.iter().map(|name| nodes_folder(repo).join(format!("{name}.log"))));
     if let Some(began) = began.filter(|_| std::env::var_os(TEST_FOLDER).is_none()) {
         let entries = |folder: &Path| repo::sorted_entries(folder).unwrap_or_default();
@@ -145,7 +145,7 @@ impl Follower {
 
     fn read_until(&mut self, repo: &Repo, until: i64) -> Vec<Change> {
         let logs = own_logs(repo);
-        let files = logs.iter().cloned().chain([journal::path(repo)]);
+        let files = logs.iter().cloned().chain([action_log::path(repo)]);
         let length = files.filter_map(|file| Some(file.metadata().ok()?.len())).sum();
         if std::mem::replace(&mut self.length, length) != length {
             self.timeline = own_timeline(repo, &logs);

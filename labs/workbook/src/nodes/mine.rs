@@ -8,7 +8,7 @@
 //! If that is [not possible](is_switchable) or does not compile, a selected lab is copied without that
 //! switch, and any other lab is copied from the reference.
 
-mod given;
+mod given_code;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,11 +22,11 @@ use regions::{lab_files, seals};
 
 use super::process;
 use crate::author::generate;
-use crate::copies::Purpose;
 use crate::exercises::{self, Exercise};
+use crate::lab_copies::Purpose;
 use crate::region;
 use crate::repo::{self, Lab, Repo};
-use crate::{code, source};
+use crate::{scanner, source};
 
 /// The command that runs a program with the learner's code of these labs, and with these known mistakes.
 pub(super) fn command(program: &Path, labs: &[u32], mistakes: &[String]) -> Command {
@@ -50,7 +50,7 @@ pub(super) fn is_switchable(repo: &Repo, lab: &Lab) -> bool {
     };
     let given = |source: &Source| {
         let text = region::replace(&source.text, &source.regions, |_| Some(String::new()));
-        code::without_comments(&generate::without_tests(&text)).replace("solution_", "lab_")
+        scanner::without_comments(&generate::without_tests(&text)).replace("solution_", "lab_")
     };
     let compact = |text: &str| text.split_whitespace().collect::<String>();
     let is_intact = |source: &Source| {
@@ -77,8 +77,8 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String], is_switched: bool)
     let mut choices = mistakes::choices(&solution, &reference)?;
     choices.retain(|choice| is_switched || wanted.contains(&choice.name));
     let prelude = |name: &str| {
-        let both = given::find(&sources, name).zip(given::find(&reference, name));
-        both.map(|(own, reference)| given::prelude(own, reference)).unwrap_or_default()
+        let both = given_code::find(&sources, name).zip(given_code::find(&reference, name));
+        both.map(|(own, reference)| given_code::prelude(own, reference)).unwrap_or_default()
     };
     let (own, mut reference) = (bodies(&sources), bodies(&reference));
     reference.iter_mut().for_each(|(name, body)| body.insert_str(0, &prelude(name)));
@@ -145,7 +145,7 @@ pub(super) fn changes_to_given_code(repo: &Repo, labs: &[u32]) -> Result<String>
         let own = learners(repo, lab)?;
         for reference in copy::reference(&repo.path(&lab.solution))? {
             let Some(own) = own.iter().find(|own| own.file == reference.file) else { continue };
-            let changes = given::changes(own, &reference);
+            let changes = given_code::changes(own, &reference);
             if !changes.is_empty() {
                 let file = repo::here().show(lab.lab.join("src").join(&own.file));
                 text += &format!("\n       The starter of {file} has this code, which you have changed:");
@@ -249,14 +249,14 @@ fn credit_statement(exercise: &Exercise) -> String {
 
 /// Whether the body still has the starter's `todo!` outside of comments.
 fn is_unwritten(body: &str, id: &str) -> bool {
-    let code: String = code::without_comments(body).split_whitespace().collect();
+    let code: String = scanner::without_comments(body).split_whitespace().collect();
     code.contains(&format!("todo!(\"lab{id}:"))
 }
 
 /// Whether the exercise is a bug to fix, and all its bodies are unchanged. After the first change they are
 /// all the learner's, so that the reference cannot hide a part of the bug.
 fn is_unfixed(exercise: &Exercise, own: &BTreeMap<String, String>) -> bool {
-    let code = |body: &str| code::without_comments(body).split_whitespace().collect::<String>();
+    let code = |body: &str| scanner::without_comments(body).split_whitespace().collect::<String>();
     let is_unchanged =
         |(name, body): (String, &str)| own.get(&name).is_some_and(|own| code(own) == code(body));
     exercise.bug.is_some() && exercise.buggy_bodies().into_iter().all(is_unchanged)

@@ -1,41 +1,41 @@
 //! The reference nodes: `cargo workbook cluster …`, `start` and `scratch`.
 
+mod action_log;
 mod advice;
-pub(crate) mod book;
-pub(crate) mod building;
+mod availability;
+pub(crate) mod book_server;
+pub(crate) mod build_progress;
+mod client;
 pub(crate) mod cluster;
-mod credit;
+mod cluster_members;
+mod cluster_table;
+mod combined_status;
 mod discovery;
-mod drawing;
 pub(crate) mod drill;
-mod excerpt;
+mod exercise_calls;
 mod faults;
-mod journal;
 mod locks;
 pub(crate) mod log;
-mod members;
+mod log_tail;
 mod mine;
-mod observation;
-mod overview;
+mod node_status;
 mod partition;
-mod picture;
 mod ports;
 pub(crate) mod prepare;
 mod process;
 pub(crate) mod programs;
-mod report;
+mod replication_tree;
 pub(crate) mod riddle;
 #[cfg(unix)]
 pub(crate) mod scratch;
-mod section;
+mod section_servers;
 mod sentinels;
 mod shape;
 mod shell;
 pub(crate) mod start;
 mod status;
+mod status_table;
 mod storage;
-mod talk;
-mod verdict;
 mod watch;
 pub(crate) mod without;
 
@@ -46,7 +46,7 @@ use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use excerpt::log_tail;
+use log_tail::log_tail;
 use shape::Node;
 
 use crate::repo::Repo;
@@ -100,7 +100,7 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command> {
     // Skip the 5 s that a master waits for more replicas by default before it starts a snapshot.
     command.args(["--repl-diskless-sync-delay", "0"]);
     if node.in_cluster {
-        command.args(members::FLAGS);
+        command.args(cluster_members::FLAGS);
     }
     Ok(command)
 }
@@ -113,14 +113,14 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<()> {
             bail!("{} exited during startup ({status}).\n{}", node.name, log_tail(&log_path(repo, node)));
         }
         let question = if node.watches.is_some() { "INFO sentinel" } else { "INFO replication" };
-        match talk::ask(node.port, question) {
-            Ok(info) if talk::field(&info, "master_link_status").is_none_or(|link| link == "up") => {
+        match client::ask(node.port, question) {
+            Ok(info) if client::field(&info, "master_link_status").is_none_or(|link| link == "up") => {
                 return Ok(());
             }
             // The node itself is running. Stop waiting for its master, which may be down.
             Ok(_) if attempt > 2 * READY_TRIES / 3 => return Ok(()),
             // The node is running, but does not tell us more, for example because it requires a password.
-            Err(error) if talk::is_error_reply(&error) => return Ok(()),
+            Err(error) if client::is_error_reply(&error) => return Ok(()),
             Ok(_) | Err(_) => pause(),
         }
     }

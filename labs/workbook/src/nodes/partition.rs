@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 
+use super::client::{self, Reply};
 use super::shape::{Node, Plan};
-use super::talk::{self, Reply};
 
 /// Resolves groups of node names and numbers into the sides of a partition. All other nodes form one more
 /// side.
@@ -54,7 +54,7 @@ pub(super) fn apply(nodes: &[Node], sides: &[Vec<u16>]) -> Result<Vec<String>> {
         };
         // Half a partition is worse than a slow one, so a busy node gets the long timeout.
         let context = || format!("{} has not applied `{command}`", node.name);
-        talk::request(node.port, &[&command]).and_then(Reply::into_text).with_context(context)?;
+        client::request(node.port, &[&command]).and_then(Reply::into_text).with_context(context)?;
     }
     Ok(uncut_links(nodes, sides))
 }
@@ -64,7 +64,7 @@ fn name_on_connections(node: &Node) -> Option<String> {
     if !node.is_redis || node.watches.is_none() {
         return None;
     }
-    let id = talk::ask(node.port, "SENTINEL MYID").ok()?;
+    let id = client::ask(node.port, "SENTINEL MYID").ok()?;
     Some(format!("sentinel-{}", id.get(..8)?))
 }
 

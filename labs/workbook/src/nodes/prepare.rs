@@ -4,8 +4,8 @@
 use anyhow::{Result, ensure};
 use terminal::say;
 
-use super::building::follow;
-use super::{book, programs};
+use super::build_progress::follow;
+use super::{book_server, programs};
 use crate::rebuild;
 use crate::repo::{Lab, Repo};
 use crate::scoring::cargo;
@@ -20,7 +20,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<()> {
         command
     };
     ensure!(run(&["fetch", "--locked"]).status()?.success(), "the crates could not be fetched");
-    book::english_server(repo)?;
+    book_server::english_server(repo)?;
     programs::build_reference(repo)?;
     // Drills, riddles and `--without` share this build for all labs.
     programs::build_mine(repo, &[], &[])?;

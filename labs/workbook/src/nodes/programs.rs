@@ -12,10 +12,10 @@ use std::process::Command;
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use terminal::say;
 
-use super::building::{Target, build, locked_binary_advice};
+use super::build_progress::{Target, build, locked_binary_advice};
 use super::shape::Node;
 use super::{locks, mine, nodes_folder, shell};
-use crate::copies::Purpose;
+use crate::lab_copies::Purpose;
 use crate::repo::{self, Lab, Repo};
 
 /// The folder of the reference programs, which `scratch` adds to PATH.

@@ -20,7 +20,7 @@ use crate::repo::{self, Repo};
 #[derive(Args)]
 pub(crate) struct Options {
     /// The chapter, 1 to 9
-    #[arg(value_parser = crate::name::lab)]
+    #[arg(value_parser = crate::lab_name::lab)]
     chapter: u32,
     /// Start the riddle with this number on fresh nodes; it is the same on every machine
     #[arg(long, conflicts_with = "answer")]
@@ -224,7 +224,7 @@ mod tests {
         let repo = Repo::find().expect("the repository");
         for chapter in 1..=9 {
             let count = candidates(&repo, chapter).expect("a riddle").len();
-            assert_eq!(lessons::terminal::load(&repo.root, chapter).unwrap().len(), count);
+            assert_eq!(lessons::reproductions::load(&repo.root, chapter).unwrap().len(), count);
             let riddles = || (100..150).map(|number| Riddle { chapter, number });
             assert_eq!(
                 riddles().map(|riddle| riddle.answer_index(count)).collect::<BTreeSet<_>>().len(),

@@ -19,7 +19,7 @@ use terminal::say;
 
 use super::shape::{Node, Plan, Shape};
 use super::{
-    SCRATCH_PREFIX, cluster, discovery, journal, locks, ports, process, programs, report, shell, storage,
+    SCRATCH_PREFIX, action_log, cluster, discovery, locks, ports, process, programs, shell, status, storage,
 };
 use crate::repo::Repo;
 
@@ -53,7 +53,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
     );
     programs::build_reference(repo)?;
     if keep {
-        print!("{}", report::scratch_folders(repo, &discovery::servers(repo)));
+        print!("{}", status::scratch_folders(repo, &discovery::servers(repo)));
         return Ok(export);
     }
     servers::stop(repo)?;
@@ -61,7 +61,7 @@ fn prepare(repo: &Repo, group: Option<&Group>, keep: bool) -> Result<String> {
     check_ports(repo, group)?;
     // Choose the folder last, because a server may save a snapshot when it stops.
     let folder = empty_folder(repo)?;
-    journal::begin(repo, &[]);
+    action_log::begin(repo, &[]);
     let name = folder.strip_prefix(&repo.root)?.display();
     match group.map(|group| group.blocks[0].setup()).filter(|steps| !steps.is_empty()) {
         Some(steps) => {

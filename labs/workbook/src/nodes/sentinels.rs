@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use colored::Colorize;
 
-use super::observation::{self, Answer, Observation};
-use super::picture::Picture;
+use super::node_status::{self, Answer, Observation};
 use super::shape::Node;
-use super::{READY_TRIES, status, talk, wait_until};
+use super::status_table::Picture;
+use super::{READY_TRIES, client, replication_tree, wait_until};
 
 /// The master's name in the sentinels' configuration.
 pub(super) const WATCHED: &str = "mymaster";
@@ -55,11 +55,11 @@ pub(super) fn monitor_commands(master: u16) -> [String; 3] {
 /// seconds.
 pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
     let knows_all = |node: &Node| {
-        let fields = match talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}")) {
+        let fields = match client::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}")) {
             Ok(fields) => fields,
-            Err(error) => return talk::is_error_reply(&error),
+            Err(error) => return client::is_error_reply(&error),
         };
-        let count = |name: &str| talk::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
+        let count = |name: &str| client::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
         count("num-other-sentinels") >= Some(sentinels.len() - 1) && count("num-slaves") >= Some(replicas)
     };
     wait_until(READY_TRIES, || sentinels.iter().all(knows_all));
@@ -70,16 +70,16 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
     let mut picture = Picture::default();
     for node in sentinels {
         let pid = running(node);
-        let answer = observation::ask(pid, || {
-            let info = talk::ask(node.port, "INFO sentinel")?;
+        let answer = node_status::ask(pid, || {
+            let info = client::ask(node.port, "INFO sentinel")?;
             let name = first_master(&info).map_or(WATCHED, |(name, _)| name);
-            talk::ask_list(node.port, &format!("SENTINEL MASTER {name}"))
+            client::ask_list(node.port, &format!("SENTINEL MASTER {name}"))
         });
         let phrases = match &answer {
             Ok(fields) => describe(fields, epoch(node), data),
             Err(reason) => vec![reason.label().red().to_string()],
         };
-        picture.rows.push(status::row("", node, pid, phrases));
+        picture.rows.push(replication_tree::row("", node, pid, phrases));
         picture.observations.push(Observation { node: node.clone(), answer: answer.map(Answer::Sentinel) });
     }
     picture
@@ -87,21 +87,22 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
 
 /// The name and port of the first master in a sentinel's `INFO`.
 pub(super) fn first_master(info: &str) -> Option<(&str, u16)> {
-    let value = |prefix| talk::field(info, "master0")?.split(',').find_map(|pair| pair.strip_prefix(prefix));
+    let value =
+        |prefix| client::field(info, "master0")?.split(',').find_map(|pair| pair.strip_prefix(prefix));
     Some((value("name=")?, value("address=")?.rsplit(':').next()?.parse().ok()?))
 }
 
 /// The sentinel's current epoch, which is only available from its configuration file.
 fn epoch(node: &Node) -> Option<String> {
-    let info = talk::ask(node.port, "INFO server").ok()?;
-    let text = fs::read_to_string(talk::field(&info, "config_file")?).ok()?;
+    let info = client::ask(node.port, "INFO server").ok()?;
+    let text = fs::read_to_string(client::field(&info, "config_file")?).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix("sentinel current-epoch "))?;
     Some(line.trim().to_string())
 }
 
 /// Describes a reply to `SENTINEL MASTER`, as phrases.
 fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> Vec<String> {
-    let value = |name: &str| talk::value(fields, name).unwrap_or("?");
+    let value = |name: &str| client::value(fields, name).unwrap_or("?");
     let port = value("port");
     let known = data.iter().find(|node| node.port.to_string() == port);
     let master = known.map_or_else(|| format!("{}:{port}", value("ip")), |node| node.name.clone());
@@ -111,7 +112,7 @@ fn describe(fields: &[String], epoch: Option<String>, data: &[Node]) -> Vec<Stri
         (false, true) => "subjectively down".yellow(),
         (false, false) => "up".green(),
     };
-    let state = talk::value(fields, "failover-state").filter(|_| has("failover_in_progress"));
+    let state = client::value(fields, "failover-state").filter(|_| has("failover_in_progress"));
     let failover = state.map_or(String::new(), |state| format!(", failover: {state}"));
     let mut phrases = vec![format!("watches {master} ({health}{failover})")];
     phrases.extend(epoch.iter().map(|epoch| format!("epoch {epoch}")));

@@ -18,9 +18,9 @@ use clap::Args;
 use colored::Colorize;
 use terminal::say;
 
-use super::book::{self, Book, ENGLISH};
+use super::book_server::{self, Book, ENGLISH};
 use super::programs::{self, Programs};
-use super::section::Section;
+use super::section_servers::Section;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::{
     EXIT_WITH_PARENT, advice, cluster, command, discovery, end_of_input, locks, log_path, log_tail,
@@ -84,7 +84,7 @@ pub(crate) struct Options {
 /// Serves the book and runs the nodes, by default a cluster of six.
 pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
-    let translation = book::translation(repo, &options.language)?;
+    let translation = book_server::translation(repo, &options.language)?;
     let lock = locks::nodes(repo)?;
     let book = Book { port: ports::for_book(repo, options.book_port)?, translation };
     let (stop, stopped) = mpsc::channel();

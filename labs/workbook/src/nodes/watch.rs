@@ -7,9 +7,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use terminal::say;
 
-use super::credit;
+use super::exercise_calls;
 use super::log::Follower;
-use super::picture::Picture;
+use super::status_table::Picture;
 use crate::repo::Repo;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -21,7 +21,7 @@ const MIN_CHANGES: usize = 3;
 /// Polls until Ctrl-C. In a terminal, redraws the status in place, and prints all changes at the end. In a
 /// pipe, prints the status once, followed by the changes.
 pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> Picture) -> Result<()> {
-    let mut probe = || credit::summarise(probe());
+    let mut probe = || exercise_calls::summarise(probe());
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
         let _ = stop.send(());
@@ -111,7 +111,7 @@ impl Drop for Screen {
 
 #[cfg(test)]
 mod tests {
-    use super::super::picture::Row;
+    use super::super::status_table::Row;
     use super::*;
 
     #[test]

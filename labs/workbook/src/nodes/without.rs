@@ -5,7 +5,7 @@ use std::fs;
 
 use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
-use lessons::terminal::Experiment;
+use lessons::reproductions::Experiment;
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
@@ -150,7 +150,7 @@ fn removed_promise(line: &str) -> Option<&str> {
 
 /// All promises of a chapter, in the order of its table.
 pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
-    let experiments = lessons::terminal::load(&repo.root, chapter)?;
+    let experiments = lessons::reproductions::load(&repo.root, chapter)?;
     let complete = |promise: Promise| {
         let experiment = experiments.iter().find(|experiment| experiment.promise == promise.id).cloned();
         Missing { chapter, promise, experiment }

@@ -9,10 +9,10 @@ use lessons::programs::Program;
 
 use super::{LastScore, Progress, history};
 use crate::author::generate;
-use crate::code::{is_todo, normalised};
 use crate::exercises::{self, Exercise};
 use crate::region::{self, Region};
 use crate::repo::{Lab, Repo};
+use crate::scanner::{is_todo, normalised};
 use crate::source;
 
 impl Progress {

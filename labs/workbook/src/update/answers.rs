@@ -10,8 +10,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result, anyhow};
 
-use crate::code::{Code, function};
 use crate::region::{self, Marker, Region};
+use crate::scanner::{Code, function};
 
 /// A source file with folded regions: each region is reduced to its opening marker.
 #[derive(Clone, PartialEq, Eq, Debug)]

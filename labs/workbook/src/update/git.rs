@@ -7,8 +7,8 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 
+use super::file_tree::Tree;
 use super::plan::Plan;
-use super::tree::Tree;
 
 /// A git clone whose root is the workbook's root.
 pub(crate) struct Git {

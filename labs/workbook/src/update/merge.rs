@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::imports;
-use super::lines::{self, Merged};
+use super::line_merge::{self, Merged};
 
 /// A three-way merge of a lab's file. `answered` means that the learner has written in its regions, and may
 /// need an import that the release has removed.
@@ -15,12 +15,12 @@ pub(super) fn merge(base: &str, learners: &str, release: &str, answered: bool) -
         return Merged { text: release.to_string(), dropped: Vec::new() };
     }
     let blocks = (imports::block(base), imports::block(learners), imports::block(release));
-    let (Some(a), Some(b), Some(c)) = blocks else { return lines::merge(base, learners, release) };
+    let (Some(a), Some(b), Some(c)) = blocks else { return line_merge::merge(base, learners, release) };
     let imported = imports::paths(&learners[b.clone()]);
     let with_the_releases = |text: &str, block: std::ops::Range<usize>| {
         format!("{}{}{}", &text[..block.start], &release[c.clone()], &text[block.end..])
     };
-    let mut merged = lines::merge(&with_the_releases(base, a), &with_the_releases(learners, b), release);
+    let mut merged = line_merge::merge(&with_the_releases(base, a), &with_the_releases(learners, b), release);
     if let Some(block) = imports::block(&merged.text) {
         let given = imports::paths(&merged.text[block.clone()]);
         let is_taken = |path: &str| {

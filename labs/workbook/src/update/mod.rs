@@ -1,24 +1,24 @@
 //! `cargo workbook update`: brings a copy to a newer release, and keeps the learner's work.
 //!
 //! An update needs three versions of the workbook: the release that the copy was made from (the *base*), the
-//! copy as it is now, and the newest release. [`plan`] decides what to write. [`copies`] backs up the old
+//! copy as it is now, and the newest release. [`plan`] decides what to write. [`backups`] backs up the old
 //! files and writes the new ones. No old file is changed before all new files are on disk, and the next
 //! update finishes an interrupted one.
 
 pub(crate) mod answers;
-mod base;
-pub(crate) mod carried;
-mod copies;
+mod backups;
+mod base_release;
+pub(crate) mod embedded_release;
+pub(crate) mod file_tree;
 pub(crate) mod git;
 pub(crate) mod imports;
-mod lines;
+mod line_merge;
 mod merge;
 mod new;
 pub(crate) mod plan;
 pub(crate) mod releases;
 #[cfg(test)]
 mod tests;
-pub(crate) mod tree;
 
 use std::path::Path;
 
@@ -27,11 +27,11 @@ use colored::Colorize;
 pub(crate) use new::{new, repair_handout};
 use terminal::say;
 
-use self::copies::Copies;
+use self::backups::Copies;
+use self::file_tree::Tree;
 use self::git::Git;
 use self::plan::Plan;
 use self::releases::{Base, Releases};
-use self::tree::Tree;
 use crate::handout::Handout;
 use crate::nodes::programs;
 use crate::progress::Progress;
@@ -56,7 +56,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
     if let Some(git) = &git {
         git.require_idle()?;
     }
-    let _lock = if check { None } else { Some(copies::lock(repo)?) };
+    let _lock = if check { None } else { Some(backups::lock(repo)?) };
     let release = newest(git.as_ref(), &repo.root)?;
     update_to(repo, git.as_ref(), &release, check)
 }
@@ -69,7 +69,7 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> 
     };
     let base = match &unfinished {
         Some((_, base)) => base.clone(),
-        None => base::find(&repo.root, git, release, &read)?,
+        None => base_release::find(&repo.root, git, release, &read)?,
     };
     let releases = Releases::of(&release.tree)?;
     let since = releases.since(&Releases::of(&base.texts)?);
@@ -106,11 +106,12 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> 
         // The last commit gets its own plan, so that uncommitted work is not committed.
         git.record(commit, |head| {
             let read = |path: &Path| head.0.get(path).map(|file| file.bytes.clone());
-            let base = base::find(&repo.root, Some(git), release, &read).unwrap_or_else(|_| base.clone());
+            let base =
+                base_release::find(&repo.root, Some(git), release, &read).unwrap_or_else(|_| base.clone());
             plan::plan(&files, &base, handout.is_some(), &read)
         })?;
     }
-    base::store(&repo.root, &release.tree)?;
+    base_release::store(&repo.root, &release.tree)?;
     if let Some(folder) = copies.finish()? {
         say!("  {}   your old files are backed up in {}", "Backup".bold(), repo::here().show(folder));
     }
@@ -124,7 +125,7 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> 
 
 /// The newest release: fetched with git if there is a remote, or else the one embedded in this program.
 fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
-    let carried = carried::tree()?;
+    let carried = embedded_release::tree()?;
     if let Some((git, remote)) = git.and_then(|git| Some((git, git.remote()?))) {
         let commit = git.fetch(&remote)?;
         let tree = git.tree(&commit)?;
@@ -139,8 +140,9 @@ fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
             return Ok(Release { tree, commit: Some(commit), up_to_date });
         }
     }
-    let tree = carried
-        .with_context(|| format!("{}, and {}. {INSTALL}", why_no_remote(git, root), carried::WHY_MISSING))?;
+    let tree = carried.with_context(|| {
+        format!("{}, and {}. {INSTALL}", why_no_remote(git, root), embedded_release::WHY_MISSING)
+    })?;
     let up_to_date = format!("The release included in this program has nothing newer. {INSTALL}");
     Ok(Release { tree, commit: None, up_to_date })
 }

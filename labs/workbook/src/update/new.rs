@@ -8,8 +8,8 @@ use lessons::mistakes::REDIS_7_0;
 use lessons::patches;
 use terminal::say;
 
-use super::tree::{Tree, is_empty_folder};
-use super::{base, carried};
+use super::file_tree::{Tree, is_empty_folder};
+use super::{base_release, embedded_release};
 use crate::author::handout::make as seal_all;
 use crate::author::{catalog, generate};
 use crate::handout::{self, Handout};
@@ -19,7 +19,7 @@ use crate::{exercises, region, source};
 /// Writes the workbook into an empty or new folder.
 pub(crate) fn new(folder: &Path) -> Result<()> {
     ensure!(is_empty_folder(folder), "{} is not empty; the workbook needs an empty folder", folder.display());
-    let tree = match carried::tree()? {
+    let tree = match embedded_release::tree()? {
         Some(tree) => tree,
         None => enclosing_workbook(&env::current_dir().context("cannot read the current directory")?)?,
     };
@@ -37,7 +37,7 @@ pub(crate) fn new(folder: &Path) -> Result<()> {
 /// Writes a release's files, and the record that the first update needs.
 pub(super) fn write_copy(release: &Tree, folder: &Path) -> Result<()> {
     release.write(folder)?;
-    base::store(folder, release)
+    base_release::store(folder, release)
 }
 
 /// The files of the workbook that contains `here`, for a program without an embedded release.
@@ -46,10 +46,10 @@ fn enclosing_workbook(here: &Path) -> Result<Tree> {
         format!(
             "{}. Install it again without `--debug` or `--no-default-features` (`cargo install --git URL \
              workbook`), or run this command inside a clone of the workbook",
-            carried::WHY_MISSING
+            embedded_release::WHY_MISSING
         )
     })?;
-    carried::around(&Repo::open(root)?)
+    embedded_release::around(&Repo::open(root)?)
 }
 
 /// Turns a release into a handout. A release from the teacher's handout is already sealed.

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 use super::answers;
+use super::file_tree::{File, Tree};
 use super::merge::{merge, merge_other};
 use super::releases::{Base, FOLDER, Releases, checksum, is_learners};
-use super::tree::{File, Tree};
 use crate::region::{self, Region};
 use crate::{handout, repo};
 

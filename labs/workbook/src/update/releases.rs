@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use sha1::{Digest, Sha1};
 
-use super::tree::{File, Tree};
+use super::file_tree::{File, Tree};
 
 /// The folder of the releases, relative to the repository root.
 pub(crate) const FOLDER: &str = "tests/releases";

@@ -143,9 +143,9 @@ fn spare_files_and_helper_modules_stay_untouched() {
 #[test]
 fn a_new_workbook_gets_no_spare_files_from_the_enclosing_one() {
     let (_folder, repo) = crate::fixture::small_workbook();
-    let expected = carried::around(&repo).expect("a release");
+    let expected = embedded_release::around(&repo).expect("a release");
     crate::fixture::add_spares(&repo.path(LAB), "an answer");
-    assert_eq!(carried::around(&repo).expect("a release"), expected);
+    assert_eq!(embedded_release::around(&repo).expect("a release"), expected);
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn interrupted(world: &World) -> Repo {
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let tree = git::Git::of(&repo.root).expect("a clone").tree("HEAD").expect("a commit");
     let copies = Copies::make(&repo, &[PathBuf::from(LAB)].into()).expect("copies");
-    let half = Tree([(PathBuf::from(LAB), tree::File::text("half a fi".into()))].into());
+    let half = Tree([(PathBuf::from(LAB), file_tree::File::text("half a fi".into()))].into());
     copies.replace(&Base::of_tree("before".into(), &tree), &half, &["tests/old.rs".into()]).expect("a step");
     repo
 }
@@ -249,7 +249,7 @@ fn edits_after_an_interrupted_update_are_kept() {
 fn a_concurrent_update_is_rejected() {
     let world = World::new();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
-    let _lock = copies::lock(&repo).expect("the first");
+    let _lock = backups::lock(&repo).expect("the first");
     assert_eq!(world.update().unwrap_err().to_string(), "another update of this folder is in progress");
 }
 
@@ -281,7 +281,7 @@ fn quiz_results_survive_an_update_that_moves_files() {
 #[test]
 fn new_workbooks_and_handouts_include_questions_and_agents_md() {
     let repo = Repo::find().expect("this workbook");
-    let new = carried::around(&repo).expect("its files");
+    let new = embedded_release::around(&repo).expect("its files");
     let handout = new::sealed(&new, &Handout::with_key(None)).expect("a handout");
     for file in ["AGENTS.md", "solutions/failover/questions.toml"].map(Path::new) {
         assert!(new.0.contains_key(file) && handout.0.contains_key(file), "{}", file.display());
@@ -293,9 +293,9 @@ fn the_finders_file_is_not_content() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let root = folder.path();
     fs::write(root.join(".DS_Store"), b"\0\0\0\x01Bud1\xff").expect("a file");
-    assert!(tree::is_empty_folder(root) && tree::is_empty_folder(&root.join("missing")));
+    assert!(file_tree::is_empty_folder(root) && file_tree::is_empty_folder(&root.join("missing")));
     fs::write(root.join(".gitignore"), "").expect("a file");
-    assert!(!tree::is_empty_folder(root));
+    assert!(!file_tree::is_empty_folder(root));
     let files = Tree::of_folder(root).expect("a release").0;
     assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from(".gitignore")]);
 }

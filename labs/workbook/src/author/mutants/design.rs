@@ -3,11 +3,11 @@
 use anyhow::Result;
 use regions::copy::{self, Source};
 
-use super::whole::Suite;
+use super::designs_and_programs::Suite;
 use super::{Mutant, Session};
-use crate::author::choices::{self, Runner};
-use crate::copies::Purpose;
+use crate::author::suite_runner::{self, Runner};
 use crate::exercises::Exercise;
+use crate::lab_copies::Purpose;
 
 /// The time limit of one call, which stops a mutant that loops.
 const TIMEOUT_MS: &str = "10000";
@@ -33,7 +33,7 @@ pub(super) fn build<'a>(
     sources.retain(|source| source.file != design.file);
     sources.push(design);
     let runner = super::build(mutants, |bodies| {
-        choices::build(repo, lab, Purpose::Mutants, &sources, bodies, Some(task), TIMEOUT_MS)
+        suite_runner::build(repo, lab, Purpose::Mutants, &sources, bodies, Some(task), TIMEOUT_MS)
     })?;
     Ok(Storms { runner, id: &task.id })
 }

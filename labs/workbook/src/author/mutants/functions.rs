@@ -1,8 +1,8 @@
 //! Splits a design or a program, which is one large region, into a region for each function. So one build can
 //! switch between all of its mutants, as it does for the small exercises.
 
-use regions::code;
 use regions::copy::Source;
+use regions::scanner;
 
 use super::statements::indent;
 use crate::region::Region;
@@ -15,7 +15,7 @@ pub(super) fn split(source: Source) -> Source {
     for outer in &source.regions {
         for first in outer.open..outer.close {
             let is_nested = regions.last().is_some_and(|previous| first < previous.close);
-            let Some(name) = code::function(lines[first]).filter(|_| !is_nested) else { continue };
+            let Some(name) = scanner::function(lines[first]).filter(|_| !is_nested) else { continue };
             let Some((open, close)) = braces(&lines, first) else { continue };
             names.push(name);
             let label = match names.iter().filter(|other| **other == name).count() {

@@ -3,19 +3,19 @@
 //! A mutant is a reference answer with one small change, which a learner could make too. Its exercise must
 //! fail, or else the mutant must be [listed](survivors) as a correct answer.
 //!
-//! Each mutant is an [alternative body](crate::author::choices) of a function, so the [small] exercises of a
-//! lab share one build, and a design or a program needs one as a [whole].
+//! Each mutant is an [alternative body](crate::author::suite_runner) of a function, so the [small_exercises] exercises of a
+//! lab share one build, and a design or a program needs one as a [designs_and_programs].
 
 mod deletions;
 mod design;
+mod designs_and_programs;
 mod functions;
 mod program;
 mod replacements;
-mod small;
+mod small_exercises;
 mod statements;
 mod survivors;
 mod swaps;
-mod whole;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -27,9 +27,9 @@ use lessons::programs::Program;
 use regions::copy::{Choice, Source};
 
 use self::swaps::Effects;
-use crate::author::choices::{self, CompileError};
+use crate::author::suite_runner::{self, CompileError};
 use crate::exercises::{self, Exercise};
-use crate::name::Name;
+use crate::lab_name::Name;
 use crate::repo::{Lab, Repo};
 
 /// Which mutants to run.
@@ -108,9 +108,9 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, options: &Options) -> Result<bool>
     let session = Session { repo, lab, options, replacements: replacements::list(repo, lab)? };
     let wanted = exercises::load_all(repo, lab)?.into_iter().filter(|exercise| options.wants(exercise));
     let (whole, small): (Vec<_>, Vec<_>) = wanted.partition(is_whole);
-    let mut good = small::test(&session, &small)?;
+    let mut good = small_exercises::test(&session, &small)?;
     for exercise in &whole {
-        good &= whole::test(&session, exercise)?;
+        good &= designs_and_programs::test(&session, exercise)?;
     }
     Ok(good)
 }
@@ -162,7 +162,7 @@ fn build<T>(
         mutants
             .retain(|mutant| errors.iter().all(|error| error.choice.as_ref() != Some(&mutant.choice.name)));
         if mutants.len() == bodies.len() {
-            return Err(choices::compile_failure("mutants", &errors));
+            return Err(suite_runner::compile_failure("mutants", &errors));
         }
     }
 }

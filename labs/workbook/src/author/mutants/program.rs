@@ -6,11 +6,11 @@ use anyhow::{Context, Result};
 use lessons::programs::Program;
 use regions::copy::{CHOSEN, Fallback, Generator, Source};
 
-use super::whole::Suite;
+use super::designs_and_programs::Suite;
 use super::{Mutant, Session};
-use crate::author::choices;
 use crate::author::patches::{self, Build};
-use crate::copies::Purpose;
+use crate::author::suite_runner;
+use crate::lab_copies::Purpose;
 
 pub(super) struct Stages {
     build: Build,
@@ -35,7 +35,8 @@ pub(super) fn build(
         let output = build.rustc(&folder).args(["src/lib.rs", "--error-format=json", "-o", &binary]).output();
         let output = output.context("cannot run rustc")?;
         let messages = String::from_utf8_lossy(&output.stderr);
-        let errors = choices::json_lines(&messages).filter_map(|line| choices::compile_error(&line));
+        let errors =
+            suite_runner::json_lines(&messages).filter_map(|line| suite_runner::compile_error(&line));
         Ok(if output.status.success() { Ok(()) } else { Err(errors.collect()) })
     })?;
     Ok(Stages { build, program, folder })

@@ -7,8 +7,8 @@ use anyhow::{Result, ensure};
 use serde::Deserialize;
 
 use super::{Mutant, Options};
-use crate::copies::Purpose;
 use crate::exercises::{self, Exercise};
+use crate::lab_copies::Purpose;
 use crate::repo::{self, Lab, Repo};
 
 #[derive(Deserialize)]

@@ -2,14 +2,14 @@
 //! refer to exists, and guessing does not work. `author mistakes` also verifies their [`wrong_choices`].
 
 mod guessing;
-mod proof;
+mod verify;
 
 use std::collections::BTreeSet;
 
 use anyhow::Result;
 use lessons::questions::Question;
 
-pub(super) use self::proof::wrong_choices;
+pub(super) use self::verify::wrong_choices;
 use crate::author::book;
 use crate::author::check::Problems;
 use crate::exercises::{self, Exercise};
@@ -34,7 +34,7 @@ pub(super) fn check(repo: &Repo, problems: &mut Problems) -> Result<()> {
         for question in questions {
             let mut found = chapter.unknown_names(&question);
             if found.is_empty() {
-                found.extend(proof::right_choice(repo, lab, &question).err().map(|error| error.to_string()));
+                found.extend(verify::right_choice(repo, lab, &question).err().map(|error| error.to_string()));
             }
             found.extend(unclear_choices(&question).map(String::from));
             if book::section(repo, &question.section).is_none() {

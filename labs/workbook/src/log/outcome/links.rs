@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Incident, MAX_LISTED, listed, within};
-use crate::log::rules::Kind;
+use crate::log::messages::Kind;
 use crate::log::syncs::{Reply, Sync};
 use crate::log::timeline::{Step, Timeline};
 use crate::log::timestamp::duration;

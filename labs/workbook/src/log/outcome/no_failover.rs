@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Incident, MAX_LISTED, NO_CLUSTER_FAILOVER, listed};
-use crate::log::rules::Kind;
+use crate::log::messages::Kind;
 use crate::log::timeline::Step;
 use crate::log::{rows, symptoms};
 

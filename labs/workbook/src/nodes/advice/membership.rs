@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::{BY_HAND, steps};
-use crate::nodes::members::{self, SLOTS, View};
-use crate::nodes::observation::{Observation, clause};
+use crate::nodes::cluster_members::{self, SLOTS, View};
+use crate::nodes::node_status::{Observation, clause};
 
 /// How to restart the unreachable members that the reader has added.
 pub(super) fn restarts(nodes: &[Observation]) -> Vec<String> {
-    let newest = members::newest(nodes.iter().filter_map(Observation::view));
+    let newest = cluster_members::newest(nodes.iter().filter_map(Observation::view));
     let others = newest.into_iter().flat_map(|view| view.other_members(nodes));
     // A member that was reset has a new ID. Its old entry has no address, so no restart would help.
     let lost = others.filter(|row| row.trouble().is_some() && !row.has("noaddr") && !row.has("handshake"));
@@ -33,7 +33,7 @@ pub(super) fn repair(client: &str, nodes: &[Observation]) -> Option<String> {
         return None;
     }
     let owners = views.iter().filter_map(|(_, view)| view.own()).chain(largest.other_members(nodes));
-    let claimed = BTreeSet::from_iter(members::slots(owners));
+    let claimed = BTreeSet::from_iter(cluster_members::slots(owners));
     if claimed.len() == usize::from(SLOTS) {
         return None;
     }
@@ -43,8 +43,8 @@ pub(super) fn repair(client: &str, nodes: &[Observation]) -> Option<String> {
     let reclaim = |(one, view): &(&Observation, &View)| {
         let id = &view.own().filter(|own| own.has("master"))?.id;
         let rows = views.iter().flat_map(|(_, other)| &other.rows).filter(|row| row.id == *id);
-        let known = BTreeSet::from_iter(members::slots(&view.rows));
-        let forgotten = BTreeSet::from_iter(members::slots(rows));
+        let known = BTreeSet::from_iter(cluster_members::slots(&view.rows));
+        let forgotten = BTreeSet::from_iter(cluster_members::slots(rows));
         let slots = Vec::from_iter(&(&forgotten - &claimed) - &known);
         let runs = slots.chunk_by(|slot, next| slot + 1 == *next);
         let ranges: String = runs.map(|run| format!(" {} {}", run[0], run[run.len() - 1])).collect();

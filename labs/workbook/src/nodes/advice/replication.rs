@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use super::steps;
-use crate::nodes::observation::{Observation, names};
-use crate::nodes::{programs, shell, storage, talk};
+use crate::nodes::node_status::{Observation, names};
+use crate::nodes::{client, programs, shell, storage};
 use crate::repo::Repo;
 
 /// The replicas whose master is down. If it restarts without its latest writes, they copy that state.
@@ -111,7 +111,7 @@ fn roots(group: &[&Observation], master: u16) -> Vec<u16> {
 /// The commands that copy a node's keys to a new file, because a synchronisation overwrites its snapshot too.
 fn copy(repo: &Repo, one: &Observation) -> Option<[String; 2]> {
     let port = one.node.port;
-    let setting = |name| talk::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
+    let setting = |name| client::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
     let (directory, file) = (setting("dir")?, setting("dbfilename")?);
     let directory = Path::new(&directory);
     let mut copies = (1..=u16::MAX).map(|number| directory.join(format!("copy-{number}.rdb")));
@@ -125,7 +125,7 @@ fn copy(repo: &Repo, one: &Observation) -> Option<[String; 2]> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::nodes::observation::Answer;
+    use crate::nodes::node_status::Answer;
     use crate::nodes::shape::Node;
 
     /// A node with a port, a master's port (0 for none), a replication ID, an offset and a number of keys.

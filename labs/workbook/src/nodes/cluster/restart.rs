@@ -4,9 +4,9 @@ use anyhow::{Result, bail, ensure};
 use terminal::say;
 
 use super::{start_nodes, up};
-use crate::nodes::section::Section;
+use crate::nodes::section_servers::Section;
 use crate::nodes::shape::{Plan, UpOptions};
-use crate::nodes::{advice, discovery, faults, report};
+use crate::nodes::{advice, discovery, faults, status};
 use crate::repo::Repo;
 
 /// Restarts all that is down. In a section, a new pair would hide the servers that the reader works with.
@@ -15,7 +15,7 @@ pub(super) fn all(repo: &Repo) -> Result<()> {
     crate::nodes::scratch::restart::missing(repo, |_| true)?;
     if Plan::load(repo).is_none() {
         if Section::load(repo).is_some() {
-            report::status(repo);
+            status::status(repo);
             return Ok(());
         }
         ensure!(
@@ -73,9 +73,9 @@ pub(super) fn named(repo: &Repo, names: &[String]) -> Result<()> {
     match &plan {
         Some(plan) => {
             start_nodes(repo, plan, &Vec::from_iter(missing), false)?;
-            report::show_plan(repo, plan);
+            status::show_plan(repo, plan);
         }
-        None => report::status(repo),
+        None => status::status(repo),
     }
     Ok(())
 }
@@ -83,7 +83,7 @@ pub(super) fn named(repo: &Repo, names: &[String]) -> Result<()> {
 /// Accepts the same names as `kill`. A node that is down has no role, so a role selects it only if no other
 /// node is down.
 fn find<'a>(plan: Option<&Plan>, targets: &'a [Target], name: &str) -> Result<&'a Target> {
-    ensure!(!targets.is_empty(), "cannot restart {name}: there are no nodes.\n  {}", report::START_SOME);
+    ensure!(!targets.is_empty(), "cannot restart {name}: there are no nodes.\n  {}", status::START_SOME);
     let is_role = faults::ROLES.contains(&name);
     let port = plan.filter(|_| !is_role).and_then(|plan| plan.find(name).ok()).map(|node| node.port);
     if let Some(target) = targets.iter().find(|target| target.name == name || Some(target.port) == port) {

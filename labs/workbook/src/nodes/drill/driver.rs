@@ -14,14 +14,15 @@ use super::client::{Client, LISTS, Process};
 use super::health::{self, Member, Problem};
 use super::narration::Narration;
 use super::record::{Outcome, Phase, Record, Write};
-use super::script::{Incident, Stage};
+use super::stages::{Incident, Stage};
 use super::{is_interrupted, report};
-use crate::nodes::credit::{self, Credit};
+use crate::nodes::exercise_calls::{self, Credit};
 use crate::nodes::log::Follower;
 use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{
-    cluster, log_path, log_tail, nodes_folder, now, overview, partition, ports, storage, talk, wait_until,
+    client, cluster, combined_status, log_path, log_tail, nodes_folder, now, partition, ports, storage,
+    wait_until,
 };
 use crate::repo::Repo;
 
@@ -171,9 +172,9 @@ impl Driver<'_> {
                 let replica = self.replica_of(0)?;
                 self.begin_phase(format!("{} takes over", replica.name));
                 self.ask(&replica, "CLUSTER FAILOVER")?;
-                let leads = |info: String| talk::field(&info, "role") == Some("master");
+                let leads = |info: String| client::field(&info, "role") == Some("master");
                 self.wait(|_| {
-                    let is_done = talk::ask(replica.port, "INFO replication").is_ok_and(leads);
+                    let is_done = client::ask(replica.port, "INFO replication").is_ok_and(leads);
                     is_done.then_some(()).ok_or(Problem::Unfinished("The manual failover"))
                 })
             }
@@ -260,9 +261,9 @@ impl Driver<'_> {
         let mut may_send = true;
         self.wait(|_| {
             let mut reply = None;
-            if may_send && talk::ask(node.port, "PING").is_ok() {
-                reply = talk::request(node.port, &[command]).ok();
-                may_send = matches!(reply, Some(talk::Reply::Error(_)));
+            if may_send && client::ask(node.port, "PING").is_ok() {
+                reply = client::request(node.port, &[command]).ok();
+                may_send = matches!(reply, Some(client::Reply::Error(_)));
             }
             reply.and_then(|reply| reply.into_text().ok()).ok_or_else(|| Problem::Silent(node.name.clone()))
         })
@@ -314,13 +315,13 @@ impl Driver<'_> {
     /// would lose.
     fn update_record(&mut self) {
         for node in self.nodes.iter().filter(|node| !node.mine.is_empty()) {
-            for (exercise, count) in credit::calls(node) {
+            for (exercise, count) in exercise_calls::calls(node) {
                 if self.calls.insert((node.number, exercise), count) != Some(count) {
                     self.record.add_runs(&[exercise]);
                 }
             }
         }
-        let credits = credit::logged(self.repo, &self.nodes);
+        let credits = exercise_calls::logged(self.repo, &self.nodes);
         if let Some(phase) = self.record.phases.last_mut() {
             phase.credits.extend(credits.difference(&self.credits).cloned());
             if phase.masters.is_empty() {
@@ -367,7 +368,7 @@ impl Driver<'_> {
     }
 
     fn require_running(&self, node: &Node) -> Result<(), Problem> {
-        if talk::ask(node.port, "PING").is_err() && cluster::running(self.repo, node).is_none() {
+        if client::ask(node.port, "PING").is_err() && cluster::running(self.repo, node).is_none() {
             return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
         }
         Ok(())
@@ -383,7 +384,7 @@ impl Driver<'_> {
     fn print_nodes(&self, heading: &str) {
         if !is_interrupted() {
             self.narration.line(&format!("\n  {heading}\n"));
-            self.narration.picture(&overview::state(self.repo, &self.plan));
+            self.narration.picture(&combined_status::state(self.repo, &self.plan));
         }
     }
 

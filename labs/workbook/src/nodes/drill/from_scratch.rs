@@ -19,7 +19,7 @@ use terminal::say;
 use super::testbed::{self, Executable, Testbed};
 use super::{Options, is_interrupted, with_cleanup};
 use crate::nodes::shape::{Plan, Shape};
-use crate::nodes::{building, nodes_folder};
+use crate::nodes::{build_progress, nodes_folder};
 use crate::repo::Repo;
 use crate::scoring;
 
@@ -89,7 +89,7 @@ fn executable(repo: &Repo, program: Program, is_reference: bool) -> Result<Execu
     cargo.args(["--no-run", "--message-format", "json-render-diagnostics"]);
     let output = cargo.output().context("cannot run cargo")?;
     ensure!(output.status.success(), "cannot build {binary}:\n{}", String::from_utf8_lossy(&output.stderr));
-    let path = building::executable(&String::from_utf8_lossy(&output.stdout), &binary)?;
+    let path = build_progress::executable(&String::from_utf8_lossy(&output.stdout), &binary)?;
     Ok(Executable { name: program.binary(), command: vec![path.display().to_string()], directory })
 }
 

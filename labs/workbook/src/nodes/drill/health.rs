@@ -2,9 +2,9 @@
 
 use std::{fmt, io};
 
-use crate::nodes::members::{Row, View};
+use crate::nodes::cluster_members::{Row, View};
 use crate::nodes::shape::Node;
-use crate::nodes::{sentinels, talk};
+use crate::nodes::{client, sentinels};
 
 /// Why the nodes are not healthy. Nodes are identified by name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,9 +101,9 @@ fn silent(node: &Node) -> Problem {
 /// Checks the roles of the nodes that should be working, and returns the data nodes among them.
 pub(super) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
     let member = |node: &Node| {
-        let info = talk::ask(node.port, "INFO replication").map_err(|_| silent(node))?;
-        let follows = talk::field(&info, "master_port").and_then(|port| port.parse().ok());
-        let is_link_up = talk::field(&info, "master_link_status") == Some("up");
+        let info = client::ask(node.port, "INFO replication").map_err(|_| silent(node))?;
+        let follows = client::field(&info, "master_port").and_then(|port| port.parse().ok());
+        let is_link_up = client::field(&info, "master_link_status") == Some("up");
         Ok(Member { node: node.clone(), follows, is_link_up })
     };
     let members = nodes
@@ -156,10 +156,10 @@ fn check_sentinels(nodes: &[Node], members: &[Member]) -> Result<(), Problem> {
     let watchers: Vec<&Node> = nodes.iter().filter(|node| node.watches.is_some()).collect();
     for node in &watchers {
         let command = format!("SENTINEL MASTER {}", sentinels::WATCHED);
-        let fields = talk::ask_list(node.port, &command).map_err(|_| silent(node))?;
-        let number = |name| talk::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
+        let fields = client::ask_list(node.port, &command).map_err(|_| silent(node))?;
+        let number = |name| client::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
         let agrees = number("port") == master.map(usize::from)
-            && talk::value(&fields, "flags") == Some("master")
+            && client::value(&fields, "flags") == Some("master")
             && number("num-other-sentinels") >= Some(watchers.len() - 1)
             && number("num-slaves") >= Some(replicas);
         if !agrees {
@@ -202,7 +202,7 @@ pub(super) fn check_stopped(node: &Node) -> Result<(), Problem> {
 /// each of the master's lists must be a prefix of the replica's list, which is read later.
 pub(super) fn check_data(members: &[Member]) -> Result<(), Problem> {
     let read = |node: &Node, command: &str| {
-        let ask = if node.in_cluster { talk::ask_list_read_only } else { talk::ask_list };
+        let ask = if node.in_cluster { client::ask_list_read_only } else { client::ask_list };
         ask(node.port, command).map_err(|_| silent(node))
     };
     for master in members.iter().filter(|member| member.follows.is_none()).map(|member| &member.node) {

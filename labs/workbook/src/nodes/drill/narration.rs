@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use terminal::say;
 
-use crate::nodes::picture::Picture;
+use crate::nodes::status_table::Picture;
 use crate::repo;
 
 pub(super) enum Narration {

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::health::Problem;
 use crate::exercises;
-use crate::nodes::credit::Credit;
+use crate::nodes::exercise_calls::Credit;
 use crate::nodes::shape::Shape;
 
 /// A write that takes this long counts as an outage, even if it succeeds.

@@ -6,9 +6,9 @@ use colored::Colorize;
 use formats::report::Score;
 
 use super::record::{Phase, Record};
-use super::{Scope, script};
+use super::{Scope, stages};
 use crate::exercises::{self, Exercise};
-use crate::nodes::credit::Credit;
+use crate::nodes::exercise_calls::Credit;
 use crate::nodes::mine::{Author, listed};
 
 /// If more exercises than this have run since the start, they are listed without their titles.
@@ -163,7 +163,7 @@ fn other_drills(records: &[Record], authors: &[(Exercise, Author)], scope: Scope
     let missed = written.filter(|(exercise, _)| !records.iter().any(|record| record.has_run(&exercise.id)));
     let ids = missed.map(|(exercise, _)| exercises::number(&exercise.id));
     let elsewhere: Vec<_> =
-        ids.filter_map(|id| Some((script::drill_for(id).filter(|drill| *drill != scope)?, id))).collect();
+        ids.filter_map(|id| Some((stages::drill_for(id).filter(|drill| *drill != scope)?, id))).collect();
     let line = |group: &[(Scope, (u32, u32))]| {
         let ids = listed(&Vec::from_iter(group.iter().map(|(_, id)| *id)));
         let drill = if let Scope::Lab(lab) = group[0].0 { lab.to_string() } else { "all".into() };

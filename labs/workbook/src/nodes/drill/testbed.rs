@@ -11,12 +11,12 @@ use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
 use terminal::say;
 
+use crate::nodes::client::{self, Reply};
 use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
 use crate::nodes::drill::{health, is_interrupted, report};
-use crate::nodes::excerpt::program_log_tail;
+use crate::nodes::log_tail::program_log_tail;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
-use crate::nodes::talk::{self, Reply};
 use crate::nodes::{cluster, nodes_folder, now, pause, ports, programs, storage};
 use crate::repo::Repo;
 pub(super) use program::Executable;
@@ -193,7 +193,7 @@ impl<'a> Testbed<'a> {
     pub(super) fn wait_for_replica(&mut self, master: &Node, key: &str) -> Result<()> {
         self.wait(|_| {
             // `WAIT` refers to the writes of its own connection.
-            let count = talk::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
+            let count = client::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
             ensure!(
                 count == Reply::Integer(1),
                 "{} answers `WAIT 1 500` with `{count}`, not `1`",
@@ -225,7 +225,8 @@ pub(super) fn address(node: &Node) -> String {
 
 /// Sends a command, and returns its reply, which may be an error reply.
 pub(super) fn ask(node: &Node, command: &str) -> Result<Reply> {
-    talk::request(node.port, &[command]).with_context(|| format!("{} does not answer `{command}`", node.name))
+    client::request(node.port, &[command])
+        .with_context(|| format!("{} does not answer `{command}`", node.name))
 }
 
 /// Sends a command that must succeed to one of the drill's own servers.
@@ -240,5 +241,5 @@ pub(super) fn execute(node: &Node, command: &str) -> Result<Reply> {
 /// A field of a node's `INFO`. Empty if the node does not report it.
 pub(super) fn info(node: &Node, section: &str, field: &str) -> Result<String> {
     let info = execute(node, &format!("INFO {section}"))?.into_text()?;
-    Ok(talk::field(&info, field).unwrap_or_default().to_owned())
+    Ok(client::field(&info, field).unwrap_or_default().to_owned())
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::thread;
 
-use crate::nodes::{cluster, talk};
+use crate::nodes::{client, cluster};
 use crate::repo::Repo;
 
 /// A program that holds a port.
@@ -121,8 +121,8 @@ fn from_system(_: &Repo, _: &[u16]) -> Vec<(u16, Holder)> {
 /// Describes a holder that the system does not show us. A Redis server reports its process ID, but `kill`
 /// would fail for another user's server, and would hit an unrelated process if the server is in a container.
 fn from_reply(port: u16) -> Holder {
-    let info = talk::ask(port, "INFO server").unwrap_or_default();
-    let label = match (talk::field(&info, "process_id"), TcpListener::bind(("127.0.0.1", port))) {
+    let info = client::ask(port, "INFO server").unwrap_or_default();
+    let label = match (client::field(&info, "process_id"), TcpListener::bind(("127.0.0.1", port))) {
         (Some(pid), _) => format!("a Redis server, which reports process ID {pid}"),
         (None, Err(error)) if error.kind() != std::io::ErrorKind::AddrInUse => error.to_string(),
         (None, _) => "an unknown program".to_owned(),

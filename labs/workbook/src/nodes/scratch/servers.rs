@@ -11,7 +11,7 @@ use processes::Process;
 use rustix::process::{Signal, kill_process};
 use terminal::say;
 
-use crate::nodes::section::Section;
+use crate::nodes::section_servers::Section;
 use crate::nodes::{READY_TRIES, SCRATCH_PREFIX, TEST_FOLDER, process, wait_until};
 use crate::repo::Repo;
 

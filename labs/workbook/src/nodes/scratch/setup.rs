@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail, ensure};
 use sessions::Setup;
 use terminal::say;
 
-use crate::nodes::{log_tail, pause, process, talk};
+use crate::nodes::{client, log_tail, pause, process};
 
 /// A server of the set-up. It keeps running after this program has exited.
 struct Server<'a> {
@@ -90,7 +90,7 @@ fn finish(command: &str, child: &mut Child, servers: &mut [Server<'_>]) -> Resul
 fn describe(servers: &[Server<'_>]) -> Vec<String> {
     let mut kinds: Vec<(String, Vec<String>)> = Vec::new();
     for Server { program, port, .. } in servers {
-        let info = port.and_then(|port| talk::ask(port, "INFO").ok());
+        let info = port.and_then(|port| client::ask(port, "INFO").ok());
         let role = info.map_or_else(String::new, |info| format!(", {}", role(&info)));
         let (kind, port) = (format!("{program}{role}"), port.map(|port| port.to_string()));
         match kinds.iter_mut().find(|(known, _)| *known == kind) {
@@ -103,8 +103,8 @@ fn describe(servers: &[Server<'_>]) -> Vec<String> {
 }
 
 fn role(info: &str) -> String {
-    let cluster = if talk::field(info, "cluster_enabled") == Some("1") { " in cluster mode" } else { "" };
-    match (talk::field(info, "sentinel_masters"), talk::field(info, "master_port")) {
+    let cluster = if client::field(info, "cluster_enabled") == Some("1") { " in cluster mode" } else { "" };
+    match (client::field(info, "sentinel_masters"), client::field(info, "master_port")) {
         (Some(_), _) => "sentinel".into(),
         (None, Some(master)) => format!("replica of {master}{cluster}"),
         (None, None) => format!("master{cluster}"),

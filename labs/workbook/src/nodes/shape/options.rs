@@ -21,7 +21,7 @@ pub(crate) struct UpOptions {
     #[arg(long)]
     with_redis: bool,
     /// Run your code for these labs, such as 1,2 (default: all); unwritten exercises use the reference
-    #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = crate::name::lab)]
+    #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = crate::lab_name::lab)]
     mine: Option<Vec<u32>>,
     /// Remove one of the book's promises, such as "a majority of all"
     #[arg(long = "without")]

@@ -13,7 +13,7 @@ impl World {
     pub(super) fn record_release(&self, name: &str) {
         let bytes = Base::of_tree(String::new(), &self.remote_tree()).record().packed().expect("a record");
         let path = self.path(&format!("remote/tests/releases/{name}/starters.tar.gz"));
-        tree::File { bytes, executable: false }.write(&path).expect("a file");
+        file_tree::File { bytes, executable: false }.write(&path).expect("a file");
         let list = fs::read_to_string(self.path(LIST)).unwrap_or_default();
         self.write(LIST, &format!("{list}[[release]]\ncommit = \"{name}\"\n"));
     }

@@ -4,9 +4,9 @@
 
 use anyhow::{Result, ensure};
 
+use crate::nodes::client::Reply;
 use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::shape::{Node, Shape};
-use crate::nodes::talk::Reply;
 
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.step("start", "A master and its replica start. Your program follows that replica.");

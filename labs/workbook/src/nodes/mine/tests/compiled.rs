@@ -1,8 +1,8 @@
 //! Copies of a lab that the learner has edited outside the bodies, given to the real compiler.
 
 use super::*;
-use crate::copies::run_compiler;
 use crate::fixture::add_spares;
+use crate::lab_copies::run_compiler;
 
 /// Each hidden body has the word "secret" in all its lines.
 const SOLUTION: &str = "\
@@ -191,9 +191,9 @@ fn no_starter_needs_a_prelude_or_counts_as_changed() {
             let Some(text) = starters.get(&path).cloned() else { continue };
             let regions = region::parse(&path, &text).expect("good regions");
             let own = Source { file: reference.file.clone(), regions, text };
-            assert_eq!(given::changes(&own, &reference), [""; 0], "{}", path.display());
+            assert_eq!(given_code::changes(&own, &reference), [""; 0], "{}", path.display());
             for (mine, region) in own.regions.iter().zip(&reference.regions) {
-                assert_eq!(given::prelude((&own, mine), (&reference, region)), "", "{}", region.name());
+                assert_eq!(given_code::prelude((&own, mine), (&reference, region)), "", "{}", region.name());
             }
         }
     }

@@ -6,13 +6,13 @@
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::ValueEnum;
 
-use super::relay::{Action, Relay};
+use super::tcp_proxy::{Action, Relay};
+use crate::nodes::client::{self, Reply};
 use crate::nodes::drill::testbed::sharding::{create_cluster, set_node_timeout};
 use crate::nodes::drill::testbed::{DrillError, Testbed, address, ask, execute, info};
 use crate::nodes::process::{self, Signal};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};
-use crate::nodes::talk::{self, Reply};
 use crate::nodes::wait_until;
 
 /// The beginning of every key. Its slot is 105.
@@ -152,7 +152,7 @@ impl Deployment {
         let replicas = if self.shape == Shape::Sentinel { 2 } else { 1 };
         let commands = [format!("SET {key} {value}"), format!("WAIT {replicas} 500")];
         testbed.wait(|_| {
-            let count = talk::request(self.nodes[0].port, &commands.each_ref().map(String::as_str))?;
+            let count = client::request(self.nodes[0].port, &commands.each_ref().map(String::as_str))?;
             ensure!(count == Reply::Integer(replicas), "the master answers `{}` with `{count}`", commands[1]);
             Ok(())
         })

@@ -6,9 +6,9 @@ use std::fs;
 
 use colored::Colorize;
 
-use super::picture::Picture;
 use super::shape::Node;
-use super::{log_path, talk};
+use super::status_table::Picture;
+use super::{client, log_path};
 use crate::exercises;
 use crate::repo::Repo;
 
@@ -18,7 +18,8 @@ const HEADING: &str = "Your code has run in:";
 /// One line for each node that has run the learner's code, with the number of calls per exercise.
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let with_layers = nodes.iter().filter(|node| !node.mine.is_empty() && running(node).is_some());
-    let answers = with_layers.map(|node| (node, talk::ask(node.port, "INFO exercises").unwrap_or_default()));
+    let answers =
+        with_layers.map(|node| (node, client::ask(node.port, "INFO exercises").unwrap_or_default()));
     draw(answers, nodes.iter().map(|node| node.name.len()).max().unwrap_or(0))
 }
 
@@ -56,7 +57,7 @@ pub(super) fn summarise(mut picture: Picture) -> Picture {
 
 /// The learner's exercises that have run in a node since it started, each with its number of calls.
 pub(super) fn calls(node: &Node) -> Vec<((u32, u32), u64)> {
-    parse(&talk::ask(node.port, "INFO exercises").unwrap_or_default())
+    parse(&client::ask(node.port, "INFO exercises").unwrap_or_default())
 }
 
 /// A log line that credits the learner's code. Credits sort by time.

@@ -9,8 +9,8 @@ use std::fmt::Write;
 use regions::copy::Source;
 
 use crate::author::generate;
-use crate::code::{function, without_comments};
 use crate::region::Region;
+use crate::scanner::{function, without_comments};
 use crate::update::imports;
 
 /// A region, and the file that it is in.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
-use super::building::{Target, build};
+use super::build_progress::{Target, build};
 use crate::repo::Repo;
 
 pub(super) const ENGLISH: &str = "en";

@@ -11,7 +11,7 @@ use colored::Colorize;
 
 use super::fault::{Behaviour, Fault};
 use super::ledger::Tally;
-use crate::nodes::excerpt::program_log_tail;
+use crate::nodes::log_tail::program_log_tail;
 
 /// How long after the servers the program must have recovered. A working client needs a few seconds, so the
 /// speed of the machine does not decide the verdict.

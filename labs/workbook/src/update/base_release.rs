@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 
 use super::Release;
+use super::file_tree::{File, Tree};
 use super::git::Git;
 use super::plan::Read;
 use super::releases::{Base, FOLDER, Releases, checksum};
-use super::tree::{File, Tree};
 use crate::{backup, repo};
 
 /// Stands in for a checksum if we cannot know which version of the file the copy started with.

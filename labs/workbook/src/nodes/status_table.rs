@@ -1,7 +1,7 @@
 //! The nodes at one moment, as `cluster status` shows them: one row for each node, in a terminal of any
 //! width.
 
-use super::observation::Observation;
+use super::node_status::Observation;
 
 /// The nodes at one moment.
 #[derive(Debug, Default)]

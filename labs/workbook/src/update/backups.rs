@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
 
+use super::file_tree::Tree;
 use super::releases::Base;
-use super::tree::Tree;
 use crate::backup;
 use crate::repo::{self, Repo};
 

@@ -1,10 +1,12 @@
 //! Combines what the data nodes, sentinels and cluster members of a plan report into one picture.
 
 use super::cluster::{running, watchers_and_data};
-use super::observation::Observation;
-use super::picture::Picture;
+use super::node_status::Observation;
 use super::shape::{Node, Plan};
-use super::{credit, discovery, drawing, partition, ports, sentinels, status, storage};
+use super::status_table::Picture;
+use super::{
+    cluster_table, discovery, exercise_calls, partition, ports, replication_tree, sentinels, storage,
+};
 use crate::repo::Repo;
 
 /// The nodes and their replication topology, with the servers in scratch folders that have joined them.
@@ -28,8 +30,8 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
     let (members, others): (Vec<_>, Vec<_>) = nodes.iter().cloned().partition(|node| node.in_cluster);
     let (watchers, data) = watchers_and_data(&others);
     let mut picture =
-        if members.is_empty() { Picture::default() } else { drawing::probe(&members, &running) };
-    picture.extend(status::probe(&data, &running));
+        if members.is_empty() { Picture::default() } else { cluster_table::probe(&members, &running) };
+    picture.extend(replication_tree::probe(&data, &running));
     picture.extend(sentinels::probe(&watchers, &data, &running));
     picture
 }
@@ -60,7 +62,7 @@ pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
     picture.extend(port_conflicts(repo, &picture.observations));
-    picture.extend(credit::probe(&nodes, |node| running(repo, node)));
+    picture.extend(exercise_calls::probe(&nodes, |node| running(repo, node)));
     if plan.without.is_some() {
         picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
     }

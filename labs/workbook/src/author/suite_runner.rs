@@ -15,9 +15,9 @@ use regions::files::write_if_changed;
 use serde_json::Value;
 
 use crate::author::shim;
-use crate::copies::Purpose;
 use crate::exercises::Exercise;
-use crate::nodes::building;
+use crate::lab_copies::Purpose;
+use crate::nodes::build_progress;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{self, cargo};
 
@@ -180,7 +180,7 @@ pub(crate) fn build(
         ensure!(!errors.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
         return Ok(Err(errors));
     }
-    let program = building::executable(&messages, "score")?;
+    let program = build_progress::executable(&messages, "score")?;
     let snapshots = repo.path(lab.suite()).join("snapshots");
     Ok(Ok(Runner { program, crate_dir, snapshots, timeout_ms }))
 }

@@ -2,11 +2,11 @@
 
 use anyhow::{Context, Result, bail};
 
-use super::observation::Observation;
+use super::client::ErrorReply;
+use super::node_status::Observation;
 use super::programs::Programs;
 use super::shape::Node;
-use super::talk::ErrorReply;
-use super::{READY_TRIES, log_path, log_tail, talk, wait_until};
+use super::{READY_TRIES, client, log_path, log_tail, wait_until};
 use crate::repo::Repo;
 
 /// A member's flags. The node timeout is short, so that users can watch a failover happen.
@@ -16,8 +16,8 @@ pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node
 /// connected to all others. Restarted nodes reconnect without help.
 pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     let is_alone = |node: &Node| {
-        talk::ask(node.port, "CLUSTER INFO")
-            .is_ok_and(|info| talk::field(&info, "cluster_known_nodes") == Some("1"))
+        client::ask(node.port, "CLUSTER INFO")
+            .is_ok_and(|info| client::field(&info, "cluster_known_nodes") == Some("1"))
     };
     if nodes.iter().all(is_alone) {
         let addresses = nodes.iter().map(|node| format!("127.0.0.1:{}", node.port));
@@ -31,7 +31,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
         if !output.status.success() {
             let output = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
             // A node exits as soon as it calls an unwritten exercise.
-            let exited = nodes.iter().filter(|node| talk::ask(node.port, "PING").is_err());
+            let exited = nodes.iter().filter(|node| client::ask(node.port, "PING").is_err());
             let logs: String = exited
                 .map(|node| format!("\n{} has exited.\n{}", node.name, log_tail(&log_path(repo, node))))
                 .collect();
@@ -93,14 +93,14 @@ impl View {
     /// Like [`View::of`], but keeps the error.
     pub(super) fn ask(port: u16) -> Result<View> {
         let [info, table, replication, keys] =
-            talk::ask_all(port, ["CLUSTER INFO", "CLUSTER NODES", "INFO replication", "DBSIZE"])?;
+            client::ask_all(port, ["CLUSTER INFO", "CLUSTER NODES", "INFO replication", "DBSIZE"])?;
         View::parse(&info, &table, replication, &keys).context("invalid reply to CLUSTER INFO")
     }
 
     pub(super) fn parse(info: &str, table: &str, replication: String, keys: &str) -> Option<View> {
         Some(View {
-            serves: talk::field(info, "cluster_state")? == "ok",
-            current_epoch: talk::field(info, "cluster_current_epoch")?.parse().ok()?,
+            serves: client::field(info, "cluster_state")? == "ok",
+            current_epoch: client::field(info, "cluster_current_epoch")?.parse().ok()?,
             replication,
             keys: keys.parse().ok()?,
             rows: table.lines().filter_map(Row::parse).collect(),

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use colored::{Color, ColoredString, Colorize};
 
-use super::members::{self, Row, SLOTS, View};
-use super::observation::{self, Answer, Observation, Unavailable};
-use super::picture::{self, Picture, padded};
+use super::cluster_members::{self, Row, SLOTS, View};
+use super::node_status::{self, Answer, Observation, Unavailable};
 use super::shape::Node;
-use super::{status, talk};
+use super::status_table::{self, Picture, padded};
+use super::{client, replication_tree};
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
 const BAR: usize = 64;
@@ -35,7 +35,7 @@ impl Probe<'_> {
     }
 
     fn field(&self, name: &str) -> Option<&str> {
-        talk::field(&self.view.as_ref().ok()?.replication, name)
+        client::field(&self.view.as_ref().ok()?.replication, name)
     }
 
     fn offset(&self) -> Option<u64> {
@@ -47,13 +47,13 @@ impl Probe<'_> {
 pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
     let ask = |node| {
         let pid = running(node);
-        Probe { node, pid, view: observation::ask(pid, || View::ask(node.port)) }
+        Probe { node, pid, view: node_status::ask(pid, || View::ask(node.port)) }
     };
     let mut probes: Vec<Probe<'_>> = std::thread::scope(|scope| {
         let asked: Vec<_> = nodes.iter().map(|node| scope.spawn(|| ask(node))).collect();
         asked.into_iter().filter_map(|answer| answer.join().ok()).collect()
     });
-    status::refresh_masters(
+    replication_tree::refresh_masters(
         &mut probes,
         |one| (one.node.port, one.view.as_ref().ok().map(|view| view.replication.as_str())),
         |one| ask(one.node),
@@ -185,7 +185,7 @@ impl<'s> Drawing<'s> {
 
     /// Describes the node's keys and offset, and returns whether its link to its master is up.
     fn data(&self, one: &Probe<'_>, view: &View, is_master: bool) -> (String, bool) {
-        let keys = status::count_keys(view.keys);
+        let keys = replication_tree::count_keys(view.keys);
         let offset = one.offset().unwrap_or_default();
         if is_master {
             return (format!("{keys}, offset {offset}"), true);
@@ -197,9 +197,9 @@ impl<'s> Drawing<'s> {
         let master = self.probes.iter().find(|other| Some(other.node.port) == port);
         let behind = master
             .and_then(Probe::offset)
-            .map_or(String::new(), |top| format!(", {}", status::compare_offsets(offset, top)));
+            .map_or(String::new(), |top| format!(", {}", replication_tree::compare_offsets(offset, top)));
         let lag = master
-            .and_then(|master| talk::lag(&master.view.as_ref().ok()?.replication, one.node.port))
+            .and_then(|master| client::lag(&master.view.as_ref().ok()?.replication, one.node.port))
             .map_or(String::new(), |lag| format!(", lag {lag} s"));
         (format!("{keys}, offset {offset}, link up{behind}{lag}"), true)
     }
@@ -274,8 +274,8 @@ impl<'s> Drawing<'s> {
             };
             bar += &drawn.to_string();
         }
-        let owned = members::slots(&best.rows).len();
-        let healthy = members::slots(best.rows.iter().filter(|row| row.trouble().is_none())).len();
+        let owned = cluster_members::slots(&best.rows).len();
+        let healthy = cluster_members::slots(best.rows.iter().filter(|row| row.trouble().is_none())).len();
         let mut text = format!("{owned} of {SLOTS} assigned");
         if healthy < owned {
             text += &format!(", {} on unreachable masters", owned - healthy);
@@ -309,14 +309,14 @@ fn painted(text: &str, color: Option<Color>) -> String {
 }
 
 /// Pads the cells so that the columns line up. Each row starts with its tree branch.
-fn aligned(table: &[(&str, Cells, Vec<String>)]) -> Vec<picture::Row> {
+fn aligned(table: &[(&str, Cells, Vec<String>)]) -> Vec<status_table::Row> {
     let width =
         |column: usize| table.iter().map(|(_, cells, _)| terminal::width(&cells[column])).max().unwrap_or(0);
     let row = |(branch, cells, brief): &(&str, Cells, Vec<String>)| {
         let [_, summary @ .., data, cluster, program]: Cells =
             std::array::from_fn(|at| padded(&cells[at], width(at)));
         let (branch, name) = (branch.to_string(), cells[0].clone());
-        picture::Row {
+        status_table::Row {
             branch,
             name,
             summary: summary.join("  "),

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use diffy::{DiffOptions, Line};
 
-use crate::code::function;
+use crate::scanner::function;
 
 /// The merged text, and the learner's lines that were dropped.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,7 +6,7 @@
 
 use anyhow::Result;
 
-use super::tree::{File, Tree};
+use super::file_tree::{File, Tree};
 use crate::author::generate;
 use crate::repo::Repo;
 

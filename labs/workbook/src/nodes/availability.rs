@@ -8,9 +8,9 @@ use std::fmt;
 
 use colored::Colorize;
 
-use super::members::{self, Row, SLOTS, slots};
-use super::observation::{Answer, Observation, Unavailable, clause, names};
-use super::talk;
+use super::client;
+use super::cluster_members::{self, Row, SLOTS, slots};
+use super::node_status::{Answer, Observation, Unavailable, clause, names};
 
 /// Whether the nodes accept writes.
 #[derive(Debug)]
@@ -56,10 +56,10 @@ pub(super) struct Refusal {
 pub(super) fn refusals(nodes: &[Observation]) -> Vec<Refusal> {
     let refusal = |one: &Observation| {
         let port = one.node.port;
-        let info = talk::ask(port, "INFO").ok()?;
-        let field = |name| talk::field(&info, name);
+        let info = client::ask(port, "INFO").ok()?;
+        let field = |name| client::field(&info, name);
         let number = |name| field(name)?.parse::<u64>().ok();
-        let setting = |name| talk::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
+        let setting = |name| client::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
         let used = number("used_memory")?.saturating_sub(number("mem_not_counted_for_evict").unwrap_or(0));
         let (reason, remedy) = if let Some(good) = number("min_slaves_good_slaves")
             && good < setting("min-replicas-to-write")?.parse().ok()?
@@ -138,7 +138,7 @@ impl Judge<'_> {
             return (Writes::SplitBrain, "several masters accept writes for the same slots".into());
         }
         // We do not ask a member that the reader has started elsewhere, so the other members' view counts.
-        let newest = members::newest(self.nodes.iter().filter_map(Observation::view));
+        let newest = cluster_members::newest(self.nodes.iter().filter_map(Observation::view));
         let mut added = newest.map(|view| view.other_members(self.nodes)).unwrap_or_default();
         added.retain(|row| !row.slots.is_empty());
         let (healthy, troubled): (Vec<&Row>, Vec<&Row>) =
@@ -221,7 +221,7 @@ impl Judge<'_> {
         let lacks_votes = |one: &&Observation| {
             let Ok(Answer::Sentinel(fields)) = &one.answer else { return one.is_unreachable() };
             let number =
-                |name| talk::value(fields, name).and_then(|text| text.parse().ok()).unwrap_or(0_usize);
+                |name| client::value(fields, name).and_then(|text| text.parse().ok()).unwrap_or(0_usize);
             running < number("quorum") || 2 * running <= number("num-other-sentinels") + 1
         };
         if sentinels.is_empty() {

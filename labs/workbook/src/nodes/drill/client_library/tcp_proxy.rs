@@ -12,7 +12,7 @@ use std::thread::{self, JoinHandle};
 use anyhow::{Context, Result};
 use socket2::SockRef;
 
-use crate::nodes::talk::{self, Reply};
+use crate::nodes::client::{self, Reply};
 
 /// The length of the accept queue, as in `TcpListener::bind`.
 const BACKLOG: i32 = 128;
@@ -176,7 +176,7 @@ impl State {
     /// True once: at the first call after the key has been written.
     fn takes_reply(&self, master_port: u16) -> bool {
         let Some((key, Action::LoseReply)) = self.watched.get() else { return false };
-        let count = talk::request(master_port, &[&format!("EXISTS {key}")]);
+        let count = client::request(master_port, &[&format!("EXISTS {key}")]);
         count.is_ok_and(|count| count == Reply::Integer(1)) && !self.has_acted.swap(true, SeqCst)
     }
 }

@@ -9,13 +9,13 @@ use terminal::say;
 use super::deployment::{Deployment, Shape, TAG};
 use super::fault::Fault;
 use super::ledger::{Ledger, Outcome};
-use super::relay::Action;
 use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
+use super::tcp_proxy::Action;
 use crate::nodes::drill::driver::SENTINEL_LIMIT;
 use crate::nodes::drill::is_interrupted;
 use crate::nodes::drill::testbed::sharding::Migration;
 use crate::nodes::drill::testbed::{Testbed, execute};
-use crate::nodes::{now, pause, talk};
+use crate::nodes::{client, now, pause};
 
 /// Longer than the 5 s and 10 s that many libraries use as their timeout.
 const MAX_STALL: Duration = Duration::from_secs(12);
@@ -300,14 +300,14 @@ impl Trial<'_, '_> {
         self.testbed.stop_program();
         // A master that runs again executes the writes that had failed, and the program would be blamed.
         ensure!(
-            !self.fault.kills_master() || talk::ask(self.deployment.nodes[0].port, "PING").is_err(),
+            !self.fault.kills_master() || client::ask(self.deployment.nodes[0].port, "PING").is_err(),
             "something has resumed the frozen master, as `fg` does after Ctrl-Z. Run this fault again"
         );
         self.wait_for_servers()?;
         let tally = self.testbed.wait(|_| {
             let master = self.deployment.master(&self.probe_key)?;
             self.ledger.tally(|key| match execute(master, &format!("GET {key}"))? {
-                talk::Reply::Nil => Ok(0),
+                client::Reply::Nil => Ok(0),
                 reply => {
                     let value = reply.into_text()?;
                     value.parse().with_context(|| format!("{key} holds {}, not a number", quote(&value)))

@@ -13,8 +13,8 @@ use regions::copy::Source;
 
 use super::survivors::Survivors;
 use super::{Mutant, Session, design, functions, program};
-use crate::copies::Purpose;
 use crate::exercises::Exercise;
+use crate::lab_copies::Purpose;
 use crate::{region, repo};
 
 /// After this many mutants, a line shows the progress.

@@ -1,8 +1,8 @@
 //! What one node has answered to `cluster status`, or why it has not.
 
-use super::members::View;
+use super::cluster_members::View;
 use super::shape::Node;
-use super::{process, talk};
+use super::{client, process};
 
 /// A node at one moment.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl Unavailable {
 /// Runs a query if the node has a process. Otherwise a reply on its port would be another server's.
 pub(super) fn ask<T>(pid: Option<u32>, query: impl FnOnce() -> anyhow::Result<T>) -> Result<T, Unavailable> {
     let pid = pid.ok_or(Unavailable::Down)?;
-    query().map_err(|error| match error.downcast_ref::<talk::ErrorReply>() {
+    query().map_err(|error| match error.downcast_ref::<client::ErrorReply>() {
         Some(reply) if reply.code() == "NOAUTH" => Unavailable::Password,
         Some(reply) => Unavailable::Error(reply.to_string()),
         None if process::has_exited(pid) == Some(true) => Unavailable::Down,
@@ -68,7 +68,7 @@ impl Observation {
     }
 
     pub(super) fn field(&self, name: &str) -> Option<&str> {
-        talk::field(self.info()?, name)
+        client::field(self.info()?, name)
     }
 
     pub(super) fn number(&self, name: &str) -> Option<u64> {
@@ -94,14 +94,14 @@ impl Observation {
     }
 
     pub(super) fn keys(&self) -> Option<u64> {
-        self.view().map(|view| view.keys).or_else(|| self.info().map(talk::keys))
+        self.view().map(|view| view.keys).or_else(|| self.info().map(client::keys))
     }
 
     /// The ports of the node's master, replicas and fellow members, or that of a sentinel's master.
     pub(super) fn peers(&self) -> impl Iterator<Item = u16> {
         let members = self.view().into_iter().flat_map(|view| &view.rows).map(|row| row.port);
         let master = self.master_port().or(self.configuration().map(|(_, port)| port));
-        members.chain(master).chain(talk::replicas(self.info().unwrap_or_default()))
+        members.chain(master).chain(client::replicas(self.info().unwrap_or_default()))
     }
 
     pub(super) fn is_down(&self) -> bool {
@@ -115,7 +115,10 @@ impl Observation {
     /// For a sentinel, the epoch of its configuration and the port of its master.
     pub(super) fn configuration(&self) -> Option<(u64, u16)> {
         let Ok(Answer::Sentinel(fields)) = &self.answer else { return None };
-        Some((talk::value(fields, "config-epoch")?.parse().ok()?, talk::value(fields, "port")?.parse().ok()?))
+        Some((
+            client::value(fields, "config-epoch")?.parse().ok()?,
+            client::value(fields, "port")?.parse().ok()?,
+        ))
     }
 
     /// Whether clients get no reply at all.

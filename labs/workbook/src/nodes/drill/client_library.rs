@@ -7,8 +7,8 @@
 mod deployment;
 mod fault;
 mod ledger;
-mod relay;
 mod report;
+mod tcp_proxy;
 mod trial;
 
 use std::env;

@@ -11,10 +11,10 @@ use regions::copy;
 
 use super::survivors::Survivors;
 use super::{Mutant, Session, build};
-use crate::author::choices;
 use crate::author::mistakes::cause;
-use crate::copies::Purpose;
+use crate::author::suite_runner;
 use crate::exercises::Exercise;
+use crate::lab_copies::Purpose;
 use crate::repo;
 
 /// How long to wait for a mutant that loops.
@@ -34,7 +34,7 @@ pub(super) fn test(session: &Session<'_>, exercises: &[Exercise]) -> Result<bool
     }
     let mut good = mutants.is_empty() || {
         let runner = build(&mut mutants, |bodies| {
-            choices::build(repo, lab, Purpose::Mutants, &sources, bodies, None, TIMEOUT_MS)
+            suite_runner::build(repo, lab, Purpose::Mutants, &sources, bodies, None, TIMEOUT_MS)
         })?;
         ensure!(
             runner.run_unchanged(exercises)?.0.open().next().is_none(),
@@ -51,7 +51,7 @@ pub(super) fn test(session: &Session<'_>, exercises: &[Exercise]) -> Result<bool
 /// Returns false if a mutant gets misleading help.
 fn run(
     session: &Session<'_>,
-    runner: &choices::Runner,
+    runner: &suite_runner::Runner,
     mutants: &[Mutant<'_>],
     lists: &mut BTreeMap<&String, Survivors>,
 ) -> Result<bool> {
