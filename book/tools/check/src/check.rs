@@ -3,21 +3,21 @@
 //! mdBook succeeds even if a listing is missing, a link is dead, a key in `book.toml` is misspelt, or the
 //! preprocessor does not compile. Each [`Part`] catches one kind of error, and reports its file and line.
 
-mod collected;
 mod config;
 mod costs;
 mod exemptions;
 mod exercises;
 mod fixes;
+mod generated_pages;
 mod html;
-mod library;
-mod quotes;
+mod pairwise;
+mod quoted_errors;
 mod rendered;
+mod session_library;
 mod sessions;
 mod traces;
-mod traits;
 mod translations;
-mod words;
+mod vocabulary;
 
 use std::cell::LazyCell;
 use std::path::Path;
@@ -26,7 +26,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use mdbook_driver::MDBook;
 
-use crate::only::Only;
+use crate::selection::Only;
 use crate::session::Programs;
 use chapters::data::Recording;
 use chapters::problem::Problem;
@@ -136,14 +136,15 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
                     .concat()
             }
             Part::Exercises => {
-                [exercises::check(workspace, &pages), collected::check_times(workspace)].concat()
+                [exercises::check(workspace, &pages), generated_pages::check_times(workspace)].concat()
             }
             Part::Syllabus => {
-                [collected::check_syllabus(workspace), collected::check_mistakes(workspace)].concat()
+                [generated_pages::check_syllabus(workspace), generated_pages::check_mistakes(workspace)]
+                    .concat()
             }
-            Part::Differences => collected::check_differences(workspace),
-            Part::Quotes => [quotes::check(workspace), fixes::check(workspace)].concat(),
-            Part::Words => words::check(workspace),
+            Part::Differences => generated_pages::check_differences(workspace),
+            Part::Quotes => [quoted_errors::check(workspace), fixes::check(workspace)].concat(),
+            Part::Words => vocabulary::check(workspace),
             Part::Translations => translations::check(workspace, options.remark),
             Part::Traces => {
                 let mut found = traces::check(workspace, options.recordings, &options.only);

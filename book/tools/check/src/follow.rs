@@ -20,7 +20,7 @@ use chapters::workspace::Workspace;
 use clap::Args;
 use core_types::Rng;
 
-use crate::only::Only;
+use crate::selection::Only;
 use crate::session::compare::Masks;
 use reader::Reader;
 

@@ -12,8 +12,8 @@ pub mod defaults;
 #[cfg(unix)]
 pub mod follow;
 pub mod look;
-pub mod only;
 pub mod recordings;
+pub mod selection;
 pub mod session;
 
 use std::path::{Path, PathBuf};

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 use chapters::workspace::Workspace;
 use clap::{Parser, Subcommand};
 use proof::check::{self, Part};
-use proof::only::Only;
+use proof::selection::Only;
 use proof::{defaults, look, recordings};
 
 /// Finds what is wrong with the book, and records what it shows

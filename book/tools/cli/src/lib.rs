@@ -8,5 +8,5 @@ pub mod logs;
 pub mod offline;
 pub mod pages;
 pub mod preprocessor;
-mod replace;
+mod replace_pages;
 pub mod serve;

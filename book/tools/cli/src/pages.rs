@@ -11,7 +11,7 @@ use mdbook_driver::config::Config;
 use crate::logs::{self, Logged};
 use crate::offline;
 use crate::preprocessor::Workbook;
-use crate::replace::{NEW, replace};
+use crate::replace_pages::{NEW, replace};
 
 /// A finished build.
 #[derive(Debug, Default)]

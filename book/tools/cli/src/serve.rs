@@ -1,9 +1,9 @@
 //! `cargo book serve`: serves the book, and rebuilds and reloads it when a source file changes.
 
 mod engine;
+mod failed_run;
 mod files;
-mod live;
-mod recorded;
+mod live_reload;
 mod watch;
 
 use std::io::{Read, Write};
@@ -17,10 +17,10 @@ use tiny_http::{HTTPVersion, Header, Method, Request, Response, Server};
 use crate::pages;
 use chapters::workspace::Workspace;
 use engine::Engine;
+pub use failed_run::Recorded;
 use files::Found;
 pub use files::percent_decoded;
-use live::Live;
-pub use recorded::Recorded;
+use live_reload::Live;
 
 /// The options of `cargo book serve`.
 #[derive(Clone, Debug)]
@@ -63,7 +63,7 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
     site.recorded = recorded;
     site.start();
     let (what, page) =
-        if site.recorded.is_some() { ("run", recorded::PAGE) } else { ("book", &*options.start) };
+        if site.recorded.is_some() { ("run", failed_run::PAGE) } else { ("book", &*options.start) };
     let url = format!("http://{}{page}", site.address()?);
     println!("The {what} is at {url} (Ctrl-C ends it)");
     if options.open {
@@ -156,7 +156,7 @@ impl Site {
 
     fn answer(&self) {
         for request in self.server.incoming_requests() {
-            if let Some(version) = request.url().strip_prefix(live::PATH) {
+            if let Some(version) = request.url().strip_prefix(live_reload::PATH) {
                 let version = version.trim_start_matches('?').parse().unwrap_or(0);
                 self.live.answer_when_newer(version, request);
             } else if let Some(engine) = self.engine.as_ref().filter(|_| request.url() == engine::PATH) {
@@ -178,12 +178,12 @@ impl Site {
             return respond(request, Response::from_string("only GET and HEAD\n").with_status_code(405));
         }
         let recorded = |path| self.recorded.as_ref().filter(|_| request.url() == path);
-        if let Some(run) = recorded(recorded::FILE) {
+        if let Some(run) = recorded(failed_run::FILE) {
             let response =
                 Response::from_string(run.text()).with_header(header("Content-Type", "application/json"));
             return respond(request, response);
         }
-        let run = recorded(recorded::PAGE);
+        let run = recorded(failed_run::PAGE);
         // Read the version before the file. If a build finishes in between, the page reloads once too often
         // instead of staying stale.
         let script = self.live.script();

@@ -5,9 +5,9 @@ use std::panic::{self, AssertUnwindSafe};
 
 use sim::Trace;
 
-use crate::answer;
 use crate::error::{Error, invalid};
 use crate::request::{Request, RunRequest};
+use crate::response;
 use crate::simulation::Simulation;
 
 /// Plays requests. The last run is cached, so extending it or reading a part of it needs no replay.
@@ -27,9 +27,9 @@ impl Engine {
     /// Plays a request. The answer depends only on the request.
     pub fn run(&mut self, request: &str) -> String {
         let answer = match Request::read(request) {
-            Ok(Request::Scenes) => Ok(answer::scenes()),
-            Ok(Request::Experiment(experiment)) => Ok(answer::text(&experiment.run())),
-            Ok(Request::Paste(deployment)) => Ok(answer::text(&deployment)),
+            Ok(Request::Scenes) => Ok(response::scenes()),
+            Ok(Request::Experiment(experiment)) => Ok(response::text(&experiment.run())),
+            Ok(Request::Paste(deployment)) => Ok(response::text(&deployment)),
             Ok(Request::Run(play)) => {
                 // A learner's layer may panic, and the engine must still answer the next request.
                 let played = panic::catch_unwind(AssertUnwindSafe(|| match &play.summary {
@@ -40,7 +40,7 @@ impl Engine {
             }
             Err(error) => Err(error),
         };
-        answer.unwrap_or_else(|error| answer::error(&error.to_string()))
+        answer.unwrap_or_else(|error| response::error(&error.to_string()))
     }
 
     fn play(&mut self, play: &RunRequest) -> Result<String, Error> {
@@ -55,7 +55,7 @@ impl Engine {
             self.spare_trace = simulation.end();
             return Err(invalid!("This run cannot go on ({broken}): undo your last action."));
         }
-        let answer = answer::run(&simulation, play);
+        let answer = response::run(&simulation, play);
         self.last = Some(simulation);
         Ok(answer)
     }

@@ -1,7 +1,7 @@
 //! The hosts of a scene, each with its role.
 
 use crate::error::{Error, invalid};
-use crate::fields::quoted;
+use crate::request_fields::quoted;
 
 /// The role of a host in a scene.
 #[derive(Clone, Copy, PartialEq)]

@@ -114,14 +114,12 @@
 //! - `answer` serialises the requested part of the run, and `summary` only its outcome.
 //! - [`stepper`] plays a run event by event, for a caller that reacts to the events.
 
-mod act;
-mod answer;
+mod action;
 mod cli;
 mod clients;
+mod demos;
 mod engine;
 mod error;
-mod experiments;
-mod fields;
 mod hosts;
 mod keys;
 mod ledger;
@@ -131,6 +129,8 @@ mod moments;
 mod observer;
 mod paste;
 mod request;
+mod request_fields;
+mod response;
 mod roster;
 mod scenes;
 mod simulation;
@@ -142,7 +142,7 @@ mod transfers;
 #[cfg(target_arch = "wasm32")]
 mod wasm;
 
-pub use act::Act;
+pub use action::Act;
 pub use engine::{Engine, panic_message};
 pub use error::Error;
 pub use hosts::{Hosts, Role};

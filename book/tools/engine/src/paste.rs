@@ -40,19 +40,19 @@
 
 mod address;
 mod cluster;
+mod cluster_nodes;
 mod directives;
+mod error;
 mod facts;
-mod foreign;
-mod group;
 mod info;
-mod members;
 mod pods;
 mod reader;
 mod records;
-mod refusal;
 mod replies;
+mod sentinel_group;
 mod sentinels;
 mod settings;
+mod unsupported_formats;
 mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,8 +61,8 @@ use serde::Serialize;
 
 use crate::error::Error;
 use crate::request::VERSION;
+use error::Refusal;
 use facts::{Facts, Form, Host, Layout, Note, Role};
-use refusal::Refusal;
 
 pub(crate) const MAX_TEXTS: usize = 100;
 const MAX_BYTES: usize = 1024 * 1024;
@@ -111,10 +111,10 @@ fn answer(mut facts: Facts) -> Result<Answer, Refusal> {
     let kind = kind(&facts)?;
     let mut layout = match kind {
         "cluster" => cluster::layout(&mut facts)?,
-        _ => group::layout(&facts, kind == "sentinel")?,
+        _ => sentinel_group::layout(&facts, kind == "sentinel")?,
     };
     let settings = settings::resolve(&mut facts, &mut layout, kind == "cluster")?;
-    foreign::check(&facts, &mut layout, kind, !settings.is_empty())?;
+    unsupported_formats::check(&facts, &mut layout, kind, !settings.is_empty())?;
     pods::place(&facts.pods, &mut layout);
     zones::check(&facts, &mut layout);
     let Layout { hosts, mut read, mut warnings, .. } = layout;

@@ -4,11 +4,11 @@ use core_types::Millis;
 use serde_json::Value;
 use switch::Mistakes;
 
-use crate::act::Act;
+use crate::action::Act;
+use crate::demos::{Experiment, SCHEMES};
 use crate::error::{Error, invalid};
-use crate::experiments::{Experiment, SCHEMES};
-use crate::fields::{Fields, quoted, short};
 use crate::paste;
+use crate::request_fields::{Fields, quoted, short};
 use crate::scenes::{self, Preset, Setup};
 use crate::summary::Summary;
 

@@ -13,8 +13,8 @@ use switch::Mistakes;
 
 use crate::clients::ClientKind;
 use crate::error::{Error, invalid};
-use crate::fields::quoted;
 use crate::hosts::{Hosts, Role};
+use crate::request_fields::quoted;
 pub(crate) use inline::MAX_SERVERS;
 pub(crate) use presets::{Preset, Setting, all};
 

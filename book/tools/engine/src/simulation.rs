@@ -10,7 +10,7 @@ use sim::nodes::clusters::Mover;
 use sim::nodes::drills::{Drill, ScriptedClient};
 use sim::{Fault, Trace, World};
 
-use crate::act::Act;
+use crate::action::Act;
 use crate::clients::ClusterClients;
 use crate::keys::Keys;
 use crate::observer::{Client, Observer};

@@ -8,10 +8,10 @@ use core_types::Millis;
 use serde_json::{Map, Value};
 use sim::trace::Kind as Happened;
 
-use crate::act::Act;
+use crate::action::Act;
 use crate::error::{Error, invalid};
-use crate::fields::Fields;
 use crate::request::{self, MAX_ACTS};
+use crate::request_fields::Fields;
 use crate::simulation::Simulation;
 
 /// A line of the journal, such as `s1 log: +sdown master shop`.

@@ -6,14 +6,14 @@ use core_types::Millis;
 use serde::Serialize;
 use sim::nodes::clusters;
 
-use crate::act::Act;
-use crate::answer;
+use crate::action::Act;
 use crate::error::{Error, invalid};
-use crate::fields::Fields;
 use crate::hosts::{Kind, Role};
 use crate::ledger::{Ledger, Write};
 use crate::moments::Moment;
 use crate::request::{MAX_ACTS, MAX_RUN_MILLIS, RunRequest, TimedAct, VERSION};
+use crate::request_fields::Fields;
+use crate::response;
 use crate::scenes::Setup;
 use crate::simulation::Simulation;
 use crate::state::State;
@@ -108,7 +108,7 @@ impl Summary {
             }
         };
         let clients: Vec<Client> = writes_by_shard(&seen.ledger).into_iter().map(client).collect();
-        Ok(answer::text(&Outcome {
+        Ok(response::text(&Outcome {
             version: VERSION,
             clients: &clients,
             acknowledged: seen.ledger.writes.iter().filter_map(Write::acknowledged).count(),

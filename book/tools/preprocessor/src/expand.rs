@@ -15,13 +15,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::catalog::Catalog;
-use crate::contents::Contents;
 use crate::data::Recording;
-use crate::experiment::Experiment;
+use crate::demo::Experiment;
 use crate::language::Language;
 use crate::markdown::{self, Fenced, Line, Part};
 use crate::mistakes::{self, Mistakes};
 use crate::names::{self, Names};
+use crate::outline::Contents;
 use crate::preprocess::{Document, for_each_chapter};
 use crate::problem::{LineError, Problem};
 use crate::promises::Promises;
@@ -29,7 +29,7 @@ use crate::quiz::Quiz;
 use crate::scene::Scene;
 use crate::syllabus::{self, Syllabus};
 use crate::symptoms::{self, Symptoms};
-use crate::times::{self, Times};
+use crate::time_estimates::{self, Times};
 use crate::workspace::{normalized, read_toml};
 use crate::{comments, contract, defaults, differences, figure, include, session, table, transcript};
 
@@ -119,7 +119,7 @@ impl BookData {
     fn collect(book: &[Document], src: &Path, language: &dyn Language, done: &mut Expanded) -> BookData {
         let catalog = Catalog::read(&root(src));
         done.sources.extend(catalog.files.iter().cloned());
-        let times = done.read(src, times::FILE);
+        let times = done.read(src, time_estimates::FILE);
         let symptoms = done.read(src, symptoms::FILE);
         let defaults = done.read(src, defaults::FILE).unwrap_or_default();
         let contents = Contents::collect(book, src);
@@ -386,13 +386,13 @@ impl Page<'_> {
     }
 
     /// The outline of this page.
-    fn contents(&self) -> Result<&crate::contents::Page> {
+    fn contents(&self) -> Result<&crate::outline::Page> {
         let path = self.path().to_string_lossy();
         self.whole.contents.page(&path.replace('\\', "/")).context("this page is not in the book")
     }
 
     fn times(&self) -> Result<&Times> {
-        self.whole.times.as_ref().with_context(|| format!("there is no file {}", times::FILE))
+        self.whole.times.as_ref().with_context(|| format!("there is no file {}", time_estimates::FILE))
     }
 
     fn symptoms(&self) -> Result<&Symptoms> {

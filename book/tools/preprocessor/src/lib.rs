@@ -7,7 +7,7 @@
 //! - [`mistakes`] lists the common mistakes, [`defaults`] the default configuration, and [`differences`] the
 //!   differences from Redis.
 //! - [`symptoms`] renders the troubleshooting page, and the symptom tables of the chapters.
-//! - [`contents`] is an outline of all pages, from which [`syllabus`] makes its links and [`times`] computes
+//! - [`outline`] is an outline of all pages, from which [`syllabus`] makes its links and [`time_estimates`] computes
 //!   reading times. [`catalog`] lists the exercises.
 //! - [`figure`], [`transcript`], [`plot`] and [`mod@table`] render the recordings in [`data`].
 //! - [`scene`] renders `play` blocks. The player itself is in `book/src/play`.
@@ -20,20 +20,20 @@
 
 pub mod catalog;
 mod comments;
-pub mod contents;
 mod contract;
 pub mod data;
 pub mod defaults;
+pub mod demo;
 pub mod differences;
 pub mod expand;
-pub mod experiment;
 pub mod failed_run;
 pub mod figure;
 mod include;
+mod interactive;
 pub mod language;
 pub mod mistakes;
 mod names;
-mod playable;
+pub mod outline;
 pub mod plot;
 mod preprocess;
 mod preview;
@@ -45,7 +45,7 @@ pub mod syllabus;
 pub mod symptoms;
 pub mod table;
 mod terminal;
-pub mod times;
+pub mod time_estimates;
 pub mod transcript;
 pub mod workspace;
 

@@ -13,8 +13,8 @@ use regex::Regex;
 use serde::Deserialize;
 
 use crate::Document;
-use crate::contents::Section;
 use crate::language::{Language, fill};
+use crate::outline::Section;
 use crate::syllabus::{HEADING, Known};
 use crate::{include, markdown};
 
@@ -143,8 +143,8 @@ mod tests {
 
     use super::*;
     use crate::catalog::Catalog;
-    use crate::contents::Contents;
     use crate::language::English;
+    use crate::outline::Contents;
 
     #[test]
     fn mistakes_are_listed_with_their_section_and_evidence() {

@@ -73,8 +73,8 @@ mod tests {
     use super::*;
     use crate::Document;
     use crate::catalog::Catalog;
-    use crate::contents::Contents;
     use crate::language::English;
+    use crate::outline::Contents;
 
     fn render(text: &str) -> Result<String> {
         let page = Document::new("6. Data", "six.md", "# 6. Data\n\n## Slots\n");

@@ -11,8 +11,8 @@ use serde::Serialize;
 
 use crate::catalog::Catalog;
 use crate::figure::escape;
+use crate::interactive;
 use crate::language::{Language, fill};
-use crate::playable;
 
 /// The translator's note for the name of a promise.
 pub(crate) const NAME: &str = "The name of a promise. The chapter cites it in bold, with the same words.";
@@ -57,7 +57,7 @@ impl<'a> Promises<'a> {
         let rows: String = self.all.iter().map(|promise| row(promise, self.language)).collect();
         // Markdown inside HTML is parsed only between blank lines.
         let table = format!("\n| {promise} | {breaks} |\n|---|---|\n{rows}\n");
-        playable::element(page, "ha-promises", &self.entries(), &table)
+        interactive::element(page, "ha-promises", &self.entries(), &table)
     }
 
     /// Renders "Which promise is missing?".
@@ -65,7 +65,7 @@ impl<'a> Promises<'a> {
         let text = self.language.text("This riddle is interactive. It needs a browser with scripts.", "");
         let fallback = format!("<p class=\"recorded\">{}</p>\n", escape(&text));
         let title = escape(&self.language.text("Which promise is missing?", "The title of a riddle."));
-        let riddle = playable::element(page, "ha-riddle", &self.entries(), &fallback);
+        let riddle = interactive::element(page, "ha-riddle", &self.entries(), &fallback);
         format!("<p id=\"which-promise-is-missing\"><strong>{title}</strong></p>\n\n{riddle}")
     }
 

@@ -13,10 +13,10 @@ use lessons::review::{INTERVALS, MIN_RIGHT_ANSWERS, ROUND};
 use regex::Regex;
 use serde::Serialize;
 
-use crate::contents::{Contents, Page, Section};
 use crate::expand::PAGE_NAME;
 use crate::figure::escape;
 use crate::language::{Language, fill};
+use crate::outline::{Contents, Page, Section};
 use crate::syllabus;
 
 /// The heading below which a chapter has its mixed questions.

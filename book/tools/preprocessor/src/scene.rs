@@ -15,7 +15,7 @@ use crate::figure::escape;
 use crate::language::Language;
 use crate::markdown::{self, Fenced};
 use crate::problem::LineError;
-use crate::{playable, preview};
+use crate::{interactive, preview};
 
 /// The fields of a `play` block. The player reads them as JSON.
 #[derive(Debug, Deserialize, Serialize)]
@@ -140,7 +140,7 @@ fn is_playable(step: &Step) -> bool {
 impl Scene {
     /// Parses the block.
     pub fn parse(block: &Fenced<'_>) -> Result<Scene, LineError> {
-        let scene: Scene = playable::read("scene", block)?;
+        let scene: Scene = interactive::read("scene", block)?;
         scene.first_error().map_or(Ok(scene), |what| Err(LineError::new(block.line, what)))
     }
 
@@ -190,7 +190,7 @@ impl Scene {
         let translate = |text: &mut String, what| *text = language.text(text, what);
         translate(&mut self.caption, "A caption.");
         translate(&mut self.question, "The question of a scene.");
-        self.english = playable::translate_guesses(&mut self.guesses, language);
+        self.english = interactive::translate_guesses(&mut self.guesses, language);
         translate(&mut self.because, "Why the right guess is right.");
         self.steps.iter_mut().flat_map(|step| &mut step.say).for_each(|text| translate(text, "A button."));
         let words = self.words.values_mut().filter(|text| !text.is_empty());
@@ -215,7 +215,7 @@ impl Scene {
         let name = escape(self.scene.as_deref().unwrap_or_default());
         let preview = preview::render(&self.for_engine(), &self.question, &self.guesses, language);
         let inside = format!("{preview}\n<div class=\"recorded\">\n{recorded}\n</div>\n");
-        playable::element(page, &format!("ha-play scene=\"{name}\""), self, &inside)
+        interactive::element(page, &format!("ha-play scene=\"{name}\""), self, &inside)
     }
 }
 

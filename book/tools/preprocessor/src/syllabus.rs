@@ -22,10 +22,10 @@ use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
 
 use crate::catalog::Catalog;
-use crate::contents::{Contents, Page, Section};
 use crate::expand::PAGE_NAME;
 use crate::figure::escape;
 use crate::language::{Language, fill};
+use crate::outline::{Contents, Page, Section};
 
 /// The file in `book/src` that has the rows.
 pub const FILE: &str = "syllabus.toml";

@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use chapters::contents::Contents;
 use chapters::language::{Language, fill};
+use chapters::outline::Contents;
 use chapters::workspace::Workspace;
 use lessons::experiment_runs::{self, Fork};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
-use chapters::contents::Contents;
 use chapters::expand;
+use chapters::outline::Contents;
 use chapters::workspace::Workspace;
 
 use crate::catalog::Catalog;

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use anyhow::{Context, Result, anyhow};
 use book::pages::{self, Built};
 use book::preprocessor::Workbook;
-use chapters::contents::Contents;
 use chapters::figure::escape;
 use chapters::language::Language;
+use chapters::outline::Contents;
 use chapters::workspace::Workspace;
 use mdbook_driver::config::BookConfig;
 

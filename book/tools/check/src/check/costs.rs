@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 
 use super::{Options, sessions};
-use crate::only::Only;
+use crate::selection::Only;
 use crate::session::{Cost, Programs};
 use chapters::data::{Cell, Column, Measured, Recording, Table, Unit};
 use chapters::session::{Action, REAL_SERVERS};

@@ -1,6 +1,6 @@
 //! Checks that every runbook and every tested fix runs on our node, or says why it does not.
 
-use super::library::{Library, Session};
+use super::session_library::{Library, Session};
 use chapters::problem::Problem;
 use chapters::session::{Action, Block, OUR_SERVER};
 

@@ -8,9 +8,9 @@ use std::sync::LazyLock;
 use anyhow::{Context, Result, bail, ensure};
 use regex::Regex;
 
-use super::collected::check_file;
-use super::library::Library;
+use super::generated_pages::check_file;
 use super::read;
+use super::session_library::Library;
 use chapters::problem::{Problem, line_of};
 use chapters::session::REAL_SERVERS;
 use chapters::symptoms::{self, Advice, Symptoms};

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use super::library::{Library, Script, Session};
-use super::{Options, exemptions, read, traits};
-use crate::only::Only;
+use super::session_library::{Library, Script, Session};
+use super::{Options, exemptions, pairwise, read};
+use crate::selection::Only;
 use crate::session::{Cost, Edit, Outcome, Programs, Runner};
 use chapters::problem::Problem;
 use chapters::session::OUR_SERVER;
@@ -67,7 +67,7 @@ pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) 
     let (library, problems) = Library::read(workspace);
     let mut findings = Findings { problems, costs: Vec::new() };
     findings.problems.extend(exemptions::check(&library));
-    findings.problems.extend(traits::check(&library));
+    findings.problems.extend(pairwise::check(&library));
     let mut runs = plan(&library, options, &mut findings.problems);
     runs.retain(|run| wanted(&run.script) && (!options.ours || run.tests_our_code()));
     if runs.is_empty() {

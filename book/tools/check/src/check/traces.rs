@@ -8,7 +8,7 @@ use chapters::data::Recording;
 use chapters::problem::Problem;
 use chapters::workspace::Workspace;
 
-use crate::only::Only;
+use crate::selection::Only;
 
 type Recordings = fn(&Only) -> Vec<(&'static str, Recording)>;
 

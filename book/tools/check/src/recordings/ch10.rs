@@ -1,7 +1,7 @@
 //! The tables that measure the drills of chapter 10.
 
 mod disks;
-mod numbers;
+mod operating_costs;
 
 use anyhow::Result;
 
@@ -11,8 +11,8 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     Ok(vec![
         ("ch10-disk-election", disks::election(scripts)?.into()),
         ("ch10-slow-disk", disks::slow_disk().into()),
-        ("ch10-bandwidth", numbers::bandwidth().into()),
-        ("ch10-maintenance", numbers::maintenance(scripts)?.into()),
+        ("ch10-bandwidth", operating_costs::bandwidth().into()),
+        ("ch10-maintenance", operating_costs::maintenance(scripts)?.into()),
     ])
 }
 

@@ -17,7 +17,7 @@ mod ch07;
 mod ch08;
 mod ch09;
 mod ch10;
-mod played;
+mod play_blocks;
 mod script;
 
 use anyhow::Result;
@@ -25,7 +25,7 @@ use sim::nodes::stories;
 
 use chapters::data::Recording;
 
-use crate::only::Only;
+use crate::selection::Only;
 use script::Scripts;
 
 type Recorded = Vec<(&'static str, Recording)>;
@@ -58,6 +58,6 @@ pub fn all(only: &Only) -> Recorded {
         all.extend(recorded.unwrap_or_else(|error| panic!("{chapter}: {error:#}")).into_iter().flatten());
     }
     all.retain(|(name, _)| only.matches(name));
-    all.extend(played::all(only));
+    all.extend(play_blocks::all(only));
     all
 }

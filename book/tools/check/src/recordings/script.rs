@@ -24,7 +24,7 @@ use toml::{Table, Value};
 use chapters::data::Recording;
 
 use super::Recorded;
-use crate::only::Only;
+use crate::selection::Only;
 use example::Outline;
 use logbook::Logbook;
 pub(super) use run::Run;

@@ -2,7 +2,7 @@
 
 use chapters::data::Recording;
 use proof::check::{self, Options, Part};
-use proof::only::Only;
+use proof::selection::Only;
 use sim::Trace;
 
 use crate::small_book::{CONFIG, SmallBook, our_command, preprocessor};

@@ -1,6 +1,6 @@
 //! Tests the deployment test as a page. `tests/deployment` tests its logic in Node.js.
 
-use crate::reader::{PAGES, Reader, on_disk};
+use crate::browser::{PAGES, Reader, on_disk};
 
 const PASTED: &str = r"'$ redis-cli -a hunter2 info\nrole:master\nslave0:ip=10.9.8.7,port=6379\n<img src=x>'";
 const FINISHED: &str = "until(() => part('progress').hidden)";

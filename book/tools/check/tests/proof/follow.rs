@@ -5,7 +5,7 @@ use chapters::workspace::Workspace;
 use proof::follow::{self, Options, Section, Shell};
 use serde_json::json;
 
-use crate::reader::Reader;
+use crate::browser::Reader;
 
 /// The texts that `follow` pastes for a group.
 fn pasted(Section { group, .. }: &Section) -> Vec<String> {

@@ -4,7 +4,7 @@ use book::pages;
 use chapters::workspace::Workspace;
 use proof::look::{self, Options};
 
-use crate::reader::has_chromium;
+use crate::browser::has_chromium;
 use crate::small_book::SmallBook;
 
 /// Builds a book of one chapter, and returns the problems of the page whose name contains `name`.

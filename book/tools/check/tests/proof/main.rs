@@ -12,26 +12,26 @@
 //! - `logs`: the log lines in pages and recordings are Redis's.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.
 
-mod answers;
-mod causes;
+mod browser;
 mod check;
 mod deployment;
+mod failed_run;
 mod fixes;
 #[cfg(unix)]
 mod follow;
 mod logs;
 mod look;
-mod page;
 mod preview;
 mod promises;
 mod quiz;
-mod reader;
-mod recorded;
+mod scene_answers;
+mod scene_causes;
+mod scene_keys;
+mod scene_traffic;
 mod scenes;
 mod sessions;
 #[cfg(unix)]
 mod shells;
 mod small_book;
-mod traffic;
+mod theme;
 mod translated;
-mod writes;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::reader::{Reader, elements};
+use crate::browser::{Reader, elements};
 
 /// The most that the text below a scene may move when the player arrives, in pixels.
 const MAX_SHIFT: f64 = 8.0;

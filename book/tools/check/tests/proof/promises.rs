@@ -6,7 +6,7 @@ use std::process::Command;
 use book::serve::Site;
 use serde_json::json;
 
-use crate::reader::{PAGES, Reader, elements, on_disk, serve};
+use crate::browser::{PAGES, Reader, elements, on_disk, serve};
 
 const HELPERS: &str = include_str!("promises.js");
 const FAILOVER: &str = "ch05-failing-over.html";

@@ -7,7 +7,7 @@ use lessons::questions::parse_number;
 use lessons::review::{INTERVALS, Record, missing_answers};
 use serde_json::json;
 
-use crate::reader::{PAGES, Reader, on_disk};
+use crate::browser::{PAGES, Reader, on_disk};
 
 const CHAPTER: &str = "ch05-failing-over.html";
 const EXERCISE: &str = "select('[data-exercise=\"5.2\"]')";

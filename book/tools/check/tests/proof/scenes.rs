@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::reader::{PAGES, Reader, Scene, elements, on_disk};
+use crate::browser::{PAGES, Reader, Scene, elements, on_disk};
 
 /// Sample pages for the two ways in which a shared URL selects its scene: by name among the page's scenes,
 /// and freely in the sandbox.

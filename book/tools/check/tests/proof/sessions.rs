@@ -4,7 +4,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use proof::check::Options;
-use proof::only::Only;
+use proof::selection::Only;
 
 use crate::small_book::SmallBook;
 

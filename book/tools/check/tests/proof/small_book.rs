@@ -87,7 +87,7 @@ impl SmallBook {
     }
 }
 
-/// The path of the binary built from `examples/pretend.rs`. Cargo puts `examples` next to the programs.
+/// The path of the binary built from `examples/fake_server.rs`. Cargo puts `examples` next to the programs.
 fn pretend() -> PathBuf {
     let examples = Path::new(env!("CARGO_BIN_EXE_proof")).with_file_name("examples");
     let path = examples.join(format!("pretend{}", std::env::consts::EXE_SUFFIX));

@@ -5,7 +5,7 @@ use chapters::workspace::Workspace;
 use serde_json::{Value, json};
 use translation::Elsewhere;
 
-use crate::reader::{PAGES, Reader, on_disk};
+use crate::browser::{PAGES, Reader, on_disk};
 
 const FAILOVER: &str = "ch05-failing-over.html";
 

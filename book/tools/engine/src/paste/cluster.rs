@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use core_types::Slot;
 
 use super::address::Address;
+use super::cluster_nodes::{CLUSTER_CHECK, CLUSTER_NODES};
+use super::error::Refusal;
 use super::facts::{Facts, Form, Layout, Member, Note, Owner};
-use super::members::{CLUSTER_CHECK, CLUSTER_NODES};
 use super::reader::Outcome;
-use super::refusal::Refusal;
 use crate::scenes::MAX_SERVERS;
 
 type Members = BTreeMap<String, Member>;

@@ -4,9 +4,9 @@ use core_types::ArgsBuf;
 use node::config::Config;
 
 use super::address::{Address, is_plain};
+use super::error::Refusal;
 use super::facts::{Form, Peer, Role, Section};
 use super::reader::{Outcome, Reader, canonical, find, is_number};
-use super::refusal::Refusal;
 use crate::scenes::{MAX_SERVERS, SENTINEL_SETTINGS};
 
 /// The directives that change the outcome of a failure.

@@ -1,9 +1,9 @@
 //! Reads the fields of `INFO` and `CLUSTER INFO`.
 
 use super::address::{Address, is_plain};
+use super::error::Refusal;
 use super::facts::{Form, Peer, Role};
 use super::reader::{Outcome, Reader, find, is_number};
-use super::refusal::Refusal;
 
 const INFO: &str = "INFO";
 const FIELDS: &str = "redis_mode server_mode run_id tcp_port availability_zone aof_enabled role master_host \

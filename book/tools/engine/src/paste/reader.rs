@@ -6,8 +6,8 @@ use core_types::ArgsBuf;
 use node::config::Config;
 
 use super::address::{Address, is_plain};
+use super::error::Refusal;
 use super::facts::{Facts, Form, Note, Origin, Role, Section, warn};
-use super::refusal::Refusal;
 use super::replies::Replies;
 
 /// Enough for ten files or replies of each host.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::address::{Address, is_plain};
+use super::error::Refusal;
 use super::facts::{Form, Member, Origin, Peer};
 use super::reader::{Outcome, Reader, find, is_number};
-use super::refusal::Refusal;
 
 /// In canonical spelling. `port` and `replica-priority` are also directives.
 pub(super) const SENTINEL_KEYS: &str = "name ip runid flags down-after-milliseconds role-reported \

@@ -2,9 +2,9 @@
 //! unless another list has it already.
 
 use super::address::{Address, are_mixed};
+use super::error::Refusal;
 use super::facts::{Form, Layout, Peer, Section};
 use super::reader::Outcome;
-use super::refusal::Refusal;
 use crate::scenes::MAX_SERVERS;
 
 /// A restarted sentinel may have a new ID at its old address, and a moved one its old ID at a new address.

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use super::error::Refusal;
 use super::facts::{Facts, Form, Layout, Origin, Owner, Role};
 use super::reader::Outcome;
-use super::refusal::Refusal;
 use crate::scenes::SENTINEL_SETTINGS;
 
 const PRIORITY: &str = "replica-priority";

@@ -6,8 +6,8 @@ use drill::Settings;
 
 use super::Setup;
 use crate::error::{Error, invalid};
-use crate::fields::{Fields, quoted};
 use crate::hosts::{Hosts, Kind, Role};
+use crate::request_fields::{Fields, quoted};
 
 const FIELDS: [&str; 8] =
     ["hosts", "config", "quorum", "keys", "value-bytes", "data-bytes", "rates", "production"];

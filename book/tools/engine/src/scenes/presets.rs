@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::Setup;
 use crate::error::{Error, invalid};
-use crate::fields::{Fields, quoted};
+use crate::request_fields::{Fields, quoted};
 
 /// A small system that the reader can break.
 pub(crate) struct Preset {

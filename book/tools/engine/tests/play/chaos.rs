@@ -4,7 +4,7 @@ use core_types::Rng;
 use play::Engine;
 use serde_json::{Value, json};
 
-use crate::ask::{act, read, request, scenes, text};
+use crate::requests::{act, read, request, scenes, text};
 
 const COMMANDS: [&str; 34] = [
     "INFO",

@@ -11,13 +11,13 @@
 //! - `page`: the committed `engine.wasm` plays the same runs as this crate. It needs Node.js, so it runs only
 //!   with `cargo test --package play -- --ignored`.
 
-mod ask;
+mod bad_requests;
+mod cache;
 mod chaos;
-mod experiments;
-mod memory;
+mod demos;
 mod offsets;
-mod page;
 mod paste;
+mod requests;
 mod stories;
 mod transfers;
-mod wrong;
+mod wasm;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::ask::{act, fresh, read, request, scenes, text};
+use crate::requests::{act, fresh, read, request, scenes, text};
 use crate::stories;
 
 /// An undisturbed run of a scene, in which all clients write.

@@ -3,7 +3,7 @@
 use core_types::Rng;
 use serde_json::{Value, json};
 
-use crate::ask::{fresh, read, text};
+use crate::requests::{fresh, read, text};
 
 const SERVERS: [&str; 3] = ["redis-7", "redis-8", "valkey-9"];
 const PASSWORD: &str = "s3cret-word";

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::ask::{act, fresh, read, request, scenes, text};
+use crate::requests::{act, fresh, read, request, scenes, text};
 
 /// A request, and what its run must show. The file describes the fields.
 #[derive(Default, Deserialize)]

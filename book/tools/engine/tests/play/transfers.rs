@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::ask::{act, fresh, read, request, text};
+use crate::requests::{act, fresh, read, request, text};
 
 /// Restarts the replica behind a slow link, and performs `then` during its synchronisation.
 fn restart(limit: &str, then: Value) -> Value {

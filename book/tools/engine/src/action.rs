@@ -6,8 +6,8 @@ use serde_json::{Map, Value};
 use switch::wire::split_inline;
 
 use crate::error::{Error, invalid};
-use crate::fields::{Fields, quoted};
 use crate::hosts::Hosts;
+use crate::request_fields::{Fields, quoted};
 
 const MAX_COMMAND_LEN: usize = 64 * 1024;
 /// The longest delay in milliseconds. A slower link would look like a cut one.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::reader::{Reader, elements};
+use crate::browser::{Reader, elements};
 
 fn reader() -> Option<Reader> {
     Some(Reader { helpers: concat!(include_str!("traffic.js"), include_str!("play.js")), ..Reader::new()? })

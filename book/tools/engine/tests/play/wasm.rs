@@ -6,16 +6,16 @@ use std::process::{Command, Stdio};
 
 use serde_json::json;
 
-use crate::ask::{fresh, scenes};
 use crate::chaos::reader;
-use crate::{experiments, stories};
+use crate::requests::{fresh, scenes};
+use crate::{demos, stories};
 
 #[test]
 #[ignore = "needs Node.js: cargo test --package play -- --ignored"]
 fn the_committed_wasm_matches_the_native_engine() {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut requests = vec![json!({ "version": 1, "scenes": true }), json!({ "version": 1 })];
-    requests.extend(experiments::all());
+    requests.extend(demos::all());
     requests.extend(stories::all().into_iter().map(|story| story.request));
     requests.extend(scenes().iter().map(|scene| reader(scene, 1, 50, 30_000)));
     let mut node = Command::new("node")

@@ -16,7 +16,7 @@ use chapters::data::Recording;
 use chapters::scene::{self, Scene};
 use chapters::workspace::Workspace;
 
-use crate::only::Only;
+use crate::selection::Only;
 
 /// The host with this name writes from the start.
 const CLIENT: &str = "client";

@@ -12,8 +12,8 @@ use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
 use crate::catalog::{Catalog, Exercise};
-use crate::contents::{Amount, Contents, Page};
 use crate::language::{Language, fill};
+use crate::outline::{Amount, Contents, Page};
 
 /// The file in `book/src` with reading speeds and the minutes for each exercise.
 pub const FILE: &str = "times.toml";

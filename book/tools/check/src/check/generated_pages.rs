@@ -4,13 +4,13 @@ use std::path::Path;
 
 use super::{load, read};
 use chapters::catalog::Catalog;
-use chapters::contents::Contents;
 use chapters::differences;
 use chapters::language::English;
 use chapters::mistakes::{self, Evidence, Mistakes};
+use chapters::outline::Contents;
 use chapters::problem::{Problem, line_of};
 use chapters::syllabus::{self, Syllabus};
-use chapters::times::{self, Times};
+use chapters::time_estimates::{self, Times};
 use chapters::workspace::{Workspace, read_toml};
 use serde::de::DeserializeOwned;
 
@@ -82,7 +82,7 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
 
 /// Checks that `times.toml` lists exactly the exercises of the catalogues, and that the README agrees.
 pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
-    check_file(workspace, times::FILE, |times: Times, file| {
+    check_file(workspace, time_estimates::FILE, |times: Times, file| {
         let catalog = Catalog::read(&workspace.root);
         let all = || catalog.exercises.iter().chain(&catalog.tasks);
         let without = all().filter(|exercise| !times.exercises.contains_key(&exercise.id));
@@ -103,5 +103,5 @@ fn check_readme_hours(workspace: &Workspace, times: &Times, catalog: &Catalog) -
     let total = times.way("all", &contents, catalog, &English).ok()?;
     let expected = format!("About {} hours", total.split_whitespace().next()?);
     let what = format!("the time for the main path must match the book's: write \"{expected}\"");
-    (!readme.contains(&expected)).then(|| Problem::new(file, line_of(&readme, times::FILE), what))
+    (!readme.contains(&expected)).then(|| Problem::new(file, line_of(&readme, time_estimates::FILE), what))
 }

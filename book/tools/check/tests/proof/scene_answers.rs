@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::reader::{Reader, Scene, elements};
+use crate::browser::{Reader, Scene, elements};
 
 #[test]
 fn every_scene_can_be_played_until_its_question_is_answered() {

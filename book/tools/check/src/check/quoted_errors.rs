@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::collected::check_file;
-use super::library::CLAIMS;
+use super::generated_pages::check_file;
 use super::read;
+use super::session_library::CLAIMS;
 use chapters::problem::{Problem, line_of};
 use chapters::session::{self, Action};
 use chapters::symptoms::{self, Quote, Symptoms};

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::reader::Reader;
-use crate::writes::{ask, play, squares};
+use crate::browser::Reader;
+use crate::scene_keys::{ask, play, squares};
 
 #[test]
 fn a_full_sync_follows_when_missed_writes_have_left_the_backlog() {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 
-use super::{fixes, load, read, traits};
+use super::{fixes, load, pairwise, read};
 use chapters::markdown;
 use chapters::problem::Problem;
 use chapters::session::{Action, Block, Step};
@@ -175,7 +175,7 @@ impl Library {
     /// directly. Without lists, there is one run.
     pub(super) fn combinations<'a>(&'a self, session: &'a Session) -> Vec<Vec<&'a str>> {
         let sessions = [session].into_iter().chain(self.included_by(session));
-        traits::pairwise(&sessions.flat_map(Session::trait_lists).collect::<Vec<_>>())
+        pairwise::pairwise(&sessions.flat_map(Session::trait_lists).collect::<Vec<_>>())
     }
 
     /// The steps that `session` takes on `server`, with its first combination of traits.

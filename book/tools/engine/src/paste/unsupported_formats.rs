@@ -1,10 +1,10 @@
 //! Recognises the formats that are not read, so that a refusal or a warning can name them.
 
+use super::cluster_nodes::CLUSTER_CHECK;
 use super::directives::MODELLED;
+use super::error::Refusal;
 use super::facts::{Facts, Layout};
-use super::members::CLUSTER_CHECK;
 use super::reader::{Outcome, Reader, canonical, find, is_number};
-use super::refusal::Refusal;
 
 const HELM: &str = "Helm values";
 const COMPOSE: &str = "Compose";

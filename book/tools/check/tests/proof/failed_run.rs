@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sim::Trace;
 use sim::nodes::drills::{Deployment, Drill, summary};
 
-use crate::reader::{PAGES, Reader, serve};
+use crate::browser::{PAGES, Reader, serve};
 
 /// Plays a failover, and writes the run in the format of lab 10's harness.
 fn record(file: &Path) {

@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use super::address::{Address, are_mixed};
+use super::error::Refusal;
 use super::facts::{Facts, Form, Layout, Origin, Owner, Peer, Role, Section};
 use super::reader::Outcome;
-use super::refusal::Refusal;
 use super::sentinels;
 use crate::scenes::MAX_SERVERS;
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::library::{Library, Session};
+use super::session_library::{Library, Session};
 use chapters::problem::Problem;
 use chapters::session::Action;
 

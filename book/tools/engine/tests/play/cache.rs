@@ -3,8 +3,8 @@ use std::collections::BTreeMap;
 use play::Engine;
 use serde_json::{Value, json};
 
-use crate::ask::{fresh, read, scenes, text};
 use crate::chaos::{reader, runs};
+use crate::requests::{fresh, read, scenes, text};
 
 /// Asks for the run in pieces, as the page does while the reader watches.
 fn in_pieces(engine: &mut Engine, whole: &Value) -> Vec<Value> {

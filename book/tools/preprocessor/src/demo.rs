@@ -8,9 +8,9 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::interactive;
 use crate::language::Language;
 use crate::markdown::Fenced;
-use crate::playable;
 use crate::problem::LineError;
 
 /// The fields of an `experiment` block. The page's script reads them as JSON.
@@ -49,7 +49,7 @@ pub enum Name {
 impl Experiment {
     /// Parses the block.
     pub fn parse(block: &Fenced<'_>) -> Result<Experiment, LineError> {
-        let experiment: Experiment = playable::read("experiment", block)?;
+        let experiment: Experiment = interactive::read("experiment", block)?;
         if !(1..=experiment.guesses.len()).contains(&experiment.answer) {
             return Err(LineError::new(
                 block.line,
@@ -62,7 +62,7 @@ impl Experiment {
     /// Translates the texts for the reader.
     pub(crate) fn translated(mut self, language: &dyn Language) -> Experiment {
         self.question = language.text(&self.question, "The question of an experiment.");
-        self.english = playable::translate_guesses(&mut self.guesses, language);
+        self.english = interactive::translate_guesses(&mut self.guesses, language);
         self.because = language.text(&self.because, "Why the right guess is right.");
         self.button = language.text(&self.button, "A button.");
         self
@@ -70,7 +70,7 @@ impl Experiment {
 
     /// Renders the element. `page` is the chapter's path below `src`.
     pub fn to_html(&self, page: &Path) -> String {
-        playable::element(page, "ha-experiment", self, "")
+        interactive::element(page, "ha-experiment", self, "")
     }
 }
 

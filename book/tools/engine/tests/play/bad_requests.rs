@@ -1,7 +1,7 @@
 use play::Engine;
 use serde_json::{Value, json};
 
-use crate::ask::{act, fresh, read, request, text};
+use crate::requests::{act, fresh, read, request, text};
 
 #[test]
 fn an_invalid_request_gets_a_one_sentence_error() {

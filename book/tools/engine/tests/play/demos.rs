@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::ask::{fresh, read};
+use crate::requests::{fresh, read};
 
 fn servers(way: &str, count: u64) -> Value {
     json!({ "version": 1, "experiment": "servers", "way": way, "count": count })

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::reader::Reader;
+use crate::browser::Reader;
 
 /// Opens a page's first scene on a phone, and plays it until its question is answered.
 pub(crate) fn play(reader: &mut Reader, page: &str) {

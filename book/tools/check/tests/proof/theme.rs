@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::json;
 
-use crate::reader::Reader;
+use crate::browser::Reader;
 
 #[test]
 fn a_page_supports_keyboard_navigation_and_printing() {
