@@ -2,32 +2,32 @@
 //!
 //! `cargo run --release -p bench` runs `redis-benchmark` against each server ([`throughput`]). `-t all`
 //! selects all of its default tests. `… -- --help` lists the other benchmarks, each of which has a module.
-//! `cargo run -p bench -- waits` compares the build times of two commits, and needs no Redis ([`waits`]).
+//! `cargo run -p bench -- waits` compares the build times of two commits, and needs no Redis ([`build_times`]).
 //! Neither does `… -- log`, which reads a large log ([`mod@log`]).
 //!
 //! The two sides alternate over several rounds, so that other load on the machine affects both alike, and
 //! medians are shown. Each command stops all processes that it has started.
 
 mod blocked;
+mod build_times;
 mod cluster;
 mod cluster_failover;
+mod expiry_and_eviction;
 mod failovers;
 mod load;
 mod log;
 mod measure;
 mod memory;
-mod parts;
 mod pauses;
-mod prepare;
-mod pressure;
+mod preload;
 mod proxies;
 mod replicas;
 mod replication_memory;
 mod report;
 mod sentinel_failover;
 mod sync;
+mod sync_phases;
 mod throughput;
-mod waits;
 
 use anyhow::ensure;
 use clap::{Parser, Subcommand};
@@ -49,7 +49,7 @@ enum Benchmark {
     /// The resident memory of a million strings, and of many small hashes.
     Memory(memory::Options),
     /// Keys that expire as fast as they are written, and a replica with a tenth of its master's memory.
-    Pressure(pressure::Options),
+    Pressure(expiry_and_eviction::Options),
     /// A full synchronisation of a million keys, and the master's slowest reply meanwhile.
     Sync(sync::Options),
     /// The slowest reply during snapshots of one value with a million elements.
@@ -57,7 +57,7 @@ enum Benchmark {
     /// The CPU time for 10,000 clients that are blocked in BLPOP, WAIT and their relatives.
     Blocked(blocked::Options),
     /// The duration of each phase of a full synchronisation, for the book.
-    SyncParts(parts::Options),
+    SyncParts(sync_phases::Options),
     /// The throughput of a master with some replicas: all of them ours, or all Redis.
     Replicas(replicas::Options),
     /// The memory of a master with one and with ten replicas that do not read.
@@ -71,7 +71,7 @@ enum Benchmark {
     /// The throughput of a proxy in front of three servers: ours, or Twemproxy.
     Proxy(proxies::Options),
     /// The time from a fresh clone to the first page, score, nodes and drill, for two commits.
-    Waits(waits::Options),
+    Waits(build_times::Options),
     /// The time and memory that `cluster log` needs for 1 GB of routine lines.
     Log(log::Options),
 }
@@ -84,18 +84,18 @@ fn main() -> anyhow::Result<()> {
     let table = match &options.benchmark {
         None => throughput::run(&options.throughput),
         Some(Benchmark::Memory(options)) => memory::run(options),
-        Some(Benchmark::Pressure(options)) => pressure::run(options),
+        Some(Benchmark::Pressure(options)) => expiry_and_eviction::run(options),
         Some(Benchmark::Sync(options)) => sync::run(options),
         Some(Benchmark::Pauses(options)) => pauses::run(options),
         Some(Benchmark::Blocked(options)) => blocked::run(options),
-        Some(Benchmark::SyncParts(options)) => parts::run(options),
+        Some(Benchmark::SyncParts(options)) => sync_phases::run(options),
         Some(Benchmark::Replicas(options)) => replicas::run(options),
         Some(Benchmark::ReplicationMemory(options)) => replication_memory::run(options),
         Some(Benchmark::SentinelFailover(options)) => sentinel_failover::run(options),
         Some(Benchmark::Cluster(options)) => cluster::run(options),
         Some(Benchmark::ClusterFailover(options)) => cluster_failover::run(options),
         Some(Benchmark::Proxy(options)) => proxies::run(options),
-        Some(Benchmark::Waits(options)) => waits::run(options),
+        Some(Benchmark::Waits(options)) => build_times::run(options),
         Some(Benchmark::Log(options)) => log::run(options),
     };
     println!("{}", table?);

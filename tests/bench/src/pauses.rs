@@ -1,6 +1,6 @@
 //! The longest pause that a client sees while it writes to one large value during a snapshot.
 //!
-//! As in [`pressure`](crate::pressure), time spent waiting for a CPU is subtracted.
+//! As in [`pressure`](crate::expiry_and_eviction), time spent waiting for a CPU is subtracted.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::scope;
@@ -9,9 +9,9 @@ use anyhow::{Result, anyhow};
 use clap::{Args, ValueEnum};
 use system::{Server, wait};
 
+use crate::expiry_and_eviction::slowest_reply;
 use crate::load::{self, numbered};
 use crate::measure::{KINDS, in_turn, median};
-use crate::pressure::slowest_reply;
 use crate::report;
 
 #[derive(Args, Debug)]

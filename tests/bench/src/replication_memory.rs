@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use system::{Kind, Server, raw_replica};
+use system::{Kind, Server, fake_replica};
 
 use crate::load;
 use crate::measure::{KINDS, cpu_time_nanos, in_turn, median, resident};
@@ -84,7 +84,7 @@ pub(crate) fn run(options: &Options) -> Result<String> {
 
 fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Stats> {
     let master = Server::start(kind, &["--client-output-buffer-limit", "replica 0 0 0"]);
-    let connections: Vec<_> = (1..=replicas).map(|port| raw_replica(&master, port)).collect();
+    let connections: Vec<_> = (1..=replicas).map(|port| fake_replica(&master, port)).collect();
 
     let cpu = || cpu_time_nanos(master.pid()).context("this system does not tell the CPU time of a process");
     let (before, cpu_before) = (resident(master.pid())?, cpu()?);

@@ -6,7 +6,7 @@ use clap::Args;
 use system::{Kind, Server};
 
 use crate::measure::{Plan, Traffic, in_turn, measure};
-use crate::prepare::prepare;
+use crate::preload::prepare;
 use crate::report::{self, Row};
 
 /// The default tests of `redis-benchmark`, in the syntax of `-t`.

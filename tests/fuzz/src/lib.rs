@@ -45,6 +45,7 @@
 
 pub mod aof;
 pub mod bus;
+mod chunking;
 pub mod commands;
 pub mod dump;
 pub mod kit_frame;
@@ -53,13 +54,12 @@ pub mod log;
 mod memory;
 mod mutate;
 pub mod paste;
-mod pieces;
 pub mod rdb;
 pub mod replies;
 
+pub use chunking::{Pieces, in_all_chunkings};
 pub use memory::bounded;
 pub use mutate::mutate;
-pub use pieces::{Pieces, in_all_chunkings};
 
 /// A target: its name, which is also that of its folder in `seeds/`, and its function.
 pub type Target = (&'static str, fn(&[u8]));

@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
 use crate::watchdog::{self, Stop};
-use crate::{Lab, panic, printed, settings, snapshot, task};
+use crate::{Lab, captured_output, panic, settings, snapshot, task};
 
 /// Rust's default thread stack size. It is small, so unbounded recursion on a peer's input overflows early.
 const STACK: usize = 2 << 20;
@@ -99,7 +99,7 @@ pub(crate) fn score_in_process(lab: &Lab, id: &str, job: &Job) -> Result<Outcome
 fn count_event() {
     let events = watchdog::count_event();
     match CASE.get() {
-        Some(Some(case)) if events == case.start => printed::mark("the case"),
+        Some(Some(case)) if events == case.start => captured_output::mark("the case"),
         Some(Some(case)) if events == case.end => std::process::exit(0),
         _ => {}
     }
@@ -117,7 +117,7 @@ fn supervise(lab: Lab, id: &str, job: Job, report: &Arc<File>) -> End {
         let begin = |seed: Option<u64>| {
             watchdog::start_run();
             CASE.get_or_init(|| job.case.clone());
-            printed::mark(&seed.map_or("fixed scenario".to_string(), |seed| format!("seed {seed}")));
+            captured_output::mark(&seed.map_or("fixed scenario".to_string(), |seed| format!("seed {seed}")));
             line(&report, &seed.map_or("run fixed".to_string(), |seed| format!("run {seed}")));
         };
         let end =

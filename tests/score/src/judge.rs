@@ -5,9 +5,9 @@ use std::path::Path;
 use core_types::Broken;
 use trace::Trace;
 
+use crate::captured_output::Case;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::{self, Panic};
-use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, clock, difference, fingerprint, runs, snapshot, source, watchdog};
 

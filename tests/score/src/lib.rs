@@ -30,6 +30,7 @@
 //! `SCORE_FOLDER=directory`.
 
 mod args;
+mod captured_output;
 mod child;
 mod clock;
 mod compare;
@@ -38,12 +39,11 @@ mod error;
 mod fingerprint;
 mod judge;
 mod lab;
-mod offer;
 mod own_tests;
 mod panic;
 mod parent;
-mod printed;
 mod program;
+mod quiz_offer;
 mod report;
 mod runs;
 mod screen;
@@ -205,7 +205,7 @@ fn run(lab: &Lab) -> Result<ExitCode, Error> {
         own_tests,
         rows: &rows,
         task: task.as_ref(),
-        offers_quiz: may_offer_quiz && offer::make_once(lab, catalog, &rows),
+        offers_quiz: may_offer_quiz && quiz_offer::make_once(lab, catalog, &rows),
         filtered_out: exercises.len() - chosen.len(),
         seed: arguments.seed,
         seconds: begun.elapsed().as_secs_f64(),

@@ -12,10 +12,10 @@ use formats::report::Stars;
 use tempfile::NamedTempFile;
 use trace::Trace;
 
+use crate::captured_output::Printed;
 use crate::child::{self, End, Job};
 use crate::compare::{self, Window};
 use crate::error::Error;
-use crate::printed::Printed;
 use crate::verdict::{Outcome, Verdict};
 use crate::watchdog::{MAX_EVENTS, Stop};
 use crate::{Check, Lab, fingerprint, program, settings, snapshot};

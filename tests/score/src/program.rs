@@ -11,9 +11,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use crate::captured_output::Printed;
 use crate::compare::{Gutter, Timeline};
 use crate::parent::Options;
-use crate::printed::Printed;
 use crate::verdict::{FailedStage, Outcome, Verdict};
 use crate::{Lab, fingerprint, panic, runs, settings, source};
 

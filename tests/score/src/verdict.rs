@@ -6,8 +6,8 @@ use formats::catalog::{Exercise, Mistake};
 use formats::report::{Stars, State};
 use serde::{Deserialize, Serialize};
 
+use crate::captured_output::{Case, Printed};
 use crate::compare::Timeline;
-use crate::printed::{Case, Printed};
 
 /// The result of scoring one exercise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@
 //! The test program is also the fake lab. With `SCORE_FAKE=kind` it scores that kind of answer. Otherwise it
 //! starts itself once for each kind.
 
-mod slips;
+mod common_mistakes;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
@@ -243,7 +243,7 @@ fn fake(kind: &str) -> ExitCode {
         "design_is_chatty" => task::<Turns<50>>(),
         "design_is_slow" => task::<Turns<400>>(),
         "design_dives" => task::<Design<DIVES>>(),
-        _ => slips::design(kind),
+        _ => common_mistakes::design(kind),
     };
     // Only a reference package may write snapshots. To update `fake/*.snap`, run `SCORE_FAKE=author
     // INSTA_UPDATE=always cargo test -p score --test verdicts`.
@@ -316,7 +316,7 @@ fn main() -> ExitCode {
     trials.push(Trial::test("a_designs_report_names_the_broken_rule", broken_rule));
     trials.push(Trial::test("the_runs_of_a_failure_are_kept", kept_runs));
     trials.push(Trial::test("a_missing_snapshot_is_not_the_learners_fault", missing_snapshot));
-    trials.extend(slips::trials());
+    trials.extend(common_mistakes::trials());
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 

@@ -3,9 +3,9 @@
 //! A world says what a figure has measured ([`Evidence`]). This module divides the figure among the kinds of
 //! message, and selects a stretch of the run. Only traced runs pay for that, so a lean design never does.
 
+mod excerpt;
 pub(crate) mod flood;
 mod ledger;
-mod stretch;
 #[cfg(test)]
 mod tests;
 mod traffic;
@@ -205,13 +205,13 @@ impl Explanation {
                 let longest = spans.iter().copied().max_by_key(|span| span.length());
                 wait::stretch(run, longest.unwrap_or_default(), is_wrapped)
             }
-            Measured::Report(span) => stretch::before_report(run, *span),
-            Measured::Reports(span) => stretch::reports(run, *span),
+            Measured::Report(span) => excerpt::before_report(run, *span),
+            Measured::Reports(span) => excerpt::reports(run, *span),
         };
         for line in finding.lines() {
             text += "\n  ";
             text += line;
         }
-        (text, stretch::with_whole(stretch, self.run.trace))
+        (text, excerpt::with_whole(stretch, self.run.trace))
     }
 }

@@ -6,9 +6,9 @@ use core_types::{Broken, Millis, Rng};
 use design::Launch;
 use trace::Trace;
 
-use crate::bench::{AnyRequest, Bench, Played, fails, is_unsafe};
 use crate::cost::flood::is_flood;
 use crate::run::{End, Run, run};
+use crate::runner::{AnyRequest, Bench, Played, fails, is_unsafe};
 use crate::search::{Search, Space};
 use crate::{FIRST_TARGETED, LONG, Progress, Small, Star, Timed, World, summary};
 

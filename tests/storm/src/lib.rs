@@ -9,18 +9,18 @@
 //! This crate does not depend on a design's types, so a changed design compiles quickly; see `design::Actor`.
 
 pub mod answers;
-mod bench;
 mod cost;
 mod disruption;
 mod host;
 mod judge;
-mod mix;
 mod progress;
 mod queue;
+mod random_faults;
 mod run;
+mod runner;
 mod search;
+mod shortest_failure;
 mod shrink;
-mod simplest;
 mod summary;
 mod targeted;
 pub mod tasks;
@@ -29,8 +29,8 @@ mod world;
 pub use cost::{Evidence, Measured, Span};
 pub use disruption::{Act, Disruption, Members, Timed};
 pub use judge::{Figure, Judgement, Request, Shown, judge};
-pub use mix::DisruptionMix;
 pub use progress::Progress;
+pub use random_faults::DisruptionMix;
 pub use run::{End, Meter, Run, run};
 pub use search::{AIMED, Limits, Small};
 pub use targeted::{FIRST_TARGETED, LONG};

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::End;
-use crate::bench::Played;
+use crate::runner::Played;
 
 /// How a design that is not safe or not live has done in the random storms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -22,8 +22,8 @@ use std::rc::Rc;
 
 use core_types::{Millis, Rng};
 
-use crate::bench::{AnyRequest, Storm};
 use crate::run::mix;
+use crate::runner::{AnyRequest, Storm};
 use crate::{Members, Timed};
 use aim::Aim;
 pub(crate) use history::History;

@@ -14,13 +14,13 @@ mod cases;
 #[cfg(unix)]
 mod events;
 #[cfg(unix)]
-mod left_out;
-#[cfg(unix)]
-mod play;
+mod exclusions;
 #[cfg(unix)]
 mod report;
 #[cfg(unix)]
 mod run;
+#[cfg(unix)]
+mod runner;
 #[cfg(unix)]
 mod source;
 

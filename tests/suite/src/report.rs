@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::cases::CaseName;
 use crate::events::Results;
-use crate::play::Outcome;
+use crate::runner::Outcome;
 
 /// Totals over all files.
 #[derive(Debug, Default)]

@@ -9,9 +9,9 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use clap::Parser;
 
-use crate::left_out::LeftOut;
-use crate::play::{INTERRUPTED, LANES, Runner};
+use crate::exclusions::LeftOut;
 use crate::report::{Expected, Totals};
+use crate::runner::{INTERRUPTED, LANES, Runner};
 use crate::source::Source;
 
 /// Runs Redis's own tests with ha-server in place of redis-server.

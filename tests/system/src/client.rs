@@ -262,7 +262,7 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::bounded::{join, run};
+    use crate::timeout::{join, run};
 
     #[test]
     fn a_signal_does_not_end_the_wait_for_a_reply() {

@@ -6,8 +6,8 @@ use std::time::Duration;
 use core_types::Frame;
 use solution_6::key_slot;
 
-use crate::bounded::run;
 use crate::reply::elements;
+use crate::timeout::run;
 use crate::{Kind, Server, ask, ha_cli, redis_tool, wait};
 
 /// The name of a list whose slot belongs to master `index` of three.

@@ -3,11 +3,11 @@
 //! This library is the harness of the tests in `tests/`:
 //!
 //! - processes: [`Server`], [`Sentinel`], [`Cluster`], and replication trees ([`topology`]);
-//! - peers: [`Client`], a [`scripted`] master, a [`raw_replica()`], a cluster node ([`FakePeer`]), and a
+//! - peers: [`Client`], a [`fake_master`] master, a [`fake_replica()`], a cluster node ([`FakePeer`]), and a
 //!   [`Cable`];
 //! - workloads: [`data`], [`load`], [`writers`], random commands ([`grammar`]), and scripts
 //!   ([`mod@compare`]);
-//! - waiting for a condition ([`wait`]) or for a program to exit ([`bounded`]).
+//! - waiting for a condition ([`wait`]) or for a program to exit ([`timeout`]).
 //!
 //! # Which programs are tested
 //!
@@ -23,37 +23,37 @@
 //! `valkey-server` named by `HA_VALKEY_SERVER` or found on `PATH`. Without them, such a test is always
 //! skipped and never fails: see `tests/newer_peers/main.rs`.
 
-pub mod bounded;
-mod cable;
 mod client;
 pub mod cluster;
+mod cluster_node;
 pub mod compare;
 pub mod data;
+pub mod fake_master;
+pub mod fake_peer;
+mod fake_replica;
 pub mod grammar;
+mod link_proxy;
 pub mod load;
-mod member;
-pub mod peer;
 mod process;
 mod programs;
 mod proxy;
-mod raw_replica;
 pub mod reply;
-pub mod scripted;
 mod sentinel;
 mod server;
 pub mod stale_packet;
+pub mod timeout;
 pub mod topology;
 pub mod wait;
 pub mod writers;
 
-pub use cable::Cable;
 pub use client::{Client, ask, words};
 pub use cluster::Cluster;
-pub use peer::FakePeer;
+pub use fake_peer::FakePeer;
+pub use fake_replica::{fake_replica, snapshot_of};
+pub use link_proxy::Cable;
 pub use process::{allow_open_files, free_port};
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};
-pub use raw_replica::{raw_replica, snapshot_of};
 pub use sentinel::{Refusal, Sentinel, WATCHED, watching};
 pub use server::{Kind, Server};
 pub use supervisor::is_free as is_port_free;

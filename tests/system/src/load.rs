@@ -9,7 +9,7 @@ use core_types::{Frame, Rng};
 
 use crate::grammar::{PATTERNS, make};
 use crate::reply::ok;
-use crate::{Server, bounded, wait, words};
+use crate::{Server, timeout, wait, words};
 
 /// Commands in one batch.
 const BATCH_SIZE: usize = 20;
@@ -58,7 +58,7 @@ impl Load {
     pub fn stop(mut self) {
         self.stop.store(true, Ordering::Relaxed);
         let thread = self.thread.take().expect("it ends once");
-        bounded::join(thread);
+        timeout::join(thread);
     }
 }
 

@@ -5,7 +5,7 @@ use core_types::Frame;
 
 use crate::process::Process;
 use crate::reply::{elements, pair_value, text_of};
-use crate::{Client, Kind, ask, bounded, free_port, wait};
+use crate::{Client, Kind, ask, free_port, timeout, wait};
 
 /// The file in which a sentinel keeps its state.
 const FILE: &str = "sentinel.conf";
@@ -160,7 +160,7 @@ impl Sentinel {
         } else {
             ask(self.port(), how);
         }
-        bounded::status_of(&mut self.process.program.child).code()
+        timeout::status_of(&mut self.process.program.child).code()
     }
 
     /// Kills the process.

@@ -5,7 +5,7 @@ use core_types::Frame;
 
 use crate::process::Process;
 use crate::reply::info_field;
-use crate::{Client, ask, bounded, free_port, programs, wait};
+use crate::{Client, ask, free_port, programs, timeout, wait};
 
 /// The server implementation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -213,7 +213,7 @@ impl Server {
 
     /// Waits until the process exits.
     pub fn wait_for_exit(&mut self) -> ExitStatus {
-        bounded::status_of(&mut self.process.program.child)
+        timeout::status_of(&mut self.process.program.child)
     }
 
     /// Stops the server with `SHUTDOWN` and this option.

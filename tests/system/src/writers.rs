@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::bounded::StopAtEnd;
+use crate::timeout::StopAtEnd;
 use crate::wait;
 
 /// The pause between two writes of one client, which leaves CPU time for the servers.

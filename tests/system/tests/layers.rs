@@ -13,7 +13,7 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use system::{ask, bounded, free_port, wait};
+use system::{ask, free_port, timeout, wait};
 
 #[test]
 #[ignore = "needs the server that .ci/layers builds from an untouched lab"]
@@ -21,12 +21,12 @@ fn the_node_names_an_unwritten_exercise_when_it_exits() {
     let dir = named("HA_UNWRITTEN_DIR");
     let port = free_port();
     let program = dir.join(format!("ha-server{}", std::env::consts::EXE_SUFFIX));
-    let child = bounded::spawn(Command::new(program).args(["--port", &port.to_string()]));
+    let child = timeout::spawn(Command::new(program).args(["--port", &port.to_string()]));
     // Startup reaches no exercise. The first data command reaches the one that handles expired keys.
     wait::for_answer(port);
     ask(port, "SET k v");
 
-    let output = bounded::end_of(child);
+    let output = timeout::end_of(child);
     let printed = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(3), "{printed}");
     assert_eq!(printed.lines().count(), 1, "{printed}");
@@ -87,11 +87,11 @@ fn the_log_credits_only_the_exercises_that_the_learner_wrote() {
 }
 
 fn a_drill_leaves_no_node_after(signal: &str, bench: &Bench<'_>) {
-    let mut drill = bounded::spawn(Command::new(bench.workbook).args(["drill", "5"]).current_dir(bench.tree));
+    let mut drill = timeout::spawn(Command::new(bench.workbook).args(["drill", "5"]).current_dir(bench.tree));
     let listening = || (7000..7006).filter(|port| TcpStream::connect(("127.0.0.1", *port)).is_ok()).count();
     wait::until("the drill's nodes", || listening() == 6);
-    bounded::signal(drill.id(), signal);
-    assert!(!bounded::status_of(&mut drill).success());
+    timeout::signal(drill.id(), signal);
+    assert!(!timeout::status_of(&mut drill).success());
     let plan = bench.tree.join("target/cluster/shape.toml");
     wait::until("the end of all nodes", || listening() == 0 && !plan.exists());
 }

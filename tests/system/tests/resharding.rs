@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use core_types::{Frame, Rng};
 use redis::cluster::{ClusterClient, ClusterConnection};
 use solution_6::key_slot;
-use system::bounded::StopAtEnd;
 use system::cluster::{manage, try_manage};
 use system::reply::{bulk, ok};
+use system::timeout::StopAtEnd;
 use system::wait::TIMEOUT;
 use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, setting, with_redis};
 

@@ -7,7 +7,7 @@ mod model;
 mod routing;
 mod session;
 mod topology;
-mod unknown;
+mod unknown_outcome;
 
 use crate::{EdgeCase, Stage};
 
@@ -71,10 +71,10 @@ pub const STAGES: &[Stage] = &[
     Stage {
         name: "unknown outcome",
         rule: "If a write was sent but not answered, print (unknown), and never send it again.",
-        play: unknown::unknown_outcome,
+        play: unknown_outcome::unknown_outcome,
         edge_cases: &[EdgeCase {
             rule: "If you send a command in lower case, the same rules for retries apply.",
-            play: unknown::lower_case,
+            play: unknown_outcome::lower_case,
         }],
     },
 ];

@@ -6,8 +6,8 @@ use colored::Colorize;
 use formats::catalog::{Exercise, Promise, stage_section};
 
 use super::{Layout, Screen, field, indented};
+use crate::captured_output::{Case, Printed};
 use crate::compare::{Gutter, Timeline};
-use crate::printed::{Case, Printed};
 use crate::test_file;
 use crate::verdict::Verdict;
 

@@ -4,8 +4,8 @@
 use core_types::{Broken, Millis};
 use trace::{Event, Kind, Trace};
 
+use super::excerpt::{LINES, copy, with_whole};
 use super::ledger::Step;
-use super::stretch::{LINES, copy, with_whole};
 use super::{Ledger, MAX_PARTS, Measured, Message, Parts, Span, Traced, Trigger};
 use crate::{End, Shown};
 

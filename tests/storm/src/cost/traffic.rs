@@ -3,7 +3,7 @@
 use core_types::Millis;
 use trace::{Kind, Trace};
 
-use super::stretch::{LINES, copy};
+use super::excerpt::{LINES, copy};
 use super::{Measured, Message, Parts, Span, Traced};
 
 /// The stretch begins where one member sends the most bytes within this time.

@@ -2,8 +2,8 @@
 
 use trace::{Kind, Trace};
 
+use super::excerpt::{LINES, copy};
 use super::ledger::Step;
-use super::stretch::{LINES, copy};
 use super::{Message, Parts, Span, Traced, Trigger};
 
 /// The most lines that show how a span begins.

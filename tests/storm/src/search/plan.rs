@@ -8,8 +8,8 @@ use design::Id;
 use super::aim::{Aim, Event, Links};
 use super::history::{Batch, History, ROUND};
 use super::{AIMED, Small, Space};
-use crate::bench::{AnyRequest, Storm};
 use crate::disruption::sort_by_time;
+use crate::runner::{AnyRequest, Storm};
 use crate::targeted::fault;
 use crate::{Act, Disruption, Members, Timed};
 

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use bus::{Gossip, encode, node_flag};
 use core_types::{Epoch, NodeId, Rng};
-use system::peer::{encoded, header};
+use system::fake_peer::{encoded, header};
 use system::{Cluster, FakePeer, Kind, Server, both, free_port, has_redis, wait};
 
 use Kind::{Ours, Redis};

@@ -2,12 +2,12 @@
 
 mod addresses;
 mod bus;
-mod bus_lies;
 mod claims;
 mod commands;
 mod detection;
 mod failover;
-mod meetings;
+mod handshakes;
+mod hostile_peer;
 mod partition;
 mod pubsub;
 mod routing;

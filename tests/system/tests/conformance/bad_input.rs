@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use system::compare::alike;
-use system::{Client, Kind, Sentinel, Server, binary_cases, bounded, quoted_cases};
+use system::{Client, Kind, Sentinel, Server, binary_cases, quoted_cases, timeout};
 
 /// Marks the end of the replies, if the server keeps the connection open.
 const END: &[u8] = b"$8\r\nthe end.\r\n";
@@ -142,7 +142,7 @@ fn bad_configuration_gets_the_same_errors_as_in_redis() {
     all.push(vec![file.path().to_string_lossy().into_owned()]);
     alike(|kind| {
         let error = |args: &Vec<String>| {
-            let output = bounded::output(std::process::Command::new(kind.program()).args(args));
+            let output = timeout::output(std::process::Command::new(kind.program()).args(args));
             assert!(!output.status.success(), "{args:?}");
             let text = String::from_utf8_lossy(&output.stderr).into_owned();
             text.lines().filter(|line| !line.starts_with("***")).collect::<Vec<_>>().join("\n")

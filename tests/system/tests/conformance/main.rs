@@ -26,11 +26,11 @@ mod command_docs;
 mod config_defaults;
 #[cfg(unix)]
 mod debug_crash;
+mod during_migrate;
 mod eviction;
 mod generated;
 mod info_fields;
 mod limits;
-mod standing_still;
 mod transcripts;
 
 use std::collections::BTreeMap;

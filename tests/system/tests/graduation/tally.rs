@@ -3,17 +3,17 @@
 use std::io::Write;
 use std::process::{Child, Command};
 
-use system::{Cluster, Kind, Sentinel, Server, WATCHED, both, bounded, ha_cli, wait};
+use system::{Cluster, Kind, Sentinel, Server, WATCHED, both, ha_cli, timeout, wait};
 
 /// Starts a tally with a short pause between writes, to leave CPU time for other tests.
 fn start(args: &[&str]) -> Child {
-    bounded::spawn(Command::new(ha_cli()).args(args).args(["--tally", "-i", "0.001"]))
+    timeout::spawn(Command::new(ha_cli()).args(args).args(["--tally", "-i", "0.001"]))
 }
 
 /// Sends Ctrl-C. Returns the output, and whether the tally succeeded.
 fn stop(tally: Child) -> (String, bool) {
-    bounded::signal(tally.id(), "-INT");
-    bounded::printed(&bounded::end_of(tally))
+    timeout::signal(tally.id(), "-INT");
+    timeout::printed(&timeout::end_of(tally))
 }
 
 /// Reads one number from the report.
@@ -68,7 +68,7 @@ fn abandon(args: &[&str], size: impl Fn() -> i64) {
 
 /// The message of a tally that finds its keys in use.
 fn refusal(args: &[&str]) -> String {
-    let (text, succeeded) = bounded::printed(&bounded::end_of(start(args)));
+    let (text, succeeded) = timeout::printed(&timeout::end_of(start(args)));
     assert!(!succeeded && text.contains("exists already"), "{text}");
     text
 }
@@ -76,9 +76,9 @@ fn refusal(args: &[&str]) -> String {
 /// Runs the command in the last line of a refusal. Returns its output.
 fn follow_advice(shell: &str, refusal: &str, input: &str) -> String {
     let command = refusal.lines().last().filter(|line| line.contains("ha-cli")).expect(refusal);
-    let mut child = bounded::spawn(Command::new(shell).args(["-c", command]));
+    let mut child = timeout::spawn(Command::new(shell).args(["-c", command]));
     child.stdin.as_mut().unwrap().write_all(input.as_bytes()).unwrap();
-    let (text, succeeded) = bounded::printed(&bounded::end_of(child));
+    let (text, succeeded) = timeout::printed(&timeout::end_of(child));
     assert!(succeeded, "{shell} -c {command}: {text}");
     text
 }

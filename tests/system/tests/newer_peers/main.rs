@@ -46,13 +46,13 @@
 //!   only if both sides support it.
 //! - **Light headers.** Valkey's nodes send one another shorter packets, and full ones to `ha-server`.
 
+mod cluster;
 mod configs;
 mod files;
-mod following;
-mod members;
 mod open_migrations;
 mod propagation;
-mod refusals;
+mod replication;
 mod slots;
 mod stale_packet;
 mod tools;
+mod unsupported_types;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
-use system::peer::{record_packet, replay_packet};
+use system::fake_peer::{record_packet, replay_packet};
 use system::stale_packet::{LOG_LINE, hangs};
 use system::topology::each_newer;
 use system::{Cluster, Kind};

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use system::topology::each_newer;
-use system::{Kind, Server, bounded, data, redis_tool_or_skip};
+use system::{Kind, Server, data, redis_tool_or_skip, timeout};
 
 /// The client that comes with a newer server.
 pub(crate) fn cli_of(newer: Kind) -> PathBuf {
@@ -28,7 +28,7 @@ fn check_help_bigkeys_and_backup(cli: &Path, kind: Kind) {
     data::write(&mut ours.client(), 1, 300);
     ours.ok(&format!("SET largest {}", "x".repeat(1_000_000)));
     let call = |args: &[&str]| {
-        let (text, succeeded) = bounded::run(cli, &[&["-p", &ours.port().to_string()], args].concat());
+        let (text, succeeded) = timeout::run(cli, &[&["-p", &ours.port().to_string()], args].concat());
         assert!(succeeded, "{} {args:?} fails:\n{text}", cli.display());
         text
     };

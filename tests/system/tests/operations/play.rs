@@ -7,7 +7,7 @@ use std::process::Command;
 
 use core_types::Frame;
 use system::reply::{info_field, ok};
-use system::{Kind, Sentinel, Server, bounded, data, free_port};
+use system::{Kind, Sentinel, Server, data, free_port, timeout};
 
 use crate::plan::{Plan, Roles, Shape, Signal, bus_port, port};
 use crate::settle::{self, require};
@@ -61,12 +61,12 @@ impl Run {
             Step::Start(node, ref flags) => self.start(node, flags)?,
             Step::Stop(node, Signal::Kill) => self.servers[node].kill(),
             Step::Stop(node, Signal::Term) => {
-                bounded::signal(self.servers[node].pid(), "-TERM");
+                timeout::signal(self.servers[node].pid(), "-TERM");
                 let status = self.servers[node].wait_for_exit();
                 require(status.success(), node, &format!("ends with {status}"))?;
             }
             Step::Freeze(node) => self.freeze(node)?,
-            Step::Resume(node) => bounded::signal(self.servers[node].pid(), "-CONT"),
+            Step::Resume(node) => timeout::signal(self.servers[node].pid(), "-CONT"),
             Step::Send(node, ref commands) => self.send(node, commands),
             Step::DeleteFiles(node) => {
                 // Either may be missing.
@@ -122,9 +122,9 @@ impl Run {
     /// Waits for the signal to take effect, because until then another thread of the server can still reply.
     fn freeze(&self, node: usize) -> Result<(), String> {
         let pid = self.servers[node].pid();
-        bounded::signal(pid, "-STOP");
+        timeout::signal(pid, "-STOP");
         settle::retry(|| {
-            let state = bounded::output(Command::new("ps").args(["-o", "stat=", "-p", &pid.to_string()]));
+            let state = timeout::output(Command::new("ps").args(["-o", "stat=", "-p", &pid.to_string()]));
             require(state.stdout.contains(&b'T'), node, "does not freeze")
         })
     }

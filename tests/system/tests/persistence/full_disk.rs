@@ -1,5 +1,5 @@
 //! Replacing a file on a full disk: the old file is unchanged, no temporary file remains, and a retry
-//! succeeds once there is space. (`aof_life.rs` covers the append-only file.)
+//! succeeds once there is space. (`aof.rs` covers the append-only file.)
 #![cfg(target_os = "linux")]
 
 use std::collections::BTreeMap;

@@ -1,10 +1,10 @@
 //! Persistence across restarts, crashes and full disks.
 
-mod aof_life;
+mod acl_file;
+mod aof;
 mod crashes;
+mod during_bgsave;
 mod first_command;
 mod full_disk;
-mod saving_together;
 mod snapshots;
-mod users_file;
 mod windows_rules;

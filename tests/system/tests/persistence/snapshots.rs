@@ -4,8 +4,8 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use core_types::Frame;
-use system::bounded::StopAtEnd;
 use system::reply::error;
+use system::timeout::StopAtEnd;
 use system::{Client, Server, ask, both, wait};
 
 #[test]

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use system::reply::bulk;
-use system::{Kind, Server, bounded, data, wait};
+use system::{Kind, Server, data, timeout, wait};
 use tempfile::TempDir;
 
 /// The compiled library.
@@ -21,7 +21,7 @@ impl Rules {
         std::fs::write(&source, include_str!("windows_rules.c")).expect("the file is written");
         // Rust needs `cc` for linking, so it is installed.
         let mut cc = Command::new("cc");
-        let output = bounded::output(cc.args(["-shared", "-fPIC", "-o"]).arg(rules.library()).arg(source));
+        let output = timeout::output(cc.args(["-shared", "-fPIC", "-o"]).arg(rules.library()).arg(source));
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         rules
     }
@@ -51,7 +51,7 @@ fn the_preloaded_library_rejects_fsync_on_a_read_only_file() {
     let rules = Rules::build();
     let mut sync = Command::new("sync");
     sync.arg(rules.library()).env("LD_PRELOAD", rules.library()).current_dir(rules.0.path());
-    let (text, succeeded) = bounded::printed(&bounded::output(&mut sync));
+    let (text, succeeded) = timeout::printed(&timeout::output(&mut sync));
     assert!(!succeeded && text.contains("FlushFileBuffers"), "{text}");
 }
 

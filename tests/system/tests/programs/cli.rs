@@ -5,14 +5,14 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use core_types::Frame;
-use system::{Kind, Server, bounded, free_port, ha_cli, quoted_cases, redis_tool_or_skip, skipped, wait};
+use system::{Kind, Server, free_port, ha_cli, quoted_cases, redis_tool_or_skip, skipped, timeout, wait};
 
 /// Runs a program with `input`. Returns its standard output, its standard error, and whether it succeeded.
 fn run(program: &Path, args: &[&str], input: &str) -> (String, String, bool) {
-    let mut child = bounded::spawn(Command::new(program).args(args).env_remove("REDISCLI_AUTH"));
+    let mut child = timeout::spawn(Command::new(program).args(args).env_remove("REDISCLI_AUTH"));
     // The program may exit without reading its input.
     let _ = child.stdin.take().expect("a pipe").write_all(input.as_bytes());
-    let output = bounded::end_of(child);
+    let output = timeout::end_of(child);
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (text(&output.stdout), text(&output.stderr), output.status.success())
 }
@@ -61,7 +61,7 @@ fn each_pasted_line_runs_as_a_command() {
     };
     let keys = "RPUSH l a\rRPUSH l b\r\r  RPUSH l \"c d\"\r2 RPUSH l e\rquit\r";
     let _ = terminal.stdin.as_mut().expect("a pipe").write_all(keys.as_bytes());
-    bounded::end_of(terminal);
+    timeout::end_of(terminal);
     let texts = ["a", "b", "c d", "e", "e"].map(|text| Frame::Bulk(text.into()));
     assert_eq!(server.run("LRANGE l 0 -1"), Frame::Array(texts.to_vec()));
 }
@@ -125,7 +125,7 @@ fn pubsub_messages_are_printed_as_they_arrive() {
         [["--raw", "SUBSCRIBE"], ["--no-raw", "SUBSCRIBE"], ["--csv", "PSUBSCRIBE"], ["-3", "SUBSCRIBE"]]
     {
         let shown = [&ha_cli(), &real].map(|program| {
-            let child = bounded::spawn(Command::new(program).args(["-p", &port]).args(args).args(["a", "b"]));
+            let child = timeout::spawn(Command::new(program).args(["-p", &port]).args(args).args(["a", "b"]));
             let mut client = server.client();
             // Wait until both channels have a subscriber.
             wait::until("two subscriptions", || {
@@ -133,7 +133,7 @@ fn pubsub_messages_are_printed_as_they_arrive() {
                 receivers.iter().all(|count| *count == core_types::Frame::Integer(1))
             });
             client.run("CLIENT KILL TYPE pubsub");
-            String::from_utf8_lossy(&bounded::end_of(child).stdout).into_owned()
+            String::from_utf8_lossy(&timeout::end_of(child).stdout).into_owned()
         });
         let unique = |text: &str| text.lines().map(str::to_owned).collect::<std::collections::BTreeSet<_>>();
         assert!(shown[0].contains("hello"), "{args:?}: {shown:?}");

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use system::{Kind, Server, bounded, free_port, ha_cli, redis_tool_or_skip, wait};
+use system::{Kind, Server, free_port, ha_cli, redis_tool_or_skip, timeout, wait};
 
 use crate::tool_interruptions::Tool;
 
@@ -25,7 +25,7 @@ fn start(program: &Path, port: u16, args: &str, input: &str, stdout: Stdio) -> T
 /// Returns the program's exit code, and how often it has incremented the key `n`.
 fn count(program: &Path, server: &Server, args: &str, input: &str, stdout: Stdio) -> (Option<i32>, String) {
     server.ok("SET n 0");
-    let status = bounded::status_of(&mut start(program, server.port(), args, input, stdout).0);
+    let status = timeout::status_of(&mut start(program, server.port(), args, input, stdout).0);
     (status.code(), server.text("GET n"))
 }
 
@@ -85,7 +85,7 @@ fn an_endless_mode_ends_with_its_pipe() {
         ("--latency --no-raw", ""),
         ("--latency-history -i 0.01", ""),
     ] {
-        let status = bounded::status_of(&mut start(&ha_cli(), server.port(), args, input, closed_pipe()).0);
+        let status = timeout::status_of(&mut start(&ha_cli(), server.port(), args, input, closed_pipe()).0);
         assert!(matches!(status.code(), Some(0 | 1)), "{args} < {input:?}: {status}");
         assert_eq!(server.size(), 0, "{args} < {input:?}");
     }
@@ -98,7 +98,7 @@ fn reconnecting_ends_with_the_pipe_of_its_messages() {
     let mut tool = start(&ha_cli(), server.port(), "--stat -i 0.01", "", Stdio::null());
     wait::until("the first poll", || server.text("CLIENT LIST").contains("cmd=info"));
     server.kill();
-    assert_eq!(bounded::status_of(&mut tool.0).code(), Some(1));
+    assert_eq!(timeout::status_of(&mut tool.0).code(), Some(1));
 }
 
 #[cfg(target_os = "linux")]

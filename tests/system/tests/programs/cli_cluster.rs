@@ -4,10 +4,10 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 use system::cluster::{as_seen_by, manage, try_manage};
-use system::peer::{record_packet, replay_packet};
+use system::fake_peer::{record_packet, replay_packet};
 use system::topology::together;
 use system::{
-    Cluster, Kind, Server, both, bounded, free_port, ha_cli, newer_or_skip, redis_tool_or_skip, wait,
+    Cluster, Kind, Server, both, free_port, ha_cli, newer_or_skip, redis_tool_or_skip, timeout, wait,
 };
 
 /// Runs `ha-cli --cluster …`, which must succeed, and returns its output.
@@ -24,7 +24,7 @@ pub(crate) fn fail(line: &str, message: &str) {
 /// Runs `--cluster …` of either program, without confirming any prompt.
 pub(crate) fn run(program: &Path, line: &str) -> (String, bool) {
     let (text, succeeded) =
-        bounded::run(program, &format!("--cluster {line}").split(' ').collect::<Vec<_>>());
+        timeout::run(program, &format!("--cluster {line}").split(' ').collect::<Vec<_>>());
     (without_colours(&text), succeeded)
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn feed(args: &[&str], input: &str) -> (String, bool) {
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(file.path(), input).expect("it can be written");
     let stdin = std::fs::File::open(file.path()).expect("it is there");
-    let output = bounded::output(Command::new(ha_cli()).args(args).stdin(stdin));
+    let output = timeout::output(Command::new(ha_cli()).args(args).stdin(stdin));
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     // Drop the lines about redirections.
     let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("-> "));
@@ -232,7 +232,7 @@ fn reshard_and_rebalance_plans_match_redis_cli() {
 /// Starts a reshard from the first server to the second, and returns while it is in progress.
 fn resharding(nodes: &Cluster) -> Child {
     let line = format!("--cluster {} --cluster-yes --cluster-pipeline 1", nodes.reshard(0, 1, 4000));
-    let child = bounded::spawn(Command::new(ha_cli()).args(line.split(' ')));
+    let child = timeout::spawn(Command::new(ha_cli()).args(line.split(' ')));
     let target = &nodes.servers[1];
     // Wait until one slot has been reassigned and others are importing.
     wait::until("the first keys to move", || {
@@ -253,7 +253,7 @@ fn cluster_fix_repairs_a_killed_reshard() {
         write(&nodes, 2000);
         let mut child = resharding(&nodes);
         child.kill().expect("it can be killed");
-        bounded::status_of(&mut child);
+        timeout::status_of(&mut child);
         fail(&format!("check {first}"), "[WARNING] The following slots are open:");
         fail(&format!("rebalance {first}"), "*** Please fix your cluster problems before rebalancing");
         let text = succeed(&format!("fix {first}"));
@@ -273,7 +273,7 @@ fn cluster_fix_repairs_a_reshard_interrupted_by_a_node_crash() {
             write(&nodes, 1000);
             let child = resharding(&nodes);
             nodes.servers[victim].kill();
-            let output = bounded::end_of(child);
+            let output = timeout::end_of(child);
             let text = String::from_utf8_lossy(&output.stdout).into_owned();
             assert!(!output.status.success() && text.contains("--cluster fix"), "{text}");
             fail(&format!("fix {}", nodes.address(2)), "is dangerous");

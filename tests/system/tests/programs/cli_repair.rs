@@ -6,10 +6,10 @@ use std::process::{Child, Command};
 
 use core_types::Frame;
 use system::cluster::as_seen_by;
-use system::peer::{record_packet, replay_packet};
+use system::fake_peer::{record_packet, replay_packet};
 use system::reply::bulk;
 use system::topology::together;
-use system::{Cluster, Kind, both, bounded, ha_cli, newer_or_skip, redis_tool_or_skip, wait};
+use system::{Cluster, Kind, both, ha_cli, newer_or_skip, redis_tool_or_skip, timeout, wait};
 
 use crate::cli_cluster::{each_kind, fail, feed, run, succeed};
 
@@ -299,7 +299,7 @@ fn a_key_on_two_masters_is_overwritten_only_if_the_values_are_equal() {
 }
 
 fn spawn(line: &str) -> Child {
-    bounded::spawn(Command::new(ha_cli()).arg("--cluster").args(line.split(' ')))
+    timeout::spawn(Command::new(ha_cli()).arg("--cluster").args(line.split(' ')))
 }
 
 /// Reads a program's output up to a line that contains `text`.
@@ -320,22 +320,22 @@ fn the_first_ctrl_c_finishes_the_open_slots_and_the_second_exits() {
         let mut child = spawn(&format!("{line} --cluster-yes"));
         let is_open = |server: &system::Server| server.text("CLUSTER NODES").contains("[0-");
         wait::until("slot 0 to open", || nodes.servers.iter().any(is_open));
-        bounded::signal(child.id(), "-INT");
+        timeout::signal(child.id(), "-INT");
         read_until(&mut child, "Finishing the slots in progress");
         child
     };
 
     let child = interrupt(&nodes.reshard(0, 1, 100), &nodes.servers[0]);
     nodes.servers[0].ok("CLIENT UNPAUSE");
-    let output = bounded::end_of(child);
-    let (text, _) = bounded::printed(&output);
+    let output = timeout::end_of(child);
+    let (text, _) = timeout::printed(&output);
     assert!(text.contains("Interrupted: 16 slots and 1 key moved, 84 slots not moved."), "{text}");
     assert_eq!(output.status.code(), Some(130));
     nodes.check();
 
     let mut child = interrupt(&rebalance, &nodes.servers[1]);
-    bounded::signal(child.id(), "-INT");
-    assert_eq!(bounded::status_of(&mut child).code(), Some(130));
+    timeout::signal(child.id(), "-INT");
+    assert_eq!(timeout::status_of(&mut child).code(), Some(130));
 }
 
 #[cfg(unix)]
@@ -353,8 +353,8 @@ fn sigterm_ends_a_migration_at_once_as_in_redis_cli_and_fix_finishes_it() {
         let mut command = std::process::Command::new(&program);
         let mut child = command.args(line.split(' ')).stdout(std::process::Stdio::null()).spawn().unwrap();
         wait::until("slot 0 to open", || nodes.servers[source].text("CLUSTER NODES").contains("[0-"));
-        bounded::signal(child.id(), "-TERM");
-        assert_eq!(bounded::status_of(&mut child).signal(), Some(15), "{program:?}");
+        timeout::signal(child.id(), "-TERM");
+        assert_eq!(timeout::status_of(&mut child).signal(), Some(15), "{program:?}");
         nodes.servers[source].ok("CLIENT UNPAUSE");
         system::cluster::manage(&ha_cli(), &format!("fix {}", nodes.address(0)));
         assert_eq!(nodes.servers[target].text("GET {06S}key"), "value");
@@ -376,11 +376,11 @@ fn an_interrupted_fix_has_cleared_stale_flags_and_lists_the_open_slots() {
     let mut child = spawn(&format!("fix {}", nodes.address(0)));
     read_until(&mut child, "Moving slot 0");
     let third = claims(&nodes).remove(2);
-    bounded::signal(child.id(), "-INT");
+    timeout::signal(child.id(), "-INT");
     read_until(&mut child, "Finishing the slots in progress");
     nodes.servers[0].ok("CLIENT UNPAUSE");
-    let output = bounded::end_of(child);
-    let (text, _) = bounded::printed(&output);
+    let output = timeout::end_of(child);
+    let (text, _) = timeout::printed(&output);
     assert!(text.contains("slots are open: 3300.") && text.contains("run `fix` again"), "{text}");
     assert_eq!(output.status.code(), Some(130));
     assert_eq!(third, ["10923-16383"], "a third master was importing during a migration");
@@ -394,7 +394,7 @@ fn a_reshard_warns_if_a_master_misses_the_broadcast() {
     // A master ignores claims for a slot that it is importing.
     nodes.servers[2].ok(&format!("CLUSTER SETSLOT 1 IMPORTING {}", nodes.id(0)));
     writeln!(child.stdin.as_mut().expect("it is piped"), "yes").expect("it waits for an answer");
-    let (text, succeeded) = bounded::printed(&bounded::end_of(child));
+    let (text, succeeded) = timeout::printed(&timeout::end_of(child));
     let warning = format!("[WARNING] Gave up waiting for {}", nodes.address(2));
     assert!(succeeded && text.contains(&warning), "{text}");
 }

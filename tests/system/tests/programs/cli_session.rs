@@ -232,7 +232,7 @@ fn the_prompt_says_why_it_ends_with_its_pipe() {
     let reader = "| (head -c 1 > /dev/null; exec <&-; printf 'closed> ')";
     let Some(mut terminal) = Terminal::open(&server, reader) else { return };
     terminal.press(b"3 INCR n\n");
-    system::bounded::status_of(&mut terminal.child);
+    system::timeout::status_of(&mut terminal.child);
     let screen = terminal.read("screen");
     assert!(screen.contains("standard output is closed"), "{screen}");
     assert_eq!(server.text("GET n"), "3");

@@ -7,7 +7,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use system::{Kind, Server, bounded, ha_cli, redis_tool, redis_tool_or_skip, skipped, wait};
+use system::{Kind, Server, ha_cli, redis_tool, redis_tool_or_skip, skipped, timeout, wait};
 use tempfile::TempDir;
 
 use crate::tool_interruptions::Tool;
@@ -58,10 +58,10 @@ fn check(server: &Server, program: &Path, args: &str, input: Input, command: &st
     });
     for (_, home, (signals, ..)) in &runs {
         let pid = std::fs::read_to_string(home.path().join("pid")).unwrap().trim().parse().unwrap();
-        signals.iter().for_each(|signal| bounded::signal(pid, signal));
+        signals.iter().for_each(|signal| timeout::signal(pid, signal));
     }
     for (mut tool, _home, (signals, _, expected)) in runs {
-        let status = bounded::status_of(&mut tool.0);
+        let status = timeout::status_of(&mut tool.0);
         let status = status.code().or(status.signal().map(|signal| 128 + signal));
         assert!(
             expected.is_none() || status == *expected,

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 use system::cluster::as_seen_by;
-use system::{Cluster, Kind, bounded, ha_cli, redis_tool_or_skip};
+use system::{Cluster, Kind, ha_cli, redis_tool_or_skip, timeout};
 
 fn command(program: &Path, line: &str) -> Command {
     let mut command = Command::new(program);
@@ -16,7 +16,7 @@ fn command(program: &Path, line: &str) -> Command {
 /// Waits for the next prompt that contains `text`. The prompts end without a line break.
 fn wait_for_prompt(tool: &mut Child, text: &'static str) {
     let mut stdout = tool.stdout.take().expect("a pipe");
-    tool.stdout = Some(bounded::join(std::thread::spawn(move || {
+    tool.stdout = Some(timeout::join(std::thread::spawn(move || {
         let mut words = BufReader::new(&mut stdout).split(b' ').map_while(Result::ok);
         assert!(words.any(|word| String::from_utf8_lossy(&word).contains(text)), "no prompt with {text:?}");
         stdout
@@ -28,7 +28,7 @@ fn answer(tool: &mut Child, line: &[u8]) {
 }
 
 fn assert_succeeds(tool: Child) {
-    let (text, succeeded) = bounded::printed(&bounded::end_of(tool));
+    let (text, succeeded) = timeout::printed(&timeout::end_of(tool));
     assert!(succeeded, "{text}");
 }
 
@@ -37,7 +37,7 @@ fn reshard_asks_again_after_a_wrong_answer() {
     let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
     let (from, to) = (nodes.id(0), nodes.id(1));
     for (program, moved) in [ha_cli()].into_iter().chain(redis_tool_or_skip("redis-cli")).zip(["0", "0-1"]) {
-        let mut tool = bounded::spawn(&mut command(&program, &format!("reshard {}", nodes.address(0))));
+        let mut tool = timeout::spawn(&mut command(&program, &format!("reshard {}", nodes.address(0))));
         for (prompt, line) in [
             ("16384)?", &b"many"[..]),
             ("16384)?", b"1"),
@@ -69,7 +69,7 @@ fn create_and_reshard_survive_closed_connections_at_their_prompt() {
     let (entry, to) = (nodes.address(0), nodes.id(1));
     let reshard = format!("reshard {entry} --cluster-from all --cluster-to {to} --cluster-slots 2");
     for line in [format!("create {}", nodes.addresses()), reshard] {
-        let mut tool = bounded::spawn(&mut command(&ha_cli(), &line));
+        let mut tool = timeout::spawn(&mut command(&ha_cli(), &line));
         wait_for_prompt(&mut tool, "accept");
         nodes.servers.iter().for_each(|server| drop(server.run("CLIENT KILL TYPE normal")));
         answer(&mut tool, b"yes");
@@ -81,7 +81,7 @@ fn create_and_reshard_survive_closed_connections_at_their_prompt() {
 fn fix_survives_closed_connections_and_sees_changes_made_at_its_prompt() {
     let nodes = Cluster::masters(&[Kind::Ours; 3], &["--cluster-require-full-coverage", "no"]);
     nodes.servers.iter().for_each(|server| server.ok("CLUSTER DELSLOTS 0 1"));
-    let mut tool = bounded::spawn(&mut command(&ha_cli(), &format!("fix {}", nodes.address(0))));
+    let mut tool = timeout::spawn(&mut command(&ha_cli(), &format!("fix {}", nodes.address(0))));
     wait_for_prompt(&mut tool, "accept");
     // `fix` would have given slot 0 to the first master.
     nodes.servers[1].ok(&format!("CLUSTER SETSLOT 0 NODE {}", nodes.id(1)));
@@ -95,9 +95,9 @@ fn fix_survives_closed_connections_and_sees_changes_made_at_its_prompt() {
 #[test]
 fn the_environment_answers_only_the_confirmation() {
     let nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
-    let start = |line: &str| bounded::spawn(command(&ha_cli(), line).env("REDISCLI_CLUSTER_YES", "1"));
+    let start = |line: &str| timeout::spawn(command(&ha_cli(), line).env("REDISCLI_CLUSTER_YES", "1"));
     let line = format!("reshard {} --cluster-from all --cluster-to {}", nodes.address(0), nodes.id(1));
     assert_succeeds(start(&format!("{line} --cluster-slots 1")));
-    let (text, succeeded) = bounded::printed(&bounded::end_of(start(&line)));
+    let (text, succeeded) = timeout::printed(&timeout::end_of(start(&line)));
     assert!(!succeeded && text.contains("The input has ended."), "{text}");
 }

@@ -6,11 +6,11 @@ use std::process::{Child, Command};
 
 use core_types::Frame;
 use system::reply::ok;
-use system::{Client, Kind, Server, bounded, free_port, redis_tool_or_skip, wait};
+use system::{Client, Kind, Server, free_port, redis_tool_or_skip, timeout, wait};
 
 /// Starts our server with its output in a pipe.
 fn start(args: &[&str]) -> Child {
-    bounded::spawn(Command::new(Kind::Ours.program()).args(args))
+    timeout::spawn(Command::new(Kind::Ours.program()).args(args))
 }
 
 #[test]
@@ -20,7 +20,7 @@ fn sigterm_and_sigint_shut_the_server_down_cleanly() {
         let mut server = Server::start(Kind::Ours, &["--pidfile", "pid"]);
         let (pid, pid_file) = (server.pid(), server.dir().join("pid"));
         assert_eq!(std::fs::read_to_string(&pid_file).expect("a pid file").trim(), pid.to_string());
-        bounded::signal(pid, signal);
+        timeout::signal(pid, signal);
         assert!(server.wait_for_exit().success(), "an ordered end has exit code 0");
         assert!(!pid_file.exists(), "the pid file is removed");
         let log = server.log();
@@ -47,12 +47,12 @@ fn sighup_is_ignored_and_a_failed_shutdown_can_be_retried() {
     let (pid, dump) = (server.pid(), server.dir().join("dump.rdb"));
     // A non-empty folder at the snapshot's path makes the save fail.
     std::fs::create_dir_all(dump.join("full")).expect("a folder");
-    bounded::signal(pid, "-HUP");
-    bounded::signal(pid, "-TERM");
+    timeout::signal(pid, "-HUP");
+    timeout::signal(pid, "-TERM");
     server.wait_for_log("Error trying to save the DB, can't exit.");
     server.run("SET a 1");
     std::fs::remove_dir_all(&dump).expect("it was there");
-    bounded::signal(pid, "-TERM");
+    timeout::signal(pid, "-TERM");
     wait::until("the end", || !server.is_alive());
     assert!(dump.is_file());
 }
@@ -62,10 +62,10 @@ fn the_server_exits_with_its_parent_if_configured() {
     let port = free_port();
     let mut command = Command::new(Kind::Ours.program());
     command.args(["--port", &port.to_string()]).env("HA_EXIT_WITH_PARENT", "1");
-    let mut child = bounded::spawn(&mut command);
+    let mut child = timeout::spawn(&mut command);
     wait::for_answer(port);
     drop(child.stdin.take());
-    assert!(bounded::status_of(&mut child).success());
+    assert!(timeout::status_of(&mut child).success());
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn by_default_closing_stdin_does_not_stop_the_server() {
     wait::for_answer(port);
     assert!(matches!(child.try_wait(), Ok(None)));
     child.kill().expect("it can be killed");
-    bounded::status_of(&mut child);
+    timeout::status_of(&mut child);
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn a_port_in_use_gets_the_same_error_as_in_redis() {
     let port = taken.local_addr().expect("it is bound").port().to_string();
     for bind in [&["--bind", "127.0.0.1"][..], &["--bind", "192.0.2.1"], &["--bind", ""]] {
         let printed = [&Kind::Ours.program(), &redis].map(|program| {
-            let output = bounded::output(Command::new(program).args(["--port", &port]).args(bind));
+            let output = timeout::output(Command::new(program).args(["--port", &port]).args(bind));
             assert!(!output.status.success(), "{bind:?}");
             let text = String::from_utf8_lossy(&output.stdout).into_owned();
             let warnings = text.lines().filter_map(|line| line.split_once(":M ")?.1.split_once(" # "));
@@ -123,5 +123,5 @@ fn configuration_comes_from_file_and_flags() {
     let log = std::fs::read_to_string(dir.path().join("the log")).expect("the log is a file in `dir`");
     assert!(log.contains("Configuration loaded"), "{log}");
     child.kill().expect("it can be killed");
-    assert_eq!(bounded::end_of(child).stdout, b"", "what goes into the file does not go to the terminal");
+    assert_eq!(timeout::end_of(child).stdout, b"", "what goes into the file does not go to the terminal");
 }

@@ -3,6 +3,7 @@
 mod cli;
 mod cli_closed_pipes;
 mod cli_cluster;
+mod cli_diagnostics;
 mod cli_repair;
 mod cli_session;
 mod cli_signals;
@@ -12,6 +13,5 @@ mod lifecycle;
 mod ordinary_files;
 mod proxy;
 mod stop;
-mod survey;
 mod tool_interruptions;
 mod twemproxy_files;

@@ -7,7 +7,7 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::Command;
 
-use system::{Kind, bounded, free_port, skipped, wait};
+use system::{Kind, free_port, skipped, timeout, wait};
 
 fn ha_server() -> Command {
     Command::new(Kind::Ours.program())
@@ -22,7 +22,7 @@ impl Daemon {
         let pid_file = dir.join("pid");
         let mut command = ha_server();
         command.args(args).current_dir(dir).args(["--pidfile", &pid_file.to_string_lossy()]);
-        let output = bounded::output(&mut command);
+        let output = timeout::output(&mut command);
         assert!(output.status.success(), "{output:?}");
         assert!(output.stdout.is_empty() && output.stderr.is_empty(), "{output:?}");
         wait::for_answer(port);
@@ -43,18 +43,18 @@ impl Drop for Daemon {
 /// Whether a process that need not be our child is running. `kill -0` would also accept a zombie, and in a
 /// container without an init process, a daemon that has exited stays one.
 fn is_running(pid: &str) -> bool {
-    let output = bounded::output(Command::new("ps").args(["-o", "stat=", "-p", pid]));
+    let output = timeout::output(Command::new("ps").args(["-o", "stat=", "-p", pid]));
     output.stdout.trim_ascii().first().is_some_and(|state| *state != b'Z')
 }
 
 #[test]
 fn a_zombie_counts_as_ended() {
-    let mut child = bounded::spawn(&mut Command::new("cat"));
+    let mut child = timeout::spawn(&mut Command::new("cat"));
     let pid = child.id().to_string();
     assert!(is_running(&pid));
     drop(child.stdin.take());
     wait::until("the end of a child that is not reaped yet", || !is_running(&pid));
-    assert!(bounded::status_of(&mut child).success());
+    assert!(timeout::status_of(&mut child).success());
 }
 
 #[test]
@@ -110,8 +110,8 @@ fn the_unix_socket_exists_only_while_the_server_runs() {
         Some(output).filter(|output| !output.starts_with("-LOADING"))
     });
     let mode = std::fs::metadata(&socket).expect("it is there").permissions().mode();
-    bounded::signal(child.id(), "-TERM");
-    assert!(bounded::status_of(&mut child).success());
+    timeout::signal(child.id(), "-TERM");
+    assert!(timeout::status_of(&mut child).success());
     assert_eq!((mode & 0o777, &*output, socket.exists()), (0o700, "+OK\r\n+OK\r\n", false));
 }
 
@@ -122,7 +122,7 @@ fn unusable_paths_abort_startup() {
         ("--dir", "Can't chdir to '/nowhere/at/all': No such file or directory"),
         ("--unixsocket", "Failed opening Unix socket: bind: No such file or directory"),
     ] {
-        let output = bounded::output(ha_server().args([flag, "/nowhere/at/all", "--port", "0"]));
+        let output = timeout::output(ha_server().args([flag, "/nowhere/at/all", "--port", "0"]));
         let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         assert!(output.status.code() == Some(1) && printed.contains(why), "{flag}: {printed}");
     }

@@ -113,7 +113,7 @@ fn twemproxy_logging_signals_do_not_stop_the_proxy() {
     for kind in both_kinds() {
         let proxy = Proxy::start(kind, &[], &ports(&servers));
         for signal in ["-USR1", "-USR2", "-HUP", "-TTIN", "-TTOU"] {
-            system::bounded::signal(proxy.pid(), signal);
+            system::timeout::signal(proxy.pid(), signal);
             proxy.client().ok("SET key 1");
         }
     }

@@ -3,8 +3,8 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command};
 
-use system::scripted::ScriptedMaster;
-use system::{Kind, Server, bounded, ha_cli, wait};
+use system::fake_master::ScriptedMaster;
+use system::{Kind, Server, ha_cli, timeout, wait};
 
 /// A running `ha-cli`. It is killed when dropped, because some tools outlive their server.
 pub(crate) struct Tool(pub(crate) Child);
@@ -18,7 +18,7 @@ impl Tool {
     fn read_until(&mut self, text: &'static str) {
         let output = BufReader::new(self.0.stdout.take().expect("a pipe"));
         let search = move || output.lines().map_while(Result::ok).any(|line| line.contains(text));
-        assert!(bounded::join(std::thread::spawn(search)), "the tool ended without printing {text:?}");
+        assert!(timeout::join(std::thread::spawn(search)), "the tool ended without printing {text:?}");
     }
 }
 
@@ -30,7 +30,7 @@ impl Drop for Tool {
 }
 
 fn spawn(port: u16, args: &str) -> Child {
-    bounded::spawn(Command::new(ha_cli()).args(["-p", &port.to_string()]).args(args.split(' ')))
+    timeout::spawn(Command::new(ha_cli()).args(["-p", &port.to_string()]).args(args.split(' ')))
 }
 
 fn bulk(text: &str) -> Vec<u8> {
@@ -64,7 +64,7 @@ fn stat_and_latency_watch_a_loading_server_until_their_pipe_closes() {
     for (args, text) in [("--latency-history --no-raw -i 0.01", "samples"), ("--stat -i 0.01", "LOAD")] {
         let mut tool = Tool::start(server.port(), args);
         tool.read_until(text);
-        bounded::status_of(&mut tool.0);
+        timeout::status_of(&mut tool.0);
     }
 }
 
@@ -76,8 +76,8 @@ fn ctrl_c_ends_a_key_scan_with_a_partial_summary() {
         server.ok("CONFIG RESETSTAT");
         let tool = spawn(server.port(), &format!("{mode} -i 600"));
         wait::until("the scan to begin", || server.text("INFO commandstats").contains("cmdstat_scan"));
-        bounded::signal(tool.id(), "-INT");
-        let (text, succeeded) = bounded::printed(&bounded::end_of(tool));
+        timeout::signal(tool.id(), "-INT");
+        let (text, succeeded) = timeout::printed(&timeout::end_of(tool));
         assert!(succeeded && text.contains("%] Sampled "), "{mode}: {text}");
     }
 }
@@ -87,7 +87,7 @@ fn pipe_reports_an_unknown_outcome_and_does_not_resend() {
     let server = ScriptedMaster::start(|_| None);
     let mut tool = spawn(server.port(), "--pipe");
     tool.stdin.take().expect("a pipe").write_all(b"*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n").expect("it reads");
-    let (text, succeeded) = bounded::printed(&bounded::end_of(tool));
+    let (text, succeeded) = timeout::printed(&timeout::end_of(tool));
     assert!(!succeeded && text.contains("is unknown") && text.contains("replies: 0"), "{text}");
     assert_eq!(server.received("INCR").len(), 1);
 }
@@ -114,7 +114,7 @@ fn tally_deletes_its_lists_and_ends_when_its_pipe_closes() {
     let server = Server::start(Kind::Ours, &[]);
     let mut tool = Tool::start(server.port(), "--tally --json -i 0.01");
     tool.read_until("acknowledged");
-    bounded::status_of(&mut tool.0);
+    timeout::status_of(&mut tool.0);
     assert_eq!(server.size(), 0);
 }
 

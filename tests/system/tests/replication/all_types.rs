@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use load::{Load, Refused};
-use system::bounded::StopAtEnd;
+use system::timeout::StopAtEnd;
 use system::topology::each_pair;
 use system::{Kind, Server, data, setting, wait};
 

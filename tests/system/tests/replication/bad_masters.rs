@@ -1,8 +1,8 @@
 //! Masters that violate the protocol: the replica keeps running, logs the error, and keeps its data.
 
 use core_types::Frame;
+use system::fake_master::ScriptedMaster;
 use system::reply::bulk;
-use system::scripted::ScriptedMaster;
 use system::topology::follow;
 use system::{Kind, Server, snapshot_of, wait};
 

@@ -2,17 +2,17 @@
 //! with Redis.
 
 use system::compare::alike;
+use system::fake_master::ScriptedMaster;
 use system::reply::{bulk, error};
-use system::scripted::ScriptedMaster;
 use system::topology::{QUIET, each_quiet_pair, follow, settle, together};
-use system::{Cable, Kind, Server, cases, quoted_cases, raw_replica, snapshot_of, wait};
+use system::{Cable, Kind, Server, cases, fake_replica, quoted_cases, snapshot_of, wait};
 
 use Kind::Ours;
 
 /// A master with a backlog, which exists because a replica was once attached.
 fn master_with_a_history(kind: Kind) -> Server {
     let master = Server::start(kind, &QUIET);
-    let first = raw_replica(&master, 7777);
+    let first = fake_replica(&master, 7777);
     for command in ["SET k v", "SELECT 3", "INCR n", "RPUSH l a b c"] {
         master.run(command);
     }
@@ -108,7 +108,7 @@ fn psync_failover_replies_match_redis() {
 fn the_replconf_ack_offset_never_decreases() {
     alike(|kind| {
         let master = Server::start(kind, &QUIET);
-        let mut replica = raw_replica(&master, 7777);
+        let mut replica = fake_replica(&master, 7777);
         master.run("SET k 0123456789012345678901234567890123456789");
         let mut seen = Vec::new();
         let mut client = master.client();
@@ -146,7 +146,7 @@ fn commands_sent_by_a_replica_are_handled_as_in_redis() {
         for commands in
             ["SET k v", "GET k", "PING", "SYNC", "PSYNC ? -1", "SUBSCRIBE ch", "MULTI", "FLUSHALL", "NOSUCH"]
         {
-            let mut replica = raw_replica(&master, 7777);
+            let mut replica = fake_replica(&master, 7777);
             replica.send(format!("{commands}\r\n").as_bytes()).expect("it is sent");
             let port = format!("REPLCONF listening-port {}\r\n", 8000);
             replica.send(port.as_bytes()).expect("it is sent");

@@ -2,7 +2,7 @@
 
 use core_types::Frame;
 use system::topology::{each_newer, follow};
-use system::{Client, Kind, Server, bounded, redis_tool_or_skip, with_redis};
+use system::{Client, Kind, Server, redis_tool_or_skip, timeout, with_redis};
 
 /// Loads or replaces a library with one function, which has the library's name and returns `value`.
 fn load(client: &mut Client, name: &str, value: u8) {
@@ -78,7 +78,7 @@ fn libraries_survive_a_failover(kind: Kind) {
     let backup = copy.dir().join("dump.rdb");
     let args = ["-p", &ours.port_text(), "--functions-rdb", &backup.to_string_lossy()];
     let Some(cli) = redis_tool_or_skip("redis-cli") else { return };
-    assert!(bounded::run(&cli, &args).1);
+    assert!(timeout::run(&cli, &args).1);
     copy.restart();
     copy.wait_for_info("loading", "0");
     assert_eq!(libraries(&copy), expected);

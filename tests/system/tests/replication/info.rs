@@ -5,7 +5,7 @@
 
 use core_types::Frame;
 use system::compare::assert_alike;
-use system::scripted::ScriptedMaster;
+use system::fake_master::ScriptedMaster;
 use system::topology::{QUIET, cut_off, follow, follow_by_cable, settle, together};
 use system::{Kind, Server, has_redis, wait};
 

@@ -1,6 +1,6 @@
 //! Replication, with our server and Redis on either side.
 
-mod acknowledged;
+mod acknowledgements;
 mod all_types;
 mod bad_masters;
 mod bad_replicas;

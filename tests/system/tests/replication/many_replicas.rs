@@ -2,7 +2,7 @@
 
 use system::reply::ok;
 use system::topology::{QUIET, Syncs, follow, settle, together};
-use system::{Client, Kind, Server, both, data, raw_replica, wait, words};
+use system::{Client, Kind, Server, both, data, fake_replica, wait, words};
 
 #[test]
 fn replicas_that_connect_together_share_one_snapshot() {
@@ -84,7 +84,7 @@ fn a_replica_that_does_not_read_is_dropped_at_the_hard_limit() {
     together(both(), |master| {
         let master = Server::start(*master, &QUIET);
         master.configure("client-output-buffer-limit", "replica 20mb 0 0");
-        let mut replica = raw_replica(&master, 7777);
+        let mut replica = fake_replica(&master, 7777);
         let mut client = master.client();
         let before = client.number("used_memory");
 
@@ -108,7 +108,7 @@ fn a_replica_that_does_not_read_is_dropped_at_the_soft_limit() {
     together(both(), |master| {
         let master = Server::start(*master, &QUIET);
         master.configure("client-output-buffer-limit", "replica 0 2mb 1");
-        let mut replica = raw_replica(&master, 7777);
+        let mut replica = fake_replica(&master, 7777);
         let waiting = |client: &mut Client| {
             let text = client.text("CLIENT LIST TYPE replica");
             // `omem` is the replica's pending output, including its part of the shared buffer.
@@ -130,7 +130,7 @@ fn a_hard_limit_is_raised_to_the_backlog_size() {
         let large = ["--repl-backlog-size", "200mb"];
         let master = Server::start(*master, &[&QUIET[..], &large].concat());
         master.configure("client-output-buffer-limit", "replica 1mb 0 0");
-        let _replica = raw_replica(&master, 7777);
+        let _replica = fake_replica(&master, 7777);
         let mut batches = 0;
         write_until(&master, usize::MAX, |_| {
             batches += 1;

@@ -6,8 +6,8 @@
 use std::time::Instant;
 
 use system::compare::assert_alike;
+use system::fake_master::ScriptedMaster;
 use system::reply::info_field;
-use system::scripted::ScriptedMaster;
 use system::topology::{QUIET, follow, settle, together};
 use system::{Cluster, Kind, Server, free_port, has_redis, newer_or_skip, wait};
 

@@ -1,7 +1,7 @@
 //! Compares the replication streams of `ha-server` and Redis byte for byte.
 
 use system::compare::{assert_alike, play};
-use system::{Client, Kind, Server, quoted_cases, raw_replica, redis_or_skip, wait};
+use system::{Client, Kind, Server, fake_replica, quoted_cases, redis_or_skip, wait};
 
 /// Commands that are rewritten for replication, or wrapped in a transaction.
 const SCRIPT: &str = include_str!("../../scripts/replicated.txt");
@@ -26,7 +26,7 @@ fn compare(more: &[&str], script: &str) {
     let flags = [&flags, more].concat();
     let Some(real) = redis_or_skip(&flags) else { return };
     let ours = Server::start(Kind::Ours, &flags);
-    let mut replicas = [&ours, &real].map(|server| raw_replica(server, 7777));
+    let mut replicas = [&ours, &real].map(|server| fake_replica(server, 7777));
     play(ours.port(), real.port(), script);
     let [to_ours, to_real] = replicas.each_mut().map(stream);
     assert_alike("the stream", &to_ours, &to_real);

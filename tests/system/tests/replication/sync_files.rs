@@ -97,7 +97,7 @@ fn a_snapshot_that_arrives_during_the_final_save_does_not_cancel_the_shutdown() 
         replica.ok("DEBUG POPULATE 1000 old");
         replica.ok(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
         master.wait_for_log("Starting BGSAVE for SYNC");
-        system::bounded::signal(replica.pid(), "-TERM");
+        system::timeout::signal(replica.pid(), "-TERM");
         assert!(replica.wait_for_exit().success(), "{kind:?}: {}", replica.log());
     }
 }

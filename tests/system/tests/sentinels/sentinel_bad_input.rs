@@ -9,8 +9,8 @@
 //!   recognises its own ID only on the monitored channel.
 
 use core_types::Frame;
+use system::fake_master::ScriptedMaster;
 use system::reply::{pair_value, text_of};
-use system::scripted::ScriptedMaster;
 use system::topology::together;
 use system::{Kind, Sentinel, Server, WATCHED, both, cases, has_redis, wait, watching};
 

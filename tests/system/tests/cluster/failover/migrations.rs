@@ -4,7 +4,7 @@ use core_types::Frame;
 use system::{Cluster, Kind, has_redis, wait};
 
 use super::FLAGS;
-use super::by_hand::take_over;
+use super::manual::take_over;
 
 use Kind::{Ours, Redis};
 

@@ -1,16 +1,16 @@
-//! Failover in our own and in mixed clusters: by election after a master is killed ([`deaths`]), by the three
-//! forms of `CLUSTER FAILOVER` ([`by_hand`]), with several replicas ([`several`]), and during a slot
+//! Failover in our own and in mixed clusters: by election after a master is killed ([`automatic`]), by the three
+//! forms of `CLUSTER FAILOVER` ([`manual`]), with several replicas ([`several_replicas`]), and during a slot
 //! migration ([`migrations`]).
 //!
 //! Clients write throughout ([`load`]).
 
-mod agreement;
-mod by_hand;
-mod deaths;
-mod halves;
+mod automatic;
+mod convergence;
 mod load;
+mod manual;
 mod migrations;
-mod several;
+mod partition;
+mod several_replicas;
 
 /// The shortest node timeout that is safe on a loaded machine.
 const FLAGS: [&str; 2] = ["--cluster-node-timeout", "3000"];

@@ -1,8 +1,8 @@
 //! Accounts of a cluster with three masters, in which `node-3` is the replica of `node-0`.
 
 use core_types::Frame;
-use system::bounded::signal;
 use system::cluster::{list_of, manage};
+use system::timeout::signal;
 use system::topology::{QUIET, each_newer, together};
 use system::{Cluster, Kind, Server, both, ha_cli};
 

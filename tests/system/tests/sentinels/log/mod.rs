@@ -5,7 +5,7 @@ mod cluster;
 mod sentinel;
 
 use core_types::Frame;
-use system::bounded::signal;
+use system::timeout::signal;
 use system::topology::{QUIET, each_newer, together};
 use system::{Kind, Server, both, wait};
 use workbook::log::{Layout, Reader};

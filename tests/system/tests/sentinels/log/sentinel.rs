@@ -1,7 +1,7 @@
 //! Accounts of three sentinels that monitor `redis-1`, whose preferred replica is `redis-2`.
 
 use core_types::Frame;
-use system::bounded::signal;
+use system::timeout::signal;
 use system::topology::{Syncs, each_newer, together};
 use system::{Kind, WATCHED, ask, both, wait};
 

@@ -2,8 +2,8 @@
 //! in 16025.
 
 use core_types::Frame;
-use system::bounded::signal;
 use system::cluster::{NodeLine, as_seen_by, wait_for_bus_links};
+use system::timeout::signal;
 use system::{Cluster, Kind, Server, wait};
 
 use super::{delay_snapshots, inflate_offset, is_master, loses_keys, reports, winner_lacks, within};

@@ -7,7 +7,7 @@ use crate::{Client, Server, wait};
 ///
 /// # Panics
 /// If the master refuses the replica.
-pub fn raw_replica(master: &Server, port: u16) -> Client {
+pub fn fake_replica(master: &Server, port: u16) -> Client {
     let mut replica = master.client();
     for (line, answer) in
         [(format!("REPLCONF listening-port {port}\r\n"), "+OK"), ("PSYNC ? -1\r\n".into(), "+FULLRESYNC")]

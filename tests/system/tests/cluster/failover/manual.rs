@@ -3,12 +3,12 @@
 use core_types::Frame;
 use system::cluster::{as_seen_by, list_of};
 use system::compare::alike;
-use system::peer::{record_packet, replay_packet};
+use system::fake_peer::{record_packet, replay_packet};
 use system::topology::each_newer;
 use system::writers::figures;
 use system::{Client, Cluster, Kind, both, wait, with_redis};
 
-use super::agreement::{wait_until_all_follow, wait_until_well};
+use super::convergence::{wait_until_all_follow, wait_until_well};
 use super::load::{numbers, under_load};
 use super::{FLAGS, MASTERS};
 

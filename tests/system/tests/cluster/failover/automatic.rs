@@ -3,7 +3,7 @@
 use system::topology::each_newer;
 use system::{Cluster, Kind, with_redis};
 
-use super::agreement::{wait_until_all_follow, wait_until_well};
+use super::convergence::{wait_until_all_follow, wait_until_well};
 use super::load::{numbers, under_load};
 use super::{FLAGS, MASTERS};
 

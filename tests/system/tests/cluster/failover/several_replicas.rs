@@ -2,10 +2,10 @@
 
 use core_types::Frame;
 use system::cluster::list_of;
-use system::{Cluster, Kind, bounded, has_redis};
+use system::{Cluster, Kind, has_redis, timeout};
 
 use super::FLAGS;
-use super::agreement::{wait_until_all_follow, wait_until_well};
+use super::convergence::{wait_until_all_follow, wait_until_well};
 
 use Kind::{Ours, Redis};
 
@@ -18,7 +18,7 @@ fn the_better_replica_wins(master: Kind, [better, worse]: [Kind; 2]) {
 
     let (ahead, behind) = (4, 7);
     // Suspend one replica, and write more than its socket can buffer.
-    bounded::signal(cluster.servers[behind].pid(), "-STOP");
+    timeout::signal(cluster.servers[behind].pid(), "-STOP");
     let mut writer = cluster.servers[1].client();
     let value = "x".repeat(1 << 20);
     let list = list_of(1);
@@ -27,7 +27,7 @@ fn the_better_replica_wins(master: Kind, [better, worse]: [Kind; 2]) {
     }
     cluster.servers[ahead].wait_for_offset_of(&cluster.servers[1]);
     cluster.servers[1].kill();
-    bounded::signal(cluster.servers[behind].pid(), "-CONT");
+    timeout::signal(cluster.servers[behind].pid(), "-CONT");
     wait_until_all_follow(&cluster, ahead);
     cluster.wait_until_replica(behind, ahead);
     cluster.servers[behind].wait_for_offset_of(&cluster.servers[ahead]);

@@ -3,7 +3,7 @@
 use core_types::Frame;
 use system::reply::{error, ok};
 use system::topology::{QUIET, each_pair, each_quiet_pair, follow, follow_by_cable, settle, together};
-use system::{Kind, Server, both, newer_or_skip, raw_replica, wait};
+use system::{Kind, Server, both, fake_replica, newer_or_skip, wait};
 
 const ONE: Frame = Frame::Integer(1);
 const ZERO: Frame = Frame::Integer(0);
@@ -48,14 +48,14 @@ fn wait_counts_the_replicas_that_have_the_write() {
 fn wait_counts_a_reconnected_replica_twice_while_its_old_connection_is_open() {
     together(both().into_iter().chain(newer_or_skip()), |&kind| {
         let master = Server::start(kind, &QUIET);
-        let mut old = raw_replica(&master, 7777);
+        let mut old = fake_replica(&master, 7777);
         let mut client = master.client();
         client.ok("SET k v");
         let ack = format!("REPLCONF ACK {}\r\n", master.info("master_repl_offset"));
         old.send(ack.as_bytes()).expect("it is sent");
         assert_eq!(client.run("WAIT 1 0"), ONE, "{kind:?}");
 
-        let mut new = raw_replica(&master, 7777);
+        let mut new = fake_replica(&master, 7777);
         new.send(ack.as_bytes()).expect("it is sent");
         assert_eq!(client.run("WAIT 2 0"), Frame::Integer(2), "{kind:?}");
     });

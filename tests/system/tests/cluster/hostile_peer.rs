@@ -11,7 +11,7 @@ use std::ops::Range;
 
 use bus::{Bitmap, Extension, Gossip, Header, Kind as Packet, encode, message_flag, node_flag};
 use core_types::{Epoch, NodeId};
-use system::peer::{NO_SLOTS, encoded};
+use system::fake_peer::{NO_SLOTS, encoded};
 use system::{FakePeer, Kind, Server, has_redis};
 
 use crate::bus::gossip_about;

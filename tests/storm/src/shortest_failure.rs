@@ -5,10 +5,10 @@
 //! the result is the same on every machine. What becomes of a storm depends on that storm alone, because its
 //! seed must replay the run that is shown.
 
-use crate::bench::{AnyRequest, Bench, Played, Storm};
 use crate::cost::flood::is_flood;
 use crate::disruption::sort_by_time;
 use crate::run::{End, Run};
+use crate::runner::{AnyRequest, Bench, Played, Storm};
 use crate::shrink::{polish, shrink};
 use crate::targeted::fault;
 use crate::{Act, Disruption, LONG, Shown, Star, Timed};

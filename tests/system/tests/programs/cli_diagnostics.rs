@@ -3,8 +3,8 @@
 use std::process::Command;
 
 use system::cluster::Cluster;
-use system::scripted::ScriptedMaster;
-use system::{Kind, Server, both, bounded, ha_cli, redis_tool_or_skip, wait};
+use system::fake_master::ScriptedMaster;
+use system::{Kind, Server, both, ha_cli, redis_tool_or_skip, timeout, wait};
 
 use crate::cli::{each_case, run_on};
 
@@ -142,7 +142,7 @@ fn scan_prints_binary_keys_as_redis_cli_does() {
     for style in ["--raw", "--no-raw"] {
         let args = ["-p", &server.port_text(), "--scan", style];
         let [ours, theirs] =
-            [&ha_cli(), &real].map(|program| bounded::output(Command::new(program).args(args)));
+            [&ha_cli(), &real].map(|program| timeout::output(Command::new(program).args(args)));
         assert_eq!(ours, theirs, "{style}");
     }
 }
@@ -155,7 +155,7 @@ fn scan_pauses_between_any_two_batches() {
         let cursor = if command == "SCAN 0" { 1 } else { 0 };
         Some(format!("*2\r\n$1\r\n{cursor}\r\n*0\r\n").into())
     });
-    let (text, _) = bounded::run(&ha_cli(), &["-p", &server.port().to_string(), "--scan", "-i", "0.5"]);
+    let (text, _) = timeout::run(&ha_cli(), &["-p", &server.port().to_string(), "--scan", "-i", "0.5"]);
     let [first, second] = Vec::from_iter(arrivals.try_iter())[..] else { panic!("{text}") };
     assert!((second - first).as_millis() >= 500);
 }
