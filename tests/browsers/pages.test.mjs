@@ -1,5 +1,5 @@
 // Tries each interactive part of the book once in WebKitGTK, which has Safari's engine, and in Firefox.
-// `cargo test -p proof` tests them thoroughly in Chromium.
+// `cargo test -p book-check` tests them thoroughly in Chromium.
 //
 // After `cargo book build`: `xvfb-run --auto-servernum node --test tests/browsers/pages.test.mjs`.
 // `HA_BOOK_SITE` names another folder than `book/book`.

@@ -1,6 +1,6 @@
 // No advice makes a failure worse without saying so: `node --test tests/sandbox/advice.test.mjs`.
 // The check shares no runs with the page. It plays every failure, also the symmetric ones, with other seeds.
-// That takes thousands of runs, so it uses the native engine, which `cargo build --profile reader -p play` builds.
+// That takes thousands of runs, so it uses the native engine, which `cargo build --profile reader -p book-engine` builds.
 
 import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
@@ -20,7 +20,7 @@ import { start } from "../../book/tools/check/tests/deployment/engine.mjs";
 const DEPLOYMENTS = 30;
 const MAX_HOSTS = 9;
 const SEEDS = [101, 102, 103];
-const ENGINE = fileURLToPath(new URL("../../target/reader/play", import.meta.url));
+const ENGINE = fileURLToPath(new URL("../../target/reader/book-engine", import.meta.url));
 
 const engines = pool(Array.from({ length: availableParallelism() }, () => start(ENGINE)));
 

@@ -11,7 +11,7 @@ fn main() {
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     match arguments.as_slice() {
         ["preprocess", "supports", _] => {}
-        ["preprocess"] => chapters::preprocess(std::io::stdin(), std::io::stdout()).expect("a book"),
+        ["preprocess"] => book_preprocessor::preprocess(std::io::stdin(), std::io::stdout()).expect("a book"),
         ["server", "--port", port] => serve(port, "ha-server"),
         ["server", "--port", port, "--as", name] => serve(port, name),
         ["server", file] => {

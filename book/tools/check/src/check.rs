@@ -28,9 +28,9 @@ use mdbook_driver::MDBook;
 
 use crate::selection::Only;
 use crate::session::Programs;
-use chapters::data::Recording;
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::data::Recording;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 
 pub use costs::write as record_costs;
 pub use traces::write as record;
@@ -182,7 +182,7 @@ pub fn selects(workspace: &Workspace, part: Part, only: &Only, on: &[String]) ->
 }
 
 fn check_promises(workspace: &Workspace, only: &Only) -> Vec<Problem> {
-    match forks::Catalog::load(&workspace.root, |name| only.matches(name)) {
+    match book_experiments::Catalog::load(&workspace.root, |name| only.matches(name)) {
         Ok(catalog) => catalog.check().into_iter().map(|(file, what)| Problem::new(file, 0, what)).collect(),
         Err(what) => vec![Problem::new(workspace.root.join("solutions"), 0, what)],
     }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use chapters::defaults::FILE;
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::defaults::FILE;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 use core_types::ArgsBuf;
 use node::config::Config;
 

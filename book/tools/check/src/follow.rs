@@ -14,9 +14,9 @@ mod tree;
 use std::net::{Ipv4Addr, TcpListener};
 
 use anyhow::{Result, anyhow, bail, ensure};
-use chapters::problem::Problem;
-use chapters::session::{Action, Block};
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::session::{Action, Block};
+use book_preprocessor::workspace::Workspace;
 use clap::Args;
 use core_types::Rng;
 

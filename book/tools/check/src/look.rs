@@ -14,7 +14,7 @@ use anyhow::{Context, Result, bail};
 use serde_json::json;
 
 use book::serve::Site;
-use chapters::problem::Problem;
+use book_preprocessor::problem::Problem;
 use chromium::Chromium;
 
 /// The options of `cargo book look`.

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail};
-use chapters::workspace::Workspace;
+use book_check::check::{self, Part};
+use book_check::selection::Only;
+use book_check::{defaults, look, recordings};
+use book_preprocessor::workspace::Workspace;
 use clap::{Parser, Subcommand};
-use proof::check::{self, Part};
-use proof::selection::Only;
-use proof::{defaults, look, recordings};
 
 /// Finds what is wrong with the book, and records what it shows
 #[derive(Parser)]
@@ -30,7 +30,7 @@ enum Task {
         #[arg(long)]
         bless: bool,
         /// Run the terminal sessions on this server; may be given several times
-        #[arg(long, value_name = "SERVER", value_parser = chapters::session::SERVERS, conflicts_with = "bless")]
+        #[arg(long, value_name = "SERVER", value_parser = book_preprocessor::session::SERVERS, conflicts_with = "bless")]
         on: Vec<String>,
         /// Leave out the sessions in which only Redis or Valkey is tested
         #[arg(long, conflicts_with = "on")]
@@ -44,7 +44,7 @@ enum Task {
     },
     /// Paste or type the terminal blocks into a shell, on the real ports, and compare the output
     #[cfg(unix)]
-    Follow(proof::follow::Options),
+    Follow(book_check::follow::Options),
     /// Open every page in Chromium, light and dark, wide and narrow, and report what looks wrong
     Look {
         /// Only pages whose name contains this text
@@ -85,7 +85,7 @@ fn run(task: Task) -> Result<ExitCode> {
         }
         #[cfg(unix)]
         Task::Follow(options) => {
-            let report = proof::follow::run(&Workspace::find()?, &options)?;
+            let report = book_check::follow::run(&Workspace::find()?, &options)?;
             report.skipped.iter().for_each(|block| println!("SKIPPED {block}"));
             report.problems.iter().for_each(|problem| println!("{problem}"));
             println!(
@@ -111,7 +111,9 @@ fn run(task: Task) -> Result<ExitCode> {
             let mut done =
                 check::record(&workspace, recordings::all, &only).context("cannot write the recordings")?;
             done.extend(defaults::record(&workspace).context("cannot write the defaults")?);
-            done.extend(forks::Catalog::load(&workspace.root, |name| only.matches(name))?.record()?);
+            done.extend(
+                book_experiments::Catalog::load(&workspace.root, |name| only.matches(name))?.record()?,
+            );
             let parts = [Part::Traces, Part::Promises, Part::Chapters];
             let exists = |only: &Only| parts.iter().any(|part| check::selects(&workspace, *part, only, &[]));
             if let Some(name) = only.unmatched(exists).filter(|_| done.is_empty()) {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result, ensure};
-use chapters::workspace::Workspace;
+use book_preprocessor::workspace::Workspace;
 use clap::{Parser, Subcommand};
 
 use crate::{pages, serve};
@@ -150,7 +150,7 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
             Ok(ExitCode::SUCCESS)
         }
         Task::Check(_) | Task::Follow(_) | Task::Look(_) | Task::Record(_) => {
-            run_package(&workspace, "proof")
+            run_package(&workspace, "book-check")
         }
     }
 }

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 use mdbook_driver::MDBook;
 use mdbook_driver::config::Config;
 

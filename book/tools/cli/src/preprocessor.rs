@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use chapters::NAME;
-use chapters::expand::{self, Expanded};
-use chapters::language::{English, Language};
+use book_preprocessor::NAME;
+use book_preprocessor::expand::{self, Expanded};
+use book_preprocessor::language::{English, Language};
 use mdbook_preprocessor::book::Book;
 use mdbook_preprocessor::{Preprocessor, PreprocessorContext};
 

@@ -15,7 +15,7 @@ use anyhow::{Context, Result, anyhow};
 use tiny_http::{HTTPVersion, Header, Method, Request, Response, Server};
 
 use crate::pages;
-use chapters::workspace::Workspace;
+use book_preprocessor::workspace::Workspace;
 use engine::Engine;
 pub use failed_run::Recorded;
 use files::Found;

@@ -2,7 +2,7 @@
 //!
 //! [`run`] is a pure function from a JSON request to a JSON run. The page's worker calls it in WebAssembly,
 //! and `cargo book serve --mine` calls it natively. `book/tools/engine/build` writes the WebAssembly file,
-//! `book/src/play/engine.wasm`, and `cargo test --package play -- --ignored` fails when that file is stale.
+//! `book/src/play/engine.wasm`, and `cargo test --package book-engine -- --ignored` fails when that file is stale.
 //!
 //! # A request
 //!

@@ -2,7 +2,7 @@
 //! starts it with the learner's layers.
 //!
 //! ```console
-//! $ echo '{"version":1,"scene":"lost-write","until":10000}' | cargo run --package play
+//! $ echo '{"version":1,"scene":"lost-write","until":10000}' | cargo run --package book-engine
 //! ```
 
 use std::io::{BufRead, Write, stdin, stdout};
@@ -12,7 +12,7 @@ fn main() {
     std::panic::set_hook(Box::new(|_| ()));
     let mut out = stdout().lock();
     for request in stdin().lock().lines().map_while(Result::ok) {
-        let written = writeln!(out, "{}", play::run(&request)).and_then(|()| out.flush());
+        let written = writeln!(out, "{}", book_engine::run(&request)).and_then(|()| out.flush());
         // The book's server has exited.
         if written.is_err() {
             break;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
+use book_engine::stepper::Entry;
 use lessons::experiment_runs::Line;
 use lessons::steps::{Branch, Step};
-use play::stepper::Entry;
 use serde_json::{Map, Value};
 
 use crate::pattern::{self, Captures, Piece};

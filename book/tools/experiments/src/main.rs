@@ -4,8 +4,8 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, anyhow, bail};
+use book_experiments::{Catalog, Experiment, RECORDED_SEED, SEEDS};
 use clap::Parser;
-use forks::{Catalog, Experiment, RECORDED_SEED, SEEDS};
 use lessons::experiment_runs::{Fork, Line, Side};
 use lessons::steps::Branch;
 

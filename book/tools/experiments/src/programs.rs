@@ -7,7 +7,7 @@ mod pool;
 use std::collections::VecDeque;
 
 use anyhow::{Context, Result, bail};
-use play::stepper::Entry;
+use book_engine::stepper::Entry;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use switch::Mistakes;

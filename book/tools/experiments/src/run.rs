@@ -5,8 +5,8 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 
 use anyhow::Result;
+use book_engine::stepper::Stepper;
 use lessons::steps::Branch;
-use play::stepper::Stepper;
 use serde_json::{Value, json};
 
 use crate::interpreter::Interpreter;
@@ -89,9 +89,9 @@ fn catch_end(work: impl FnOnce() -> Result<()>) -> Result<Option<String>> {
     match result {
         Ok(Ok(())) => Ok(None),
         Ok(Err(error)) => match error.downcast_ref() {
-            Some(play::Error::Broken(broken)) => Ok(Some(broken.to_string())),
+            Some(book_engine::Error::Broken(broken)) => Ok(Some(broken.to_string())),
             _ => Err(error),
         },
-        Err(panic) => Ok(Some(format!("panic: {}", play::panic_message(&*panic)))),
+        Err(panic) => Ok(Some(format!("panic: {}", book_engine::panic_message(&*panic)))),
     }
 }

@@ -1,8 +1,8 @@
 //! What steps are played on: the engine's nodes, the journal of a program, or the world of a script.
 
 use anyhow::Result;
+use book_engine::stepper::{Entry, Stepper};
 use lessons::steps::Step;
-use play::stepper::{Entry, Stepper};
 use serde_json::{Map, Value};
 
 /// A system that the [`Interpreter`](crate::Interpreter) can observe and act on.

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use forks::Catalog;
+use book_experiments::Catalog;
 use lessons::experiment_runs::Fork;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -56,7 +56,7 @@ fn the_check_reports_each_kind_of_authoring_error() {
 }
 
 fn ask(request: &Value) -> Value {
-    serde_json::from_str(&play::run(&request.to_string())).unwrap()
+    serde_json::from_str(&book_engine::run(&request.to_string())).unwrap()
 }
 
 /// The two requests differ only in their wrong answers, so the engine must not answer the second from its

@@ -1,4 +1,4 @@
-//! The preprocessor as plain mdBook runs it (see `book.toml`): `chapters supports RENDERER`, or the book on
+//! The preprocessor as plain mdBook runs it (see `book.toml`): `book-preprocessor supports RENDERER`, or the book on
 //! standard input.
 
 use std::io::{BufReader, BufWriter, stdin, stdout};
@@ -9,7 +9,10 @@ fn main() -> ExitCode {
     match arguments.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
         ["supports", "html"] => ExitCode::SUCCESS,
         ["supports", ..] => ExitCode::FAILURE,
-        _ => match chapters::preprocess(BufReader::new(stdin().lock()), BufWriter::new(stdout().lock())) {
+        _ => match book_preprocessor::preprocess(
+            BufReader::new(stdin().lock()),
+            BufWriter::new(stdout().lock()),
+        ) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {
                 eprintln!("error: {error:#}");

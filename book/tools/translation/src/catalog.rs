@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use anyhow::{Context, Result, anyhow};
-use chapters::problem::Problem;
-use chapters::workspace::{Workspace, normalized};
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::{Workspace, normalized};
 use polib::message::{MessageFlags, MessageView};
 use regex::Regex;
 

@@ -6,8 +6,8 @@ use std::fs;
 use std::sync::LazyLock;
 
 use anyhow::Result;
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 use pulldown_cmark::{Event, Tag};
 use regex::Regex;
 

@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use chapters::language::{Language, fill};
-use chapters::outline::Contents;
-use chapters::workspace::Workspace;
+use book_preprocessor::language::{Language, fill};
+use book_preprocessor::outline::Contents;
+use book_preprocessor::workspace::Workspace;
 use lessons::experiment_runs::{self, Fork};
 
 use crate::markdown::has_words;
@@ -115,7 +115,7 @@ mod tests {
         let catalog = messages.map(|message| (message.english.clone(), format!("译{}", message.english)));
         let translator = Translator::new(&workspace, catalog.collect()).unwrap();
         let contents = Contents::collect(
-            &chapters::Document::all(&book::pages::load(&workspace, None).unwrap().book),
+            &book_preprocessor::Document::all(&book::pages::load(&workspace, None).unwrap().book),
             &workspace.src(),
         );
         let mut recordings = translated(&workspace, &contents, &translator).unwrap();

@@ -8,8 +8,8 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use chapters::language::is_wide;
-use chapters::outline::Section;
+use book_preprocessor::language::is_wide;
+use book_preprocessor::outline::Section;
 use mdbook_i18n_helpers::{Group, group_events, reconstruct_markdown};
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 use regex::Regex;

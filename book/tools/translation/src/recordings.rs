@@ -3,9 +3,9 @@
 
 use std::sync::LazyLock;
 
-use chapters::data::{Cell, Plot, Recording, Table};
-use chapters::figure;
-use chapters::language::Language;
+use book_preprocessor::data::{Cell, Plot, Recording, Table};
+use book_preprocessor::figure;
+use book_preprocessor::language::Language;
 use regex::Regex;
 use trace::{Kind, MARK, Trace};
 

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use anyhow::{Context, Result};
-use chapters::language::Language;
-use chapters::workspace::Workspace;
+use book_preprocessor::language::Language;
+use book_preprocessor::workspace::Workspace;
 use regex::Regex;
 use serde::Deserialize;
 use serde_json::json;

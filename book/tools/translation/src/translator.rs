@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 
 use anyhow::Result;
-use chapters::data::Recording;
-use chapters::figure::{escape, with_code};
-use chapters::language::{Language, is_wide};
-use chapters::workspace::Workspace;
+use book_preprocessor::data::Recording;
+use book_preprocessor::figure::{escape, with_code};
+use book_preprocessor::language::{Language, is_wide};
+use book_preprocessor::workspace::Workspace;
 
 use crate::catalog::Catalog;
 use crate::markdown::{self, Kind, Passage};

@@ -5,9 +5,9 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
-use chapters::data::Recording;
-use chapters::transcript::{Example, Step};
-use chapters::workspace::Workspace;
+use book_preprocessor::data::Recording;
+use book_preprocessor::transcript::{Example, Step};
+use book_preprocessor::workspace::Workspace;
 use trace::Trace;
 
 const PAGE: &str = include_str!("fixtures/page.md");
@@ -157,7 +157,7 @@ fn the_narration_of_a_log_is_translated_but_not_what_hosts_log_or_send() {
 fn an_excerpt_shares_the_translation_of_its_page_and_links_to_it() {
     let book = Book::new(&CHINESE);
     // As in the real book; otherwise mdBook expands the include itself.
-    book.write("book.toml", &format!("[preprocessor.{}]\nbefore = ['links']\n", chapters::NAME));
+    book.write("book.toml", &format!("[preprocessor.{}]\nbefore = ['links']\n", book_preprocessor::NAME));
     book.write("src/SUMMARY.md", "- [1. The vote](a.md)\n- [The epoch](b.md)\n");
     book.write("src/a.md", "# 1. The vote\n\n{{#include b.md:x}}\n");
     let figure = "{{#figure run \"A run.\"}}";
@@ -173,7 +173,7 @@ fn an_excerpt_shares_the_translation_of_its_page_and_links_to_it() {
 #[test]
 fn the_comments_of_a_rust_listing_are_translated() {
     let book = Book::new(&CHINESE);
-    book.write("book.toml", &format!("[preprocessor.{}]\nbefore = ['links']\n", chapters::NAME));
+    book.write("book.toml", &format!("[preprocessor.{}]\nbefore = ['links']\n", book_preprocessor::NAME));
     book.write("a.rs", "/// It only grows, and each voter\n/// has one vote in it.\nstruct Epoch;\n");
     book.write("src/a.md", "# 1. The vote\n\n```rust\n{{#include ../a.rs}}\n```\n");
     has_all(&book.build(), &["/// 它只增不减。\nstruct Epoch;"]);
@@ -263,7 +263,7 @@ fn translation_errors_have_line_numbers() {
 fn an_invalid_po_file_stops_the_build_with_a_line_number() {
     let book = Book::new(&CHINESE);
     let file = book.read("po/zh-CN.po");
-    let line = chapters::problem::line_of(&file, "这个");
+    let line = book_preprocessor::problem::line_of(&file, "这个");
     for (from, to, what) in [
         ("这个", "\"这个", format!("zh-CN.po:{line}: ")),
         ("Plural-Forms", "Forms", "lacks `Plural-Forms`".into()),

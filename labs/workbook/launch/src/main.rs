@@ -38,7 +38,9 @@ fn run(package: &str, arguments: &[OsString]) -> Result<ExitCode, Box<dyn Error>
             "`cargo workbook` and the book. Meanwhile, you can read book/src/introduction.md",
         ),
         "workbook" => (&[package], "`cargo workbook`"),
-        "chapters" => (&[package], "the book's preprocessor, which adds the listings, figures and scenes"),
+        "book-preprocessor" => {
+            (&[package], "the book's preprocessor, which adds the listings, figures and scenes")
+        }
         _ => (&[package], "the book's tools"),
     };
     if !binaries.iter().all(|name| program(name).exists()) {
@@ -64,7 +66,7 @@ fn starts_default_book(arguments: &[OsString]) -> bool {
 fn build(package: &str, binaries: &[&str]) -> io::Result<ExitStatus> {
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     // mdBook's first page should not wait for the downloads of the other packages.
-    let packages = if package == "chapters" { &[][..] } else { &launch::PACKAGES };
+    let packages = if package == "book-preprocessor" { &[][..] } else { &launch::PACKAGES };
     cargo.args(launch::BUILD).args(packages).args(["--quiet", "--package", package]).stdin(Stdio::null());
     cargo.args(binaries.iter().flat_map(|binary| ["--bin", binary]));
     if io::stderr().is_terminal() {

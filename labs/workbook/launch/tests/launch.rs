@@ -74,7 +74,10 @@ fn only_the_needed_programs_are_built() {
     for (arguments, expected) in [
         (&["start", "--pair"][..], "--package workbook --bin workbook --bin book\n"),
         (&["start", "--language", "zh-CN"], "--package workbook --bin workbook\n"),
-        (&["--package", "chapters", "start"], "--package chapters --bin chapters\n"),
+        (
+            &["--package", "book-preprocessor", "start"],
+            "--package book-preprocessor --bin book-preprocessor\n",
+        ),
     ] {
         let sandbox = Sandbox::new();
         sandbox.run(arguments, "");

@@ -11,10 +11,10 @@ use mdbook_driver::config::{Config, HtmlConfig};
 use mdbook_preprocessor::{Preprocessor, PreprocessorContext};
 
 use super::{load, read};
-use chapters::expand;
-use chapters::language::English;
-use chapters::problem::{Problem, line_of};
-use chapters::workspace::Workspace;
+use book_preprocessor::expand;
+use book_preprocessor::language::English;
+use book_preprocessor::problem::{Problem, line_of};
+use book_preprocessor::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     let file = workspace.book.join("book.toml");
@@ -38,14 +38,16 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     {
         problem(&format!("[output.{name}"), format!("[output.{name}]: `cargo book` only makes HTML"));
     }
-    let ours = config.get::<toml::Table>(&format!("preprocessor.{}", chapters::NAME)).ok().flatten();
+    let ours = config.get::<toml::Table>(&format!("preprocessor.{}", book_preprocessor::NAME)).ok().flatten();
     match ours {
-        None => problem("", format!("plain mdBook needs a section [preprocessor.{}]", chapters::NAME)),
+        None => {
+            problem("", format!("plain mdBook needs a section [preprocessor.{}]", book_preprocessor::NAME))
+        }
         Some(table) => {
             let before = table.get("before").and_then(|before| before.as_array());
             if !before.is_some_and(|before| before.iter().any(|name| name.as_str() == Some("links"))) {
-                let what = format!("[preprocessor.{}] needs `before = [\"links\"]`", chapters::NAME);
-                problem(&format!("[preprocessor.{}]", chapters::NAME), what);
+                let what = format!("[preprocessor.{}] needs `before = [\"links\"]`", book_preprocessor::NAME);
+                problem(&format!("[preprocessor.{}]", book_preprocessor::NAME), what);
             }
         }
     }
@@ -74,7 +76,7 @@ pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
         let line = line_of(&read(&file), command);
         let external = CmdPreprocessor::new(name.clone(), command.into(), loaded.root.clone(), false);
         let problem = match external.supports_renderer("html") {
-            Ok(true) if name == chapters::NAME => compare(&loaded, &external).err(),
+            Ok(true) if name == book_preprocessor::NAME => compare(&loaded, &external).err(),
             Ok(true) => None,
             // mdBook treats any failure as "does not support this renderer", and skips the preprocessor.
             Ok(false) => {

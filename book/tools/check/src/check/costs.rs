@@ -8,9 +8,9 @@ use anyhow::{Context, Result, ensure};
 use super::{Options, sessions};
 use crate::selection::Only;
 use crate::session::{Cost, Programs};
-use chapters::data::{Cell, Column, Measured, Recording, Table, Unit};
-use chapters::session::{Action, REAL_SERVERS};
-use chapters::workspace::Workspace;
+use book_preprocessor::data::{Cell, Column, Measured, Recording, Table, Unit};
+use book_preprocessor::session::{Action, REAL_SERVERS};
+use book_preprocessor::workspace::Workspace;
 
 /// The names of [`REAL_SERVERS`] in the table.
 const LABELS: [&str; 3] = ["Redis 7.0", "Redis 8", "Valkey 9"];

@@ -1,8 +1,8 @@
 //! Checks that every runbook and every tested fix runs on our node, or says why it does not.
 
 use super::session_library::{Library, Session};
-use chapters::problem::Problem;
-use chapters::session::{Action, Block, OUR_SERVER};
+use book_preprocessor::problem::Problem;
+use book_preprocessor::session::{Action, Block, OUR_SERVER};
 
 /// Reports each block that leaves out our node without a reason, and each reason that is not needed.
 pub(super) fn check(library: &Library) -> Vec<Problem> {

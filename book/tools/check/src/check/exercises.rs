@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::html::Pages;
 use super::read;
-use chapters::problem::{Problem, line_of};
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::{Problem, line_of};
+use book_preprocessor::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace, pages: &Pages) -> Vec<Problem> {
     let mut problems = Vec::new();

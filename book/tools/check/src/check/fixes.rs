@@ -11,10 +11,10 @@ use regex::Regex;
 use super::generated_pages::check_file;
 use super::read;
 use super::session_library::Library;
-use chapters::problem::{Problem, line_of};
-use chapters::session::REAL_SERVERS;
-use chapters::symptoms::{self, Advice, Symptoms};
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::{Problem, line_of};
+use book_preprocessor::session::REAL_SERVERS;
+use book_preprocessor::symptoms::{self, Advice, Symptoms};
+use book_preprocessor::workspace::Workspace;
 
 /// A command that promotes, repoints, stops, resets or forgets a node.
 static CHANGES_A_NODE: LazyLock<Regex> = LazyLock::new(|| {

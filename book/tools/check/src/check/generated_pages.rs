@@ -3,15 +3,15 @@
 use std::path::Path;
 
 use super::{load, read};
-use chapters::catalog::Catalog;
-use chapters::differences;
-use chapters::language::English;
-use chapters::mistakes::{self, Evidence, Mistakes};
-use chapters::outline::Contents;
-use chapters::problem::{Problem, line_of};
-use chapters::syllabus::{self, Syllabus};
-use chapters::time_estimates::{self, Times};
-use chapters::workspace::{Workspace, read_toml};
+use book_preprocessor::catalog::Catalog;
+use book_preprocessor::differences;
+use book_preprocessor::language::English;
+use book_preprocessor::mistakes::{self, Evidence, Mistakes};
+use book_preprocessor::outline::Contents;
+use book_preprocessor::problem::{Problem, line_of};
+use book_preprocessor::syllabus::{self, Syllabus};
+use book_preprocessor::time_estimates::{self, Times};
+use book_preprocessor::workspace::{Workspace, read_toml};
 use serde::de::DeserializeOwned;
 
 /// The directive that includes a module's differences from Redis in a page.
@@ -47,7 +47,7 @@ pub(super) fn check_mistakes(workspace: &Workspace) -> Vec<Problem> {
         let missing = references.filter_map(|reference| {
             syllabus::missing_test(&workspace.root, reference.strip_prefix("test ")?)
         });
-        let wrong = Mistakes::collect(&chapters::Document::all(&book.book)).problems(&evidence);
+        let wrong = Mistakes::collect(&book_preprocessor::Document::all(&book.book)).problems(&evidence);
         wrong.into_iter().chain(missing).map(|what| Problem::new(file, 0, what)).collect()
     })
 }
@@ -99,7 +99,8 @@ pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
 fn check_readme_hours(workspace: &Workspace, times: &Times, catalog: &Catalog) -> Option<Problem> {
     let file = workspace.root.join("README.md");
     let readme = std::fs::read_to_string(&file).ok()?;
-    let contents = Contents::collect(&chapters::Document::all(&load(workspace)?.book), &workspace.src());
+    let contents =
+        Contents::collect(&book_preprocessor::Document::all(&load(workspace)?.book), &workspace.src());
     let total = times.way("all", &contents, catalog, &English).ok()?;
     let expected = format!("About {} hours", total.split_whitespace().next()?);
     let what = format!("the time for the main path must match the book's: write \"{expected}\"");

@@ -95,7 +95,7 @@ impl Pages {
             absolute if absolute.starts_with('/') => PathBuf::from(absolute.trim_start_matches('/')),
             relative => page.parent().unwrap_or(Path::new("")).join(relative),
         };
-        let mut target = chapters::workspace::normalized(&target);
+        let mut target = book_preprocessor::workspace::normalized(&target);
         if target.starts_with("..") {
             return Some("leads out of the book".into());
         }

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use super::session_library::{Library, Session};
-use chapters::problem::Problem;
-use chapters::session::Action;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::session::Action;
 
 /// Combinations of one trait from each list, in which every two traits of different lists meet. The first
 /// combination has the first trait of each list.

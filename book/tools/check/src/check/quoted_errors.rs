@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::generated_pages::check_file;
 use super::read;
 use super::session_library::CLAIMS;
-use chapters::problem::{Problem, line_of};
-use chapters::session::{self, Action};
-use chapters::symptoms::{self, Quote, Symptoms};
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::{Problem, line_of};
+use book_preprocessor::session::{self, Action};
+use book_preprocessor::symptoms::{self, Quote, Symptoms};
+use book_preprocessor::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, symptoms::FILE, |symptoms: Symptoms, file| {

@@ -6,8 +6,8 @@ use super::config::line_of_error;
 use super::html::{Dead, Pages};
 use super::read;
 use book::pages::Built;
-use chapters::problem::{Problem, line_of};
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::{Problem, line_of};
+use book_preprocessor::workspace::Workspace;
 
 /// Reports the problems of the build, including those that mdBook only logs.
 pub(super) fn check(workspace: &Workspace, built: &Built) -> Vec<Problem> {

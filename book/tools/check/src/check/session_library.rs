@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail};
 
 use super::{fixes, load, pairwise, read};
-use chapters::markdown;
-use chapters::problem::Problem;
-use chapters::session::{Action, Block, Step};
-use chapters::symptoms::{self, Symptoms};
-use chapters::workspace::{Workspace, read_toml};
+use book_preprocessor::markdown;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::session::{Action, Block, Step};
+use book_preprocessor::symptoms::{self, Symptoms};
+use book_preprocessor::workspace::{Workspace, read_toml};
 
 /// The folder of the sessions that no page shows. Those for `PAGE.md` are in `PAGE.md` or `PAGE/*.md`.
 pub(super) const CLAIMS: &str = "book/tools/check/claims";
@@ -99,7 +99,7 @@ impl Library {
         for chapter in book.book.chapters() {
             let Some(path) = &chapter.source_path else { continue };
             let page = path.to_string_lossy();
-            for block in chapters::session::blocks(&chapter.content) {
+            for block in book_preprocessor::session::blocks(&chapter.content) {
                 library.add(&page, &workspace.src().join(path), block);
             }
             let patterns = [page.to_string(), page.replace(".md", "/*.md")];

@@ -9,9 +9,9 @@ use super::session_library::{Library, Script, Session};
 use super::{Options, exemptions, pairwise, read};
 use crate::selection::Only;
 use crate::session::{Cost, Edit, Outcome, Programs, Runner};
-use chapters::problem::Problem;
-use chapters::session::OUR_SERVER;
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::session::OUR_SERVER;
+use book_preprocessor::workspace::Workspace;
 
 /// The number of sessions that run in parallel. They mostly wait for timers, and each has its own ports and
 /// folder.

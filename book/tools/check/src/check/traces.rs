@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use chapters::data::Recording;
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::data::Recording;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 
 use crate::selection::Only;
 

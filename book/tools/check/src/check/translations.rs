@@ -1,7 +1,7 @@
 //! Checks the translations of the book.
 
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 use translation::Checked;
 
 use super::html::Pages;

@@ -4,10 +4,10 @@
 //! and the strings that tests and tools print. Code and exercise titles are exempt, because released names
 //! must stay.
 
-use chapters::catalog::Catalog;
-use chapters::markdown;
-use chapters::problem::Problem;
-use chapters::workspace::Workspace;
+use book_preprocessor::catalog::Catalog;
+use book_preprocessor::markdown;
+use book_preprocessor::problem::Problem;
+use book_preprocessor::workspace::Workspace;
 
 use super::read;
 

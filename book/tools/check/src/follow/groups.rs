@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use chapters::session::{self, Action, Group};
-use chapters::workspace::Workspace;
+use book_preprocessor::session::{self, Action, Group};
+use book_preprocessor::workspace::Workspace;
 
 use super::rules;
 

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use anyhow::{Result, bail, ensure};
-use chapters::session::{Action, BREAK, Paste};
+use book_preprocessor::session::{Action, BREAK, Paste};
 use regex::Regex;
 
 use crate::session::compare::{self, Masks};
@@ -117,7 +117,7 @@ mod tests {
     #[test]
     fn omitted_output_may_be_anything_but_an_error() {
         let passes = |steps: &str, is_complete, output| {
-            let block = &chapters::session::blocks(&format!("```session s\n{steps}\n```"))[0];
+            let block = &book_preprocessor::session::blocks(&format!("```session s\n{steps}\n```"))[0];
             Expected::of(block.pastes()[0], is_complete).check(&lines(output), &Masks::default()).is_ok()
         };
         assert!(passes("$ a\n$ b\n1", false, "OK\n1") && !passes("$ a\n$ b\n1", true, "OK\n1"));

@@ -4,7 +4,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use chapters::session::{Action, Block, Destination, Group, Paste, Servers, first_line};
+use book_preprocessor::session::{Action, Block, Destination, Group, Paste, Servers, first_line};
 use regex::Regex;
 
 use super::Options;

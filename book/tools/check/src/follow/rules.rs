@@ -4,8 +4,8 @@
 use std::sync::LazyLock;
 
 use anyhow::{Result, bail, ensure};
-use chapters::markdown::LineError;
-use chapters::session::{Action, Block, Group, is_server};
+use book_preprocessor::markdown::LineError;
+use book_preprocessor::session::{Action, Block, Group, is_server};
 use regex::Regex;
 
 /// The default port of `cluster up`, on which a Mac's AirPlay listens.
@@ -106,7 +106,7 @@ mod tests {
     fn is_valid(blocks: &str) -> bool {
         let text: String =
             blocks.split("\n\n").map(|steps| format!("```session s\n{steps}\n```\n")).collect();
-        check(&chapters::session::groups("page.md", &text).unwrap()[0]).is_ok()
+        check(&book_preprocessor::session::groups("page.md", &text).unwrap()[0]).is_ok()
     }
 
     #[test]

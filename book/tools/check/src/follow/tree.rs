@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use chapters::session::Group;
+use book_preprocessor::session::Group;
 use lessons::labs::Lab;
 use regions::region;
 
@@ -70,7 +70,7 @@ impl Tree {
     /// server that is missing, returns the reason to skip it.
     pub(super) fn install_servers(&self, group: &Group) -> Result<Option<String>> {
         let named = group.blocks[0].servers().and_then(<[String]>::first);
-        let programs = match named.filter(|name| *name != chapters::session::OUR_SERVER) {
+        let programs = match named.filter(|name| *name != book_preprocessor::session::OUR_SERVER) {
             Some(name) => real_servers()?.remove(name.as_str()),
             None if group.real_programs().is_empty() => return Ok(None),
             None => on_path("redis-server").zip(on_path("redis-cli")).map(Into::into),

@@ -3,7 +3,7 @@
 use core_types::Millis;
 use sim::nodes::measurements::{self, KIB, MIB};
 
-use chapters::data::{Axis, Plot, Recording, Shape, Table, Unit};
+use book_preprocessor::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let [bytes, time] = full_or_partial();

@@ -3,7 +3,7 @@
 use core_types::Millis;
 use sim::nodes::measurements::{self, KIB, MIB, SyncProgress, Tree};
 
-use chapters::data::{Axis, Plot, Recording, Shape, Unit, Which};
+use book_preprocessor::data::{Axis, Plot, Recording, Shape, Unit, Which};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let limits = [256 * KIB, MIB];

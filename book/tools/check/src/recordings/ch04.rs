@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use sim::trace::Kind;
 
 use super::{Recorded, Scripts};
-use chapters::data::{Axis, Plot, Shape, Unit, Which};
+use book_preprocessor::data::{Axis, Plot, Shape, Unit, Which};
 
 pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     Ok(vec![("ch04-three-timers", three_timers(scripts)?.into())])

@@ -8,7 +8,7 @@ use sim::trace::Kind;
 use solution_5::{losses_survived, votes_needed};
 
 use super::Recorded;
-use chapters::data::{Cell, Table, Unit};
+use book_preprocessor::data::{Cell, Table, Unit};
 
 pub(super) fn all() -> Result<Recorded> {
     Ok(vec![

@@ -10,7 +10,7 @@ use core_types::{Epoch, NodeId, Offset, Rng, Slot, SlotSet};
 use solution_6::compare::{self, KEYS, Keys, Scheme};
 use solution_6::{Ring, WIRE_LEN, batches, key_slot, to_wire};
 
-use chapters::data::{Axis, Plot, Recording, Shape, Table, Unit};
+use book_preprocessor::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let keys = Keys::new(KEYS);

@@ -13,7 +13,7 @@ use solution_8::{
     Share, SlotState, Told, Topology, Transfer, View, rebalance, route,
 };
 
-use chapters::data::{Cell, Recording, Table, Unit};
+use book_preprocessor::data::{Cell, Recording, Table, Unit};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     vec![("ch08-one-slot-moves", one_slot_moves().into()), ("ch08-rebalance", rebalanced().into())]

@@ -18,7 +18,7 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
 
 #[cfg(test)]
 mod tests {
-    use chapters::data::{Cell, Recording, Table};
+    use book_preprocessor::data::{Cell, Recording, Table};
 
     /// Reads a recorded table. `cargo book check` verifies that it is up to date.
     fn recorded(name: &str) -> Table {

@@ -23,7 +23,7 @@ mod script;
 use anyhow::Result;
 use sim::nodes::stories;
 
-use chapters::data::Recording;
+use book_preprocessor::data::Recording;
 
 use crate::selection::Only;
 use script::Scripts;

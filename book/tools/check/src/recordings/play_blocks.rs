@@ -6,15 +6,15 @@ mod figure;
 
 use std::collections::BTreeMap;
 
-use forks::Interpreter;
+use book_experiments::Interpreter;
 
-use play::stepper::Stepper;
+use book_engine::stepper::Stepper;
 use serde_json::{Value, json};
 use sim::Trace;
 
-use chapters::data::Recording;
-use chapters::scene::{self, Scene};
-use chapters::workspace::Workspace;
+use book_preprocessor::data::Recording;
+use book_preprocessor::scene::{self, Scene};
+use book_preprocessor::workspace::Workspace;
 
 use crate::selection::Only;
 
@@ -44,7 +44,7 @@ fn ask(scene: &Scene, settings: &BTreeMap<String, String>, acts: &[Value], until
         "version": 1, "scene": scene.for_engine(), "seed": 1, "settings": settings, "acts": acts, "until": until,
     });
     let run: Value =
-        serde_json::from_str(&play::run(&request.to_string())).expect("the engine answers in JSON");
+        serde_json::from_str(&book_engine::run(&request.to_string())).expect("the engine answers in JSON");
     assert!(run["error"].is_null(), "the scene {:?} cannot be played: {}", scene.scene, run["error"]);
     run
 }

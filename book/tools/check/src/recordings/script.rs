@@ -15,13 +15,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use forks::Values;
+use book_experiments::Values;
 use lessons::steps::Step;
 use serde::Deserialize;
 use sim::Trace;
 use toml::{Table, Value};
 
-use chapters::data::Recording;
+use book_preprocessor::data::Recording;
 
 use super::Recorded;
 use crate::selection::Only;

@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use chapters::markdown::LineError;
-use chapters::session::{Action, Block};
+use book_preprocessor::markdown::LineError;
+use book_preprocessor::session::{Action, Block};
 use regex::{Captures, Regex};
 
 use super::ids::Ids;

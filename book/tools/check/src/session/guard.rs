@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Component, Path};
 
 use anyhow::{Result, ensure};
-use chapters::session::PAGE_PORTS;
+use book_preprocessor::session::PAGE_PORTS;
 
 use super::programs::{CommandLine, FILE_COMMANDS};
 

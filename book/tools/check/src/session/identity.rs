@@ -7,7 +7,7 @@ use anyhow::{Result, bail, ensure};
 
 use super::connection::Connection;
 use super::programs::OLD_SERVER;
-use chapters::session::{OUR_SERVER, REAL_SERVERS};
+use book_preprocessor::session::{OUR_SERVER, REAL_SERVERS};
 
 /// The reply to `INFO server`. `None` until the server listens and has loaded its data.
 pub(super) fn ask(address: &SocketAddr, password: Option<&str>, limit: Duration) -> Option<String> {
@@ -56,7 +56,7 @@ fn identify(info: &str) -> Result<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chapters::session::SERVERS;
+    use book_preprocessor::session::SERVERS;
 
     /// The replies of [`SERVERS`].
     const REPLIES: [&str; 4] = [

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use chapters::session::is_id;
+use book_preprocessor::session::is_id;
 use regex::{Captures, Regex};
 
 /// Matches a node ID, in full or abbreviated as by `ha-cli --cluster`.

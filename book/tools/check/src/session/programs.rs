@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 
-use chapters::session::{OUR_SERVER, split_log};
+use book_preprocessor::session::{OUR_SERVER, split_log};
 
 /// The programs of the package `server`.
 const OURS: [&str; 3] = ["ha-server", "ha-cli", "ha-proxy"];

@@ -18,7 +18,7 @@ use supervisor::Deadline;
 use tempfile::TempDir;
 
 use super::compare::{self, Masks};
-use chapters::session::{Action, BREAK, Block, OUR_SERVER, Step, is_id};
+use book_preprocessor::session::{Action, BREAK, Block, OUR_SERVER, Step, is_id};
 
 use super::disks::Disks;
 use super::ports::Ports;

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use book::serve::Site;
-use chapters::workspace::Workspace;
-use proof::look::chromium::{self, Chromium};
+use book_check::look::chromium::{self, Chromium};
+use book_preprocessor::workspace::Workspace;
 use serde_json::{Value, json};
 
 /// The folder with the pages of all languages. No test may change them.
@@ -124,7 +124,7 @@ pub(crate) fn on_disk(pages: &Path) -> String {
 /// they are copies.
 pub(crate) fn elements(name: &str) -> Vec<Scene> {
     let mut found = Vec::new();
-    for file in proof::files(&PAGES, "*.html") {
+    for file in book_check::files(&PAGES, "*.html") {
         let page = file.file_name().expect("a name").to_string_lossy().into_owned();
         let count = std::fs::read_to_string(&file).expect("a page").matches(&format!("<{name}")).count();
         found.extend((0..count).map(|index| (page.clone(), index)));

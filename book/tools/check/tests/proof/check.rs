@@ -1,8 +1,8 @@
 //! `check` finds each kind of error in a small book that has only that error.
 
-use chapters::data::Recording;
-use proof::check::{self, Options, Part};
-use proof::selection::Only;
+use book_check::check::{self, Options, Part};
+use book_check::selection::Only;
+use book_preprocessor::data::Recording;
 use sim::Trace;
 
 use crate::small_book::{CONFIG, SmallBook, our_command, preprocessor};
@@ -86,14 +86,18 @@ fn an_invalid_book_toml_is_reported() {
     book.write("book/book.toml", &good.replace("before = [\"links\"]", ""));
     one(&book.check(&[Part::Config]), "book/book.toml:10: ", "before");
     book.write("book/book.toml", CONFIG);
-    one(&book.check(&[Part::Config]), "book/book.toml", &format!("[preprocessor.{}]", chapters::NAME));
+    one(
+        &book.check(&[Part::Config]),
+        "book/book.toml",
+        &format!("[preprocessor.{}]", book_preprocessor::NAME),
+    );
 }
 
 #[test]
 fn an_older_mdbook_gets_an_error_with_the_required_version() {
     let sent =
         r#"[{"root": "/", "config": {}, "renderer": "html", "mdbook_version": "0.4.52"}, {"sections": []}]"#;
-    let error = chapters::preprocess(sent.as_bytes(), Vec::new()).unwrap_err().to_string();
+    let error = book_preprocessor::preprocess(sent.as_bytes(), Vec::new()).unwrap_err().to_string();
     assert!(error.starts_with("this book needs mdBook 0.5, and yours is 0.4.52"), "{error}");
 }
 
@@ -236,7 +240,7 @@ fn a_module_missing_from_the_differences_page_is_reported() {
 #[test]
 fn a_translation_may_be_missing_but_must_be_valid() {
     let book = SmallBook::new("# A\n\nOne <a id=\"x\"></a>word.\n\nSee [it](#x).\n");
-    let real = chapters::workspace::Workspace::find().unwrap();
+    let real = book_preprocessor::workspace::Workspace::find().unwrap();
     for asset in ["switch.js", "frame.js", "text.css"] {
         book.write(&format!("book/theme/translated/{asset}"), "");
     }

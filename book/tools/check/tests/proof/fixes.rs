@@ -1,6 +1,6 @@
 //! A fix that changes a node must have a test, which runs the command that the page prints.
 
-use proof::check::Part;
+use book_check::check::Part;
 
 use crate::small_book::SmallBook;
 

@@ -1,8 +1,8 @@
 //! `cargo book follow` checks what a reader gets, and can fail.
 
-use chapters::session::{Block, Servers, first_line};
-use chapters::workspace::Workspace;
-use proof::follow::{self, Options, Section, Shell};
+use book_check::follow::{self, Options, Section, Shell};
+use book_preprocessor::session::{Block, Servers, first_line};
+use book_preprocessor::workspace::Workspace;
 use serde_json::json;
 
 use crate::browser::Reader;
@@ -18,7 +18,7 @@ fn pasted(Section { group, .. }: &Section) -> Vec<String> {
 fn no_page_hides_an_action_or_uses_the_port_of_airplay() {
     let workspace = Workspace::find().unwrap();
     let mut copies = 0;
-    for page in proof::files(&workspace.src(), "*.md") {
+    for page in book_check::files(&workspace.src(), "*.md") {
         if Servers::of(page.file_name().unwrap().to_str().unwrap()) == Servers::Operator {
             continue;
         }

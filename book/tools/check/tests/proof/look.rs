@@ -1,8 +1,8 @@
 //! `look` finds the problems that only a browser can detect.
 
 use book::pages;
-use chapters::workspace::Workspace;
-use proof::look::{self, Options};
+use book_check::look::{self, Options};
+use book_preprocessor::workspace::Workspace;
 
 use crate::browser::has_chromium;
 use crate::small_book::SmallBook;

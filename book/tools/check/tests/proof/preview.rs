@@ -23,7 +23,7 @@ fn a_loading_scene_shows_its_question_and_hosts_in_the_players_place() {
     reader.call("Page.addScriptToEvaluateOnNewDocument", json!({ "source": HOLD_PLAYER }));
     let mut scenes = elements("ha-play");
     // Chapter 11's scenes have a `setup`, and its second has a second picture for phones.
-    scenes.retain(|(page, index)| match proof::is_all_wanted() {
+    scenes.retain(|(page, index)| match book_check::is_all_wanted() {
         true => page != "sandbox.html",
         false => *index < 2 && ["introduction.html", "ch11-real-incidents.html"].contains(&page.as_str()),
     });

@@ -35,7 +35,7 @@ fn each_broken_promise_has_a_playable_simulation() {
         let ids: Vec<String> =
             serde_json::from_value(reader.value("promises().map(({ id }) => id)")).unwrap();
         for (index, id) in ids.iter().enumerate() {
-            if proof::is_all_wanted() || EXAMPLES.contains(&id.as_str()) {
+            if book_check::is_all_wanted() || EXAMPLES.contains(&id.as_str()) {
                 reader.click(&format!("toggle({index})"));
                 reader.value(&format!("checkFork({index}, true)"));
             } else {

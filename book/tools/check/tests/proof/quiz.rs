@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use chapters::workspace::Workspace;
+use book_preprocessor::workspace::Workspace;
 use lessons::questions::parse_number;
 use lessons::review::{INTERVALS, Record, missing_answers};
 use serde_json::json;
@@ -56,7 +56,7 @@ fn the_quiz_works_in_a_browser() {
 
 #[test]
 fn questions_appear_in_chapters_but_not_in_print_or_search() {
-    let read = |pattern| fs::read_to_string(proof::files(&PAGES, pattern).remove(0)).unwrap();
+    let read = |pattern| fs::read_to_string(book_check::files(&PAGES, pattern).remove(0)).unwrap();
     let (whole, index) = (read("print.html"), read("searchindex*.js"));
     assert_eq!(whole.matches("data-mixed").count(), 12);
     for chapter in 0..=11 {

@@ -135,8 +135,9 @@ fn the_picture_matches_the_answer(reader: &mut Reader) {
 
 fn a_scene_fits_a_laptop(reader: &mut Reader) {
     let mut scenes = elements("ha-play");
-    scenes
-        .retain(|(page, _)| page == "introduction.html" || proof::is_all_wanted() && page != "sandbox.html");
+    scenes.retain(|(page, _)| {
+        page == "introduction.html" || book_check::is_all_wanted() && page != "sandbox.html"
+    });
     for scene in &scenes {
         open_in_window(reader, scene, 1366, 660);
         assert_fits_at(reader, "() => lines().length > 1");

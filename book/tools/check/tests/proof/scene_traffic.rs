@@ -20,8 +20,9 @@ fn watch(reader: &mut Reader, until: &str, case: &str) -> Value {
 fn no_dot_reaches_a_host_that_did_not_receive_its_message() {
     let Some(mut reader) = reader() else { return };
     let mut scenes = elements("ha-play");
-    scenes
-        .retain(|(page, _)| page == "introduction.html" || proof::is_all_wanted() && page != "sandbox.html");
+    scenes.retain(|(page, _)| {
+        page == "introduction.html" || book_check::is_all_wanted() && page != "sandbox.html"
+    });
     for scene in scenes {
         reader.visit(&scene, 360, "");
         // Before the repair, the messages on a cut link are neither received nor dropped.

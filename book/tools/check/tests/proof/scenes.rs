@@ -36,7 +36,7 @@ fn every_scene_can_be_played_and_shared() {
         reader.value("until(() => part('.play-spacetime .play-arrow') !== null)");
         reader.assert_no_errors();
 
-        if proof::is_all_wanted() || EXAMPLES.contains(&&*scene.0) {
+        if book_check::is_all_wanted() || EXAMPLES.contains(&&*scene.0) {
             its_address_shows_the_same_run(&mut reader, &scene);
             by_keyboard_on_a_phone(&mut reader, &scene);
         }
@@ -197,7 +197,7 @@ fn a_run_can_be_exported_as_a_url_or_a_schedule() {
 
 #[test]
 fn the_player_survives_random_input() {
-    let seeds = if proof::is_all_wanted() { 3 } else { 2 };
+    let seeds = if book_check::is_all_wanted() { 3 } else { 2 };
     let Some(mut reader) = Reader::new() else { return };
     let scenes = elements("ha-play");
     for seed in 1..=seeds {

@@ -3,8 +3,8 @@
 use std::net::TcpStream;
 use std::time::Duration;
 
-use proof::check::Options;
-use proof::selection::Only;
+use book_check::check::Options;
+use book_check::selection::Only;
 
 use crate::small_book::SmallBook;
 

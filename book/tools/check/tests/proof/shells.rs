@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
-use chapters::markdown;
-use chapters::session::{Block, Destination, Servers};
-use proof::files;
+use book_check::files;
+use book_preprocessor::markdown;
+use book_preprocessor::session::{Block, Destination, Servers};
 use regex::Regex;
 
 /// The programs that get a stub. `mark` runs after each command, to separate the log. Each stub prints
@@ -43,7 +43,7 @@ const OTHERS: [Shell; 2] =
 
 impl Shell {
     fn path(&self) -> Option<PathBuf> {
-        proof::session::on_path(self.name)
+        book_check::session::on_path(self.name)
     }
 
     /// A function definition that makes the stub in `stubs` override a built-in program.

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use chapters::workspace::Workspace;
-use proof::check::{self, Options, Part};
-use proof::session::Programs;
+use book_check::check::{self, Options, Part};
+use book_check::session::Programs;
+use book_preprocessor::workspace::Workspace;
 use tempfile::TempDir;
 
 /// A valid `book.toml`.
@@ -22,7 +22,7 @@ smart-punctuation = true
 
 /// The `book.toml` section that registers a preprocessor with plain mdBook.
 pub(crate) fn preprocessor(command: &str) -> String {
-    format!("\n[preprocessor.{}]\nbefore = [\"links\"]\ncommand = '{command}'\n", chapters::NAME)
+    format!("\n[preprocessor.{}]\nbefore = [\"links\"]\ncommand = '{command}'\n", book_preprocessor::NAME)
 }
 
 /// The command of our own preprocessor.
@@ -89,8 +89,8 @@ impl SmallBook {
 
 /// The path of the binary built from `examples/fake_server.rs`. Cargo puts `examples` next to the programs.
 fn pretend() -> PathBuf {
-    let examples = Path::new(env!("CARGO_BIN_EXE_proof")).with_file_name("examples");
+    let examples = Path::new(env!("CARGO_BIN_EXE_book-check")).with_file_name("examples");
     let path = examples.join(format!("pretend{}", std::env::consts::EXE_SUFFIX));
-    assert!(path.is_file(), "{} is missing: `cargo build -p proof --examples`", path.display());
+    assert!(path.is_file(), "{} is missing: `cargo build -p book-check --examples`", path.display());
     path
 }

@@ -1,7 +1,7 @@
 //! Tests the Chinese book in a browser. Text whose English has changed is shown in English, which must not
 //! fail these tests. So they check that a part of the page is mostly Chinese, and not its exact words.
 
-use chapters::workspace::Workspace;
+use book_preprocessor::workspace::Workspace;
 use serde_json::{Value, json};
 use translation::Elsewhere;
 
@@ -97,7 +97,9 @@ fn words_without_spaces_are_found(reader: &mut Reader) {
 #[test]
 fn every_engine_text_is_listed_for_translators() {
     let elsewhere = Elsewhere::read(&Workspace::find().expect("we are in it")).expect("the list");
-    let ask = |request: Value| serde_json::from_str::<Value>(&play::run(&request.to_string())).expect("JSON");
+    let ask = |request: Value| {
+        serde_json::from_str::<Value>(&book_engine::run(&request.to_string())).expect("JSON")
+    };
     let list = |value: &Value| value.as_array().unwrap_or_else(|| panic!("no list: {value}")).clone();
     let mut texts = Vec::new();
     for scene in list(&ask(json!({ "version": 1, "scenes": true }))) {

@@ -98,7 +98,7 @@ impl Engine {
 /// The command that builds and runs the engine, with the learner's code for these labs.
 pub(super) fn program(root: &Path, mine: &[u32]) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    command.args(["run", "--quiet", "--profile", "reader", "--package", "play"]);
+    command.args(["run", "--quiet", "--profile", "reader", "--package", "book-engine"]);
     command.arg("--manifest-path").arg(root.join("Cargo.toml"));
     for lab in mine {
         command.args(["--features", &format!("lab-{lab}")]);

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use chapters::failed_run::diagram;
-use chapters::figure::{escape, with_code};
+use book_preprocessor::failed_run::diagram;
+use book_preprocessor::figure::{escape, with_code};
 use serde_json::Value;
 
 /// The path of the page.

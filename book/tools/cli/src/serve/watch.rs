@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 use std::{fs, thread};
 
-use chapters::workspace::Workspace;
+use book_preprocessor::workspace::Workspace;
 use walkdir::WalkDir;
 
 /// The debounce interval. Editors save a file in several steps, and a checkout writes many files.

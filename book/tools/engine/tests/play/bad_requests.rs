@@ -1,4 +1,4 @@
-use play::Engine;
+use book_engine::Engine;
 use serde_json::{Value, json};
 
 use crate::requests::{act, fresh, read, request, text};

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use play::Engine;
+use book_engine::Engine;
 use serde_json::{Value, json};
 
 use crate::chaos::{reader, runs};

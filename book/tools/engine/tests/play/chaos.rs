@@ -1,7 +1,7 @@
 //! Plays random actions in every scene.
 
+use book_engine::Engine;
 use core_types::Rng;
-use play::Engine;
 use serde_json::{Value, json};
 
 use crate::requests::{act, read, request, scenes, text};

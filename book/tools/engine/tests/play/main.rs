@@ -9,7 +9,7 @@
 //! - `transfers`: the gauges of a full synchronisation agree with the master and with the wire.
 //! - `wrong`: an invalid request gets a one-sentence error.
 //! - `page`: the committed `engine.wasm` plays the same runs as this crate. It needs Node.js, so it runs only
-//!   with `cargo test --package play -- --ignored`.
+//!   with `cargo test --package book-engine -- --ignored`.
 
 mod bad_requests;
 mod cache;

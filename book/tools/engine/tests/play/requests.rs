@@ -1,6 +1,6 @@
 //! Helpers that build requests and parse answers.
 
-use play::Engine;
+use book_engine::Engine;
 use serde_json::{Value, json};
 
 /// Builds an act from its time, its name and its other fields.

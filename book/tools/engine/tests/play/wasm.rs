@@ -11,7 +11,7 @@ use crate::requests::{fresh, scenes};
 use crate::{demos, stories};
 
 #[test]
-#[ignore = "needs Node.js: cargo test --package play -- --ignored"]
+#[ignore = "needs Node.js: cargo test --package book-engine -- --ignored"]
 fn the_committed_wasm_matches_the_native_engine() {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut requests = vec![json!({ "version": 1, "scenes": true }), json!({ "version": 1 })];

@@ -7,7 +7,7 @@ use core_types::{ArgsBuf, Endpoint, Millis, Slot};
 use solution_6::{Distribution, Health, HealthSettings, Pool, Route, compare, key_slot, route};
 use solution_8::{Answer, Asked, Cache, KeyCounts, Moving, Next, Serving, Shard, Topology, View};
 
-use chapters::data::{Table, Unit};
+use book_preprocessor::data::{Table, Unit};
 
 const CLIENTS: usize = 20;
 const PROXIES: usize = 2;

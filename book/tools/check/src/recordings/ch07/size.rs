@@ -6,7 +6,7 @@ use sim::nodes::measurements::gossip::record::{Outcome, Run, of, plan};
 use sim::nodes::measurements::gossip::{Detection, Hearsay, Size, Traffic};
 use solution_7::Plan;
 
-use chapters::data::{Axis, Cell, Plot, Recording, Shape, Table, Unit};
+use book_preprocessor::data::{Axis, Cell, Plot, Recording, Shape, Table, Unit};
 
 /// The plots and tables of the large runs.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {

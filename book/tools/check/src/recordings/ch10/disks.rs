@@ -7,7 +7,7 @@ use sim::nodes::{Client, NodeHost, PORT, config};
 use sim::{HostId, Profile, World};
 
 use crate::recordings::script::{Run, Scripts};
-use chapters::data::{Cell, Table, Unit};
+use book_preprocessor::data::{Cell, Table, Unit};
 
 /// How long a write waits for its `OK`, by `appendfsync` policy and disk latency.
 pub(super) fn slow_disk() -> Table {

@@ -6,7 +6,7 @@ use sim::nodes::clusters::ClusterClient;
 use solution_7::Plan;
 
 use crate::recordings::script::{Run, Scripts};
-use chapters::data::{Table, Unit};
+use book_preprocessor::data::{Table, Unit};
 
 /// The gossip traffic that leaves one machine, for several cluster layouts.
 pub(super) fn bandwidth() -> Table {

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chapters::scene::Scene;
+use book_preprocessor::scene::Scene;
 use core_types::Millis;
 use serde_json::Value;
 use sim::Trace;

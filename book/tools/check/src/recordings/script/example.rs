@@ -1,8 +1,8 @@
 //! Divides a log into the steps of a worked example, and follows the hosts' roles through the run.
 
 use anyhow::{Context, Result, ensure};
-use chapters::transcript::{DOWN, Example, Host, Step};
-use forks::Values;
+use book_experiments::Values;
+use book_preprocessor::transcript::{DOWN, Example, Host, Step};
 use serde::Deserialize;
 use sim::Trace;
 use sim::trace::{Event, Kind};

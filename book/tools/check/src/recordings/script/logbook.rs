@@ -2,16 +2,16 @@
 //! replies that clients get.
 
 use anyhow::Result;
+use book_experiments::Values;
+use book_experiments::pattern::Captures;
 use core_types::{Frame, Millis};
-use forks::Values;
-use forks::pattern::Captures;
 use serde::Deserialize;
 use sim::Trace;
 use sim::nodes::drills::Drill;
 use sim::nodes::{Client, NodeHost};
 use sim::trace::Kind;
 
-use chapters::data::{Table, Unit};
+use book_preprocessor::data::{Table, Unit};
 
 use super::View;
 use super::run::enlarge;

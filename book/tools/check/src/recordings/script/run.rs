@@ -1,11 +1,11 @@
 //! The simulated world in which a script's steps run.
 
 use anyhow::{Context, Result, bail, ensure};
+use book_engine::stepper::Entry;
+use book_engine::{Act, Hosts, Role};
+use book_experiments::{Interpreter, Stage, Values};
 use core_types::{ArgsBuf, Endpoint, Millis};
-use forks::{Interpreter, Stage, Values};
 use lessons::steps::Step;
-use play::stepper::Entry;
-use play::{Act, Hosts, Role};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use sim::nodes::drills::Drill;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, anyhow, bail};
+use book_engine::{Hosts, Role};
 use core_types::{Endpoint, LogLevel, Millis, Slot};
 use node::config::Config;
-use play::{Hosts, Role};
 use serde::Deserialize;
 use sim::nodes::clusters::ClusterClient;
 use sim::nodes::drills::Drill;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
-use forks::Values;
+use book_experiments::Values;
 use serde::Deserialize;
 use sim::Trace;
 use sim::trace::{Event, Kind, MARK};
@@ -51,7 +51,7 @@ pub(super) fn tell(story: &[Pick], trace: &mut Trace) -> Result<()> {
         start = found[0].0;
         for (index, captures) in found {
             let mut kind = trace.events[index].kind.clone();
-            if let Some((label, say)) = chapters::figure::label(&mut kind).zip(pick.say.as_ref()) {
+            if let Some((label, say)) = book_preprocessor::figure::label(&mut kind).zip(pick.say.as_ref()) {
                 *label = captures.fill(say)?;
             }
             if let Kind::Send { id, .. } = kind {

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
+use book_experiments::Values;
+use book_experiments::pattern::{self, Captures, Piece};
 use core_types::Millis;
-use forks::Values;
-use forks::pattern::{self, Captures, Piece};
 use serde::Deserialize;
 use sim::Trace;
 use sim::trace::{Event, Kind};

@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
-use chapters::session::{PAGE_PORTS, split_log};
+use book_preprocessor::session::{PAGE_PORTS, split_log};
 use supervisor::Deadline;
 
 use super::Session;
