@@ -17,7 +17,7 @@ fn main() {
     #[cfg(feature = "packed")]
     if env::var("PROFILE").is_ok_and(|profile| profile == "release") {
         let root = Path::new(&env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default()).join("../..");
-        let files = file_tree::Tree::of_folder(&root).expect("the workbook can be read");
+        let files = file_tree::FileTree::of_folder(&root).expect("the workbook can be read");
         for path in files.0.keys() {
             println!("cargo::rerun-if-changed={}", root.join(path).display());
         }

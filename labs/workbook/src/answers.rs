@@ -12,14 +12,14 @@ use terminal::say;
 use crate::author::generate;
 use crate::exercises;
 use crate::handout::{self, Handout};
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::progress::{self, Progress};
 use crate::region;
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, scoring, source};
 
 /// Resets one exercise (`0.3`) or a whole lab (`0`) to its starter.
-pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<()> {
+pub(crate) fn reset(repo: &Repo, name: LabName, yes: bool) -> Result<()> {
     if name.exercise.is_none() {
         let lab = repo.lab(name.lab)?;
         let files = generate::files(repo, lab)?;
@@ -113,7 +113,7 @@ fn confirm(question: &str) -> Result<bool> {
 pub(crate) type GivesUp<'a> = Option<Option<&'a str>>;
 
 /// Shows the reference answer if the exercise passes or the learner gives up.
-pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result<()> {
+pub(crate) fn solution(repo: &Repo, name: LabName, gives_up: GivesUp<'_>) -> Result<()> {
     let id = &name.to_string();
     let (lab, exercise) = exercises::find(repo, id)?;
     if gives_up.is_none() {
@@ -151,7 +151,7 @@ pub(crate) enum Other<'a> {
 }
 
 /// Compares the learner's regions of one exercise or a whole lab with the starter or the reference.
-pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<()> {
+pub(crate) fn diff(repo: &Repo, name: LabName, other: Other<'_>) -> Result<()> {
     let lab = repo.lab(name.lab)?;
     let exercises = match name.exercise {
         Some(_) => vec![exercises::find(repo, &name.to_string())?.1],
@@ -226,7 +226,7 @@ mod tests {
     use crate::fixture::small_workbook;
     use crate::hints::hint;
 
-    fn name(text: &str) -> Name {
+    fn name(text: &str) -> LabName {
         text.parse().unwrap()
     }
 

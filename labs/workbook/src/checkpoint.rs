@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use terminal::say;
 
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::repo::{self, Repo};
 use crate::{answers, backup, exercises, region, source};
 
@@ -19,7 +19,7 @@ fn pointer(repo: &Repo, id: &str) -> PathBuf {
 }
 
 /// Saves the learner's answer to an exercise.
-pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
+pub(crate) fn checkpoint(repo: &Repo, name: LabName) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, source::file_of(repo, &lab, &exercise));
     // Fail now if the markers are missing, because `undo` will need them.
@@ -34,7 +34,7 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<()> {
 }
 
 /// Restores an answer and removes its checkpoint, so that an old checkpoint cannot overwrite later work.
-pub(crate) fn undo(repo: &Repo, name: Name) -> Result<()> {
+pub(crate) fn undo(repo: &Repo, name: LabName) -> Result<()> {
     let (lab, exercise) = exercises::find(repo, &name.to_string())?;
     let (id, path) = (&exercise.id, source::file_of(repo, &lab, &exercise));
     let copy = fs::read_to_string(pointer(repo, id)).ok().with_context(|| no_checkpoint(repo, &path, id))?;
@@ -89,7 +89,7 @@ mod tests {
     use crate::progress::Progress;
 
     const FILE: &str = "labs/lab-0-wire/src/lib.rs";
-    const NAME: Name = Name { lab: 0, exercise: Some(1) };
+    const NAME: LabName = LabName { lab: 0, exercise: Some(1) };
 
     #[test]
     fn undo_restores_only_the_named_exercise() {

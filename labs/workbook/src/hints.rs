@@ -7,7 +7,7 @@ use lessons::hints::{self, Topic};
 use terminal::say;
 
 use crate::exercises::{self, Exercise};
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::progress::{self, Progress, history};
 use crate::repo::{Lab, Repo};
 use crate::{design_hints, region, scoring, source};
@@ -17,7 +17,7 @@ const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
 
 /// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
-pub(crate) fn hint(repo: &Repo, name: Option<Name>, all: bool) -> Result<()> {
+pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> {
     // The scores decide which exercise is next.
     if name.is_none_or(|name| name.exercise.is_none()) {
         scoring::score_unscored(repo, name)?;

@@ -8,12 +8,12 @@ use anyhow::{Context, Result};
 
 /// A lab, or one of its exercises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Name {
+pub(crate) struct LabName {
     pub(crate) lab: u32,
     pub(crate) exercise: Option<u32>,
 }
 
-impl fmt::Display for Name {
+impl fmt::Display for LabName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.exercise {
             Some(exercise) => write!(f, "{}.{exercise}", self.lab),
@@ -22,10 +22,10 @@ impl fmt::Display for Name {
     }
 }
 
-impl FromStr for Name {
+impl FromStr for LabName {
     type Err = anyhow::Error;
 
-    fn from_str(text: &str) -> Result<Name> {
+    fn from_str(text: &str) -> Result<LabName> {
         let parts = text.split(['/', '\\']).map(str::trim);
         let name = parts.filter(|part| !part.is_empty()).find_map(read);
         name.context("a lab looks like 5 or lab-5, an exercise like 5.1")
@@ -34,10 +34,10 @@ impl FromStr for Name {
 
 /// Parses any name of a lab, and returns its number.
 pub(crate) fn lab(text: &str) -> Result<u32> {
-    text.parse().map(|name: Name| name.lab)
+    text.parse().map(|name: LabName| name.lab)
 }
 
-fn read(text: &str) -> Option<Name> {
+fn read(text: &str) -> Option<LabName> {
     let text = text.to_ascii_lowercase();
     let (prefix, rest) = text.split_at(text.find(|ch: char| ch.is_ascii_digit())?);
     let prefix = prefix.trim_end_matches([' ', '-', '_', '#']);
@@ -47,7 +47,7 @@ fn read(text: &str) -> Option<Name> {
     let (lab, rest) = number(rest)?;
     if let Some((exercise, end)) = rest.strip_prefix(['.', ',']).and_then(number) {
         let is_end = end.chars().all(|ch| !ch.is_alphanumeric());
-        return is_end.then_some(Name { lab, exercise: Some(exercise) });
+        return is_end.then_some(LabName { lab, exercise: Some(exercise) });
     }
     // The rest of a folder's or a chapter's name may follow, but not a mistyped exercise such as `5.x`.
     let is_end = match rest.strip_prefix('.') {
@@ -58,7 +58,7 @@ fn read(text: &str) -> Option<Name> {
             title.is_empty() || rest.starts_with(separators) && title.starts_with(char::is_alphabetic)
         }
     };
-    is_end.then_some(Name { lab, exercise: None })
+    is_end.then_some(LabName { lab, exercise: None })
 }
 
 fn number(text: &str) -> Option<(u32, &str)> {
@@ -86,13 +86,13 @@ mod tests {
             ("5,1", "5.1"),
             ("5.1:", "5.1"),
         ] {
-            assert_eq!(text.parse::<Name>().unwrap().to_string(), expected, "{text:?}");
+            assert_eq!(text.parse::<LabName>().unwrap().to_string(), expected, "{text:?}");
         }
         for text in ["0.x", "5.*", "5..1", "5.-1", "5. 1", "5-1", "5_1", "5:1", "5.99999999999"] {
-            assert!(text.parse::<Name>().is_err(), "{text:?} is not the whole lab");
+            assert!(text.parse::<LabName>().is_err(), "{text:?} is not the whole lab");
         }
         for text in ["", "x", "five", "solutions", "5x", "5.1x", "5.1.2", "99999999999", "tests"] {
-            let name: Result<Name> = text.parse();
+            let name: Result<LabName> = text.parse();
             assert!(name.is_err(), "{text:?} is {name:?}");
         }
     }

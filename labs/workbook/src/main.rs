@@ -34,7 +34,7 @@ use std::process::ExitCode;
 use answers::Other;
 use anyhow::Result;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use lab_name::Name;
+use lab_name::LabName;
 use regions::{region, scanner};
 use repo::Repo;
 
@@ -52,7 +52,7 @@ enum Task {
     #[command(alias = "test")]
     Score {
         /// Labs, such as 5 or lab-5, or exercises, such as 5.1 5.2
-        names: Vec<Name>,
+        names: Vec<LabName>,
         /// Score all labs
         #[arg(long, conflicts_with = "names")]
         all: bool,
@@ -63,14 +63,14 @@ enum Task {
     /// Score a lab or an exercise each time you save; h shows a hint, q quits
     Watch {
         /// The lab or the exercise (default: your current lab)
-        lab: Option<Name>,
+        lab: Option<LabName>,
     },
     /// Show a failing run beside the reference's (a design task or lab 10: draw and play it with --open)
     ///
     /// If a fault schedule of lab 10 passes, this shows the failure that it causes.
     Show {
         /// An exercise, or a lab to select its first failing exercise
-        exercise: Option<Name>,
+        exercise: Option<LabName>,
         /// Show the complete runs, with no event omitted
         #[arg(long)]
         all: bool,
@@ -81,7 +81,7 @@ enum Task {
     /// Show the next hint for your current exercise: a nudge, then the rule, then a sketch
     Hint {
         /// An exercise, or a lab to select its next exercise (default: the exercise scored last)
-        exercise: Option<Name>,
+        exercise: Option<LabName>,
         /// Show all hints
         #[arg(long)]
         all: bool,
@@ -89,22 +89,22 @@ enum Task {
     /// Check your understanding with up to ten questions; no code needed
     Quiz {
         /// The lab or the exercise (default: all labs that you have started)
-        about: Option<Name>,
+        about: Option<LabName>,
     },
     /// Save your answer to an exercise before an experiment
     Checkpoint {
         /// The exercise
-        exercise: Name,
+        exercise: LabName,
     },
     /// Restore your answer from its checkpoint and score it; the experiment is backed up
     Undo {
         /// The exercise
-        exercise: Name,
+        exercise: LabName,
     },
     /// Reset an exercise (0.3) or a whole lab (0) to its starter; your code is backed up
     Reset {
         /// The exercise or the lab
-        what: Name,
+        what: LabName,
         /// Reset without asking
         #[arg(long)]
         yes: bool,
@@ -112,7 +112,7 @@ enum Task {
     /// Show the reference answer of an exercise that passes
     Solution {
         /// The exercise
-        exercise: Name,
+        exercise: LabName,
         /// Show it even if the exercise does not pass
         #[arg(long)]
         give_up: bool,
@@ -123,7 +123,7 @@ enum Task {
     /// Compare your passing answers with the reference
     Diff {
         /// The lab or the exercise
-        lab: Name,
+        lab: LabName,
         /// Compare with the starter instead
         #[arg(long)]
         starter: bool,

@@ -10,7 +10,7 @@ use lessons::questions::{self, Choice, Question, parse_number};
 use lessons::review::{Priority, ROUND};
 
 use crate::exercises;
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::progress::Progress;
 use crate::repo::Repo;
 
@@ -18,7 +18,7 @@ use crate::repo::Repo;
 const LETTERS: [&str; 4] = ["a", "b", "c", "d"];
 
 /// Asks about an exercise, a lab, or all labs that the learner has begun.
-pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<()> {
+pub(crate) fn quiz(repo: &Repo, name: Option<LabName>) -> Result<()> {
     #[expect(clippy::disallowed_methods, reason = "questions come back after hours of real time")]
     let clock = || SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
     let print = &mut |text: &str| {
@@ -29,7 +29,7 @@ pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<()> {
 }
 
 /// The questions that `name` selects.
-fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Question>> {
+fn pool(repo: &Repo, progress: &Progress, name: Option<LabName>) -> Result<Vec<Question>> {
     let Some(name) = name else {
         let mut pool = Vec::new();
         for lab in &repo.labs {
@@ -91,7 +91,7 @@ struct Dialogue<'a> {
 }
 
 impl Dialogue<'_> {
-    fn run(&mut self, repo: &Repo, name: Option<Name>) -> Result<()> {
+    fn run(&mut self, repo: &Repo, name: Option<LabName>) -> Result<()> {
         let mut progress = Progress::load(repo)?;
         let pool = pool(repo, &progress, name)?;
         let round = round(&pool, &progress, (self.clock)());

@@ -14,7 +14,7 @@ use tempfile::{NamedTempFile, TempPath};
 use terminal::say;
 
 use crate::exercises::{self, Exercise};
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::progress::Progress;
 use crate::progress::history::{self, Digests};
 use crate::rebuild;
@@ -106,7 +106,7 @@ pub(crate) fn next_from(
 
 /// Scores the named labs and exercises, all labs, or the current lab. Returns true if everything passes. With
 /// `all`, exercises that are not started do not count as failures.
-pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> Result<bool> {
+pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -> Result<bool> {
     names.iter().try_for_each(|name| require(repo, *name))?;
     let labs = match names {
         [_, ..] => {
@@ -143,7 +143,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
 
 /// Scores the code in a lab or an exercise that has no score, for a command that depends on the result. The
 /// default is the current lab.
-pub(crate) fn score_unscored(repo: &Repo, name: Option<Name>) -> Result<()> {
+pub(crate) fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
     let progress = Progress::load(repo)?;
     let lab = match name {
         Some(name) => repo.lab(name.lab)?,
@@ -162,7 +162,7 @@ pub(crate) fn score_unscored(repo: &Repo, name: Option<Name>) -> Result<()> {
 }
 
 /// Fails if the lab or exercise does not exist.
-pub(crate) fn require(repo: &Repo, name: Name) -> Result<()> {
+pub(crate) fn require(repo: &Repo, name: LabName) -> Result<()> {
     match name.exercise {
         Some(_) => exercises::find(repo, &name.to_string()).map(drop),
         None => repo.lab(name.lab).map(drop),
@@ -179,14 +179,14 @@ fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Ques
 }
 
 /// The named exercises of one lab. An empty list means the whole lab.
-fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
+fn named_exercises(names: &[LabName], lab: u32) -> Vec<String> {
     let own = names.iter().filter(|name| name.lab == lab);
     own.map(|name| name.exercise.map(|_| name.to_string())).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// Scores a lab or its named exercises, and saves the result. If the lab gives no score, the report has an
 /// `error` instead of exercises.
-fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report> {
+fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: bool) -> Result<Report> {
     let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
     if show {
         warn_of_long_build(repo, lab);
@@ -201,7 +201,7 @@ fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Resul
 }
 
 /// Scores a lab or exercise and saves the result, without printing. The screen is limited to `rows`.
-pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: Name, rows: Option<usize>) -> Result<Output> {
+pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: LabName, rows: Option<usize>) -> Result<Output> {
     let mut command = suite_for_reader(repo, &lab.package());
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
     let (only, digests) = (named_exercises(&[name], lab.id), history::digests(repo, lab)?);

@@ -17,7 +17,7 @@ use terminal::say;
 use trace::Trace;
 
 use crate::exercises::{self, Exercise};
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::nodes::book_server;
 use crate::repo::{self, Repo};
 use crate::scoring;
@@ -30,7 +30,7 @@ const AFTER: usize = 24;
 const SCHEDULES: [&str; 5] = ["10.1", "10.3", "10.4", "10.6", "10.7"];
 
 /// Scores the exercise, and shows both runs. With `open`, a playable run opens in the browser.
-pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Result<()> {
+pub(crate) fn show(repo: &Repo, name: Option<LabName>, all: bool, open: bool) -> Result<()> {
     let exercise = match name {
         Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?.1,
         _ => {

@@ -13,7 +13,7 @@ use terminal::say;
 
 use self::poll::Poller;
 use crate::hints;
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{self, Output};
 
@@ -34,10 +34,10 @@ enum Event {
 }
 
 /// Watches the named lab or exercise, or by default the learner's current lab.
-pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<()> {
+pub(crate) fn watch(repo: &Repo, name: Option<LabName>) -> Result<()> {
     let name = match name {
         Some(name) => name,
-        None => Name { lab: scoring::default_lab(repo)?.id, exercise: None },
+        None => LabName { lab: scoring::default_lab(repo)?.id, exercise: None },
     };
     scoring::require(repo, name)?;
     let lab = repo.lab(name.lab)?;
@@ -86,7 +86,7 @@ fn next_event(events: &Receiver<Event>, poller: &mut Poller) -> Event {
 }
 
 /// Scores and draws the screen. Returns the exercise for which the screen offers a hint.
-fn score(repo: &Repo, lab: &Lab, name: Name) -> Result<Option<Name>> {
+fn score(repo: &Repo, lab: &Lab, name: LabName) -> Result<Option<LabName>> {
     let can_clear = io::stdout().is_terminal() && !terminal::is_dumb();
     let rows = terminal::rows().filter(|_| can_clear).map(|rows| rows.saturating_sub(FOOTER_ROWS));
     if can_clear {

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use lessons::exercises::{self, Exercise};
-use lessons::reproductions::{self, Experiment};
+use lessons::reproductions::{self, Reproduction};
 use regions::{files, region};
 use supervisor::Ports;
 
@@ -137,7 +137,7 @@ fn each_experiment_detects_its_own_broken_promise_and_no_other() {
     assert!(good, "see above");
 }
 
-fn play(chapter: u32, experiment: &Experiment, missing: &str) {
+fn play(chapter: u32, experiment: &Reproduction, missing: &str) {
     let terminal = Terminal::new();
     let shape = if chapter > 5 { "--shape cluster" } else { "" };
     terminal.expect(

@@ -1,8 +1,8 @@
 use core_types::{Broken, Millis, Rng};
 
 use crate::access_stats::AccessStats;
-use crate::dict::{Chunks, Dense, Slot};
-use crate::lazy_free::Leftovers;
+use crate::dict::{Chunks, Dict, Slot};
+use crate::lazy_free::LazyFree;
 use crate::slots::{SlotIndex, SlotOf};
 use crate::snapshot::Capture;
 use crate::{Entry, Usage, Value};
@@ -19,7 +19,7 @@ use crate::{Entry, Usage, Value};
 /// Otherwise the key stays below the cursor. So a key that exists during the whole scan is never missed.
 #[derive(Clone)]
 pub struct Db {
-    pub(crate) entries: Dense<KeyEntry>,
+    pub(crate) entries: Dict<KeyEntry>,
     /// The positions of the entries with an expiry. Each of these entries stores its index in this list.
     volatile: Chunks<u32>,
     /// The sum of these entries' expiry times, so that their average needs no scan.
@@ -31,7 +31,7 @@ pub struct Db {
     /// The state of the running snapshot, until that snapshot has finished this database.
     pub(crate) capture: Option<Box<Capture>>,
     /// Deleted values that have not been freed yet.
-    pub(crate) leftovers: Leftovers,
+    pub(crate) lazy_free: LazyFree,
     /// In a cluster: the keys of each slot.
     slots: Option<Box<SlotIndex>>,
     usage: Usage,
@@ -67,13 +67,13 @@ impl Db {
     /// An empty database. The seed makes hash collisions hard to construct. It does not affect key order.
     pub fn new(seed: u64) -> Db {
         Db {
-            entries: Dense::new(seed),
+            entries: Dict::new(seed),
             volatile: Chunks::new(),
             expiry_sum: 0,
             expire_cursor: 0,
             epoch: 0,
             capture: None,
-            leftovers: Leftovers::default(),
+            lazy_free: LazyFree::default(),
             slots: None,
             usage: Usage::default(),
             usage_rng: Rng::new(seed),
@@ -209,7 +209,7 @@ impl Db {
         entry.epoch = self.epoch;
         if entry.value.reclaim().is_some() {
             // A snapshot knows the value only by its old key.
-            self.leftovers.add_shared(key);
+            self.lazy_free.add_shared(key);
         }
         let at = entry.expire_at();
         let hash = self.entries.hash(key);
@@ -219,7 +219,7 @@ impl Db {
                 let row = self.entries.at_mut(position);
                 let old = std::mem::replace(&mut row.entry, entry);
                 self.update_volatile(position, old.expire_at(), at);
-                self.leftovers.add_value(old.value);
+                self.lazy_free.add_value(old.value);
                 position
             }
             None => {
@@ -301,12 +301,12 @@ impl Db {
     pub(crate) fn memory_at(&self, position: usize) -> usize {
         let (key, entry) = self.at(position);
         let expiry = if entry.expire_at().is_some() { size_of::<u32>() } else { 0 };
-        Dense::<KeyEntry>::BYTES_PER_SLOT + key.len() + expiry + entry.value.memory()
+        Dict::<KeyEntry>::BYTES_PER_SLOT + key.len() + expiry + entry.value.memory()
     }
 
     pub(crate) fn delete_at(&mut self, position: usize) {
         let entry = self.take(position);
-        self.leftovers.add_value(entry.value);
+        self.lazy_free.add_value(entry.value);
     }
 
     /// Deletes `key`. False if there is no such key.
@@ -317,12 +317,12 @@ impl Db {
     /// True if some deleted values have not been freed yet.
     #[inline]
     pub fn has_leftovers(&self) -> bool {
-        !self.leftovers.is_empty()
+        !self.lazy_free.is_empty()
     }
 
     /// Deletes all keys.
     pub fn clear(&mut self) {
-        let entries = std::mem::replace(&mut self.entries, Dense::new(self.seed));
+        let entries = std::mem::replace(&mut self.entries, Dict::new(self.seed));
         self.volatile = Chunks::new();
         self.expiry_sum = 0;
         self.expire_cursor = 0;

@@ -1,5 +1,5 @@
 use crate::Compact;
-use crate::dict::{Chunks, Dense, Slot};
+use crate::dict::{Chunks, Dict, Slot};
 use crate::element_writer::Element;
 use crate::packed::{At, Item, Packed};
 
@@ -18,7 +18,7 @@ pub enum Hash {
 
 /// The fields of a large hash, in insertion order.
 #[derive(Clone, Debug)]
-pub struct Fields(Dense<Field>);
+pub struct Fields(Dict<Field>);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Field {
@@ -167,7 +167,7 @@ impl Hash {
 
     fn make_table(&mut self, seed: u64) {
         if let Hash::Packed(packed) = self {
-            let mut table = Fields(Dense::new(seed));
+            let mut table = Fields(Dict::new(seed));
             let mut items = packed.iter();
             while let (Some(field), Some(value)) = (items.next(), items.next()) {
                 table.set(&field.to_vec(), &value.to_vec());

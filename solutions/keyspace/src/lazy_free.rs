@@ -47,14 +47,14 @@ pub(crate) const FEW_PARTS: usize = 64;
 
 /// Tables and values that are waiting to be freed.
 #[derive(Default)]
-pub(crate) struct Leftovers {
+pub(crate) struct LazyFree {
     tables: Vec<Chunks<KeyEntry>>,
     values: Vec<Box<dyn Parts>>,
     /// Keys whose values may still have the old elements that a snapshot has needed.
     shared: BTreeSet<Box<[u8]>>,
 }
 
-impl Leftovers {
+impl LazyFree {
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
         self.tables.is_empty() && self.values.is_empty()
@@ -89,7 +89,7 @@ impl Leftovers {
     }
 
     /// Moves everything from `other` to this queue.
-    fn append(&mut self, other: &mut Leftovers) {
+    fn append(&mut self, other: &mut LazyFree) {
         self.tables.append(&mut other.tables);
         self.values.append(&mut other.values);
     }
@@ -125,9 +125,9 @@ impl Leftovers {
 }
 
 /// A clone is empty, because a copy of a data set does not need the original's deleted values.
-impl Clone for Leftovers {
-    fn clone(&self) -> Leftovers {
-        Leftovers::default()
+impl Clone for LazyFree {
+    fn clone(&self) -> LazyFree {
+        LazyFree::default()
     }
 }
 
@@ -135,12 +135,12 @@ impl Db {
     /// Takes back one chunk that a snapshot has released. False if there is none.
     fn reclaim_chunk(&mut self) -> bool {
         let (mut has_reclaimed, mut still_shared) = (false, Vec::new());
-        while !has_reclaimed && let Some(key) = self.leftovers.shared.pop_first() {
+        while !has_reclaimed && let Some(key) = self.lazy_free.shared.pop_first() {
             let reclaimed = self.find(&key).and_then(|at| self.entries.at_mut(at).entry.value.reclaim());
             has_reclaimed = reclaimed == Some(true);
             still_shared.extend(reclaimed.map(|_| key));
         }
-        self.leftovers.shared.extend(still_shared);
+        self.lazy_free.shared.extend(still_shared);
         has_reclaimed
     }
 }
@@ -152,11 +152,11 @@ impl Keyspace {
         let mut unused = budget;
         for index in 0..self.databases() {
             let db = self.db_mut(index);
-            if !db.leftovers.is_empty() {
-                unused = db.leftovers.free(unused);
+            if !db.lazy_free.is_empty() {
+                unused = db.lazy_free.free(unused);
             }
             // A chunk has many elements, so it takes the rest of the budget.
-            if unused > 0 && !db.leftovers.shared.is_empty() && db.reclaim_chunk() {
+            if unused > 0 && !db.lazy_free.shared.is_empty() && db.reclaim_chunk() {
                 unused = 0;
             }
         }
@@ -165,15 +165,15 @@ impl Keyspace {
 
     /// How many deleted keys and large values still take memory.
     pub fn leftovers(&self) -> usize {
-        (0..self.databases()).map(|index| self.db(index).leftovers.count()).sum()
+        (0..self.databases()).map(|index| self.db(index).lazy_free.count()).sum()
     }
 
     /// Takes ownership of another data set, and frees it incrementally in [`free_some`](Keyspace::free_some).
     pub fn free_later(&mut self, mut other: Keyspace) {
         other.flush_all();
         for index in 0..other.databases() {
-            let theirs = &mut other.db_mut(index).leftovers;
-            self.db_mut(0).leftovers.append(theirs);
+            let theirs = &mut other.db_mut(index).lazy_free;
+            self.db_mut(0).lazy_free.append(theirs);
         }
     }
 }

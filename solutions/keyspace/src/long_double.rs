@@ -10,7 +10,7 @@ use std::cmp::Ordering;
 /// `mantissa * 2^exponent`, negated if `negative`. The mantissa's top bit is set, except for zero and
 /// subnormal numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Extended {
+pub(crate) enum LongDouble {
     Finite { negative: bool, mantissa: u64, exponent: i32 },
     Infinite,
 }
@@ -25,13 +25,13 @@ const MAX_DECIMAL: i64 = 5000;
 /// Text of this length or more is rejected (`MAX_LONG_DOUBLE_CHARS`).
 const MAX_CHARS: usize = 5 * 1024;
 
-impl Extended {
-    pub(crate) const ZERO: Extended =
-        Extended::Finite { negative: false, mantissa: 0, exponent: MIN_EXPONENT };
+impl LongDouble {
+    pub(crate) const ZERO: LongDouble =
+        LongDouble::Finite { negative: false, mantissa: 0, exponent: MIN_EXPONENT };
 
     /// Parses the whole text like C's `strtold`: decimal or hexadecimal with an optional exponent, `inf`, or
     /// `infinity`. Returns `None` for invalid text, NaN, overflow and underflow.
-    pub(crate) fn parse(text: &[u8]) -> Option<Extended> {
+    pub(crate) fn parse(text: &[u8]) -> Option<LongDouble> {
         if text.len() >= MAX_CHARS {
             return None;
         }
@@ -41,7 +41,7 @@ impl Extended {
             _ => (false, text),
         };
         if digits.eq_ignore_ascii_case(b"inf") || digits.eq_ignore_ascii_case(b"infinity") {
-            return Some(Extended::Infinite);
+            return Some(LongDouble::Infinite);
         }
         let (radix, digits) = match digits {
             [b'0', b'x' | b'X', rest @ ..] => (16, rest),
@@ -49,18 +49,18 @@ impl Extended {
         };
         let scanned = Scanned::new(digits, radix)?;
         if scanned.number.is_zero() {
-            return Some(Extended::Finite { negative, mantissa: 0, exponent: MIN_EXPONENT });
+            return Some(LongDouble::Finite { negative, mantissa: 0, exponent: MIN_EXPONENT });
         }
         let read = if radix == 16 { scanned.binary(negative) } else { scanned.decimal(negative) };
         match read {
-            Extended::Infinite | Extended::Finite { mantissa: 0, .. } => None,
+            LongDouble::Infinite | LongDouble::Finite { mantissa: 0, .. } => None,
             finite => Some(finite),
         }
     }
 
     /// The sum, or `None` if it is infinite or NaN.
-    pub(crate) fn add(self, other: Extended) -> Option<Extended> {
-        use Extended::Finite;
+    pub(crate) fn add(self, other: LongDouble) -> Option<LongDouble> {
+        use LongDouble::Finite;
         let (
             Finite { mantissa: m, exponent: e, negative: n },
             Finite { mantissa: m2, exponent: e2, negative: n2 },
@@ -79,17 +79,17 @@ impl Extended {
             (false, Ordering::Greater) => (large - small, n),
             (false, Ordering::Less) => (small - large, n2),
         };
-        match Extended::round(negative, sum, i64::from(e) - 62) {
-            Extended::Infinite => None,
+        match LongDouble::round(negative, sum, i64::from(e) - 62) {
+            LongDouble::Infinite => None,
             finite => Some(finite),
         }
     }
 
     /// Rounds `mantissa * 2^exponent` to the nearest number. Lost bits must be recorded in the lowest
     /// (sticky) bit.
-    fn round(negative: bool, mantissa: u128, exponent: i64) -> Extended {
+    fn round(negative: bool, mantissa: u128, exponent: i64) -> LongDouble {
         if mantissa == 0 {
-            return Extended::Finite { negative, mantissa: 0, exponent: MIN_EXPONENT };
+            return LongDouble::Finite { negative, mantissa: 0, exponent: MIN_EXPONENT };
         }
         let bits = 128 - i64::from(mantissa.leading_zeros());
         let target = (exponent + bits - 64).max(i64::from(MIN_EXPONENT));
@@ -105,15 +105,15 @@ impl Extended {
         }
         match i32::try_from(exponent) {
             Ok(exponent) if exponent <= MAX_EXPONENT => {
-                Extended::Finite { negative, mantissa: rounded as u64, exponent }
+                LongDouble::Finite { negative, mantissa: rounded as u64, exponent }
             }
-            _ => Extended::Infinite,
+            _ => LongDouble::Infinite,
         }
     }
 
     /// Converts to the nearest `f64`, or to infinity on overflow.
     pub(crate) fn to_f64(self) -> f64 {
-        let Extended::Finite { negative, mantissa, exponent } = self else { return f64::INFINITY };
+        let LongDouble::Finite { negative, mantissa, exponent } = self else { return f64::INFINITY };
         // Scale in steps, because the exponent can be outside the range of `f64`.
         const STEP: i32 = 512;
         let mut value = mantissa as f64;
@@ -128,7 +128,7 @@ impl Extended {
 
     /// Formats like C's `printf("%.17Lf")`, without trailing zeros.
     pub(crate) fn to_text(self) -> String {
-        let Extended::Finite { negative, mantissa, exponent } = self else { return "inf".into() };
+        let LongDouble::Finite { negative, mantissa, exponent } = self else { return "inf".into() };
         let (whole, fraction) = if exponent >= 0 {
             let mut whole = Natural::from(mantissa);
             whole.shift_left(exponent as u32);
@@ -204,18 +204,18 @@ impl Scanned {
         Some(Scanned { number, exponent })
     }
 
-    fn binary(self, negative: bool) -> Extended {
+    fn binary(self, negative: bool) -> LongDouble {
         divide(negative, self.number, Natural::from(1), self.exponent)
     }
 
-    fn decimal(mut self, negative: bool) -> Extended {
+    fn decimal(mut self, negative: bool) -> LongDouble {
         if self.exponent > MAX_DECIMAL {
-            return Extended::Infinite;
+            return LongDouble::Infinite;
         }
         let mut divisor = Natural::from(1);
         // The text has at most 5120 digits, so this exponent always underflows.
         if self.exponent < -MAX_DECIMAL - MAX_CHARS as i64 {
-            return Extended::ZERO;
+            return LongDouble::ZERO;
         }
         let scaled = if self.exponent < 0 { &mut divisor } else { &mut self.number };
         let zeros = self.exponent.unsigned_abs() as u32;
@@ -242,7 +242,7 @@ fn scan_exponent(text: &[u8]) -> Option<i64> {
 }
 
 /// Computes `number / divisor * 2^exponent`, rounded once. `number` and `divisor` must not be zero.
-fn divide(negative: bool, mut number: Natural, mut divisor: Natural, exponent: i64) -> Extended {
+fn divide(negative: bool, mut number: Natural, mut divisor: Natural, exponent: i64) -> LongDouble {
     // Binary long division: 66 bits of the quotient, and a sticky bit for the remainder.
     let shift = number.bits() as i64 - divisor.bits() as i64;
     if shift < 0 {
@@ -260,7 +260,7 @@ fn divide(negative: bool, mut number: Natural, mut divisor: Natural, exponent: i
         number.shift_left(1);
     }
     let sticky = u128::from(!number.is_zero());
-    Extended::round(negative, quotient << 1 | sticky, exponent + shift - 66)
+    LongDouble::round(negative, quotient << 1 | sticky, exponent + shift - 66)
 }
 
 /// An unsigned big integer: 32-bit words, least significant first, without leading zeros.
@@ -356,7 +356,7 @@ impl Ord for Natural {
 
 #[cfg(test)]
 mod tests {
-    use super::Extended;
+    use super::LongDouble;
 
     /// The expected sums are replies of `INCRBYFLOAT` in Redis 7.0 on x86-64.
     #[test]
@@ -375,14 +375,14 @@ mod tests {
             ("-1e-20", "0", "0"),
             ("1", "-1.5", "-0.5"),
         ] {
-            let (a, b) = (Extended::parse(a.as_bytes()).unwrap(), Extended::parse(b.as_bytes()).unwrap());
+            let (a, b) = (LongDouble::parse(a.as_bytes()).unwrap(), LongDouble::parse(b.as_bytes()).unwrap());
             assert_eq!(a.add(b).unwrap().to_text(), sum);
         }
     }
 
     #[test]
     fn large_numbers_are_printed_without_an_exponent() {
-        let sum = Extended::parse(b"1e300").unwrap().add(Extended::ZERO).unwrap().to_text();
+        let sum = LongDouble::parse(b"1e300").unwrap().add(LongDouble::ZERO).unwrap().to_text();
         assert_eq!(sum.len(), 301);
         assert!(sum.starts_with("1000000000000000000008997324079559193870523944273290747"), "{sum}");
     }
@@ -406,15 +406,15 @@ mod tests {
             "1e-5000",
             "1e99999999999999999999",
         ] {
-            assert_eq!(Extended::parse(text.as_bytes()), None, "{text:?}");
+            assert_eq!(LongDouble::parse(text.as_bytes()), None, "{text:?}");
         }
     }
 
     #[test]
     fn infinity_is_parsed_but_cannot_be_added() {
-        let infinite = Extended::parse(b"-inf").unwrap();
-        assert_eq!(infinite.add(Extended::ZERO), None);
-        let largest = Extended::parse(b"1.18e4932").unwrap();
+        let infinite = LongDouble::parse(b"-inf").unwrap();
+        assert_eq!(infinite.add(LongDouble::ZERO), None);
+        let largest = LongDouble::parse(b"1.18e4932").unwrap();
         assert_eq!(largest.add(largest), None);
     }
 }

@@ -1,6 +1,6 @@
 //! Parsing of scores and range bounds.
 
-use crate::long_double::Extended;
+use crate::long_double::LongDouble;
 
 /// Parses like C's `strtod`. Also returns whether the value is out of range. `None` if invalid or NaN.
 fn read(text: &[u8]) -> Option<(f64, bool)> {
@@ -9,7 +9,7 @@ fn read(text: &[u8]) -> Option<(f64, bool)> {
         _ => text,
     };
     if let [b'0', b'x' | b'X', ..] = unsigned {
-        let value = Extended::parse(text)?.to_f64();
+        let value = LongDouble::parse(text)?.to_f64();
         return Some((value, value.is_infinite()));
     }
     let value: f64 = std::str::from_utf8(text).ok()?.parse().ok().filter(|value: &f64| !value.is_nan())?;

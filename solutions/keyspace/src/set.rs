@@ -1,4 +1,4 @@
-use crate::dict::{Chunks, Dense, Slot};
+use crate::dict::{Chunks, Dict, Slot};
 use crate::element_writer::Element;
 use crate::intset::IntSet;
 use crate::keyspace::Compact;
@@ -19,7 +19,7 @@ pub enum Set {
 
 /// The members of a large set, in insertion order.
 #[derive(Clone, Debug)]
-pub struct Members(Dense<Member>);
+pub struct Members(Dict<Member>);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Member {
@@ -132,7 +132,7 @@ impl Set {
     /// Converts the intset to a hash table.
     fn grow(&mut self, seed: u64) {
         let Set::Ints(ints) = self else { return };
-        let mut members = Members(Dense::new(seed));
+        let mut members = Members(Dict::new(seed));
         let mut digits = Digits::default();
         ints.iter().for_each(|number| {
             members.insert(digits.write(number));

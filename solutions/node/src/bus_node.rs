@@ -144,7 +144,7 @@ impl BusNode {
             config: &self.config,
             rng: &mut self.rng,
             data,
-            upstream: self.follows.as_ref(),
+            master_check: self.follows.as_ref(),
             keys_in: &|_| 0,
             is_waiting: &|_| false,
         };

@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::config::{self, Config, Spread};
 use crate::failure::Failure;
 use crate::links::{Link, Links};
-use crate::rate_limit::Rate;
+use crate::rate_limit::RateLimit;
 use crate::server::Server;
 
 /// How many clients a proxy accepts by default, like a node's `maxclients`.
@@ -67,7 +67,7 @@ pub(crate) struct Pool {
     pub(crate) config: config::Pool,
     /// The key distribution and the servers' health.
     pub(crate) keys: sharding::Pool,
-    pub(crate) rate: Option<Rate>,
+    pub(crate) rate: Option<RateLimit>,
     /// The pool's first index in `Proxy::servers`. Its RESP2 links come first, then its RESP3 links.
     first: usize,
     /// True until a server refuses RESP3.
@@ -112,7 +112,7 @@ impl Proxy {
                 Spread::Random => Distribution::Modula,
             };
             let keys = sharding::Pool::new(named, distribution, pool.hash, pool.hash_tag, pool.health);
-            let rate = pool.rate_limit.map(|limit| Rate::new(limit, now));
+            let rate = pool.rate_limit.map(|limit| RateLimit::new(limit, now));
             Pool { config: pool.clone(), keys, rate, first, speaks_resp3: true, clients: 0 }
         });
         let pools = pools.collect();

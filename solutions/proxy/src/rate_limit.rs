@@ -4,7 +4,7 @@ use core_types::Millis;
 
 /// A token bucket. It holds one second's worth of permits, which bounds a burst, and starts full.
 #[derive(Debug)]
-pub(crate) struct Rate {
+pub(crate) struct RateLimit {
     /// Permits per second.
     limit: u32,
     /// Available permits in thousandths, so that every millisecond adds a whole number.
@@ -12,9 +12,9 @@ pub(crate) struct Rate {
     filled_at: Millis,
 }
 
-impl Rate {
-    pub(crate) fn new(limit: u32, now: Millis) -> Rate {
-        Rate { limit, level: u64::from(limit) * 1000, filled_at: now }
+impl RateLimit {
+    pub(crate) fn new(limit: u32, now: Millis) -> RateLimit {
+        RateLimit { limit, level: u64::from(limit) * 1000, filled_at: now }
     }
 
     pub(crate) fn take(&mut self, now: Millis) -> bool {
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn permits_refill_at_the_configured_rate() {
-        let mut rate = Rate::new(3, Millis(1000));
+        let mut rate = RateLimit::new(3, Millis(1000));
         let mut taken = |now| (0..10).filter(|_| rate.take(Millis(now))).count();
         assert_eq!(taken(1000), 3);
         assert_eq!(taken(1333), 0);

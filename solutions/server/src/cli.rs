@@ -3,8 +3,8 @@
 //! It runs one command from its arguments, reads commands from standard input, or shows a prompt with
 //! history, completion and hints. Like `redis-cli`, it formats replies on a terminal and prints them raw into
 //! a pipe. `--pipe` does mass insertion; `--bigkeys`, `--stat` and `--latency` inspect a server (see
-//! [`diagnostics`]); `--tally` detects lost writes (see [`mod@tally`]); and `--cluster` manages a cluster (see
-//! [`cluster`]).
+//! [`diagnostics`]); `--tally` detects lost writes (see [`mod@tally`]); and `--cluster` manages a cluster
+//! (see [`cluster`]).
 //!
 //! # Differences from Redis
 //!
@@ -76,7 +76,7 @@ use anyhow::{Context, Result};
 use core_types::Frame;
 
 use args::{ClientArgs, Invocation};
-use diagnostics::{Survey, SurveyOptions};
+use diagnostics::{DiagnosticOptions, Diagnostics};
 use session::Session;
 use settings::Settings;
 
@@ -111,19 +111,19 @@ fn run_client(mut args: ClientArgs) -> bool {
     }
     let Ok(command) = read_command(&args).inspect_err(|why| errln!("{why:#}")) else { return false };
     let settings = Settings::new(&args, resolved.db);
-    if args.survey.tally {
+    if args.diagnostics.tally {
         return tally::run(settings, args.sentinel);
     }
-    if args.survey.delete_tally {
+    if args.diagnostics.delete_tally {
         return tally::delete(settings, args.sentinel);
     }
     let mut session = Session::new(settings);
     if args.pipe {
         session.into_client().is_some_and(|client| pipe::run(client, args.pipe_timeout))
-    } else if args.survey != Survey::default() {
+    } else if args.diagnostics != Diagnostics::default() {
         let pattern = args.pattern.or(args.quoted_pattern);
-        let options = SurveyOptions { pattern, settings: session.settings.clone() };
-        session.into_client().is_some_and(|client| diagnostics::run(client, &args.survey, &options))
+        let options = DiagnosticOptions { pattern, settings: session.settings.clone() };
+        session.into_client().is_some_and(|client| diagnostics::run(client, &args.diagnostics, &options))
     } else if let Some(topic) = help::topic(&command) {
         input_line::print_help(&mut session, &topic)
     } else if !command.is_empty() {

@@ -19,7 +19,7 @@ use crate::disk::Disk;
 use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
 use crate::meters::used_memory;
-use crate::sentinel_scripts::{self, Programs};
+use crate::sentinel_scripts::{self, SentinelScripts};
 use crate::socket::Socket;
 use crate::tasks::{ConnState, Connections, Timer, Writers, scratch};
 use crate::{clock, reason};
@@ -30,7 +30,7 @@ pub(crate) struct Driver {
     pub(crate) scratch: RefCell<Box<[u8]>>,
     log: Log,
     pub(crate) disk: Disk,
-    pub(crate) programs: Programs,
+    pub(crate) programs: SentinelScripts,
     pub(crate) listeners: Rc<Listeners>,
     connections: Connections<ConnId>,
     /// Connections that the node has closed, but that stay open until their peer's partition heals.
@@ -54,7 +54,7 @@ impl Driver {
             scratch: scratch(),
             log,
             disk,
-            programs: Programs::default(),
+            programs: SentinelScripts::default(),
             listeners,
             connections: Connections::default(),
             held: RefCell::default(),

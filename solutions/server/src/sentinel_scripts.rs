@@ -13,11 +13,11 @@ use crate::driver::Driver;
 
 /// The running scripts, by the ID that the node gave them.
 #[derive(Default)]
-pub(crate) struct Programs {
+pub(crate) struct SentinelScripts {
     running: RefCell<BTreeMap<u64, oneshot::Sender<()>>>,
 }
 
-impl Programs {
+impl SentinelScripts {
     pub(crate) fn end(&self, id: u64) {
         if let Some(end) = self.running.borrow_mut().remove(&id) {
             let _ = end.send(());

@@ -160,7 +160,7 @@ impl<'t> World<'t> {
             trace.host(name);
         }
         self.net.addresses.push(Address { name: name.into(), ip: id.ip(), moves: 0, ports: ports.to_vec() });
-        self.net.wires.add_host();
+        self.net.link_speed.add_host();
         let rng = self.net.rng.fork();
         self.slots.push(Slot {
             host: None,

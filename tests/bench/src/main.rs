@@ -2,8 +2,8 @@
 //!
 //! `cargo run --release -p bench` runs `redis-benchmark` against each server ([`throughput`]). `-t all`
 //! selects all of its default tests. `… -- --help` lists the other benchmarks, each of which has a module.
-//! `cargo run -p bench -- waits` compares the build times of two commits, and needs no Redis ([`build_times`]).
-//! Neither does `… -- log`, which reads a large log ([`mod@log`]).
+//! `cargo run -p bench -- waits` compares the build times of two commits, and needs no Redis
+//! ([`build_times`]). Neither does `… -- log`, which reads a large log ([`mod@log`]).
 //!
 //! The two sides alternate over several rounds, so that other load on the machine affects both alike, and
 //! medians are shown. Each command stops all processes that it has started.

@@ -38,7 +38,7 @@ pub(crate) struct Options {
 /// 2. transfer: the snapshot is made, sent and received (our replica also loads it);
 /// 3. flush: the old data is deleted or swapped out;
 /// 4. load: the rest of the snapshot is loaded.
-type Parts = [f64; 4];
+type Phases = [f64; 4];
 
 pub(crate) fn run(options: &Options) -> Result<String> {
     let mut rows = Vec::new();
@@ -47,7 +47,7 @@ pub(crate) fn run(options: &Options) -> Result<String> {
             let master = Server::start(kind, &[]);
             load::strings(&master, keys);
             let runs = (0..options.rounds.max(1)).map(|_| measure(&master, kind, keys));
-            let found: Vec<Parts> = runs.collect::<Result<_, _>>()?;
+            let found: Vec<Phases> = runs.collect::<Result<_, _>>()?;
             let parts = [0, 1, 2, 3].map(|part| median(&found, |parts| parts[part]));
             let name = if kind == Kind::Redis { "redis-server" } else { "ha-server" };
             rows.push((keys, name, parts));
@@ -67,7 +67,7 @@ pub(crate) fn run(options: &Options) -> Result<String> {
     Ok(text)
 }
 
-fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts> {
+fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Phases> {
     let replica = Server::start(kind, &[]);
     load::strings(&replica, keys);
     replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
@@ -98,7 +98,7 @@ fn time_of(line: &str) -> Option<f64> {
 }
 
 /// The file that the book reads for `{{#table measured/NAME}}`.
-fn json(options: &Options, rows: &[(u64, &str, Parts)], machine: &str, date: &str) -> String {
+fn json(options: &Options, rows: &[(u64, &str, Phases)], machine: &str, date: &str) -> String {
     let rows: Vec<String> = rows
         .iter()
         .map(|(keys, name, parts)| {

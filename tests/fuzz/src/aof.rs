@@ -11,7 +11,7 @@ use keyspace::Keyspace;
 use node::config::Config;
 use node::{Effect, FileEffect, FileEvent, FileId, Node};
 
-use crate::{Pieces, bounded, in_all_chunkings, rdb};
+use crate::{Chunking, bounded, in_all_chunkings, rdb};
 
 /// Commands that may validly allocate a lot of memory for a short input. Inputs with them are skipped.
 const AMPLIFYING: [&str; 3] = ["setrange", "setbit", "sort"];
@@ -95,7 +95,7 @@ impl Disk {
     }
 
     /// Starts a node on these files, split into chunks like `pieces`.
-    fn start(&mut self, pieces: &Pieces<'_>) -> Outcome {
+    fn start(&mut self, pieces: &Chunking<'_>) -> Outcome {
         let config = Config::from_text("appendonly yes\ndatabases 4").expect("a good configuration");
         let mut node = Node::with_files(config, 1, NOW);
         let (mut log, mut truncated, mut exit) = (Vec::new(), None, None);
@@ -121,7 +121,7 @@ impl Disk {
         Outcome { exit, log, truncated, keyspace }
     }
 
-    fn feed(&mut self, node: &mut Node, file: FileId, name: &str, pieces: &Pieces<'_>) {
+    fn feed(&mut self, node: &mut Node, file: FileId, name: &str, pieces: &Chunking<'_>) {
         let Some(bytes) = self.read(name) else {
             return node.file_event(NOW, file, FileEvent::Missing);
         };

@@ -3,7 +3,7 @@
 use ::bus::{Arrival, BadStream, Body, Decoder, Extension, Packet, encode};
 use bytes::BytesMut;
 
-use crate::{Pieces, bounded, in_all_chunkings};
+use crate::{Chunking, bounded, in_all_chunkings};
 
 /// The decoder's limit on packet size.
 const MAX_PACKET: u64 = 4096;
@@ -32,7 +32,7 @@ pub fn check(data: &[u8]) {
 }
 
 /// Returns everything that was decoded, and the error that ended decoding.
-fn decode(pieces: Pieces<'_>) -> (Vec<Arrival>, Option<BadStream>) {
+fn decode(pieces: Chunking<'_>) -> (Vec<Arrival>, Option<BadStream>) {
     let (mut decoder, mut arrivals) = (Decoder::new(MAX_PACKET), Vec::new());
     for piece in pieces {
         decoder.feed(piece);

@@ -5,20 +5,20 @@ const SHORT: usize = 2048;
 
 /// Splits bytes into chunks. The splits are derived from the bytes, so that findings are reproducible.
 #[derive(Debug)]
-pub struct Pieces<'a> {
+pub struct Chunking<'a> {
     rest: &'a [u8],
     /// The random source and the longest chunk. `None` yields a single chunk.
     cuts: Option<(Rng, u64)>,
 }
 
-impl Pieces<'_> {
+impl Chunking<'_> {
     /// Splits other bytes in the same way.
-    pub fn of<'b>(&self, data: &'b [u8]) -> Pieces<'b> {
-        Pieces { rest: data, cuts: self.cuts.clone() }
+    pub fn of<'b>(&self, data: &'b [u8]) -> Chunking<'b> {
+        Chunking { rest: data, cuts: self.cuts.clone() }
     }
 }
 
-impl<'a> Iterator for Pieces<'a> {
+impl<'a> Iterator for Chunking<'a> {
     type Item = &'a [u8];
 
     fn next(&mut self) -> Option<&'a [u8]> {
@@ -42,15 +42,15 @@ impl<'a> Iterator for Pieces<'a> {
 /// If the results differ.
 pub fn in_all_chunkings<R: PartialEq + std::fmt::Debug>(
     data: &[u8],
-    mut read: impl FnMut(Pieces<'_>) -> R,
+    mut read: impl FnMut(Chunking<'_>) -> R,
 ) -> R {
-    let at_once = read(Pieces { rest: data, cuts: None });
+    let at_once = read(Chunking { rest: data, cuts: None });
     let mut rng =
         Rng::new(data.iter().fold(7, |sum, byte| (sum ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)));
     let larger = (data.len() as u64 / 4).max(2);
     let longest = [(data.len() <= SHORT).then_some(1), Some(9), Some(larger)];
     for longest in longest.into_iter().flatten() {
-        let in_pieces = read(Pieces { rest: data, cuts: Some((rng.fork(), longest)) });
+        let in_pieces = read(Chunking { rest: data, cuts: Some((rng.fork(), longest)) });
         assert_eq!(in_pieces, at_once, "at once (right), and in pieces of up to {longest} bytes (left)");
     }
     at_once

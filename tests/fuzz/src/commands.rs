@@ -4,7 +4,7 @@ use bytes::BytesMut;
 use core_types::write_command;
 use solution_0::{CommandDecoder, Limits, ProtocolError};
 
-use crate::{Pieces, bounded, in_all_chunkings};
+use crate::{Chunking, bounded, in_all_chunkings};
 
 /// Allowed bytes of memory per input byte. An empty argument (`$0\r\n\r\n`) is six bytes of input, but needs
 /// a 16-byte span, plus an owned copy in this check.
@@ -30,7 +30,7 @@ pub fn check(data: &[u8]) {
 }
 
 /// Returns all commands, and the error that ended decoding.
-fn decode(pieces: Pieces<'_>, limits: &Limits) -> (Vec<Command>, Option<ProtocolError>) {
+fn decode(pieces: Chunking<'_>, limits: &Limits) -> (Vec<Command>, Option<ProtocolError>) {
     let (mut decoder, mut buffer, mut commands) = (CommandDecoder::new(), Vec::new(), Vec::new());
     for piece in pieces {
         buffer.extend_from_slice(piece);

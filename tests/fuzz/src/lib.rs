@@ -57,7 +57,7 @@ pub mod paste;
 pub mod rdb;
 pub mod replies;
 
-pub use chunking::{Pieces, in_all_chunkings};
+pub use chunking::{Chunking, in_all_chunkings};
 pub use memory::bounded;
 pub use mutate::mutate;
 

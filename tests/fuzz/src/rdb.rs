@@ -4,7 +4,7 @@ use core_types::Millis;
 use keyspace::rdb::{Aux, Loader, Options, RdbError, RdbErrorKind, load, save};
 use keyspace::{Compact, Keyspace};
 
-use crate::{Pieces, bounded, in_all_chunkings};
+use crate::{Chunking, bounded, in_all_chunkings};
 
 /// Allowed bytes of memory per input byte. LZF expands one byte to at most 88, which are then copied into the
 /// value. A key with a small integer takes five bytes in the file, but 200 to 300 in a table that has just
@@ -37,7 +37,7 @@ fn loaded(data: &[u8]) -> Loaded {
     bounded(data.len(), FACTOR, || in_all_chunkings(data, |pieces| load_pieces(pieces, Options::default())))
 }
 
-fn load_pieces(pieces: Pieces<'_>, options: Options) -> Loaded {
+fn load_pieces(pieces: Chunking<'_>, options: Options) -> Loaded {
     let mut loader = Loader::new(DATABASES, 1, options);
     for piece in pieces {
         // The loader keeps the error, and `finish` returns it.

@@ -3,7 +3,7 @@
 use bytes::BytesMut;
 use solution_0::FrameDecoder;
 
-use crate::{Pieces, bounded, in_all_chunkings};
+use crate::{Chunking, bounded, in_all_chunkings};
 
 /// Allowed bytes of memory per input byte. A null (`_\r\n`) is three bytes of input, but becomes a frame of a
 /// few words, in a vector that may just have doubled. This check also formats the frame as text.
@@ -18,7 +18,7 @@ pub fn check(data: &[u8]) {
 }
 
 /// Returns all replies and the final error as text, because a frame with NaN does not equal itself.
-fn decode(pieces: Pieces<'_>) -> String {
+fn decode(pieces: Chunking<'_>) -> String {
     let (mut decoder, mut buffer, mut text) = (FrameDecoder::new(), BytesMut::new(), String::new());
     for piece in pieces {
         buffer.extend_from_slice(piece);

@@ -46,7 +46,7 @@ impl Case {
 
 /// The output of a child since its last marker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Printed {
+pub(crate) struct CapturedOutput {
     /// The last lines that are not blank.
     pub(crate) lines: VecDeque<String>,
     /// The number of earlier lines that were dropped.
@@ -55,11 +55,11 @@ pub(crate) struct Printed {
     pub(crate) any: bool,
 }
 
-impl Printed {
+impl CapturedOutput {
     /// Reads a child's output to its end. If `echo` is the exercise's ID, also forwards all of it.
-    pub(crate) fn read(pipe: impl Read, echo: Option<&str>) -> Printed {
+    pub(crate) fn read(pipe: impl Read, echo: Option<&str>) -> CapturedOutput {
         let (mut pipe, mut bytes) = (BufReader::new(pipe), Vec::new());
-        let (mut printed, mut heading) = (Printed::default(), None);
+        let (mut printed, mut heading) = (CapturedOutput::default(), None);
         while let Ok(1..) = pipe.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes) {
             let text = String::from_utf8_lossy(&bytes);
             let text = text.trim_end();
@@ -71,7 +71,7 @@ impl Printed {
             }
             printed.push(line);
             if let Some(run) = run {
-                printed = Printed { any: printed.any, ..Printed::default() };
+                printed = CapturedOutput { any: printed.any, ..CapturedOutput::default() };
                 heading = Some(run.to_string());
             }
             bytes.clear();
@@ -108,8 +108,8 @@ mod tests {
 
     #[test]
     fn captured_output_is_limited_to_the_last_lines_after_the_last_marker() {
-        let read = |text: String| Printed::read(text.as_bytes(), None);
-        assert_eq!(read(format!("{MARKER}seed 1\n")), Printed::default());
+        let read = |text: String| CapturedOutput::read(text.as_bytes(), None);
+        assert_eq!(read(format!("{MARKER}seed 1\n")), CapturedOutput::default());
         let quiet = read(format!("no line end{MARKER}seed 2\n"));
         assert!(quiet.any && quiet.lines.is_empty());
         let long = read(format!("old\n{MARKER}seed 3\n{}\nlast", "line\n".repeat(30)));

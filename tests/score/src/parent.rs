@@ -12,7 +12,7 @@ use formats::report::Stars;
 use tempfile::NamedTempFile;
 use trace::Trace;
 
-use crate::captured_output::Printed;
+use crate::captured_output::CapturedOutput;
 use crate::child::{self, End, Job};
 use crate::compare::{self, Window};
 use crate::error::Error;
@@ -105,7 +105,7 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, Error> {
         }
     };
     if let Some(verdict) = verdict_of(&mut outcome).filter(|_| !options.echo) {
-        verdict.printed = Printed { any: false, ..first.printed };
+        verdict.printed = CapturedOutput { any: false, ..first.printed };
         verdict.printed.lines.retain(|line| !is_runtime_noise(line));
     }
     Ok(outcome)
@@ -119,7 +119,7 @@ fn verdict_of(outcome: &mut Outcome) -> Option<&mut Verdict> {
 }
 
 /// Repeats the run that failed, to find out what the answer prints during the failing case.
-fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<Printed, Error> {
+fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<CapturedOutput, Error> {
     for range in verdict.case.ranges() {
         let job = Job { seed: verdict.seed, case: Some(range), ..Job::default() };
         let printed = attempt(lab, id, job, false)?.printed;
@@ -127,14 +127,14 @@ fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<Printed, Er
             return Ok(printed);
         }
     }
-    Ok(Printed { any: true, ..Printed::default() })
+    Ok(CapturedOutput { any: true, ..CapturedOutput::default() })
 }
 
 /// The result of one child process.
 struct Attempt {
     report: Report,
     status: Option<ExitStatus>,
-    printed: Printed,
+    printed: CapturedOutput,
 }
 
 /// The child's report file.
@@ -210,9 +210,9 @@ fn wait(
     output: PipeReader,
     echo: Option<String>,
     still_running: impl Fn(),
-) -> (Option<ExitStatus>, Printed) {
+) -> (Option<ExitStatus>, CapturedOutput) {
     let (sender, tail) = mpsc::channel();
-    thread::spawn(move || sender.send(Printed::read(output, echo.as_deref())));
+    thread::spawn(move || sender.send(CapturedOutput::read(output, echo.as_deref())));
     loop {
         match tail.recv_timeout(settings::timeout()) {
             Err(RecvTimeoutError::Timeout) => still_running(),

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use crate::captured_output::Printed;
+use crate::captured_output::CapturedOutput;
 use crate::compare::{Gutter, Timeline};
 use crate::parent::Options;
 use crate::verdict::{FailedStage, Outcome, Verdict};
@@ -206,7 +206,7 @@ fn with_short_ids(line: &str) -> String {
 
 /// The last lines of the output, or those up to the first panic's message: tokio keeps running after a task
 /// has panicked, so later lines would hide the cause.
-fn excerpt(output: &[String]) -> Printed {
+fn excerpt(output: &[String]) -> CapturedOutput {
     let panic = output.iter().position(|line| line.contains(" panicked at "));
     // With `RUST_BACKTRACE` set, an error that `main` returns is followed by its backtrace.
     let backtrace = || output.iter().position(|line| line == "Stack backtrace:");
@@ -215,7 +215,7 @@ fn excerpt(output: &[String]) -> Printed {
     lines.retain(|line| !line.trim().is_empty());
     let mut lines = folded(&lines);
     let dropped = lines.len().saturating_sub(OUTPUT_LINES);
-    Printed { lines: lines.split_off(dropped).into(), dropped, any: false }
+    CapturedOutput { lines: lines.split_off(dropped).into(), dropped, any: false }
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use formats::catalog::{Exercise, Mistake};
 use formats::report::{Stars, State};
 use serde::{Deserialize, Serialize};
 
-use crate::captured_output::{Case, Printed};
+use crate::captured_output::{CapturedOutput, Case};
 use crate::compare::Timeline;
 
 /// The result of scoring one exercise.
@@ -56,7 +56,7 @@ pub(crate) struct Verdict {
     /// The part of the run that fails.
     pub(crate) case: Case,
     /// What the answer printed during `case`.
-    pub(crate) printed: Printed,
+    pub(crate) printed: CapturedOutput,
     /// How many random storms a design passes, while it is not safe or not live, or why none was run.
     pub(crate) progress: String,
     /// Whether a design did different things in two runs of one storm.

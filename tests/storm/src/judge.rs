@@ -8,7 +8,7 @@ use trace::Trace;
 
 use crate::cost::flood::is_flood;
 use crate::run::{End, Run, run};
-use crate::runner::{AnyRequest, Bench, Played, fails, is_unsafe};
+use crate::runner::{AnyRequest, Played, Runner, fails, is_unsafe};
 use crate::search::{Search, Space};
 use crate::{FIRST_TARGETED, LONG, Progress, Small, Star, Timed, World, summary};
 
@@ -102,7 +102,7 @@ pub(crate) fn play<W: World>(
     request: Request,
     begin: &mut dyn FnMut(u64),
 ) -> Judgement {
-    let bench = Bench {
+    let runner = Runner {
         figures: W::FIGURES,
         names: (0..W::MEMBERS).map(W::name).collect(),
         draw: |seed| {
@@ -129,47 +129,47 @@ pub(crate) fn play<W: World>(
             run::<W>(launch, seed, &schedule, until, trace)
         },
     };
-    award_stars(&bench, request, begin)
+    award_stars(&runner, request, begin)
 }
 
 fn untyped<R: Clone + 'static>(schedule: &[Timed<R>]) -> Vec<Timed<AnyRequest>> {
     schedule.iter().map(|timed| timed.map(|request| Rc::new(request.clone()) as AnyRequest)).collect()
 }
 
-fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
+fn award_stars(runner: &Runner<'_>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
     if let (Some(seed), Some(until)) = (request.only, request.until) {
-        return Judgement::failed(bench.show(&bench.storm(seed, begin), Some(until)));
+        return Judgement::failed(runner.show(&runner.storm(seed, begin), Some(until)));
     }
     let seeds = request.only.map_or(0..request.seeds, |seed| seed..seed + 1);
-    let runs = bench.run_all(seeds, ENOUGH_CALLS, begin);
+    let runs = runner.run_all(seeds, ENOUGH_CALLS, begin);
     let Some((first, run)) = runs.first() else { return Judgement::failed(Shown::empty(0)) };
-    let again = bench.run(first, begin);
+    let again = runner.run(first, begin);
     let changed = ((again.sum, again.calls) != (run.sum, run.calls)).then_some(first.seed);
     let is_repeatable = again.repeats(run);
     let is_safe = |runs: &[Played]| !runs.iter().any(|(_, run)| is_unsafe(&run.end));
     let goes_on = request.only.is_none() && is_safe(&runs);
     let count = if goes_on { runs.len() as u64 / RANDOM_PER_TARGETED } else { 0 };
     let targeted =
-        bench.run_all(FIRST_TARGETED..FIRST_TARGETED + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
+        runner.run_all(FIRST_TARGETED..FIRST_TARGETED + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
     let calls: u64 = runs.iter().chain(&targeted).map(|(_, run)| run.calls).sum();
-    let mut search = Search::new(bench.space);
-    let effort = calls * bench.space.limits.effort / 100;
+    let mut search = Search::new(runner.space);
+    let effort = calls * runner.space.limits.effort / 100;
     let budget = if goes_on && is_safe(&targeted) { effort } else { 0 };
-    let aimed = bench.search(&mut search, budget, ENOUGH_UNSAFE, begin);
-    let count = if goes_on && is_safe(&targeted) && is_safe(&aimed) { bench.long_runs } else { 0 };
-    let long = bench.run_all(LONG.start..LONG.start + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
+    let aimed = runner.search(&mut search, budget, ENOUGH_UNSAFE, begin);
+    let count = if goes_on && is_safe(&targeted) && is_safe(&aimed) { runner.long_runs } else { 0 };
+    let long = runner.run_all(LONG.start..LONG.start + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
     let failing = |wanted: Option<Star>| {
         [&runs, &targeted, &aimed, &long].into_iter().flatten().find(|(_, run)| fails(&run.end, wanted))
     };
     let (panicked, broken, late) = (failing(None), failing(Some(Star::Safe)), failing(Some(Star::Live)));
-    let figures = averages(bench.figures, &runs);
+    let figures = averages(runner.figures, &runs);
     if let Some((storm, run)) = panicked.or(broken).or(late) {
-        let is_repeatable = is_repeatable && bench.is_repeatable(storm, run, begin);
+        let is_repeatable = is_repeatable && runner.is_repeatable(storm, run, begin);
         // Aimed storms are small, so look among them. They only explain the failure, and affect no star.
         let searches_on = request.only.is_none() && !LONG.contains(&storm.seed) && !is_flood(&run.end);
         let budget = if searches_on { FURTHER_CALLS.min(2 * effort) } else { 0 };
-        let further = bench.search(&mut search, budget, FURTHER_UNSAFE, begin);
-        let shown = bench.simplest(&run.end, &[&runs, &targeted, &aimed, &further, &long], begin);
+        let further = runner.search(&mut search, budget, FURTHER_UNSAFE, begin);
+        let shown = runner.shortest_failure(&run.end, &[&runs, &targeted, &aimed, &further, &long], begin);
         let mut judgement = Judgement {
             progress: request.only.is_none().then(|| Progress::of(&runs, request.seeds)),
             is_repeatable: is_repeatable && shown.is_some(),
@@ -186,11 +186,11 @@ fn award_stars(bench: &Bench<'_>, request: Request, begin: &mut dyn FnMut(u64)) 
     }
     let (figures, over) = match request.only {
         None => (figures.clone(), over_budget(&figures)),
-        Some(seed) => costs_of_replay(bench, seed, figures, request.seeds, begin),
+        Some(seed) => costs_of_replay(runner, seed, figures, request.seeds, begin),
     };
     let shown = match over.is_empty() {
-        true => request.only.map(|_| bench.replay(first, begin)),
-        false => Some(bench.explain_cost(&runs, &figures, &over, begin)),
+        true => request.only.map(|_| runner.replay(first, begin)),
+        false => Some(runner.explain_cost(&runs, &figures, &over, begin)),
     };
     let (lean, shown) = (over.is_empty(), shown.map(Box::new));
     Judgement {
@@ -214,7 +214,7 @@ fn over_budget(figures: &[(Figure, u64)]) -> Vec<usize> {
 /// The costs that a replay shows, and the indexes of those that it fails on. A budget applies to the average
 /// of the random storms, so an expensive run fails only if that average is too high as well.
 fn costs_of_replay(
-    bench: &Bench<'_>,
+    runner: &Runner<'_>,
     seed: u64,
     figures: Vec<(Figure, u64)>,
     seeds: u64,
@@ -227,7 +227,7 @@ fn costs_of_replay(
     if over.is_empty() {
         return (figures, over);
     }
-    let rejected = over_budget(&averages(bench.figures, &bench.run_all(0..seeds, ENOUGH_CALLS, begin)));
+    let rejected = over_budget(&averages(runner.figures, &runner.run_all(0..seeds, ENOUGH_CALLS, begin)));
     over.retain(|index| rejected.contains(index));
     // In a replay that passes, a cost above its budget would look like an error.
     (if over.is_empty() { Vec::new() } else { figures }, over)

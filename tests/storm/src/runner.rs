@@ -39,7 +39,7 @@ pub(crate) struct Storm {
 }
 
 /// A world and a design without their types, so that the judge is compiled once for all tasks.
-pub(crate) struct Bench<'a> {
+pub(crate) struct Runner<'a> {
     pub(crate) figures: &'static [Figure],
     pub(crate) names: Vec<String>,
     /// Generates the schedule of a random or targeted storm.
@@ -64,7 +64,7 @@ pub(crate) fn is_unsafe(end: &End) -> bool {
     fails(end, None) || fails(end, Some(Star::Safe))
 }
 
-impl Bench<'_> {
+impl Runner<'_> {
     /// The storm with this seed. An aimed storm depends on the earlier ones, so these are run again.
     pub(crate) fn storm(&self, seed: u64, begin: &mut dyn FnMut(u64)) -> Storm {
         if !AIMED.contains(&seed) {

@@ -8,7 +8,7 @@
 use crate::cost::flood::is_flood;
 use crate::disruption::sort_by_time;
 use crate::run::{End, Run};
-use crate::runner::{AnyRequest, Bench, Played, Storm};
+use crate::runner::{AnyRequest, Played, Runner, Storm};
 use crate::shrink::{polish, shrink};
 use crate::targeted::fault;
 use crate::{Act, Disruption, LONG, Shown, Star, Timed};
@@ -49,7 +49,7 @@ fn failure(end: &End) -> Option<Failure<'_>> {
 
 /// Runs variants of one storm, as long as its budget lasts.
 struct Trials<'a> {
-    bench: &'a Bench<'a>,
+    runner: &'a Runner<'a>,
     storm: &'a Storm,
     failure: Option<Failure<'a>>,
     budget: u64,
@@ -57,10 +57,10 @@ struct Trials<'a> {
 }
 
 impl<'a> Trials<'a> {
-    fn new(bench: &'a Bench<'a>, storm: &'a Storm, end: &'a End, calls: u64) -> Self {
+    fn new(runner: &'a Runner<'a>, storm: &'a Storm, end: &'a End, calls: u64) -> Self {
         let limit = if LONG.contains(&storm.seed) { LONG_STORM_CALLS } else { STORM_CALLS.1 };
         let budget = (calls * RUNS).clamp(STORM_CALLS.0, limit);
-        Trials { bench, storm, failure: failure(end), budget, spent: 0 }
+        Trials { runner, storm, failure: failure(end), budget, spent: 0 }
     }
 
     /// The run of this schedule, if it fails in the same way as the storm.
@@ -68,7 +68,7 @@ impl<'a> Trials<'a> {
         if self.spent >= self.budget {
             return None;
         }
-        let run = (self.bench.play)(self.storm.run_seed, schedule, None, None);
+        let run = (self.runner.play)(self.storm.run_seed, schedule, None, None);
         self.spent += run.calls.max(1);
         (failure(&run.end) == self.failure).then_some(run)
     }
@@ -76,7 +76,7 @@ impl<'a> Trials<'a> {
     /// The length of the verdict on a schedule whose run takes this many calls.
     fn lines(&mut self, schedule: &[Timed<AnyRequest>], calls: u64) -> usize {
         self.spent += calls * TRACING;
-        lines(&self.bench.show(&Storm { schedule: schedule.to_vec(), ..*self.storm }, None))
+        lines(&self.runner.show(&Storm { schedule: schedule.to_vec(), ..*self.storm }, None))
     }
 
     /// Shrinks the storm, whose run is `run`. Crash loops are first replaced with their single crashes, so
@@ -121,10 +121,10 @@ fn lines(shown: &Shown) -> usize {
     rows.sum::<usize>() + shown.broken.as_ref().map_or(0, |broken| broken.detail.lines().count())
 }
 
-impl Bench<'_> {
+impl Runner<'_> {
     /// The shortest run that ends like `first`. It is derived from the storms in `kinds`, which take turns,
     /// each kind beginning with its smallest run. `None` if a nondeterministic design does not fail again.
-    pub(crate) fn simplest(
+    pub(crate) fn shortest_failure(
         &self,
         first: &End,
         kinds: &[&[Played]],

@@ -12,7 +12,7 @@ const LIST: &str = include_str!("../left-out.toml");
 /// The contents of `left-out.toml`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LeftOut {
+pub(crate) struct Exclusions {
     #[serde(rename = "left-out", default)]
     entries: Vec<Entry>,
 }
@@ -26,14 +26,14 @@ struct Entry {
     why: String,
 }
 
-impl LeftOut {
+impl Exclusions {
     /// Parses the built-in list.
-    pub(crate) fn load() -> anyhow::Result<LeftOut> {
-        LeftOut::parse(LIST).context("in tests/suite/left-out.toml")
+    pub(crate) fn load() -> anyhow::Result<Exclusions> {
+        Exclusions::parse(LIST).context("in tests/suite/left-out.toml")
     }
 
-    fn parse(text: &str) -> anyhow::Result<LeftOut> {
-        let list: LeftOut = toml::from_str(text)?;
+    fn parse(text: &str) -> anyhow::Result<Exclusions> {
+        let list: Exclusions = toml::from_str(text)?;
         for pair in list.entries.windows(2) {
             if pair[0].file > pair[1].file {
                 bail!("`{}` stands after `{}`: the list is sorted by file", pair[1].file, pair[0].file);
@@ -95,12 +95,12 @@ mod tests {
     use super::*;
 
     fn refused(text: &str) -> String {
-        LeftOut::parse(text).unwrap_err().to_string()
+        Exclusions::parse(text).unwrap_err().to_string()
     }
 
     #[test]
     fn the_committed_list_of_excluded_tests_is_valid() {
-        LeftOut::load().unwrap();
+        Exclusions::load().unwrap();
     }
 
     #[test]
@@ -114,7 +114,7 @@ mod tests {
             file = "unit/geo"
             why = "no places"
         "#;
-        let list = LeftOut::parse(text).unwrap();
+        let list = Exclusions::parse(text).unwrap();
         assert_eq!(list.whole("unit/geo"), Some("no places"));
         assert_eq!(list.whole("unit/expire"), None);
         assert_eq!(list.cases("unit/expire"), ["one"]);

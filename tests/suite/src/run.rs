@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use clap::Parser;
 
-use crate::exclusions::LeftOut;
+use crate::exclusions::Exclusions;
 use crate::report::{Expected, Totals};
 use crate::runner::{INTERRUPTED, LANES, Runner};
 use crate::source::Source;
@@ -69,7 +69,7 @@ fn run_all(args: &Args) -> anyhow::Result<bool> {
         }
     }
     let source = Source::find(args.source.as_deref(), &target)?;
-    let list = LeftOut::load()?;
+    let list = Exclusions::load()?;
     let unknown = list.unknown(|file| source.cases(file));
     if !unknown.is_empty() {
         bail!("tests/suite/left-out.toml names what the suite does not have: {}", unknown.join(", "));
@@ -118,7 +118,7 @@ fn run_all(args: &Args) -> anyhow::Result<bool> {
 fn run_one(
     file: &str,
     runner: &Runner,
-    list: &LeftOut,
+    list: &Exclusions,
     only: &[String],
     totals: &Mutex<Totals>,
 ) -> anyhow::Result<()> {

@@ -10,26 +10,26 @@ pub type Answer = Vec<u8>;
 
 /// Listens on its own port, and runs the same script for every connection.
 #[derive(Debug)]
-pub struct ScriptedMaster {
+pub struct FakeMaster {
     port: u16,
     commands: Arc<Mutex<Vec<String>>>,
 }
 
-impl ScriptedMaster {
+impl FakeMaster {
     /// `script` gets each command, joined with spaces, and returns the reply, or `None` to close the
     /// connection. The master runs until the test process ends.
-    pub fn start(script: impl FnMut(&str) -> Option<Answer> + Send + 'static) -> ScriptedMaster {
-        ScriptedMaster::start_and_hang_up(script, "never")
+    pub fn start(script: impl FnMut(&str) -> Option<Answer> + Send + 'static) -> FakeMaster {
+        FakeMaster::start_and_hang_up(script, "never")
     }
 
     /// Like `start`, but closes the connection after replying to a command that starts with `last`.
     pub fn start_and_hang_up(
         script: impl FnMut(&str) -> Option<Answer> + Send + 'static,
         last: &'static str,
-    ) -> ScriptedMaster {
+    ) -> FakeMaster {
         let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
         let port = listener.local_addr().expect("it is bound").port();
-        let master = ScriptedMaster { port, commands: Arc::default() };
+        let master = FakeMaster { port, commands: Arc::default() };
         let (commands, script) = (Arc::clone(&master.commands), Arc::new(Mutex::new(script)));
         let answer = move |command: &str| {
             commands.lock().ok()?.push(command.to_owned());

@@ -4,7 +4,7 @@
 //!
 //! - processes: [`Server`], [`Sentinel`], [`Cluster`], and replication trees ([`topology`]);
 //! - peers: [`Client`], a [`fake_master`] master, a [`fake_replica()`], a cluster node ([`FakePeer`]), and a
-//!   [`Cable`];
+//!   [`LinkProxy`];
 //! - workloads: [`data`], [`load`], [`writers`], random commands ([`grammar`]), and scripts
 //!   ([`mod@compare`]);
 //! - waiting for a condition ([`wait`]) or for a program to exit ([`timeout`]).
@@ -50,7 +50,7 @@ pub use client::{Client, ask, words};
 pub use cluster::Cluster;
 pub use fake_peer::FakePeer;
 pub use fake_replica::{fake_replica, snapshot_of};
-pub use link_proxy::Cable;
+pub use link_proxy::LinkProxy;
 pub use process::{allow_open_files, free_port};
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};

@@ -6,7 +6,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 
 /// Forwards every connection on its port to a local server, until it is dropped.
 #[derive(Debug)]
-pub struct Cable {
+pub struct LinkProxy {
     port: u16,
     shared: Arc<Shared>,
 }
@@ -37,12 +37,12 @@ enum Condition {
     Removed,
 }
 
-impl Cable {
+impl LinkProxy {
     /// Creates a cable to the server on `port`.
     ///
     /// # Panics
     /// If this machine has no free port.
-    pub fn to(port: u16) -> Cable {
+    pub fn to(port: u16) -> LinkProxy {
         let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
         let here = listener.local_addr().expect("it is bound").port();
         let state = State { condition: Condition::Whole, ends: Vec::new(), forwarded: 0 };
@@ -56,7 +56,7 @@ impl Cable {
                 worker.forward(near, port);
             }
         });
-        Cable { port: here, shared }
+        LinkProxy { port: here, shared }
     }
 
     /// The port that the cable listens on.
@@ -79,13 +79,13 @@ impl Cable {
         self.shared.set_condition(Condition::Pinched);
     }
 
-    /// Resumes forwarding, including the data held back by [`pinch`](Cable::pinch).
+    /// Resumes forwarding, including the data held back by [`pinch`](LinkProxy::pinch).
     pub fn repair(&self) {
         self.shared.set_condition(Condition::Whole);
     }
 }
 
-impl Drop for Cable {
+impl Drop for LinkProxy {
     fn drop(&mut self) {
         self.shared.set_condition(Condition::Removed);
         // Wake the accepting thread so that it exits.
@@ -161,22 +161,22 @@ mod tests {
     #[test]
     fn a_relayed_connection_can_be_stalled_cut_and_repaired() {
         let server = Server::start(Kind::Ours, &[]);
-        let cable = Cable::to(server.port());
-        let mut client = Client::connect(cable.port()).expect("it listens");
+        let link_proxy = LinkProxy::to(server.port());
+        let mut client = Client::connect(link_proxy.port()).expect("it listens");
         let pong = core_types::Frame::Simple("PONG".into());
         assert_eq!(client.run("PING"), pong);
-        cable.pinch();
+        link_proxy.pinch();
         client.send(b"PING\r\n").expect("it is taken");
         assert!(client.is_silent());
-        cable.repair();
+        link_proxy.repair();
         assert_eq!(client.next_reply().expect("the answer of before"), pong);
-        cable.cut();
+        link_proxy.cut();
         assert!(client.try_call(&["PING"]).is_err(), "the connection has ended");
-        let refused = Client::connect(cable.port()).and_then(|mut client| client.try_call(&["PING"]));
+        let refused = Client::connect(link_proxy.port()).and_then(|mut client| client.try_call(&["PING"]));
         assert!(refused.is_err(), "nothing comes through");
-        cable.repair();
-        let mut client = Client::connect(cable.port()).expect("it listens");
+        link_proxy.repair();
+        let mut client = Client::connect(link_proxy.port()).expect("it listens");
         assert_eq!(client.run("PING"), pong);
-        assert_eq!(cable.forwarded(), 2);
+        assert_eq!(link_proxy.forwarded(), 2);
     }
 }

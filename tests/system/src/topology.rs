@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use core_types::Frame;
 
-use crate::{Cable, Client, Kind, Server, data, has_redis, newer_or_skip, wait};
+use crate::{Client, Kind, LinkProxy, Server, data, has_redis, newer_or_skip, wait};
 
 /// Flags for servers whose offsets are compared: no periodic pings in the stream, and no link timeouts.
 pub const QUIET: [&str; 4] = ["--repl-ping-replica-period", "3600", "--repl-timeout", "7200"];
@@ -39,16 +39,16 @@ pub fn follow(replica: &Server, port: u16) {
 }
 
 /// Makes `replica` replicate `master` through a new cable, and waits until the link is up.
-pub fn follow_by_cable(replica: &Server, master: &Server) -> Cable {
-    let cable = Cable::to(master.port());
-    follow(replica, cable.port());
+pub fn follow_by_cable(replica: &Server, master: &Server) -> LinkProxy {
+    let link_proxy = LinkProxy::to(master.port());
+    follow(replica, link_proxy.port());
     replica.wait_for_link();
-    cable
+    link_proxy
 }
 
 /// Cuts a replica's cable, and waits until the replica reports the link as down.
-pub fn cut_off(replica: &Server, cable: &Cable) {
-    cable.cut();
+pub fn cut_off(replica: &Server, link_proxy: &LinkProxy) {
+    link_proxy.cut();
     replica.wait_for_info("master_link_status", "down");
 }
 

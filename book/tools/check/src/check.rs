@@ -26,7 +26,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use mdbook_driver::MDBook;
 
-use crate::selection::Only;
+use crate::selection::Selection;
 use crate::session::Programs;
 use book_preprocessor::data::Recording;
 use book_preprocessor::problem::Problem;
@@ -84,9 +84,9 @@ pub struct Options {
     /// The timeout for one step of a session.
     pub limit: Duration,
     /// Records the runs again, for comparison with the stored recordings.
-    pub recordings: fn(&Only) -> Vec<(&'static str, Recording)>,
+    pub recordings: fn(&Selection) -> Vec<(&'static str, Recording)>,
     /// Selects recordings and sessions. The other parts are fast, and always cover the whole book.
-    pub only: Only,
+    pub only: Selection,
     /// Called before each part.
     pub progress: fn(Part),
     /// Called with each informational message.
@@ -103,7 +103,7 @@ impl Default for Options {
             ours: false,
             limit: Duration::from_secs(30),
             recordings: crate::recordings::all,
-            only: Only::default(),
+            only: Selection::default(),
             progress: |_| {},
             remark: |_| {},
         }
@@ -113,7 +113,7 @@ impl Default for Options {
 /// Checks the book, and returns its problems.
 pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     let is_checked =
-        |only: &Only| options.parts.iter().any(|part| selects(workspace, *part, only, &options.on));
+        |only: &Selection| options.parts.iter().any(|part| selects(workspace, *part, only, &options.on));
     if let Some(name) = options.only.unmatched(is_checked) {
         let what = format!("nothing that these parts check has `{name}` in its name");
         return vec![Problem::new(workspace.src(), 0, what).relative_to(&workspace.root)];
@@ -167,7 +167,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
 }
 
 /// Whether this part checks anything that `only` names. `on` is [`Options::on`].
-pub fn selects(workspace: &Workspace, part: Part, only: &Only, on: &[String]) -> bool {
+pub fn selects(workspace: &Workspace, part: Part, only: &Selection, on: &[String]) -> bool {
     let has_file = |folder: &Path, pattern: &str| {
         let files = crate::files(folder, pattern);
         files.iter().filter_map(|file| file.file_name()?.to_str()).any(|name| only.matches(name))
@@ -181,7 +181,7 @@ pub fn selects(workspace: &Workspace, part: Part, only: &Only, on: &[String]) ->
     }
 }
 
-fn check_promises(workspace: &Workspace, only: &Only) -> Vec<Problem> {
+fn check_promises(workspace: &Workspace, only: &Selection) -> Vec<Problem> {
     match book_experiments::Catalog::load(&workspace.root, |name| only.matches(name)) {
         Ok(catalog) => catalog.check().into_iter().map(|(file, what)| Problem::new(file, 0, what)).collect(),
         Err(what) => vec![Problem::new(workspace.root.join("solutions"), 0, what)],

@@ -20,7 +20,7 @@ use book_preprocessor::workspace::Workspace;
 use clap::Args;
 use core_types::Rng;
 
-use crate::selection::Only;
+use crate::selection::Selection;
 use crate::session::compare::Masks;
 use reader::Reader;
 
@@ -62,9 +62,9 @@ pub struct Report {
 
 /// Follows the selected groups in `target/follow`, a copy of the workbook that has the reference answers.
 pub fn run(workspace: &Workspace, options: &Options) -> Result<Report> {
-    let only = Only(options.names.clone());
+    let only = Selection(options.names.clone());
     let mut sections = sections(workspace)?;
-    let selects = |only: &Only, section: &Section| {
+    let selects = |only: &Selection, section: &Section| {
         only.matches(&section.name) || section.group.name.as_ref().is_some_and(|name| only.matches(name))
     };
     if let Some(name) = only.unmatched(|only| sections.iter().any(|section| selects(only, section))) {

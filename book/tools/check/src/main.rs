@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail};
 use book_check::check::{self, Part};
-use book_check::selection::Only;
+use book_check::selection::Selection;
 use book_check::{defaults, look, recordings};
 use book_preprocessor::workspace::Workspace;
 use clap::{Parser, Subcommand};
@@ -79,7 +79,7 @@ fn run(task: Task) -> Result<ExitCode> {
     match task {
         Task::Check { names, bless, on, ours, only, skip } => {
             let mut options =
-                check::Options { bless, on, ours, only: Only(names), ..check::Options::default() };
+                check::Options { bless, on, ours, only: Selection(names), ..check::Options::default() };
             options.parts.retain(|part| (only.is_empty() || only.contains(part)) && !skip.contains(part));
             Ok(check(&Workspace::find()?, options))
         }
@@ -107,7 +107,7 @@ fn run(task: Task) -> Result<ExitCode> {
             Ok(ExitCode::SUCCESS)
         }
         Task::Record { names, .. } => {
-            let (workspace, only) = (Workspace::find()?, Only(names));
+            let (workspace, only) = (Workspace::find()?, Selection(names));
             let mut done =
                 check::record(&workspace, recordings::all, &only).context("cannot write the recordings")?;
             done.extend(defaults::record(&workspace).context("cannot write the defaults")?);
@@ -115,7 +115,8 @@ fn run(task: Task) -> Result<ExitCode> {
                 book_experiments::Catalog::load(&workspace.root, |name| only.matches(name))?.record()?,
             );
             let parts = [Part::Traces, Part::Promises, Part::Chapters];
-            let exists = |only: &Only| parts.iter().any(|part| check::selects(&workspace, *part, only, &[]));
+            let exists =
+                |only: &Selection| parts.iter().any(|part| check::selects(&workspace, *part, only, &[]));
             if let Some(name) = only.unmatched(exists).filter(|_| done.is_empty()) {
                 bail!("no page or recording has `{name}` in its name");
             }

@@ -3,17 +3,17 @@
 
 /// Substrings of names, such as `ch05` or `ch05-failover`. An empty list selects everything.
 #[derive(Clone, Debug, Default)]
-pub struct Only(pub Vec<String>);
+pub struct Selection(pub Vec<String>);
 
-impl Only {
+impl Selection {
     /// Whether the page or recording with this name is selected.
     pub fn matches(&self, name: &str) -> bool {
         self.0.is_empty() || self.0.iter().any(|wanted| name.contains(wanted.as_str()))
     }
 
     /// The first name for which `selects` is false. A mistyped name must not pass as a check of nothing.
-    pub fn unmatched(&self, selects: impl Fn(&Only) -> bool) -> Option<&str> {
-        self.0.iter().find(|name| !selects(&Only(vec![name.to_string()]))).map(String::as_str)
+    pub fn unmatched(&self, selects: impl Fn(&Selection) -> bool) -> Option<&str> {
+        self.0.iter().find(|name| !selects(&Selection(vec![name.to_string()]))).map(String::as_str)
     }
 
     /// Whether anything in this chapter may be selected. The names of a chapter's page and recordings begin
@@ -32,8 +32,8 @@ mod tests {
 
     #[test]
     fn names_are_selected_by_substring() {
-        let only = |wanted: &str| Only(vec![wanted.into()]);
-        assert!(Only::default().matches("ch05-failover") && Only::default().may_match_in("ch05"));
+        let only = |wanted: &str| Selection(vec![wanted.into()]);
+        assert!(Selection::default().matches("ch05-failover") && Selection::default().may_match_in("ch05"));
         assert!(only("ch05").matches("ch05-failing-over.md") && !only("ch05").matches("ch04-sdown-odown"));
         assert!(only("ch05-fail").may_match_in("ch05") && !only("ch05-fail").may_match_in("ch04"));
         assert!(only("failover").matches("ch05-failover") && only("failover").may_match_in("ch04"));

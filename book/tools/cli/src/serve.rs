@@ -17,10 +17,10 @@ use tiny_http::{HTTPVersion, Header, Method, Request, Response, Server};
 use crate::pages;
 use book_preprocessor::workspace::Workspace;
 use engine::Engine;
-pub use failed_run::Recorded;
+pub use failed_run::FailedRun;
 use files::Found;
 pub use files::percent_decoded;
-use live_reload::Live;
+use live_reload::LiveReload;
 
 /// The options of `cargo book serve`.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ const WORKERS: usize = 4;
 
 /// Serves the book until the process is ended.
 pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Result<()> {
-    let recorded = options.run.as_deref().map(Recorded::read).transpose()?;
+    let recorded = options.run.as_deref().map(FailedRun::read).transpose()?;
     let mut site = Site::listen(options.output.clone(), &options.hostname, options.port)?;
     let mut watch = watch::Watch::new(workspace);
     let mut built = build(workspace, Some(&options.output));
@@ -100,10 +100,10 @@ fn open(url: &str) {
 pub struct Site {
     server: Arc<Server>,
     root: Arc<PathBuf>,
-    live: Arc<Live>,
+    live: Arc<LiveReload>,
     /// The native engine that plays the scenes, if there is one.
     engine: Option<Engine>,
-    recorded: Option<Recorded>,
+    recorded: Option<FailedRun>,
     /// Whether pages are served without the live-reload script.
     without_reload: bool,
 }
@@ -138,7 +138,7 @@ impl Site {
 
     /// Adds a page that shows this run.
     #[must_use]
-    pub fn with_run(self, run: Recorded) -> Site {
+    pub fn with_run(self, run: FailedRun) -> Site {
         Site { recorded: Some(run), ..self }
     }
 

@@ -16,7 +16,7 @@ const MIN_LOAD_INTERVAL: u64 = 100;
 
 /// An action of the reader. The [crate documentation](crate) lists the syntax of each.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Act {
+pub enum Action {
     /// Breaks or repairs a process, a link or a clock. Becomes one [`sim::Fault`], or one for each link.
     Fault(Event),
     /// The process gets `SHUTDOWN`: it waits for its replicas, saves its data, and exits.
@@ -37,8 +37,8 @@ pub enum Act {
     Ask(String, String, ArgsBuf),
 }
 
-impl Act {
-    /// Rejects unknown fields. [`Act::read`] ignores them, but in an author's file they are typos.
+impl Action {
+    /// Rejects unknown fields. [`Action::read`] ignores them, but in an author's file they are typos.
     pub fn check_fields(act: &Map<String, Value>) -> Result<(), Error> {
         const FIELDS: [&str; 10] =
             ["at", "do", "host", "client", "from", "to", "oneWay", "ms", "every", "command"];
@@ -47,7 +47,7 @@ impl Act {
     }
 
     /// Parses an act, which may name only these hosts.
-    pub fn read(value: &Value, hosts: &Hosts) -> Result<Act, Error> {
+    pub fn read(value: &Value, hosts: &Hosts) -> Result<Action, Error> {
         let fields = Fields::of(value, "it")?;
         let host = || Ok::<String, Error>(hosts.find(fields.text("host")?)?.to_string());
         let client = || match hosts.find(fields.text("client")?)? {
@@ -60,23 +60,23 @@ impl Act {
         };
         let sides = || Ok::<_, Error>((fields.hosts(hosts, "from")?, fields.hosts(hosts, "to")?));
         Ok(match fields.text("do")? {
-            "kill" => Act::Fault(Event::Kill(host()?)),
-            "restart" => Act::Fault(Event::Restart(host()?)),
-            "pause" => Act::Fault(Event::Pause(host()?)),
-            "resume" => Act::Fault(Event::Resume(host()?)),
-            "stop" => Act::Stop(disk()?),
-            "lose-data" => Act::LoseData(disk()?),
-            "new-address" => Act::NewAddress(host()?),
-            "fill-disk" => Act::FillDisk(disk()?, true),
-            "free-disk" => Act::FillDisk(disk()?, false),
-            "slow-disk" => Act::SlowDisk(disk()?, Millis(fields.number_up_to("ms", MAX_DELAY)?)),
+            "kill" => Action::Fault(Event::Kill(host()?)),
+            "restart" => Action::Fault(Event::Restart(host()?)),
+            "pause" => Action::Fault(Event::Pause(host()?)),
+            "resume" => Action::Fault(Event::Resume(host()?)),
+            "stop" => Action::Stop(disk()?),
+            "lose-data" => Action::LoseData(disk()?),
+            "new-address" => Action::NewAddress(host()?),
+            "fill-disk" => Action::FillDisk(disk()?, true),
+            "free-disk" => Action::FillDisk(disk()?, false),
+            "slow-disk" => Action::SlowDisk(disk()?, Millis(fields.number_up_to("ms", MAX_DELAY)?)),
             "cut" => {
                 let (from, to) = sides()?;
                 let one_way = fields.0.get("oneWay").and_then(Value::as_bool) == Some(true);
-                Act::Fault(if one_way { Event::CutOneWay(from, to) } else { Event::Cut(from, to) })
+                Action::Fault(if one_way { Event::CutOneWay(from, to) } else { Event::Cut(from, to) })
             }
-            "heal" => sides().map(|(from, to)| Act::Fault(Event::Mend(from, to)))?,
-            "heal-all" => Act::Fault(Event::MendAll),
+            "heal" => sides().map(|(from, to)| Action::Fault(Event::Mend(from, to)))?,
+            "heal-all" => Action::Fault(Event::MendAll),
             "slow" => {
                 let ((from, to), ms) = (sides()?, fields.number("ms")?);
                 if ms > MAX_DELAY {
@@ -84,23 +84,23 @@ impl Act {
                         "a slow link delays a message by at most {MAX_DELAY} ms: cut the link instead."
                     ));
                 }
-                Act::Fault(Event::Slow(from, to, Millis(ms)))
+                Action::Fault(Event::Slow(from, to, Millis(ms)))
             }
-            "fast" => sides().map(|(from, to)| Act::Fault(Event::Fast(from, to)))?,
+            "fast" => sides().map(|(from, to)| Action::Fault(Event::Fast(from, to)))?,
             "jump" => {
                 let by = fields
                     .get("ms")?
                     .as_i64()
                     .ok_or_else(|| invalid!("a clock jumps by whole milliseconds."))?;
-                Act::Fault(Event::Jump(host()?, by))
+                Action::Fault(Event::Jump(host()?, by))
             }
-            "write" => Act::Write(client()?),
+            "write" => Action::Write(client()?),
             "load" => {
                 let every = fields.number("every")?;
                 if (1..MIN_LOAD_INTERVAL).contains(&every) {
                     return Err(invalid!("a client can write once every {MIN_LOAD_INTERVAL} ms at most."));
                 }
-                Act::Load(client()?, (every > 0).then_some(Millis(every)))
+                Action::Load(client()?, (every > 0).then_some(Millis(every)))
             }
             "ask" => {
                 let command = fields.text("command")?;
@@ -112,7 +112,7 @@ impl Act {
                 }
                 // A command with an unclosed quote gets no arguments, and the terminal reports the error.
                 let args = split_inline(command.as_bytes()).unwrap_or_default();
-                Act::Ask(host()?, command.into(), args)
+                Action::Ask(host()?, command.into(), args)
             }
             other => return Err(invalid!("there is no action {}.", quoted(other))),
         })

@@ -1,4 +1,4 @@
-//! The `experiment` blocks of the book. They need no cluster, and call the chapters' code directly.
+//! The `demo` blocks of the book. They need no cluster, and call the chapters' code directly.
 
 use std::collections::VecDeque;
 
@@ -18,8 +18,8 @@ const POINTS: u32 = 160;
 const RING_KEYS: usize = 20;
 const RING_POINTS: u32 = 4;
 
-/// The experiments that a page can request.
-pub(crate) enum Experiment {
+/// The demos that a page can request.
+pub(crate) enum Demo {
     /// One more server joins `count` others.
     Servers { scheme: Scheme, count: usize },
     /// One more server joins `count` others on a ring that is small enough to draw.
@@ -44,21 +44,21 @@ pub(crate) enum Outcome {
     Reads { version: u64, command: String, hasty: Vec<String>, patient: Vec<String> },
 }
 
-impl Experiment {
+impl Demo {
     pub(crate) fn run(&self) -> Outcome {
         let version = VERSION;
         match *self {
-            Experiment::Servers { scheme, count } => {
+            Demo::Servers { scheme, count } => {
                 let keys = Keys::new(PAGES);
                 let before = compare::owners(scheme, &keys, count);
                 Outcome::Servers { version, before, after: compare::joined_by_one(scheme, &keys, count) }
             }
-            Experiment::Ring { count } => {
+            Demo::Ring { count } => {
                 let schemes = [Scheme::Modulo, Scheme::Ring(RING_POINTS), Scheme::Slots];
                 let [modulo, ring, slots] = schemes.map(|scheme| Placement::new(scheme, count));
                 Outcome::Ring { version, modulo, ring, slots }
             }
-            Experiment::Reads { cut } => {
+            Demo::Reads { cut } => {
                 let [hasty, patient] = [Server::hasty, Server::patient].map(|server| shown(server, cut));
                 Outcome::Reads { version, command: ask_for(CUT), hasty, patient }
             }

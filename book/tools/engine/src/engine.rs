@@ -28,7 +28,7 @@ impl Engine {
     pub fn run(&mut self, request: &str) -> String {
         let answer = match Request::read(request) {
             Ok(Request::Scenes) => Ok(response::scenes()),
-            Ok(Request::Experiment(experiment)) => Ok(response::text(&experiment.run())),
+            Ok(Request::Demo(demo)) => Ok(response::text(&demo.run())),
             Ok(Request::Paste(deployment)) => Ok(response::text(&deployment)),
             Ok(Request::Run(play)) => {
                 // A learner's layer may panic, and the engine must still answer the next request.

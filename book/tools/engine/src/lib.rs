@@ -2,7 +2,8 @@
 //!
 //! [`run`] is a pure function from a JSON request to a JSON run. The page's worker calls it in WebAssembly,
 //! and `cargo book serve --mine` calls it natively. `book/tools/engine/build` writes the WebAssembly file,
-//! `book/src/play/engine.wasm`, and `cargo test --package book-engine -- --ignored` fails when that file is stale.
+//! `book/src/play/engine.wasm`, and `cargo test --package book-engine -- --ignored` fails when that file is
+//! stale.
 //!
 //! # A request
 //!
@@ -84,16 +85,16 @@
 //! `{"version": 1, "paste": ["…", "…"]}` reads configuration files and command output, and answers with a
 //! deployment. The module `paste` describes the request and the answer.
 //!
-//! # An experiment
+//! # A demo
 //!
-//! An experiment needs no cluster. Its request has `experiment` in place of `scene`, and the chapters' own
+//! A demo needs no cluster. Its request has `experiment` in place of `scene`, and the chapters' own
 //! code answers:
 //!
-//! - `{"version": 1, "experiment": "servers", "way": "ring", "count": 4}`: the server of each page `before`
+//! - `{"version": 1, "demo": "servers", "way": "ring", "count": 4}`: the server of each page `before`
 //!   and `after` a fifth server joins. `way` is `modulo`, `ring` or `slots`.
-//! - `{"version": 1, "experiment": "ring", "count": 3}`: the positions and owners of a few keys when a fourth
+//! - `{"version": 1, "demo": "ring", "count": 3}`: the positions and owners of a few keys when a fourth
 //!   server joins, under `modulo`, `ring` and `slots`.
-//! - `{"version": 1, "experiment": "reads", "cut": 9}`: a command arrives in two pieces, the first with 9
+//! - `{"version": 1, "demo": "reads", "cut": 9}`: a command arrives in two pieces, the first with 9
 //!   bytes. The answer has the names that a shop's customers see if the server treats each read as one
 //!   command (`hasty`), and if it waits for a complete command (`patient`).
 //!
@@ -105,13 +106,13 @@
 //! # Modules
 //!
 //! - `request` parses and validates a request.
-//! - `experiments` answers the requests that need no nodes.
-//! - `scenes` are data: the [`Hosts`], and the settings that the reader can choose. An [`Act`] is an action
-//!   on them.
+//! - `demos` answers the requests that need no nodes.
+//! - `scenes` are data: the [`Hosts`], and the settings that the reader can choose. An [`Action`] is an
+//!   action on them.
 //! - `simulation` advances time and performs the acts.
 //! - `observer` records the `state` and the `keys` of each host, the `messages`, the `transfers`, the writes
 //!   (in the `ledger`) and the `moments`.
-//! - `answer` serialises the requested part of the run, and `summary` only its outcome.
+//! - `response` serialises the requested part of the run, and `summary` only its outcome.
 //! - [`stepper`] plays a run event by event, for a caller that reacts to the events.
 
 mod action;
@@ -142,7 +143,7 @@ mod transfers;
 #[cfg(target_arch = "wasm32")]
 mod wasm;
 
-pub use action::Act;
+pub use action::Action;
 pub use engine::{Engine, panic_message};
 pub use error::Error;
 pub use hosts::{Hosts, Role};

@@ -4,8 +4,8 @@ use core_types::Millis;
 use serde_json::Value;
 use switch::Mistakes;
 
-use crate::action::Act;
-use crate::demos::{Experiment, SCHEMES};
+use crate::action::Action;
+use crate::demos::{Demo, SCHEMES};
 use crate::error::{Error, invalid};
 use crate::paste;
 use crate::request_fields::{Fields, quoted, short};
@@ -43,8 +43,8 @@ const LEARNERS_LABS: [bool; 12] = [
 pub(crate) enum Request {
     /// The list of all scenes.
     Scenes,
-    /// An experiment, which needs no cluster.
-    Experiment(Experiment),
+    /// A demo, which needs no cluster.
+    Demo(Demo),
     /// Pasted text, already read.
     Paste(paste::Deployment),
     /// A run.
@@ -66,7 +66,7 @@ pub(crate) struct RunRequest {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TimedAct {
     pub(crate) at: Millis,
-    pub(crate) act: Act,
+    pub(crate) act: Action,
     /// Only for a `kill`. With `None`, a random part of the unsynced data survives.
     pub(crate) unsynced: Option<Unsynced>,
 }
@@ -104,7 +104,7 @@ impl Request {
             return Ok(Request::Scenes);
         }
         if fields.0.contains_key("experiment") {
-            return read_experiment(&fields).map(Request::Experiment);
+            return read_demo(&fields).map(Request::Demo);
         }
         if fields.0.contains_key("paste") {
             return paste::read(&fields.texts("paste", paste::MAX_TEXTS)?).map(Request::Paste);
@@ -127,7 +127,7 @@ impl Request {
     }
 }
 
-fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Error> {
+fn read_demo(fields: &Fields<'_>) -> Result<Demo, Error> {
     let count = || match fields.number("count")? {
         count @ 2..=MAX_SERVERS => Ok(count as usize),
         _ => Err(invalid!("\"count\" must be between 2 and {MAX_SERVERS}.")),
@@ -138,10 +138,10 @@ fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Error> {
             let scheme = SCHEMES.iter().find(|(known, _)| *known == name);
             let (_, scheme) =
                 scheme.ok_or_else(|| invalid!("There is no way {} to place a page.", quoted(name)))?;
-            Ok(Experiment::Servers { scheme: *scheme, count: count()? })
+            Ok(Demo::Servers { scheme: *scheme, count: count()? })
         }
-        "ring" => Ok(Experiment::Ring { count: count()? }),
-        "reads" => Ok(Experiment::Reads { cut: fields.number("cut")? as usize }),
+        "ring" => Ok(Demo::Ring { count: count()? }),
+        "reads" => Ok(Demo::Reads { cut: fields.number("cut")? as usize }),
         other => Err(invalid!("There is no experiment {}.", quoted(other))),
     }
 }
@@ -230,8 +230,8 @@ fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<TimedAct>, Error>
 }
 
 pub(crate) fn read_timed_act(scene: &Setup, value: &Value) -> Result<TimedAct, Error> {
-    let act = Act::read(value, &scene.hosts)?;
-    if matches!(act, Act::Fault(drill::Event::Jump(_, by)) if by.unsigned_abs() > MAX_RUN_MILLIS) {
+    let act = Action::read(value, &scene.hosts)?;
+    if matches!(act, Action::Fault(drill::Event::Jump(_, by)) if by.unsigned_abs() > MAX_RUN_MILLIS) {
         return Err(invalid!("a clock jumps by {MAX_RUN_MILLIS} ms at most."));
     }
     let fields = Fields::of(value, "it")?;
@@ -241,8 +241,8 @@ pub(crate) fn read_timed_act(scene: &Setup, value: &Value) -> Result<TimedAct, E
     }
     let unsynced = match (fields.0.get("unsynced").map(Value::as_str), &act) {
         (None, _) => None,
-        (Some(Some("kept")), Act::Fault(drill::Event::Kill(_))) => Some(Unsynced::Kept),
-        (Some(Some("lost")), Act::Fault(drill::Event::Kill(_))) => Some(Unsynced::Lost),
+        (Some(Some("kept")), Action::Fault(drill::Event::Kill(_))) => Some(Unsynced::Kept),
+        (Some(Some("lost")), Action::Fault(drill::Event::Kill(_))) => Some(Unsynced::Lost),
         _ => return Err(invalid!("\"unsynced\" belongs to a kill, and is \"kept\" or \"lost\".")),
     };
     Ok(TimedAct { at: Millis(at), act, unsynced })

@@ -10,7 +10,7 @@ use sim::nodes::clusters::Mover;
 use sim::nodes::drills::{Drill, ScriptedClient};
 use sim::{Fault, Trace, World};
 
-use crate::action::Act;
+use crate::action::Action;
 use crate::clients::ClusterClients;
 use crate::keys::Keys;
 use crate::observer::{Client, Observer};
@@ -119,7 +119,7 @@ impl Simulation {
         self.pass(timed.at)?;
         self.acts.push(timed.clone());
         match (&timed.act, timed.unsynced) {
-            (Act::Fault(drill::Event::Kill(host)), Some(unsynced)) => self.kill(host, unsynced)?,
+            (Action::Fault(drill::Event::Kill(host)), Some(unsynced)) => self.kill(host, unsynced)?,
             (act, _) => self.act(self.acts.len() - 1, act)?,
         }
         self.observer.borrow_mut().look_at_all(&self.drill.world);
@@ -159,19 +159,19 @@ impl Simulation {
         Ok(())
     }
 
-    fn act(&mut self, index: usize, act: &Act) -> Result<(), Broken> {
+    fn act(&mut self, index: usize, act: &Action) -> Result<(), Broken> {
         match act {
-            Act::Fault(event) => {
+            Action::Fault(event) => {
                 if let drill::Event::Kill(host) = event {
                     self.observer.borrow_mut().before_kill(&self.drill.world, host);
                 }
                 self.drill.happen(event)
             }
-            Act::Stop(host) => match self.drill.id(host) {
+            Action::Stop(host) => match self.drill.id(host) {
                 id if self.drill.world.is_paused(id) => Ok(()),
                 id => self.drill.world.order(id, "SHUTDOWN").map(drop),
             },
-            Act::LoseData(host) => {
+            Action::LoseData(host) => {
                 let (id, world) = (self.drill.id(host), &mut self.drill.world);
                 world.inflict(Fault::Kill(id))?;
                 world.delete_files(id, |name| !name.ends_with(".conf"));
@@ -179,30 +179,30 @@ impl Simulation {
                 self.observer.borrow_mut().data_deleted(self.now, world, id);
                 Ok(())
             }
-            Act::NewAddress(host) => {
+            Action::NewAddress(host) => {
                 self.observer.borrow_mut().before_kill(&self.drill.world, host);
                 self.drill.world.inflict(Fault::ChangeAddress(self.drill.id(host)))
             }
-            Act::FillDisk(host, full) => {
+            Action::FillDisk(host, full) => {
                 self.change_disk(host, if *full { "is full" } else { "has room again" }, &|node| {
                     node.fill_disk(*full);
                 })
             }
-            Act::SlowDisk(host, each) => {
+            Action::SlowDisk(host, each) => {
                 self.change_disk(host, &format!("takes {} ms to sync", each.0), &|node| {
                     node.slow_syncs(*each);
                 })
             }
-            Act::Write(client) => self.write(client, false),
-            Act::Load(client, None) => {
+            Action::Write(client) => self.write(client, false),
+            Action::Load(client, None) => {
                 self.loads.remove(client);
                 Ok(())
             }
-            Act::Load(client, Some(every)) => {
+            Action::Load(client, Some(every)) => {
                 self.loads.insert(client.clone(), (*every, self.now));
                 Ok(())
             }
-            Act::Ask(host, command, args) => self.ask(index, host, command, args),
+            Action::Ask(host, command, args) => self.ask(index, host, command, args),
         }
     }
 

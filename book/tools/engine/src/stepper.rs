@@ -8,7 +8,7 @@ use core_types::Millis;
 use serde_json::{Map, Value};
 use sim::trace::Kind as Happened;
 
-use crate::action::Act;
+use crate::action::Action;
 use crate::error::{Error, invalid};
 use crate::request::{self, MAX_ACTS};
 use crate::request_fields::Fields;
@@ -57,7 +57,7 @@ impl Stepper {
 
     /// Performs an action, given in the format of a request.
     pub fn act(&mut self, act: Map<String, Value>) -> Result<(), Error> {
-        Act::check_fields(&act)?;
+        Action::check_fields(&act)?;
         if self.simulation.acts.len() == MAX_ACTS {
             return Err(invalid!("a run has at most {MAX_ACTS} actions"));
         }
@@ -91,7 +91,7 @@ impl Stepper {
             add(format!("moment {}{host}: {}", moment.name, moment.text), None);
         }
         for answer in &seen.answers[self.read.2..] {
-            if let Act::Ask(host, ..) = &self.simulation.acts[answer.act].act {
+            if let Action::Ask(host, ..) = &self.simulation.acts[answer.act].act {
                 add(format!("{host} reply: {}", answer.text), Some(answer.act));
             }
         }

@@ -6,7 +6,7 @@ use core_types::Millis;
 use serde::Serialize;
 use sim::nodes::clusters;
 
-use crate::action::Act;
+use crate::action::Action;
 use crate::error::{Error, invalid};
 use crate::hosts::{Kind, Role};
 use crate::ledger::{Ledger, Write};
@@ -31,7 +31,7 @@ const WRITE_WITHIN: Millis = Millis::from_secs(10);
 pub(crate) struct Summary {
     /// The earliest time of the repair. It leaves the nodes time to detect the failure.
     hold: Millis,
-    repair: Vec<Act>,
+    repair: Vec<Action>,
 }
 
 #[derive(Serialize)]
@@ -72,7 +72,7 @@ impl Summary {
         let acts = acts.filter(|acts| acts.len() <= MAX_ACTS);
         let acts =
             acts.ok_or_else(|| invalid!("\"repair\" must be a list of at most {MAX_ACTS} actions."))?;
-        let repair: Result<_, _> = acts.iter().map(|act| Act::read(act, &setup.hosts)).collect();
+        let repair: Result<_, _> = acts.iter().map(|act| Action::read(act, &setup.hosts)).collect();
         Ok(Summary {
             hold: Millis(fields.number_up_to("hold", MAX_RUN_MILLIS)?),
             repair: repair.map_err(|error| invalid!("The repair: {error}"))?,

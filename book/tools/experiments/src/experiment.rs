@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
-use lessons::experiment_runs::{Fork, Line, Side};
+use lessons::experiment_runs::{ExperimentRuns, Line, Side};
 use lessons::promises::Promise;
 use lessons::steps::Branch;
 use serde_json::{Map, Value, json};
@@ -121,7 +121,7 @@ impl Experiment {
 
     /// Records the experiment for the page. `chapter` lists the chapter's experiments: for riddles, this one
     /// is also played without each of their promises.
-    pub fn record(&self, seed: u64, chapter: &[&Experiment]) -> Result<Fork> {
+    pub fn record(&self, seed: u64, chapter: &[&Experiment]) -> Result<ExperimentRuns> {
         let (with, without) = self.prove(seed)?;
         let is_dead = |index: &usize| with.steps.time_of(*index).or(without.steps.time_of(*index)).is_none();
         if let Some(index) = (0..self.script.steps().count()).find(is_dead) {
@@ -134,7 +134,7 @@ impl Experiment {
         // A mistake can shift the time of a shared line. Use the earlier time, so that both runs stay in
         // order.
         let earlier = |(one, other): (Line, Line)| Line { at: one.at.min(other.at), ..one };
-        Ok(Fork {
+        Ok(ExperimentRuns {
             change: self.script.change.clone(),
             question: with.steps.fill(&self.script.question)?,
             with: self.side(&with, Branch::With, shared.len())?,

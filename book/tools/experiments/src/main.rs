@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context, Result, anyhow, bail};
 use book_experiments::{Catalog, Experiment, RECORDED_SEED, SEEDS};
 use clap::Parser;
-use lessons::experiment_runs::{Fork, Line, Side};
+use lessons::experiment_runs::{ExperimentRuns, Line, Side};
 use lessons::steps::Branch;
 
 /// Plays a promise's experiment with the promise and without it, and prints both runs
@@ -92,7 +92,7 @@ fn show(experiment: &Experiment, cli: &Cli, out: &mut impl Write) -> Result<()> 
     Ok(print(&recording?, out)?)
 }
 
-fn print(recording: &Fork, out: &mut impl Write) -> io::Result<()> {
+fn print(recording: &ExperimentRuns, out: &mut impl Write) -> io::Result<()> {
     let list = |lines: &[Line]| {
         lines.iter().map(|line| format!("{:>7} {}\n", line.at, line.text)).collect::<Vec<_>>().concat()
     };

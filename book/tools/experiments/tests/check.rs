@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use book_experiments::Catalog;
-use lessons::experiment_runs::Fork;
+use lessons::experiment_runs::ExperimentRuns;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -19,7 +19,7 @@ fn load(root: &TempDir, promises: &str) -> Catalog {
     Catalog::load(root.path(), |_| true).unwrap()
 }
 
-fn recorded(root: &Path, name: &str) -> Fork {
+fn recorded(root: &Path, name: &str) -> ExperimentRuns {
     serde_json::from_slice(
         &fs::read(lessons::experiment_runs::folder(root).join(format!("{name}.json"))).unwrap(),
     )

@@ -1,7 +1,7 @@
-//! Turns an `experiment` block, an interactive question that needs no cluster, into an `<ha-experiment>`
+//! Turns a `demo` block, an interactive question that needs no cluster, into an `<ha-experiment>`
 //! element.
 //!
-//! The block is TOML, see [`Experiment`]. The engine answers it with the chapters' own code. It has no
+//! The block is TOML, see [`Demo`]. The engine answers it with the chapters' own code. It has no
 //! fallback without scripts, so the page must also show the result in a figure or a table.
 
 use std::path::Path;
@@ -13,11 +13,11 @@ use crate::language::Language;
 use crate::markdown::Fenced;
 use crate::problem::LineError;
 
-/// The fields of an `experiment` block. The page's script reads them as JSON.
+/// The fields of a `demo` block. The page's script reads them as JSON.
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub struct Experiment {
-    /// Which experiment to show.
+pub struct Demo {
+    /// Which demo to show.
     pub name: Name,
     /// The question that the reader answers first.
     question: String,
@@ -34,7 +34,7 @@ pub struct Experiment {
     button: String,
 }
 
-/// The available experiments.
+/// The available demos.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub enum Name {
@@ -46,22 +46,22 @@ pub enum Name {
     Reads,
 }
 
-impl Experiment {
+impl Demo {
     /// Parses the block.
-    pub fn parse(block: &Fenced<'_>) -> Result<Experiment, LineError> {
-        let experiment: Experiment = interactive::read("experiment", block)?;
-        if !(1..=experiment.guesses.len()).contains(&experiment.answer) {
+    pub fn parse(block: &Fenced<'_>) -> Result<Demo, LineError> {
+        let demo: Demo = interactive::read("demo", block)?;
+        if !(1..=demo.guesses.len()).contains(&demo.answer) {
             return Err(LineError::new(
                 block.line,
                 "`answer` is the number of the right guess, counted from 1",
             ));
         }
-        Ok(experiment)
+        Ok(demo)
     }
 
     /// Translates the texts for the reader.
-    pub(crate) fn translated(mut self, language: &dyn Language) -> Experiment {
-        self.question = language.text(&self.question, "The question of an experiment.");
+    pub(crate) fn translated(mut self, language: &dyn Language) -> Demo {
+        self.question = language.text(&self.question, "The question of a demo.");
         self.english = interactive::translate_guesses(&mut self.guesses, language);
         self.because = language.text(&self.because, "Why the right guess is right.");
         self.button = language.text(&self.button, "A button.");
@@ -78,9 +78,9 @@ impl Experiment {
 mod tests {
     use super::*;
 
-    fn parse(text: &str) -> Result<Experiment, LineError> {
-        let text = format!("```experiment\n{text}\n```");
-        Experiment::parse(&crate::markdown::blocks(&text, "experiment").next().unwrap())
+    fn parse(text: &str) -> Result<Demo, LineError> {
+        let text = format!("```demo\n{text}\n```");
+        Demo::parse(&crate::markdown::blocks(&text, "demo").next().unwrap())
     }
 
     const GOOD: &str = "name = \"reads\"\nquestion = \"<b>?\"\nguesses = [\"a\", \"b\"]\nanswer = 2\nbecause = \"c\"\nbutton = \"d\"";
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn experiment_errors_have_line_numbers() {
+    fn demo_errors_have_line_numbers() {
         assert_eq!(parse(&GOOD.replace("reads", "writes")).unwrap_err().line, 2);
         assert_eq!(parse(&GOOD.replace("because", "why")).unwrap_err().line, 6);
         assert_eq!(parse(&GOOD.replace("answer = 2", "answer = 3")).unwrap_err().line, 1);

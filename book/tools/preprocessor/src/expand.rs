@@ -16,12 +16,12 @@ use serde::de::DeserializeOwned;
 
 use crate::catalog::Catalog;
 use crate::data::Recording;
-use crate::demo::Experiment;
+use crate::demo::Demo;
 use crate::language::Language;
 use crate::markdown::{self, Fenced, Line, Part};
 use crate::mistakes::{self, Mistakes};
 use crate::names::{self, Names};
-use crate::outline::Contents;
+use crate::outline::Outline;
 use crate::preprocess::{Document, for_each_chapter};
 use crate::problem::{LineError, Problem};
 use crate::promises::Promises;
@@ -29,7 +29,7 @@ use crate::quiz::Quiz;
 use crate::scene::Scene;
 use crate::syllabus::{self, Syllabus};
 use crate::symptoms::{self, Symptoms};
-use crate::time_estimates::{self, Times};
+use crate::time_estimates::{self, TimeEstimates};
 use crate::workspace::{normalized, read_toml};
 use crate::{comments, contract, defaults, differences, figure, include, session, table, transcript};
 
@@ -107,9 +107,9 @@ fn documents(book: &mut [Document], src: &Path, language: &dyn Language) -> Expa
 /// Data about the whole book, which any page can use.
 struct BookData {
     mistakes: Mistakes,
-    contents: Contents,
+    contents: Outline,
     catalog: Catalog,
-    times: Option<Times>,
+    times: Option<TimeEstimates>,
     symptoms: Option<Symptoms>,
     defaults: BTreeMap<String, String>,
     quiz: Quiz,
@@ -122,7 +122,7 @@ impl BookData {
         let times = done.read(src, time_estimates::FILE);
         let symptoms = done.read(src, symptoms::FILE);
         let defaults = done.read(src, defaults::FILE).unwrap_or_default();
-        let contents = Contents::collect(book, src);
+        let contents = Outline::collect(book, src);
         let mut quiz = Quiz::default();
         for page in &contents.pages {
             if let Err(what) = quiz.read(&root(src), page, &contents, language) {
@@ -172,7 +172,7 @@ impl Page<'_> {
             block.closing.ok_or_else(|| LineError::new(block.line, "this block is never closed"))?;
         match block.kind {
             _ if block.is_terminal() => Ok(self.terminal(session::Block::parse(block)?)),
-            "experiment" => Ok(Experiment::parse(block)?.translated(self.language).to_html(self.path())),
+            "demo" => Ok(Demo::parse(block)?.translated(self.language).to_html(self.path())),
             "play" => self.scene(block.line, Scene::parse(block)?),
             _ => {
                 let mut lines = vec![opening(block)?];
@@ -391,7 +391,7 @@ impl Page<'_> {
         self.whole.contents.page(&path.replace('\\', "/")).context("this page is not in the book")
     }
 
-    fn times(&self) -> Result<&Times> {
+    fn times(&self) -> Result<&TimeEstimates> {
         self.whole.times.as_ref().with_context(|| format!("there is no file {}", time_estimates::FILE))
     }
 

@@ -7,8 +7,8 @@
 //! - [`mistakes`] lists the common mistakes, [`defaults`] the default configuration, and [`differences`] the
 //!   differences from Redis.
 //! - [`symptoms`] renders the troubleshooting page, and the symptom tables of the chapters.
-//! - [`outline`] is an outline of all pages, from which [`syllabus`] makes its links and [`time_estimates`] computes
-//!   reading times. [`catalog`] lists the exercises.
+//! - [`outline`] is an outline of all pages, from which [`syllabus`] makes its links and [`time_estimates`]
+//!   computes reading times. [`catalog`] lists the exercises.
 //! - [`figure`], [`transcript`], [`plot`] and [`mod@table`] render the recordings in [`data`].
 //! - [`scene`] renders `play` blocks. The player itself is in `book/src/play`.
 //! - `contract` lists an exercise's signatures and doc comments, and `comments` translates Rust comments.

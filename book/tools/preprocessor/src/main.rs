@@ -1,5 +1,5 @@
-//! The preprocessor as plain mdBook runs it (see `book.toml`): `book-preprocessor supports RENDERER`, or the book on
-//! standard input.
+//! The preprocessor as plain mdBook runs it (see `book.toml`): `book-preprocessor supports RENDERER`, or the
+//! book on standard input.
 
 use std::io::{BufReader, BufWriter, stdin, stdout};
 use std::process::ExitCode;

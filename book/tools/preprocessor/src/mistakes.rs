@@ -144,7 +144,7 @@ mod tests {
     use super::*;
     use crate::catalog::Catalog;
     use crate::language::English;
-    use crate::outline::Contents;
+    use crate::outline::Outline;
 
     #[test]
     fn mistakes_are_listed_with_their_section_and_evidence() {
@@ -153,7 +153,7 @@ mod tests {
         let appendix = Document::new("Appendix", "appendix.md", "# No mistakes\n");
         let book = [Document::new("1. One", "one.md", text), appendix];
         let mistakes = Mistakes::collect(&book);
-        let (contents, catalog) = (Contents::collect(&book, Path::new(".")), Catalog::default());
+        let (contents, catalog) = (Outline::collect(&book, Path::new(".")), Catalog::default());
         let known = Known { contents: &contents, catalog: &catalog, language: &English };
         let evidence: Evidence = toml::from_str("[shown]\n'\"So.\"' = ['test a.rs']\n'No.' = []").unwrap();
         assert_eq!(

@@ -74,11 +74,11 @@ mod tests {
     use crate::Document;
     use crate::catalog::Catalog;
     use crate::language::English;
-    use crate::outline::Contents;
+    use crate::outline::Outline;
 
     fn render(text: &str) -> Result<String> {
         let page = Document::new("6. Data", "six.md", "# 6. Data\n\n## Slots\n");
-        let contents = Contents::collect(&[page], Path::new("."));
+        let contents = Outline::collect(&[page], Path::new("."));
         let known = Known { contents: &contents, catalog: &Catalog::default(), language: &English };
         toml::from_str::<Names>(text)?.to_markdown(&known)
     }

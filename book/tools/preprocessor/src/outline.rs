@@ -16,7 +16,7 @@ use crate::{expand, include, promises};
 
 /// All pages of a book, in order.
 #[derive(Debug, Default)]
-pub struct Contents {
+pub struct Outline {
     /// The pages.
     pub pages: Vec<Page>,
 }
@@ -82,9 +82,9 @@ impl AddAssign for Amount {
     }
 }
 
-impl Contents {
+impl Outline {
     /// Reads all chapters from the folder `src`.
-    pub fn collect(book: &[Document], src: &Path) -> Contents {
+    pub fn collect(book: &[Document], src: &Path) -> Outline {
         let pages = book.iter().map(|chapter| {
             let path = chapter.path.clone();
             let folder = src.join(&path).parent().unwrap_or(src).to_path_buf();
@@ -96,7 +96,7 @@ impl Contents {
             }
             page
         });
-        Contents { pages: pages.collect() }
+        Outline { pages: pages.collect() }
     }
 
     /// Looks up a page by its path.
@@ -236,11 +236,11 @@ mod tests {
         > **Common mistake.** No.\n\n```session pair\n#start ha-server\n# Replication\n$ ha-cli PING\nPONG\n```\n\n## Of it\n\n\
         ```rust\n{{#include a.rs:x}}\n```\n\n## Of it\n\n## New words {#old-words}\n";
 
-    fn contents() -> Contents {
+    fn contents() -> Outline {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("a.rs"), "// ANCHOR: x\nfn a() {\n\n}\n// ANCHOR_END: x\n")
             .unwrap();
-        Contents::collect(&[Document::new("3. Of it", "of-it.md", TEXT)], folder.path())
+        Outline::collect(&[Document::new("3. Of it", "of-it.md", TEXT)], folder.path())
     }
 
     #[test]
@@ -262,7 +262,7 @@ mod tests {
     #[test]
     fn optional_sections_are_counted_separately() {
         let text = "# A\n\none\n\n## Extras\n\ntwo words\n\n### More\n\nfour\n\n## After\n\nfive\n";
-        let page = &Contents::collect(&[Document::new("A", "a.md", text)], Path::new("")).pages[0];
+        let page = &Outline::collect(&[Document::new("A", "a.md", text)], Path::new("")).pages[0];
         // The counts include the headings.
         assert_eq!((page.core.words, page.extras.words), (4, 5));
     }
@@ -270,7 +270,7 @@ mod tests {
     #[test]
     fn anchors_are_not_counted_as_words() {
         let text = "<!-- ANCHOR: x -->\ntwo words\n<!-- ANCHOR_END: x -->\n";
-        let page = &Contents::collect(&[Document::new("A", "a.md", text)], Path::new("")).pages[0];
+        let page = &Outline::collect(&[Document::new("A", "a.md", text)], Path::new("")).pages[0];
         assert_eq!(page.core.words, 2);
     }
 

@@ -16,7 +16,7 @@ use serde::Serialize;
 use crate::expand::PAGE_NAME;
 use crate::figure::escape;
 use crate::language::{Language, fill};
-use crate::outline::{Contents, Page, Section};
+use crate::outline::{Outline, Page, Section};
 use crate::syllabus;
 
 /// The heading below which a chapter has its mixed questions.
@@ -80,7 +80,7 @@ impl Quiz {
         &mut self,
         root: &Path,
         page: &Page,
-        contents: &Contents,
+        contents: &Outline,
         language: &dyn Language,
     ) -> Result<()> {
         let Some(number) = page.number else { return Ok(()) };

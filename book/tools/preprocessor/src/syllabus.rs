@@ -25,7 +25,7 @@ use crate::catalog::Catalog;
 use crate::expand::PAGE_NAME;
 use crate::figure::escape;
 use crate::language::{Language, fill};
-use crate::outline::{Contents, Page, Section};
+use crate::outline::{Outline, Page, Section};
 
 /// The file in `book/src` that has the rows.
 pub const FILE: &str = "syllabus.toml";
@@ -71,7 +71,7 @@ pub struct Row {
 /// The data that resolves references.
 pub struct Known<'a> {
     /// The pages.
-    pub contents: &'a Contents,
+    pub contents: &'a Outline,
     /// The exercises.
     pub catalog: &'a Catalog,
     /// The language of the page.
@@ -268,7 +268,7 @@ mod tests {
     const TEXT: &str = "# 2. Offsets\n\n## The backlog\n\n> **Common mistake.** No.\n\n{{#figure ch02-cut-short \"x\"}}\n\n```session pair\n```\n";
 
     fn known(show: impl FnOnce(&Known<'_>)) {
-        let contents = Contents::collect(&[Document::new("2. Offsets", "two.md", TEXT)], Path::new("."));
+        let contents = Outline::collect(&[Document::new("2. Offsets", "two.md", TEXT)], Path::new("."));
         let exercise = Exercise {
             id: "2.1".into(),
             title: "Keep".into(),

@@ -13,7 +13,7 @@ use serde::Deserialize;
 
 use crate::catalog::{Catalog, Exercise};
 use crate::language::{Language, fill};
-use crate::outline::{Amount, Contents, Page};
+use crate::outline::{Amount, Outline, Page};
 
 /// The file in `book/src` with reading speeds and the minutes for each exercise.
 pub const FILE: &str = "times.toml";
@@ -24,7 +24,7 @@ const EVENING_MINUTES: u32 = 180;
 /// The contents of `times.toml`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Times {
+pub struct TimeEstimates {
     pace: Pace,
     /// Minutes for each exercise, by its ID.
     pub exercises: BTreeMap<String, u32>,
@@ -44,7 +44,7 @@ struct Pace {
     seconds_a_command: u32,
 }
 
-impl Times {
+impl TimeEstimates {
     /// Minutes to read this amount.
     fn reading(&self, amount: Amount) -> u32 {
         let Pace { words_a_minute, seconds_a_line, seconds_a_drawing, .. } = self.pace;
@@ -85,7 +85,7 @@ impl Times {
     pub fn way(
         &self,
         page: &str,
-        contents: &Contents,
+        contents: &Outline,
         catalog: &Catalog,
         language: &dyn Language,
     ) -> Result<String> {
@@ -114,7 +114,7 @@ impl Times {
     pub fn route(
         &self,
         page: &str,
-        contents: &Contents,
+        contents: &Outline,
         catalog: &Catalog,
         language: &dyn Language,
     ) -> Result<String> {
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
     use crate::language::English;
 
-    fn times() -> Times {
+    fn times() -> TimeEstimates {
         toml::from_str(
             "[pace]\nwords_a_minute = 200\nseconds_a_line = 2\nseconds_a_drawing = 30\nseconds_a_command = 15\n\
              [exercises]\n\"3.1\" = 20\n\"3.2\" = 40\n",
@@ -219,7 +219,7 @@ mod tests {
     fn time_estimates_are_computed_from_content_and_exercises() {
         // The main path has 20 minutes of words, 3 of lines, 2 of drawings, 20 for an exercise and 2 for
         // commands. The extras have 5 minutes of words and 40 for an exercise.
-        let contents = Contents { pages: vec![page()] };
+        let contents = Outline { pages: vec![page()] };
         let ask = |page| {
             let answer = times().way(page, &contents, &catalog(), &English);
             answer.map(|answer| answer.replace('\u{a0}', " "))
@@ -242,7 +242,7 @@ mod tests {
             let page = "# E\n\n## Route\n\n[x](ch03.md#x)\n\n## Next\n\n[y](ch03.md#y)\n";
             let book =
                 [crate::Document::new("E", "e.md", page), crate::Document::new("C", "ch03.md", &chapter)];
-            times().route("e.md", &Contents::collect(&book, "".as_ref()), &catalog(), &English)
+            times().route("e.md", &Outline::collect(&book, "".as_ref()), &catalog(), &English)
         };
         // 10 minutes of words, and 20 for the core exercise.
         assert_eq!(route(1900).unwrap(), "30\u{a0}min");

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use book_preprocessor::language::{Language, fill};
-use book_preprocessor::outline::Contents;
+use book_preprocessor::outline::Outline;
 use book_preprocessor::workspace::Workspace;
-use lessons::experiment_runs::{self, Fork};
+use lessons::experiment_runs::{self, ExperimentRuns};
 
 use crate::markdown::has_words;
 use crate::template;
@@ -25,9 +25,9 @@ const FIELDS: [(&str, &str); 5] = [
 /// Translates all recorded experiments, and returns each with its name.
 pub(crate) fn translated(
     workspace: &Workspace,
-    contents: &Contents,
+    contents: &Outline,
     translator: &Translator,
-) -> Result<Vec<(String, Fork)>> {
+) -> Result<Vec<(String, ExperimentRuns)>> {
     let mut translated = Vec::new();
     for page in &contents.pages {
         let Some(chapter) =
@@ -53,7 +53,7 @@ pub(crate) fn translated(
     Ok(translated)
 }
 
-fn translate(recording: &mut Fork, experiment: &toml::Value, translator: &Translator) {
+fn translate(recording: &mut ExperimentRuns, experiment: &toml::Value, translator: &Translator) {
     let (mut english, mut translations) = (Vec::new(), Vec::new());
     for (field, what) in FIELDS {
         for text in texts(experiment, field).into_iter().filter(|text| has_words(&template::words(text))) {
@@ -81,8 +81,8 @@ fn translate(recording: &mut Fork, experiment: &toml::Value, translator: &Transl
 }
 
 /// All sentences of a recorded experiment.
-fn sentences(recording: &mut Fork) -> Vec<&mut String> {
-    let Fork { change, shared, question, with, without, despite } = recording;
+fn sentences(recording: &mut ExperimentRuns) -> Vec<&mut String> {
+    let ExperimentRuns { change, shared, question, with, without, despite } = recording;
     let mut sentences = vec![change, question];
     sentences.extend(shared.iter_mut().map(|line| &mut line.text));
     for side in [with, without].into_iter().chain(despite.values_mut()) {
@@ -114,7 +114,7 @@ mod tests {
         let messages = crate::messages::all(&workspace).unwrap().into_iter();
         let catalog = messages.map(|message| (message.english.clone(), format!("译{}", message.english)));
         let translator = Translator::new(&workspace, catalog.collect()).unwrap();
-        let contents = Contents::collect(
+        let contents = Outline::collect(
             &book_preprocessor::Document::all(&book::pages::load(&workspace, None).unwrap().book),
             &workspace.src(),
         );

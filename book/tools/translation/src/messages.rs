@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use book_preprocessor::expand;
-use book_preprocessor::outline::Contents;
+use book_preprocessor::outline::Outline;
 use book_preprocessor::workspace::Workspace;
 
 use crate::catalog::Catalog;
@@ -41,7 +41,7 @@ pub(crate) fn all(workspace: &Workspace) -> Result<Vec<Message>> {
     // Translate with an empty catalogue, which preserves the line numbers by which messages are sorted.
     let translator = Translator::new(workspace, Catalog::default())?;
     let mut loaded = book::pages::load(workspace, None)?;
-    let contents = Contents::collect(&book_preprocessor::Document::all(&loaded.book), &workspace.src());
+    let contents = Outline::collect(&book_preprocessor::Document::all(&loaded.book), &workspace.src());
     site::describe(&mut loaded.config.book, &translator);
     if let Some(problem) = expand::book(&mut loaded.book, &workspace.src(), &translator).problems.pop() {
         bail!("{}", problem.relative_to(&workspace.root));

@@ -10,7 +10,7 @@ use book::pages::{self, Built};
 use book::preprocessor::Workbook;
 use book_preprocessor::figure::escape;
 use book_preprocessor::language::Language;
-use book_preprocessor::outline::Contents;
+use book_preprocessor::outline::Outline;
 use book_preprocessor::workspace::Workspace;
 use mdbook_driver::config::BookConfig;
 
@@ -102,7 +102,7 @@ fn write(workspace: &Workspace, code: &str, output: &Path) -> Result<Edition> {
     let not_found = output.join("404.html");
     fs::write(&not_found, NOT_FOUND.iter().fold(fs::read_to_string(&not_found)?, translate))?;
 
-    let contents = Contents::collect(&book_preprocessor::Document::all(&book.book), &workspace.src());
+    let contents = Outline::collect(&book_preprocessor::Document::all(&book.book), &workspace.src());
     for (name, recording) in experiments::translated(workspace, &contents, &translator)? {
         fs::write(output.join(format!("forks/{name}.json")), serde_json::to_string(&recording)?)?;
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// Two runs that are identical up to one decision. Texts may have `code` in backticks.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct Fork {
+pub struct ExperimentRuns {
     /// What is different without the promise.
     pub change: String,
     /// What happens in both runs before the decision.

@@ -1,8 +1,8 @@
 //! `cargo workbook author mistakes`: proof that each known wrong answer is caught and named.
 //!
 //! For each lab, a crate is generated under `target/mistakes`. It is the solution, but each region has
-//! [suite_runner](crate::author::suite_runner). The crate is built once. A first run without a mistake must pass. Then
-//! each mistake gets a run: only that mistake's exercise must fail, with the recorded fingerprint.
+//! [suite_runner](crate::author::suite_runner). The crate is built once. A first run without a mistake must
+//! pass. Then each mistake gets a run: only that mistake's exercise must fail, with the recorded fingerprint.
 //!
 //! The first run also records which exercises use which regions. A mistake cannot change an exercise that
 //! does not use its region, so such exercises are skipped. In a lab with independent answers, this saves most

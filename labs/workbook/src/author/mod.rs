@@ -25,7 +25,7 @@ use anyhow::{Result, bail};
 use clap::Subcommand;
 
 use crate::handout::Handout;
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::repo::{Lab, Repo};
 
 /// The `author` subcommands.
@@ -39,7 +39,7 @@ pub(crate) enum Task {
     Check {
         /// Build and score only these labs
         #[arg(conflicts_with = "files")]
-        labs: Vec<Name>,
+        labs: Vec<LabName>,
         /// Only check the files, without building anything
         #[arg(long)]
         files: bool,
@@ -47,7 +47,7 @@ pub(crate) enum Task {
     /// Compile each known wrong answer into the solution, and check that the verdict names it
     Mistakes {
         /// Only this lab
-        lab: Option<Name>,
+        lab: Option<LabName>,
         /// Record the fingerprints in the catalog
         #[arg(long)]
         record: bool,
@@ -147,6 +147,6 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<bool> {
 }
 
 /// The named lab, or all labs.
-fn chosen(repo: &Repo, name: Option<&Name>) -> Result<Vec<Lab>> {
+fn chosen(repo: &Repo, name: Option<&LabName>) -> Result<Vec<Lab>> {
     name.map_or_else(|| Ok(repo.labs.clone()), |name| Ok(vec![repo.lab(name.lab)?.clone()]))
 }

@@ -15,7 +15,7 @@ const OMISSION: &str = "…";
 type Line<'a> = (usize, &'a str);
 
 /// A command in a page, and the output that is shown for it.
-struct PastedRun<'a> {
+struct QuotedRun<'a> {
     command: &'a str,
     /// The arguments after `--`.
     arguments: Vec<String>,
@@ -28,7 +28,7 @@ pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<(
     let pages = repo::sorted_entries(&repo.path("book/src"))?;
     for page in pages.iter().filter(|page| page.extension().is_some_and(|extension| extension == "md")) {
         let text = source::read(page)?;
-        for run in pasted_runs(&text, &package) {
+        for run in quoted_runs(&text, &package) {
             let screen = scoring::plain_screen(repo, &package, &run.arguments)?;
             if let Some((number, _)) = first_mismatch(&run.output, &screen) {
                 problems.push(format!(
@@ -43,7 +43,7 @@ pub(super) fn check(repo: &Repo, lab: &Lab, problems: &mut Problems) -> Result<(
 }
 
 /// The runs of `package` in a page. A command that is shown without output is not included.
-fn pasted_runs<'a>(page: &'a str, package: &str) -> Vec<PastedRun<'a>> {
+fn quoted_runs<'a>(page: &'a str, package: &str) -> Vec<QuotedRun<'a>> {
     let lines: Vec<Line<'a>> = (1..).zip(page.lines()).collect();
     let is_output = |(_, line): &Line<'_>| !line.starts_with("```") && !line.starts_with("$ ");
     let runs = lines.iter().filter_map(|&(number, line)| {
@@ -52,7 +52,7 @@ fn pasted_runs<'a>(page: &'a str, package: &str) -> Vec<PastedRun<'a>> {
         words.next().filter(|name| *name == package)?;
         let arguments = words.skip_while(|word| *word != "--").skip(1).map(String::from).collect();
         let output = lines[number..].iter().copied().take_while(is_output).collect();
-        Some(PastedRun { command, arguments, output })
+        Some(QuotedRun { command, arguments, output })
     });
     runs.filter(|run| !run.output.is_empty()).collect()
 }
@@ -83,8 +83,8 @@ mod tests {
     #[test]
     fn only_runs_of_the_package_that_show_output_are_found() {
         let page = "```console\n$ cargo test -p lab-1\n$ cargo test -p lab-11 -- 11.2\n…\n  Rule\n```\ntext";
-        assert!(pasted_runs(page, "lab-1").is_empty());
-        let [run] = &pasted_runs(page, "lab-11")[..] else { panic!("lab 11 has one run") };
+        assert!(quoted_runs(page, "lab-1").is_empty());
+        let [run] = &quoted_runs(page, "lab-11")[..] else { panic!("lab 11 has one run") };
         assert_eq!(run.arguments, ["11.2"]);
         assert_eq!(run.output, [(4, "…"), (5, "  Rule")]);
     }

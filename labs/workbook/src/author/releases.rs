@@ -15,7 +15,7 @@ use formats::report::{Score, State};
 use serde::Deserialize;
 
 use crate::repo::{self, Repo};
-use crate::update::file_tree::{File, Tree};
+use crate::update::file_tree::{File, FileTree};
 use crate::update::releases::{Base, FOLDER, Release, Releases, is_learners};
 use crate::update::{answers, embedded_release, git, plan};
 use crate::{region, scoring};
@@ -64,8 +64,8 @@ pub(super) fn record(repo: &Repo, commit: &str) -> Result<()> {
 }
 
 /// The sources of a release's labs with the reference answers in them.
-fn solved_labs(tree: &Tree) -> Result<Tree> {
-    let mut solved = Tree::default();
+fn solved_labs(tree: &FileTree) -> Result<FileTree> {
+    let mut solved = FileTree::default();
     for path in
         tree.0.keys().filter(|path| is_learners(path) && path.extension().is_some_and(|end| end == "rs"))
     {
@@ -87,7 +87,7 @@ fn solved_labs(tree: &Tree) -> Result<Tree> {
 struct Learner {
     name: String,
     base: Base,
-    labs: Tree,
+    labs: FileTree,
 }
 
 /// Updates each simulated learner to this release in `folder`, a copy of this tree. The copy is kept, with
@@ -122,11 +122,11 @@ pub(super) fn check(repo: &Repo, folder: &Path, sample: bool) -> Result<bool> {
 }
 
 /// The learners of a release: one with other correct answers if it has any, and one with the reference's.
-fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
+fn learners(release: &FileTree, commit: &str) -> Result<Vec<Learner>> {
     let base = Base::released(release, commit)?;
     let archive = Path::new(ANSWERS).join(format!("{commit}.tar.gz"));
     let solved = release.0.get(&archive).with_context(|| format!("{} is missing", archive.display()))?;
-    let solved = Tree::unpacked(&solved.bytes)?;
+    let solved = FileTree::unpacked(&solved.bytes)?;
     let folder = Path::new(ANSWERS).join(commit);
     let mut others = solved.clone();
     for (path, file) in &release.0 {
@@ -140,7 +140,7 @@ fn learners(release: &Tree, commit: &str) -> Result<Vec<Learner>> {
 }
 
 /// The labs after a learner has pulled this release into a branch with their answers.
-fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
+fn merged_by_git(learner: &Learner, release: &FileTree) -> Result<FileTree> {
     let folder = tempfile::tempdir().context("cannot create a temporary folder")?;
     let root = folder.path();
     let git = |args: &[&str]| {
@@ -148,7 +148,7 @@ fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
         command.args(["-c", "user.name=a learner", "-c", "user.email=learner@localhost"]);
         git::run(command.args(args).current_dir(root)).map(drop)
     };
-    let commit = |files: &Tree, message: &str| {
+    let commit = |files: &FileTree, message: &str| {
         let _ = fs::remove_dir_all(root.join("labs"));
         only(files, is_learners).write(root)?;
         git(&["add", "--all"])
@@ -165,16 +165,16 @@ fn merged_by_git(learner: &Learner, release: &Tree) -> Result<Tree> {
     git(&["switch", "--quiet", "answers"])?;
     git(&["merge", "--quiet", "--no-edit", "main"])
         .with_context(|| format!("{}: `git merge` leaves conflicts to the learner", learner.name))?;
-    Tree::of_folder(root)
+    FileTree::of_folder(root)
 }
 
-fn only(tree: &Tree, wanted: impl Fn(&Path) -> bool) -> Tree {
+fn only(tree: &FileTree, wanted: impl Fn(&Path) -> bool) -> FileTree {
     let kept = tree.0.iter().filter(|(path, _)| wanted(path));
-    Tree(kept.map(|(path, file)| (path.clone(), file.clone())).collect())
+    FileTree(kept.map(|(path, file)| (path.clone(), file.clone())).collect())
 }
 
 /// The IDs of the exercises in a release's starters.
-fn old_exercises(starters: &Tree) -> Result<BTreeSet<String>> {
+fn old_exercises(starters: &FileTree) -> Result<BTreeSet<String>> {
     let mut old_exercises = BTreeSet::new();
     for path in starters.0.keys().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
         let text = starters.text(path).unwrap_or_default();
@@ -187,7 +187,7 @@ fn old_exercises(starters: &Tree) -> Result<BTreeSet<String>> {
 /// changed or was added after the learner's release. A wrong answer must fail as declared.
 fn score(
     copy: &Repo,
-    labs: &Tree,
+    labs: &FileTree,
     old_exercises: &BTreeSet<String>,
     since: &[Release],
     wrong: &[&WrongAnswer],
@@ -200,7 +200,7 @@ fn score(
     let mut good = true;
     for lab in &copy.labs {
         // An update lists only the files that it changes, so `labs` may not have the whole lab.
-        if !scored.insert(Tree::of_folder(&copy.path(&lab.lab))?.packed()?) {
+        if !scored.insert(FileTree::of_folder(&copy.path(&lab.lab))?.packed()?) {
             continue;
         }
         let report = scoring::run_suite(copy, &lab.package(), &[], false)?;

@@ -2,8 +2,8 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `line`, `timestamp`, `wrapper` | find the server's line inside whatever wraps it |
-//! | `rules`, `symptoms` | recognise the messages that matter |
+//! | `line`, `timestamp`, `envelope` | find the server's line inside whatever wraps it |
+//! | `messages`, `symptoms` | recognise the messages that matter |
 //! | `reader` | read as a stream, and keep only those messages |
 //! | `nodes`, `clocks`, `names` | tell the nodes apart, align their clocks, and name IDs and addresses |
 //! | `timeline`, `syncs`, `failovers` | join the lines that report one step, synchronisation or failover |

@@ -6,10 +6,10 @@ mod replication;
 
 use super::availability::{Refusal, Writes};
 use super::discovery::Subject;
-use super::node_status::{Observation, Unavailable, clause};
-use super::section_servers::Section;
+use super::node_status::{NodeStatus, Unavailable, clause};
+use super::section_servers::SectionServers;
 use super::shape::Node;
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{client, cluster, process, programs, sentinels};
 use crate::repo::Repo;
 
@@ -17,11 +17,11 @@ use crate::repo::Repo;
 pub(super) fn lines(
     repo: &Repo,
     subject: &Subject,
-    picture: &Picture,
+    table: &StatusTable,
     refusals: &[Refusal],
     writes: Writes,
 ) -> Vec<String> {
-    let nodes = &picture.observations;
+    let nodes = &table.observations;
     let client = programs::client_name(repo);
     let mut orphans = replication::orphans(nodes);
     orphans.retain(|one| one.keys() > Some(0));
@@ -29,7 +29,7 @@ pub(super) fn lines(
     if !orphans.is_empty() {
         lines.push(replication::restart_warning(repo, nodes, &orphans));
     }
-    lines.extend(restarts(repo, subject, picture));
+    lines.extend(restarts(repo, subject, table));
     lines.extend(membership::restarts(nodes));
     lines.extend(resume(nodes.iter().filter_map(|one| match one.answer {
         Err(Unavailable::Silent(pid)) => Some((one.node.name.as_str(), pid)),
@@ -56,7 +56,7 @@ pub(super) fn lines(
     let Subject::Plan(plan) = subject else {
         return lines.into_iter().chain(error.map(|text| text + ".")).collect();
     };
-    let is_by_hand = |one: &&Observation| {
+    let is_by_hand = |one: &&NodeStatus| {
         matches!(one.answer, Err(Unavailable::Error(_))) && cluster::started(repo, &one.node).is_none()
     };
     if let Some(name) = nodes.iter().find(is_by_hand).map(|one| &one.node.name) {
@@ -88,7 +88,7 @@ pub(super) fn lines(
 
 /// The commands that undo a change of roles, members or slots. Roles are repaired only if this
 /// `is_only_problem`, because a node that is down or cut off may have the newest data.
-fn repair(repo: &Repo, nodes: &[Observation], writes: Writes, is_only_problem: bool) -> Option<String> {
+fn repair(repo: &Repo, nodes: &[NodeStatus], writes: Writes, is_only_problem: bool) -> Option<String> {
     let client = programs::client_name(repo);
     if nodes.iter().any(|one| one.node.in_cluster) {
         return membership::repair(&client, nodes);
@@ -107,8 +107,8 @@ fn repair(repo: &Repo, nodes: &[Observation], writes: Writes, is_only_problem: b
 }
 
 /// How to give a sentinel its master again after `SENTINEL REMOVE`.
-fn monitor(client: &str, nodes: &[Observation]) -> Option<String> {
-    let monitors_nothing = |one: &&Observation| {
+fn monitor(client: &str, nodes: &[NodeStatus]) -> Option<String> {
+    let monitors_nothing = |one: &&NodeStatus| {
         one.node.watches.is_some()
             && matches!(one.answer, Err(Unavailable::Error(_)))
             && client::ask(one.node.port, "INFO sentinel")
@@ -121,7 +121,7 @@ fn monitor(client: &str, nodes: &[Observation]) -> Option<String> {
     Some(steps(&format!("To make {name} monitor {} again:", master.node.name), &commands))
 }
 
-fn has_failover(nodes: &[Observation]) -> bool {
+fn has_failover(nodes: &[NodeStatus]) -> bool {
     nodes.iter().any(|one| one.node.in_cluster || one.node.watches.is_some())
 }
 
@@ -141,22 +141,22 @@ pub(super) fn remove_password(repo: &Repo, node: &Node) -> String {
 }
 
 /// What a restart would do to the replicas of these crashed nodes. `None` if it is harmless.
-pub(super) fn restart_warning(repo: &Repo, nodes: &[Observation], crashed: &[u16]) -> Option<String> {
+pub(super) fn restart_warning(repo: &Repo, nodes: &[NodeStatus], crashed: &[u16]) -> Option<String> {
     let mut orphans = replication::orphans(nodes);
     orphans.retain(|one| one.master_port().is_some_and(|port| crashed.contains(&port)));
     (!orphans.is_empty()).then(|| replication::restart_warning(repo, nodes, &orphans))
 }
 
 /// How to restart the nodes that are down.
-fn restarts(repo: &Repo, subject: &Subject, picture: &Picture) -> Vec<String> {
-    let section = Section::load(repo);
-    let is_known = |one: &&Observation| {
+fn restarts(repo: &Repo, subject: &Subject, table: &StatusTable) -> Vec<String> {
+    let section = SectionServers::load(repo);
+    let is_known = |one: &&NodeStatus| {
         matches!(subject, Subject::Plan(_))
             || section.as_ref().is_some_and(|section| section.has(one.node.port))
     };
-    let down = picture.observations.iter().filter(|one| one.is_down());
+    let down = table.observations.iter().filter(|one| one.is_down());
     let (known, others): (Vec<_>, Vec<_>) = down.partition(is_known);
-    let up = if picture.has_port_conflict {
+    let up = if table.has_port_conflict {
         "stop the other program (see below), then: cargo workbook cluster up"
     } else {
         UP

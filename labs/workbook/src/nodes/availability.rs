@@ -10,11 +10,11 @@ use colored::Colorize;
 
 use super::client;
 use super::cluster_members::{self, Row, SLOTS, slots};
-use super::node_status::{Answer, Observation, Unavailable, clause, names};
+use super::node_status::{Answer, NodeStatus, Unavailable, clause, names};
 
 /// Whether the nodes accept writes.
 #[derive(Debug)]
-pub(super) struct Verdict {
+pub(super) struct Availability {
     pub(super) writes: Writes,
     /// The rest of the sentence.
     detail: String,
@@ -30,7 +30,7 @@ pub(super) enum Writes {
     Unknown,
 }
 
-impl fmt::Display for Verdict {
+impl fmt::Display for Availability {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let answer = match self.writes {
             Writes::Accepted => "Writes are accepted".green(),
@@ -53,8 +53,8 @@ pub(super) struct Refusal {
 }
 
 /// Asks each master whether one of its settings stops writes.
-pub(super) fn refusals(nodes: &[Observation]) -> Vec<Refusal> {
-    let refusal = |one: &Observation| {
+pub(super) fn refusals(nodes: &[NodeStatus]) -> Vec<Refusal> {
+    let refusal = |one: &NodeStatus| {
         let port = one.node.port;
         let info = client::ask(port, "INFO").ok()?;
         let field = |name| client::field(&info, name);
@@ -83,9 +83,9 @@ pub(super) fn refusals(nodes: &[Observation]) -> Vec<Refusal> {
 
 /// Judges the cluster if there is one, and otherwise the other data nodes. The nodes of `up` are
 /// `one_deployment`, whereas a section may run several independent masters.
-pub(super) fn judge(nodes: &[Observation], refusals: &[Refusal], one_deployment: bool) -> Verdict {
+pub(super) fn judge(nodes: &[NodeStatus], refusals: &[Refusal], one_deployment: bool) -> Availability {
     let judge = Judge { nodes, refusals, one_deployment };
-    let (writes, detail) = if nodes.iter().all(Observation::is_unreachable) {
+    let (writes, detail) = if nodes.iter().all(NodeStatus::is_unreachable) {
         (Writes::Refused, "no node answers".to_owned())
     } else if nodes.iter().any(|one| one.node.in_cluster) {
         let (writes, detail) = judge.cluster();
@@ -97,11 +97,11 @@ pub(super) fn judge(nodes: &[Observation], refusals: &[Refusal], one_deployment:
     } else {
         judge.replication()
     };
-    Verdict { writes, detail }
+    Availability { writes, detail }
 }
 
 /// Damage to a cluster that neither a restart nor a failover repairs.
-fn damage(nodes: &[Observation]) -> Option<String> {
+fn damage(nodes: &[NodeStatus]) -> Option<String> {
     let alone =
         Vec::from_iter(nodes.iter().filter(|one| one.view().is_some_and(|view| view.rows.len() == 1)));
     if !alone.is_empty() {
@@ -114,17 +114,17 @@ fn damage(nodes: &[Observation]) -> Option<String> {
 }
 
 struct Judge<'a> {
-    nodes: &'a [Observation],
+    nodes: &'a [NodeStatus],
     refusals: &'a [Refusal],
     one_deployment: bool,
 }
 
 impl Judge<'_> {
-    fn select(&self, is_wanted: impl Fn(&Observation) -> bool) -> Vec<&Observation> {
+    fn select(&self, is_wanted: impl Fn(&NodeStatus) -> bool) -> Vec<&NodeStatus> {
         self.nodes.iter().filter(|one| is_wanted(one)).collect()
     }
 
-    fn is_writable(&self, one: &Observation) -> bool {
+    fn is_writable(&self, one: &NodeStatus) -> bool {
         one.is_master()
             && one.view().is_none_or(|view| view.serves)
             && self.refusals.iter().all(|refusal| refusal.port != one.node.port)
@@ -138,7 +138,7 @@ impl Judge<'_> {
             return (Writes::SplitBrain, "several masters accept writes for the same slots".into());
         }
         // We do not ask a member that the reader has started elsewhere, so the other members' view counts.
-        let newest = cluster_members::newest(self.nodes.iter().filter_map(Observation::view));
+        let newest = cluster_members::newest(self.nodes.iter().filter_map(NodeStatus::view));
         let mut added = newest.map(|view| view.other_members(self.nodes)).unwrap_or_default();
         added.retain(|row| !row.slots.is_empty());
         let (healthy, troubled): (Vec<&Row>, Vec<&Row>) =
@@ -154,10 +154,10 @@ impl Judge<'_> {
             let is_its_row = |row: &Row| row.port == one.node.port && !row.slots.is_empty();
             one.node.in_cluster && newest.is_none_or(|view| view.rows.iter().any(is_its_row))
         });
-        let among_owners = |is_wanted: fn(&Observation) -> bool| {
+        let among_owners = |is_wanted: fn(&NodeStatus) -> bool| {
             Vec::from_iter(owners.iter().copied().filter(|one| is_wanted(one)))
         };
-        let lost = among_owners(Observation::is_unreachable).into_iter().map(|one| one.node.name.clone());
+        let lost = among_owners(NodeStatus::is_unreachable).into_iter().map(|one| one.node.name.clone());
         let lost = Vec::from_iter(lost.chain(troubled.iter().map(|row| format!("port {}", row.port))));
         let stopped = among_owners(|one| one.view().is_some_and(|view| !view.serves));
         let reason = if !lost.is_empty() && 2 * lost.len() >= owners.len() + added.len() {
@@ -218,7 +218,7 @@ impl Judge<'_> {
     fn failover(&self) -> &'static str {
         let sentinels = self.select(|one| one.node.watches.is_some());
         let running = sentinels.iter().filter(|one| !one.is_unreachable()).count();
-        let lacks_votes = |one: &&Observation| {
+        let lacks_votes = |one: &&NodeStatus| {
             let Ok(Answer::Sentinel(fields)) = &one.answer else { return one.is_unreachable() };
             let number =
                 |name| client::value(fields, name).and_then(|text| text.parse().ok()).unwrap_or(0_usize);

@@ -14,13 +14,13 @@ use crate::repo::Repo;
 pub(super) const ENGLISH: &str = "en";
 
 /// The book as `start` serves it.
-pub(super) struct Book {
+pub(super) struct BookServer {
     pub(super) port: u16,
     /// The language that is served beside English.
     pub(super) translation: Option<String>,
 }
 
-impl Book {
+impl BookServer {
     pub(super) fn language(&self) -> &str {
         self.translation.as_deref().unwrap_or(ENGLISH)
     }

@@ -16,7 +16,7 @@ use terminal::say;
 
 use super::process::{Candidate, Signal};
 use super::programs::Programs;
-use super::section_servers::Section;
+use super::section_servers::SectionServers;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::without::Without;
 use super::{
@@ -96,7 +96,7 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<()> {
     };
     let is_new = remembered.as_ref() != Some(&plan);
     if is_new {
-        Section::forget_if_stopped(repo);
+        SectionServers::forget_if_stopped(repo);
         forget_logs(repo, &plan.nodes());
     }
     let nodes = plan.nodes();
@@ -122,7 +122,7 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
         say!("  The experiment:       the book, {section}");
     } else if missing.experiment.is_some() && is_usual && !plan.with_redis {
         say!("  Try this:\n");
-        missing.print_experiment(repo, plan.port);
+        missing.print_reproduction(repo, plan.port);
     }
     say!("  See the consequences: the book, {}\n", missing.address(repo)?);
     Ok(())

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail};
 
 use super::client::ErrorReply;
-use super::node_status::Observation;
+use super::node_status::NodeStatus;
 use super::programs::Programs;
 use super::shape::Node;
 use super::{READY_TRIES, client, log_path, log_tail, wait_until};
@@ -108,7 +108,7 @@ impl View {
     }
 
     /// The members that are not among these nodes, such as those that the reader has added.
-    pub(super) fn other_members(&self, nodes: &[Observation]) -> Vec<&Row> {
+    pub(super) fn other_members(&self, nodes: &[NodeStatus]) -> Vec<&Row> {
         self.rows.iter().filter(|row| nodes.iter().all(|one| one.node.port != row.port)).collect()
     }
 

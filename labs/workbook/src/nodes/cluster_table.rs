@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use colored::{Color, ColoredString, Colorize};
 
 use super::cluster_members::{self, Row, SLOTS, View};
-use super::node_status::{self, Answer, Observation, Unavailable};
+use super::node_status::{self, Answer, NodeStatus, Unavailable};
 use super::shape::Node;
-use super::status_table::{self, Picture, padded};
+use super::status_table::{self, StatusTable, padded};
 use super::{client, replication_tree};
 
 /// The width of the slot bar in characters. It is halved in a narrow terminal.
@@ -44,7 +44,7 @@ impl Probe<'_> {
 }
 
 /// Queries all nodes in parallel, so that a hung node does not delay the others.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> StatusTable {
     let ask = |node| {
         let pid = running(node);
         Probe { node, pid, view: node_status::ask(pid, || View::ask(node.port)) }
@@ -58,13 +58,13 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Syn
         |one| (one.node.port, one.view.as_ref().ok().map(|view| view.replication.as_str())),
         |one| ask(one.node),
     );
-    let picture = Drawing::new(&probes).picture(terminal::columns());
+    let table = ClusterTable::new(&probes).table(terminal::columns());
     let observe =
-        |one: Probe<'_>| Observation { node: one.node.clone(), answer: one.view.map(Answer::Member) };
-    Picture { observations: probes.into_iter().map(observe).collect(), ..picture }
+        |one: Probe<'_>| NodeStatus { node: one.node.clone(), answer: one.view.map(Answer::Member) };
+    StatusTable { observations: probes.into_iter().map(observe).collect(), ..table }
 }
 
-struct Drawing<'s> {
+struct ClusterTable<'s> {
     probes: &'s [Probe<'s>],
     /// The view with the greatest epoch, which is used when the nodes disagree.
     best: Option<&'s View>,
@@ -75,12 +75,12 @@ const HEAD: [&str; 8] = ["", "port", "role", "slots", "epoch", "data", "cluster"
 /// The cells of a row, in the order of [`HEAD`].
 type Cells = [String; HEAD.len()];
 
-impl<'s> Drawing<'s> {
-    fn new(probes: &'s [Probe<'s>]) -> Drawing<'s> {
+impl<'s> ClusterTable<'s> {
+    fn new(probes: &'s [Probe<'s>]) -> ClusterTable<'s> {
         let views = probes.iter().filter_map(|one| one.view.as_ref().ok());
         // Among equally good views, take the first.
         let best = views.rev().max_by_key(|view| (view.current_epoch, view.serves));
-        Drawing { probes, best }
+        ClusterTable { probes, best }
     }
 
     /// A node's own `CLUSTER NODES` row, or else its row in the best view.
@@ -96,7 +96,7 @@ impl<'s> Drawing<'s> {
         self.by_id(self.row(one)?.master.as_deref()?)
     }
 
-    fn picture(&self, columns: Option<usize>) -> Picture {
+    fn table(&self, columns: Option<usize>) -> StatusTable {
         let mut table = vec![("", HEAD.map(|word| painted(word, Some(Color::BrightBlack))), Vec::new())];
         let mut drawn = Vec::new();
         let masters = self.probes.iter().filter(|one| self.master_of(one).is_none());
@@ -118,7 +118,7 @@ impl<'s> Drawing<'s> {
             }
         }
         let notes = [self.other_members(), vec![String::new()], self.bar(columns)].concat();
-        Picture { rows: aligned(&table), notes, ..Picture::default() }
+        StatusTable { rows: aligned(&table), notes, ..StatusTable::default() }
     }
 
     /// A node's state for a short terminal. FAIL is in the failed node's own row, where it always fits.

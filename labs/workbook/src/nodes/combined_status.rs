@@ -1,39 +1,39 @@
 //! Combines what the data nodes, sentinels and cluster members of a plan report into one picture.
 
 use super::cluster::{running, watchers_and_data};
-use super::node_status::Observation;
+use super::node_status::NodeStatus;
 use super::shape::{Node, Plan};
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{
     cluster_table, discovery, exercise_calls, partition, ports, replication_tree, sentinels, storage,
 };
 use crate::repo::Repo;
 
 /// The nodes and their replication topology, with the servers in scratch folders that have joined them.
-pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
+pub(super) fn state(repo: &Repo, plan: &Plan) -> StatusTable {
     let configured = |node: Node| Node { replica_of: storage::configured_master(repo, &node), ..node };
     let mut nodes = Vec::from_iter(plan.nodes().into_iter().map(configured));
     loop {
-        let picture = probe(&nodes, |node| discovery::process_of(repo, node));
-        let peers = picture.observations.iter().flat_map(Observation::peers);
+        let table = probe(&nodes, |node| discovery::process_of(repo, node));
+        let peers = table.observations.iter().flat_map(NodeStatus::peers);
         let unknown = Vec::from_iter(peers.filter(|port| nodes.iter().all(|node| node.port != *port)));
         let joined = discovery::nodes_on(repo, &unknown);
         if joined.is_empty() {
-            return picture;
+            return table;
         }
         nodes.extend(joined);
     }
 }
 
 /// Draws cluster members, other data nodes and sentinels. `running` returns a node's process ID.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> StatusTable {
     let (members, others): (Vec<_>, Vec<_>) = nodes.iter().cloned().partition(|node| node.in_cluster);
     let (watchers, data) = watchers_and_data(&others);
-    let mut picture =
-        if members.is_empty() { Picture::default() } else { cluster_table::probe(&members, &running) };
-    picture.extend(replication_tree::probe(&data, &running));
-    picture.extend(sentinels::probe(&watchers, &data, &running));
-    picture
+    let mut table =
+        if members.is_empty() { StatusTable::default() } else { cluster_table::probe(&members, &running) };
+    table.extend(replication_tree::probe(&data, &running));
+    table.extend(sentinels::probe(&watchers, &data, &running));
+    table
 }
 
 /// Why it matters that another program listens on the port of a node that is down.
@@ -44,31 +44,31 @@ pub(super) fn other_listener(node: &Node) -> String {
 }
 
 /// Reports other programs that listen on the ports of nodes that are down.
-fn port_conflicts(repo: &Repo, nodes: &[Observation]) -> Picture {
-    let mut picture = Picture::default();
-    for Observation { node, .. } in nodes.iter().filter(|one| one.is_down()) {
+fn port_conflicts(repo: &Repo, nodes: &[NodeStatus]) -> StatusTable {
+    let mut table = StatusTable::default();
+    for NodeStatus { node, .. } in nodes.iter().filter(|one| one.is_down()) {
         // The node itself may have been restarted since it was probed.
         if ports::accepts(node.port) && discovery::process_of(repo, node).is_none() {
             let conflict = other_listener(node);
-            picture.notes.push(format!("{} is down, but {conflict}. {STRAY_CONNECTIONS}", node.name));
-            picture.has_port_conflict = true;
+            table.notes.push(format!("{} is down, but {conflict}. {STRAY_CONNECTIONS}", node.name));
+            table.has_port_conflict = true;
         }
     }
-    picture
+    table
 }
 
 /// The complete status: the topology, port conflicts, the learner's code, and any partition.
-pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
+pub(super) fn table(repo: &Repo, plan: &Plan) -> StatusTable {
     let nodes = plan.nodes();
-    let mut picture = state(repo, plan);
-    picture.extend(port_conflicts(repo, &picture.observations));
-    picture.extend(exercise_calls::probe(&nodes, |node| running(repo, node)));
+    let mut table = state(repo, plan);
+    table.extend(port_conflicts(repo, &table.observations));
+    table.extend(exercise_calls::probe(&nodes, |node| running(repo, node)));
     if plan.without.is_some() {
-        picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
+        table.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
     }
     if !plan.partition.is_empty() {
-        picture.notes.push(String::new());
-        picture.notes.extend(partition::describe(&nodes, &plan.partition));
+        table.notes.push(String::new());
+        table.notes.extend(partition::describe(&nodes, &plan.partition));
     }
-    picture
+    table
 }

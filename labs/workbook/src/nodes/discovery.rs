@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 
-use super::section_servers::Section;
+use super::section_servers::SectionServers;
 use super::shape::{BUS_PORT_OFFSET, Node, Plan};
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{client, cluster, combined_status, ports, sentinels};
 use crate::repo::{self, Repo};
 
@@ -29,7 +29,9 @@ impl Subject {
             Some(plan) if cluster::is_running(repo, &plan) => Subject::Plan(plan),
             plan => match (plan, servers(repo)) {
                 (Some(plan), servers) if servers.is_empty() => Subject::Plan(plan),
-                (None, servers) if servers.is_empty() && Section::load(repo).is_none() => Subject::Nothing,
+                (None, servers) if servers.is_empty() && SectionServers::load(repo).is_none() => {
+                    Subject::Nothing
+                }
                 (_, servers) => Subject::Scratch(servers),
             },
         }
@@ -123,7 +125,7 @@ pub(super) fn folders(servers: &[Server]) -> BTreeSet<&Path> {
 }
 
 /// Draws the servers, and those that have exited in the same folders.
-pub(super) fn picture(repo: &Repo, servers: &[Server]) -> Picture {
+pub(super) fn table(repo: &Repo, servers: &[Server]) -> StatusTable {
     let (mut nodes, mut notes) = (Vec::new(), Vec::new());
     for server in servers {
         match server.node() {
@@ -135,15 +137,17 @@ pub(super) fn picture(repo: &Repo, servers: &[Server]) -> Picture {
     let in_cluster = nodes.iter().any(|node| node.in_cluster);
     nodes.extend(exited(repo, servers).into_iter().map(|port| Node { in_cluster, ..node_on(port, "") }));
     nodes.sort_by_key(|node| node.port);
-    let mut picture = combined_status::probe(&nodes, |node| pid(node.port));
-    picture.notes.extend(notes);
-    picture
+    let mut table = combined_status::probe(&nodes, |node| pid(node.port));
+    table.notes.extend(notes);
+    table
 }
 
 /// The ports of the servers that have exited.
 pub(super) fn exited(repo: &Repo, servers: &[Server]) -> BTreeSet<u16> {
     let mut exited = logged_ports(servers);
-    exited.extend(Section::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port));
+    exited.extend(
+        SectionServers::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port),
+    );
     // A port that another program has taken over must not be reported as down.
     exited.retain(|&port| pid_on(servers, port).is_none() && !ports::accepts(port));
     exited

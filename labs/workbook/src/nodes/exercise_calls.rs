@@ -7,7 +7,7 @@ use std::fs;
 use colored::Colorize;
 
 use super::shape::Node;
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{client, log_path};
 use crate::exercises;
 use crate::repo::Repo;
@@ -16,7 +16,7 @@ use crate::repo::Repo;
 const HEADING: &str = "Your code has run in:";
 
 /// One line for each node that has run the learner's code, with the number of calls per exercise.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> StatusTable {
     let with_layers = nodes.iter().filter(|node| !node.mine.is_empty() && running(node).is_some());
     let answers =
         with_layers.map(|node| (node, client::ask(node.port, "INFO exercises").unwrap_or_default()));
@@ -24,8 +24,8 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> P
 }
 
 /// The lines for these nodes and their `INFO exercises`, with the names padded to `width`.
-fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> Picture {
-    let mut picture = Picture::default();
+fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> StatusTable {
+    let mut table = StatusTable::default();
     for (node, info) in answers {
         let runs = parse(&info);
         if runs.is_empty() {
@@ -34,25 +34,25 @@ fn draw<'a>(answers: impl Iterator<Item = (&'a Node, String)>, width: usize) -> 
         let counts: Vec<_> =
             runs.iter().map(|((lab, number), times)| format!("{lab}.{number} ×{times}")).collect();
         let pad = " ".repeat(width - node.name.len());
-        picture.notes.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
+        table.notes.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
     }
-    if !picture.notes.is_empty() {
-        picture.notes.splice(0..0, [String::new(), HEADING.to_string()]);
+    if !table.notes.is_empty() {
+        table.notes.splice(0..0, [String::new(), HEADING.to_string()]);
     }
-    picture
+    table
 }
 
 /// Reduces what [`probe`] added to a status to one note, so that the lists leave room for a failover.
-pub(super) fn summarise(mut picture: Picture) -> Picture {
-    if let Some(heading) = picture.notes.iter().position(|note| note == HEADING) {
-        let nodes = picture.notes[heading + 1..].iter().take_while(|note| note.contains('×')).count();
+pub(super) fn summarise(mut table: StatusTable) -> StatusTable {
+    if let Some(heading) = table.notes.iter().position(|note| note == HEADING) {
+        let nodes = table.notes[heading + 1..].iter().take_while(|note| note.contains('×')).count();
         let plural = if nodes == 1 { "" } else { "s" };
         let note = format!(
             "Your code has run in {nodes} node{plural}. Details: cargo workbook cluster status | cat"
         );
-        picture.notes.splice(heading..=heading + nodes, [note]);
+        table.notes.splice(heading..=heading + nodes, [note]);
     }
-    picture
+    table
 }
 
 /// The learner's exercises that have run in a node since it started, each with its number of calls.
@@ -117,7 +117,7 @@ mod tests {
         let summary = summarise(status);
         let note = "Your code has run in 2 nodes. Details: cargo workbook cluster status | cat";
         assert_eq!(summary.notes, ["", note, "Network partition"]);
-        assert!(summarise(Picture::default()).notes.is_empty());
+        assert!(summarise(StatusTable::default()).notes.is_empty());
     }
 
     #[test]

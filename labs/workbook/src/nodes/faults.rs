@@ -4,11 +4,11 @@ use anyhow::{Context, Result, bail, ensure};
 use terminal::say;
 
 use super::discovery::{self, Server, Subject};
-use super::node_status::{self, Observation, Unavailable};
+use super::node_status::{self, NodeStatus, Unavailable};
 use super::process::{self, Signal};
-use super::section_servers::Section;
+use super::section_servers::SectionServers;
 use super::shape::{Node, Plan};
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{
     READY_TRIES, action_log, advice, client, cluster, combined_status, log, partition, ports, status,
     wait_until,
@@ -45,14 +45,14 @@ pub(super) fn kill(repo: &Repo, names: &[String]) -> Result<()> {
             None => kill_server(repo, victim)?,
         }
     }
-    let picture = match &subject {
+    let table = match &subject {
         Subject::Plan(plan) if plan.shape.is_durable() => return Ok(()),
         Subject::Plan(plan) => combined_status::state(repo, plan),
-        _ => discovery::picture(repo, &discovery::servers(repo)),
+        _ => discovery::table(repo, &discovery::servers(repo)),
     };
     let ports = Vec::from_iter(victims.iter().filter_map(|victim| victim.port));
-    if let Some(warning) = advice::restart_warning(repo, &picture.observations, &ports) {
-        Picture { headline: vec![warning], ..Picture::default() }.print();
+    if let Some(warning) = advice::restart_warning(repo, &table.observations, &ports) {
+        StatusTable { headline: vec![warning], ..StatusTable::default() }.print();
     }
     Ok(())
 }
@@ -74,7 +74,7 @@ fn select(repo: &Repo, subject: &Subject, name: &str) -> Result<Victim> {
         }
         Subject::Scratch(servers) => {
             let port = match ROLES.contains(&name) {
-                true => first_with_role(&discovery::picture(repo, servers).observations, name)?,
+                true => first_with_role(&discovery::table(repo, servers).observations, name)?,
                 false => name.to_owned(),
             };
             server(servers, &port).with_context(|| {
@@ -102,7 +102,7 @@ fn kill_node(repo: &Repo, node: &Node, pid: u32) -> Result<()> {
 fn kill_server(repo: &Repo, Victim { name, pid, port, .. }: &Victim) -> Result<()> {
     process::signal(*pid, Signal::Kill)?;
     wait_until(READY_TRIES, || discovery::servers(repo).iter().all(|other| other.pid != *pid));
-    let is_known = Section::load(repo).zip(*port).is_some_and(|(section, port)| section.has(port));
+    let is_known = SectionServers::load(repo).zip(*port).is_some_and(|(section, port)| section.has(port));
     let how = if is_known { advice::UP } else { advice::BY_HAND };
     say!("  {name} (process {pid}) has crashed. To restart it: {how}");
     Ok(())
@@ -127,12 +127,12 @@ fn resolve_role(repo: &Repo, plan: &Plan, name: &str) -> Result<String> {
 }
 
 /// One of [`ROLES`], if this is a data node that answers.
-fn role(one: &Observation) -> Option<&'static str> {
+fn role(one: &NodeStatus) -> Option<&'static str> {
     one.role().map(|_| if one.is_master() { "master" } else { "replica" })
 }
 
 /// The name of the node with the lowest port that has this role now.
-fn first_with_role(nodes: &[Observation], wanted: &str) -> Result<String> {
+fn first_with_role(nodes: &[NodeStatus], wanted: &str) -> Result<String> {
     let holders = nodes.iter().filter(|one| role(one) == Some(wanted));
     holders.min_by_key(|one| one.node.port).map(|one| one.node.name.clone()).with_context(|| {
         format!("no node answers as a {wanted}. To see the roles: cargo workbook cluster status")

@@ -6,7 +6,7 @@ use super::{client, process};
 
 /// A node at one moment.
 #[derive(Debug)]
-pub(super) struct Observation {
+pub(super) struct NodeStatus {
     pub(super) node: Node,
     pub(super) answer: Result<Answer, Unavailable>,
 }
@@ -54,7 +54,7 @@ pub(super) fn ask<T>(pid: Option<u32>, query: impl FnOnce() -> anyhow::Result<T>
     })
 }
 
-impl Observation {
+impl NodeStatus {
     pub(super) fn view(&self) -> Option<&View> {
         if let Ok(Answer::Member(view)) = &self.answer { Some(view) } else { None }
     }
@@ -128,11 +128,11 @@ impl Observation {
 }
 
 /// The nodes' names, separated by commas.
-pub(super) fn names(nodes: &[&Observation]) -> String {
+pub(super) fn names(nodes: &[&NodeStatus]) -> String {
     Vec::from_iter(nodes.iter().map(|one| one.node.name.as_str())).join(", ")
 }
 
 /// The nodes' names, followed by the singular or plural form of a verb.
-pub(super) fn clause(nodes: &[&Observation], singular: &str, plural: &str) -> String {
+pub(super) fn clause(nodes: &[&NodeStatus], singular: &str, plural: &str) -> String {
     format!("{} {}", names(nodes), if nodes.len() == 1 { singular } else { plural })
 }

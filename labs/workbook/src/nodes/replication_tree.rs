@@ -7,9 +7,9 @@ use std::iter;
 use colored::Colorize;
 
 use super::client;
-use super::node_status::{self, Answer, Observation, Unavailable};
+use super::node_status::{self, Answer, NodeStatus, Unavailable};
 use super::shape::Node;
-use super::status_table::{Picture, Row};
+use super::status_table::{Row, StatusTable};
 
 /// A node, and its `INFO` if it answers.
 struct Probe<'n> {
@@ -46,7 +46,7 @@ impl Probe<'_> {
 }
 
 /// One row for each node, below its master. `running` returns a node's process ID.
-pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> StatusTable {
     const QUESTIONS: [&str; 2] = ["INFO replication", "INFO keyspace"];
     let info = |node: &Node| Ok(client::ask_all(node.port, QUESTIONS)?.concat());
     let probe = |node| {
@@ -55,9 +55,9 @@ pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> P
     };
     let mut probes: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
     refresh_masters(&mut probes, |one| (one.node.port, one.info.as_deref().ok()), |one| probe(one.node));
-    let picture = Picture { rows: tree(&probes), ..Picture::default() };
-    let observe = |one: Probe<'_>| Observation { node: one.node.clone(), answer: one.info.map(Answer::Data) };
-    Picture { observations: probes.into_iter().map(observe).collect(), ..picture }
+    let table = StatusTable { rows: tree(&probes), ..StatusTable::default() };
+    let observe = |one: Probe<'_>| NodeStatus { node: one.node.clone(), answer: one.info.map(Answer::Data) };
+    StatusTable { observations: probes.into_iter().map(observe).collect(), ..table }
 }
 
 /// Asks each master again whose offset is below that of a connected replica. The nodes answer at different
@@ -94,24 +94,24 @@ pub(super) fn refresh_masters<P>(
 
 fn tree(probes: &[Probe<'_>]) -> Vec<Row> {
     let ports: BTreeSet<u16> = probes.iter().map(|one| one.node.port).collect();
-    let mut drawing = Drawing { probes, drawn: BTreeSet::new(), rows: Vec::new() };
+    let mut tree = ReplicationTree { probes, drawn: BTreeSet::new(), rows: Vec::new() };
     for one in probes.iter().filter(|one| one.parent(probes).is_none_or(|master| !ports.contains(&master))) {
-        drawing.add(one, one.offset(), "", "");
+        tree.add(one, one.offset(), "", "");
     }
     // The remaining nodes are in a replication cycle.
     for one in probes {
-        drawing.add(one, one.offset(), "", "");
+        tree.add(one, one.offset(), "", "");
     }
-    drawing.rows
+    tree.rows
 }
 
-struct Drawing<'s> {
+struct ReplicationTree<'s> {
     probes: &'s [Probe<'s>],
     drawn: BTreeSet<u16>,
     rows: Vec<Row>,
 }
 
-impl Drawing<'_> {
+impl ReplicationTree<'_> {
     /// Adds a node and its descendants. `top` is the offset of their top-level master.
     fn add(&mut self, one: &Probe<'_>, top: Option<u64>, branch: &str, below: &str) {
         let port = one.node.port;
@@ -207,7 +207,7 @@ mod tests {
             .zip(infos)
             .map(|(node, info)| Probe { node, pid: Some(1), info: info.ok_or(Unavailable::Silent(1)) })
             .collect();
-        Picture { rows: tree(&probes), ..Picture::default() }.lines(columns).join("\n")
+        StatusTable { rows: tree(&probes), ..StatusTable::default() }.lines(columns).join("\n")
     }
 
     #[test]
@@ -272,7 +272,7 @@ mod tests {
             pid: None,
             info,
         });
-        let lines = Picture { rows: tree(&probes), ..Picture::default() }.compact_lines(80);
+        let lines = StatusTable { rows: tree(&probes), ..StatusTable::default() }.compact_lines(80);
         assert!(lines[1].ends_with("replica of master, 100 keys"), "{lines:#?}");
     }
 

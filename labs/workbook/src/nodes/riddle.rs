@@ -134,7 +134,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         say!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
     } else {
         say!("  This experiment shows it on fresh nodes:\n\n      {}", riddle.command_at(port));
-        named.print_experiment(repo, port);
+        named.print_reproduction(repo, port);
     }
     if is_right {
         say!("  See the consequences:    the book, {}", answer.address(repo)?);

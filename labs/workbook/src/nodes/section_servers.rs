@@ -11,7 +11,7 @@ use crate::repo::Repo;
 
 /// The current section, from its first line until its servers are stopped.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Section {
+pub(super) struct SectionServers {
     /// Its scratch folder, relative to the workbook.
     pub(super) folder: PathBuf,
     pub(super) servers: Vec<ServerCommand>,
@@ -24,9 +24,9 @@ pub(super) struct ServerCommand {
     pub(super) log: String,
 }
 
-impl Section {
-    pub(super) fn load(repo: &Repo) -> Option<Section> {
-        let section: Section = toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()?;
+impl SectionServers {
+    pub(super) fn load(repo: &Repo) -> Option<SectionServers> {
+        let section: SectionServers = toml::from_str(&fs::read_to_string(path(repo)).ok()?).ok()?;
         (!section.servers.is_empty() && repo.path(&section.folder).is_dir()).then_some(section)
     }
 

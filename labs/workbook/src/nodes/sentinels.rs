@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use colored::Colorize;
 
-use super::node_status::{self, Answer, Observation};
+use super::node_status::{self, Answer, NodeStatus};
 use super::shape::Node;
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{READY_TRIES, client, replication_tree, wait_until};
 
 /// The master's name in the sentinels' configuration.
@@ -66,8 +66,12 @@ pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
 }
 
 /// One row for each sentinel: the master that it monitors, and that master's state.
-pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
-    let mut picture = Picture::default();
+pub(super) fn probe(
+    sentinels: &[Node],
+    data: &[Node],
+    running: impl Fn(&Node) -> Option<u32>,
+) -> StatusTable {
+    let mut table = StatusTable::default();
     for node in sentinels {
         let pid = running(node);
         let answer = node_status::ask(pid, || {
@@ -79,10 +83,10 @@ pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -
             Ok(fields) => describe(fields, epoch(node), data),
             Err(reason) => vec![reason.label().red().to_string()],
         };
-        picture.rows.push(replication_tree::row("", node, pid, phrases));
-        picture.observations.push(Observation { node: node.clone(), answer: answer.map(Answer::Sentinel) });
+        table.rows.push(replication_tree::row("", node, pid, phrases));
+        table.observations.push(NodeStatus { node: node.clone(), answer: answer.map(Answer::Sentinel) });
     }
-    picture
+    table
 }
 
 /// The name and port of the first master in a sentinel's `INFO`.

@@ -18,9 +18,9 @@ use clap::Args;
 use colored::Colorize;
 use terminal::say;
 
-use super::book_server::{self, Book, ENGLISH};
+use super::book_server::{self, BookServer, ENGLISH};
 use super::programs::{self, Programs};
-use super::section_servers::Section;
+use super::section_servers::SectionServers;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::{
     EXIT_WITH_PARENT, advice, cluster, command, discovery, end_of_input, locks, log_path, log_tail,
@@ -86,7 +86,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
     let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
     let translation = book_server::translation(repo, &options.language)?;
     let lock = locks::nodes(repo)?;
-    let book = Book { port: ports::for_book(repo, options.book_port)?, translation };
+    let book = BookServer { port: ports::for_book(repo, options.book_port)?, translation };
     let (stop, stopped) = mpsc::channel();
     // A parent program cannot press Ctrl-C, so it closes standard input instead.
     if env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1") {
@@ -122,7 +122,7 @@ pub(crate) fn start(repo: &Repo, options: &Options) -> Result<()> {
 fn serve(
     repo: &Repo,
     plan: &Plan,
-    book: &Book,
+    book: &BookServer,
     lock: File,
     processes: &mut Processes,
     has_nodes: &mut bool,
@@ -188,7 +188,7 @@ fn start_nodes(repo: &Repo, plan: &Plan) -> Result<Processes> {
     storage::start_afresh(repo, &Vec::from_iter(&nodes));
     // Save the plan, so that the other commands find these nodes.
     plan.save(repo)?;
-    Section::forget_if_stopped(repo);
+    SectionServers::forget_if_stopped(repo);
     cluster::forget_logs(repo, &nodes);
     spawn_nodes(repo, &programs, &nodes).inspect_err(|_| {
         // A later `cluster up` must not resume a cluster that was only half created.
@@ -217,7 +217,7 @@ fn spawn_nodes(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<Proce
     Ok(processes)
 }
 
-fn serve_book(repo: &Repo, book: &Book) -> Result<Process> {
+fn serve_book(repo: &Repo, book: &BookServer) -> Result<Process> {
     let server = book.build_server(repo)?;
     let log = nodes_folder(repo).join("book.log");
     let context = || "cannot start the book";
@@ -238,7 +238,7 @@ fn serve_book(repo: &Repo, book: &Book) -> Result<Process> {
 }
 
 /// Waits for the first page. Returns false if the user interrupts.
-fn wait_for_book(book: &Book, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool> {
+fn wait_for_book(book: &BookServer, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool> {
     // A first rendering of all chapters takes a while on a small machine.
     for _ in 0..1500 {
         report_ended(processes)?;
@@ -279,7 +279,7 @@ fn report_ended(processes: &mut Processes) -> Result<()> {
     error.map_or(Ok(()), Err)
 }
 
-fn greet(repo: &Repo, plan: &Plan, book: &Book) {
+fn greet(repo: &Repo, plan: &Plan, book: &BookServer) {
     let first = plan.port;
     let nodes = plan.nodes();
     let flag = if nodes[0].in_cluster { "-c " } else { "" };
@@ -309,7 +309,7 @@ fn greet(repo: &Repo, plan: &Plan, book: &Book) {
 }
 
 /// Takes the place of [`greet`] if the nodes could not start.
-fn greet_without_nodes(plan: &Plan, book: &Book, error: &anyhow::Error) {
+fn greet_without_nodes(plan: &Plan, book: &BookServer, error: &anyhow::Error) {
     say!("\n  {} {}", "The nodes did not start:".yellow(), format!("{error:#}").trim_end());
     say!("\n  Once the problem is fixed, start the nodes from a second terminal, in this folder:\n");
     say!("      {}", plan.command());

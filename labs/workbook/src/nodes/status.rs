@@ -3,9 +3,9 @@
 use anyhow::Result;
 
 use super::discovery::{self, Server, Subject};
-use super::node_status::Observation;
+use super::node_status::NodeStatus;
 use super::shape::Plan;
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use super::{
     advice, availability, cluster, combined_status, exercise_calls, log, nodes_folder, programs, sentinels,
     shell, storage, watch,
@@ -26,9 +26,9 @@ pub(super) fn show_plan(repo: &Repo, plan: &Plan) {
 }
 
 fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
-    let picture = picture(repo, subject, true);
-    let nodes = &picture.observations;
-    let suggests_up = nodes.iter().any(Observation::is_down);
+    let table = table(repo, subject, true);
+    let nodes = &table.observations;
+    let suggests_up = nodes.iter().any(NodeStatus::is_down);
     let footer = match subject {
         Subject::Plan(plan) if is_after_up || suggests_up => {
             storage::warning(plan) + &plan_footer(repo, nodes)
@@ -40,33 +40,33 @@ fn show(repo: &Repo, subject: &Subject, is_after_up: bool) {
     let has_pointer = !matches!(subject, Subject::Nothing) && log::has_role_change(repo);
     let footer =
         if has_pointer { format!("\n  Roles have changed. {}{footer}", log::POINTER) } else { footer };
-    println!("{}", layout(picture, &footer, terminal::columns(), terminal::rows()));
+    println!("{}", layout(table, &footer, terminal::columns(), terminal::rows()));
 }
 
 pub(super) fn watch(repo: &Repo, logs: log::Follower) -> Result<()> {
     // Search again each time, because another terminal may create a partition or begin another section.
-    watch::watch(repo, logs, || picture(repo, &Subject::find(repo), false))
+    watch::watch(repo, logs, || table(repo, &Subject::find(repo), false))
 }
 
 /// The servers below their verdict. `--watch` omits the advice, because it needs the rows for its changes.
-fn picture(repo: &Repo, subject: &Subject, with_advice: bool) -> Picture {
-    let mut picture = match subject {
-        Subject::Plan(plan) => combined_status::picture(repo, plan),
-        Subject::Scratch(servers) => discovery::picture(repo, servers),
+fn table(repo: &Repo, subject: &Subject, with_advice: bool) -> StatusTable {
+    let mut table = match subject {
+        Subject::Plan(plan) => combined_status::table(repo, plan),
+        Subject::Scratch(servers) => discovery::table(repo, servers),
         Subject::Nothing => {
-            Picture { notes: without_servers(repo).map(String::from).into(), ..Picture::default() }
+            StatusTable { notes: without_servers(repo).map(String::from).into(), ..StatusTable::default() }
         }
     };
-    if picture.observations.iter().any(|one| one.node.watches.is_none()) {
-        let refusals = availability::refusals(&picture.observations);
+    if table.observations.iter().any(|one| one.node.watches.is_none()) {
+        let refusals = availability::refusals(&table.observations);
         let verdict =
-            availability::judge(&picture.observations, &refusals, matches!(subject, Subject::Plan(_)));
-        picture.headline.push(verdict.to_string());
+            availability::judge(&table.observations, &refusals, matches!(subject, Subject::Plan(_)));
+        table.headline.push(verdict.to_string());
         if with_advice {
-            picture.headline.extend(advice::lines(repo, subject, &picture, &refusals, verdict.writes));
+            table.headline.extend(advice::lines(repo, subject, &table, &refusals, verdict.writes));
         }
     }
-    picture
+    table
 }
 
 /// Why there is nothing to draw, and what to do about it.
@@ -79,7 +79,7 @@ pub(super) fn without_servers(repo: &Repo) -> [&'static str; 2] {
 }
 
 /// The logs, and commands for nodes that have answered.
-fn plan_footer(repo: &Repo, nodes: &[Observation]) -> String {
+fn plan_footer(repo: &Repo, nodes: &[NodeStatus]) -> String {
     let (sentinels, data): (Vec<_>, Vec<_>) =
         nodes.iter().filter(|one| one.answer.is_ok()).partition(|one| one.node.watches.is_some());
     let client = programs::client_name(repo);
@@ -94,7 +94,7 @@ fn plan_footer(repo: &Repo, nodes: &[Observation]) -> String {
     let best = data.iter().min_by_key(|one| {
         (one.view().is_some_and(|view| !view.serves), !one.is_master(), Some(one.node.port) != master)
     });
-    if let Some(Observation { node, .. }) = best {
+    if let Some(NodeStatus { node, .. }) = best {
         let flag = if node.in_cluster { "-c " } else { "" };
         text +=
             &format!("  Connect with redis-cli, or with ha-cli:\n\n      {client} {flag}-p {}\n", node.port);
@@ -123,8 +123,8 @@ pub(super) fn scratch_folders(repo: &Repo, servers: &[Server]) -> String {
 
 /// The picture and its footer. So that no node scrolls away, a short terminal loses the empty lines first,
 /// then the nodes' details, then the last notes, and then the footer.
-fn layout(picture: Picture, footer: &str, columns: Option<usize>, rows: Option<usize>) -> String {
-    let whole = format!("\n{}\n{footer}", picture.lines(columns).join("\n"));
+fn layout(table: StatusTable, footer: &str, columns: Option<usize>, rows: Option<usize>) -> String {
+    let whole = format!("\n{}\n{footer}", table.lines(columns).join("\n"));
     let Some((columns, rows)) = columns.zip(rows) else { return whole };
     // The terminal wraps a long command or path, and the next prompt may take two rows.
     let height = |line: &&str| terminal::width(line).div_ceil(columns).max(1);
@@ -137,16 +137,16 @@ fn layout(picture: Picture, footer: &str, columns: Option<usize>, rows: Option<u
     if fits(&lines) {
         return lines.join("\n");
     }
-    let (mut picture, mut footer) = (exercise_calls::summarise(picture), footer);
+    let (mut table, mut footer) = (exercise_calls::summarise(table), footer);
     loop {
-        let compact = picture.compact_lines(columns);
+        let compact = table.compact_lines(columns);
         let mut lines =
             Vec::from_iter(compact.iter().map(String::as_str).chain(footer.lines()).filter(has_text));
         lines.push("  All details: cargo workbook cluster status | cat");
-        if fits(&lines) || (picture.notes.is_empty() && footer.is_empty()) {
+        if fits(&lines) || (table.notes.is_empty() && footer.is_empty()) {
             return lines.join("\n");
         }
-        if picture.notes.pop().is_none() {
+        if table.notes.pop().is_none() {
             footer = "";
         }
     }
@@ -163,8 +163,8 @@ mod tests {
         let details = vec!["0 keys, offset 14, link up, in sync, lag 0 s".to_string(); 2];
         let row = |number| Row { name: format!("node-{number}"), details: details.clone(), ..Row::default() };
         let notes = vec!["note".to_string(); notes];
-        let picture = Picture { rows: (0..nodes).map(row).collect(), notes, ..Picture::default() };
-        layout(picture, "\n  Logs: here\n", columns, rows)
+        let table = StatusTable { rows: (0..nodes).map(row).collect(), notes, ..StatusTable::default() };
+        layout(table, "\n  Logs: here\n", columns, rows)
     }
 
     #[test]
@@ -185,7 +185,7 @@ mod tests {
             |epoch, port| Answer::Sentinel(["config-epoch", epoch, "port", port].map(String::from).into());
         let answers = [(0, master()), (1, master()), (3, sentinel("0", "7000")), (4, sentinel("1", "7001"))];
         let nodes =
-            answers.map(|(number, answer)| Observation { node: nodes[number].clone(), answer: Ok(answer) });
+            answers.map(|(number, answer)| NodeStatus { node: nodes[number].clone(), answer: Ok(answer) });
         let text = plan_footer(&Repo::find().unwrap(), &nodes);
         assert!(text.contains("-p 7004 SENTINEL") && text.contains("-p 7001\n"), "{text}");
     }
@@ -193,9 +193,9 @@ mod tests {
     #[test]
     fn a_long_command_stays_on_one_line() {
         let command = "target/bin/ha-cli -p 7003 SENTINEL SET mymaster down-after-milliseconds 3000";
-        let picture =
-            Picture { headline: vec![format!("To repair it:\n    {command}")], ..Picture::default() };
-        assert!(layout(picture, "", Some(60), Some(24)).contains(command));
+        let table =
+            StatusTable { headline: vec![format!("To repair it:\n    {command}")], ..StatusTable::default() };
+        assert!(layout(table, "", Some(60), Some(24)).contains(command));
     }
 
     #[test]

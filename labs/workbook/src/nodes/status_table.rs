@@ -1,11 +1,11 @@
 //! The nodes at one moment, as `cluster status` shows them: one row for each node, in a terminal of any
 //! width.
 
-use super::node_status::Observation;
+use super::node_status::NodeStatus;
 
 /// The nodes at one moment.
 #[derive(Debug, Default)]
-pub(super) struct Picture {
+pub(super) struct StatusTable {
     /// The lines above the rows.
     pub(super) headline: Vec<String>,
     pub(super) rows: Vec<Row>,
@@ -13,7 +13,7 @@ pub(super) struct Picture {
     pub(super) notes: Vec<String>,
     /// Whether another program listens on the port of a node that is down.
     pub(super) has_port_conflict: bool,
-    pub(super) observations: Vec<Observation>,
+    pub(super) observations: Vec<NodeStatus>,
 }
 
 /// One node, or the column headings. Texts may have colours.
@@ -31,9 +31,9 @@ pub(super) struct Row {
     pub(super) brief: Vec<String>,
 }
 
-impl Picture {
+impl StatusTable {
     /// Adds the nodes and notes of another picture.
-    pub(super) fn extend(&mut self, more: Picture) {
+    pub(super) fn extend(&mut self, more: StatusTable) {
         self.rows.extend(more.rows);
         self.notes.extend(more.notes);
         self.has_port_conflict |= more.has_port_conflict;
@@ -64,7 +64,7 @@ impl Picture {
         self.around(lines, columns)
     }
 
-    /// Like [`Picture::lines`], but each node gets its first phrase, and as many more as fit on its line.
+    /// Like [`StatusTable::lines`], but each node gets its first phrase, and as many more as fit on its line.
     pub(super) fn compact_lines(&self, columns: usize) -> Vec<String> {
         let heads = self.heads();
         let shorten = |(row, head): (&Row, &String)| {

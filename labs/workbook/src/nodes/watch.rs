@@ -9,7 +9,7 @@ use terminal::say;
 
 use super::exercise_calls;
 use super::log::Follower;
-use super::status_table::Picture;
+use super::status_table::StatusTable;
 use crate::repo::Repo;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -20,7 +20,7 @@ const MIN_CHANGES: usize = 3;
 
 /// Polls until Ctrl-C. In a terminal, redraws the status in place, and prints all changes at the end. In a
 /// pipe, prints the status once, followed by the changes.
-pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> Picture) -> Result<()> {
+pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> StatusTable) -> Result<()> {
     let mut probe = || exercise_calls::summarise(probe());
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
@@ -28,14 +28,14 @@ pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> 
     })
     .context("cannot listen for Ctrl-C")?;
     let screen = (io::stdout().is_terminal() && !terminal::is_dumb()).then(Screen::open);
-    let mut picture = probe();
+    let mut table = probe();
     if screen.is_none() {
-        picture.print();
+        table.print();
     }
     let mut history: Vec<String> = Vec::new();
     loop {
         if let Some(screen) = &screen {
-            screen.draw(&screen_lines(&picture, &history, terminal::columns(), terminal::rows()));
+            screen.draw(&screen_lines(&table, &history, terminal::columns(), terminal::rows()));
         }
         let is_stopped = stopped.recv_timeout(POLL_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout);
         for change in if is_stopped { logs.flush(repo) } else { logs.poll(repo) } {
@@ -48,7 +48,7 @@ pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> 
         if is_stopped {
             break;
         } else if screen.is_some() {
-            picture = probe();
+            table = probe();
         }
     }
     // Leaving the alternate screen erases it.
@@ -59,7 +59,7 @@ pub(super) fn watch(repo: &Repo, mut logs: Follower, mut probe: impl FnMut() -> 
 
 /// The status followed by the latest changes, for a terminal of this size.
 fn screen_lines(
-    picture: &Picture,
+    table: &StatusTable,
     history: &[String],
     columns: Option<usize>,
     rows: Option<usize>,
@@ -70,11 +70,11 @@ fn screen_lines(
     let history: Vec<&str> = history.lines().collect();
     // The heading, an empty line and the cursor take three rows.
     let height = rows.unwrap_or(usize::MAX).saturating_sub(3);
-    let mut lines = picture.lines(columns);
+    let mut lines = table.lines(columns);
     if let Some(columns) = columns
         && lines.len() + history.len().min(MAX_CHANGES) > height
     {
-        lines = picture.compact_lines(columns);
+        lines = table.compact_lines(columns);
         lines.retain(|line| !line.trim().is_empty());
     }
     let shown = height.saturating_sub(lines.len()).clamp(MIN_CHANGES, MAX_CHANGES).min(history.len());
@@ -117,8 +117,8 @@ mod tests {
     #[test]
     fn a_short_terminal_shows_the_first_rows_and_the_latest_changes() {
         let numbered = |name: &str| (1..=9).map(|number| format!("{name} {number}")).collect::<Vec<_>>();
-        let picture = Picture { notes: numbered("node"), ..Picture::default() };
-        let lines = |rows| screen_lines(&picture, &numbered("change"), Some(60), Some(rows));
+        let table = StatusTable { notes: numbered("node"), ..StatusTable::default() };
+        let lines = |rows| screen_lines(&table, &numbered("change"), Some(60), Some(rows));
         assert_eq!(lines(40).len(), 20);
         assert_eq!(lines(8)[..2], ["  node 1", "  node 2"]);
         assert_eq!(lines(8)[4..], ["change 7", "change 8", "change 9"]);
@@ -128,9 +128,9 @@ mod tests {
     fn details_make_room_for_the_changes_in_80_columns_and_24_rows() {
         let details = vec!["0 keys, offset 14, link up, in sync, lag 0 s".to_string(); 2];
         let row = |number| Row { name: format!("node-{number}"), details: details.clone(), ..Row::default() };
-        let picture = Picture { rows: (0..6).map(row).collect(), ..Picture::default() };
+        let table = StatusTable { rows: (0..6).map(row).collect(), ..StatusTable::default() };
         let count = |changes, text: &str| {
-            let lines = screen_lines(&picture, &vec!["change".to_string(); changes], Some(80), Some(24));
+            let lines = screen_lines(&table, &vec!["change".to_string(); changes], Some(80), Some(24));
             assert!(lines.len() < 24 && lines.iter().all(|line| terminal::width(line) <= 80), "{lines:#?}");
             lines.concat().matches(text).count()
         };
@@ -148,8 +148,8 @@ mod tests {
                 details: vec!["master, 1 replica, offset 23027  (process 21539)".into()],
                 ..Row::default()
             };
-            let picture = Picture { rows: (0..6).map(row).collect(), ..Picture::default() };
-            let lines = screen_lines(&picture, &vec!["change".to_string(); 20], Some(80), Some(24));
+            let table = StatusTable { rows: (0..6).map(row).collect(), ..StatusTable::default() };
+            let lines = screen_lines(&table, &vec!["change".to_string(); 20], Some(80), Some(24));
             assert!(lines[..6].iter().all(|line| line.contains("  master")), "{lines:#?}");
             assert!(["master", "replica", "23027"].iter().any(|end| lines[0].ends_with(end)), "{lines:#?}");
         }

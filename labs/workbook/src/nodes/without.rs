@@ -5,7 +5,7 @@ use std::fs;
 
 use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
-use lessons::reproductions::Experiment;
+use lessons::reproductions::Reproduction;
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
@@ -64,7 +64,7 @@ impl Without {
 pub(super) struct Missing {
     pub(super) chapter: u32,
     pub(super) promise: Promise,
-    pub(super) experiment: Option<Experiment>,
+    pub(super) experiment: Option<Reproduction>,
 }
 
 impl Missing {
@@ -125,7 +125,7 @@ impl Missing {
     }
 
     /// Prints the commands that show whether freshly started nodes keep the promise.
-    pub(super) fn print_experiment(&self, repo: &Repo, port: u16) {
+    pub(super) fn print_reproduction(&self, repo: &Repo, port: u16) {
         let Some(experiment) = &self.experiment else { return };
         let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));
         for command in experiment.commands(port) {

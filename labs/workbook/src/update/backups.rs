@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail};
 
-use super::file_tree::Tree;
+use super::file_tree::FileTree;
 use super::releases::Base;
 use crate::backup;
 use crate::repo::{self, Repo};
@@ -36,29 +36,29 @@ pub(super) fn lock(repo: &Repo) -> Result<Lock> {
 }
 
 /// One numbered backup folder.
-pub(super) struct Copies {
+pub(super) struct Backup {
     root: PathBuf,
     folder: PathBuf,
 }
 
-impl Copies {
+impl Backup {
     /// The backup of an interrupted update, and the release that the update started from.
-    pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Copies, Base)>> {
+    pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Backup, Base)>> {
         if !repo.path(backup::FOLDER).is_dir() {
             return Ok(None);
         }
         for folder in repo::sorted_entries(&repo.path(backup::FOLDER))? {
             if let Ok(record) = fs::read(folder.join(BASE)) {
-                let base = Base::of_record("an interrupted update".into(), Tree::unpacked(&record)?);
-                return Ok(Some((Copies { root: repo.root.clone(), folder }, base)));
+                let base = Base::of_record("an interrupted update".into(), FileTree::unpacked(&record)?);
+                return Ok(Some((Backup { root: repo.root.clone(), folder }, base)));
             }
         }
         Ok(None)
     }
 
     /// Copies the files to a new backup folder.
-    pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Copies> {
-        Ok(Copies { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
+    pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Backup> {
+        Ok(Backup { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
     }
 
     /// Removes the backup after a failure that happened before any file was changed.
@@ -76,7 +76,7 @@ impl Copies {
     }
 
     /// Applies an update. All new files are on disk before the first old one is replaced.
-    pub(super) fn replace(&self, base: &Base, write: &Tree, remove: &[PathBuf]) -> Result<()> {
+    pub(super) fn replace(&self, base: &Base, write: &FileTree, remove: &[PathBuf]) -> Result<()> {
         let (new, record) = (self.folder.join(NEW), self.folder.join(BASE));
         let is_resumed = record.exists();
         let _ = fs::remove_dir_all(&new);

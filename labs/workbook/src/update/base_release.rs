@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 
 use super::Release;
-use super::file_tree::{File, Tree};
+use super::file_tree::{File, FileTree};
 use super::git::Git;
 use super::plan::Read;
 use super::releases::{Base, FOLDER, Releases, checksum};
@@ -23,14 +23,14 @@ fn record_path(root: &Path) -> PathBuf {
 }
 
 /// Records that the copy in `root` is now based on this release.
-pub(super) fn store(root: &Path, release: &Tree) -> Result<()> {
+pub(super) fn store(root: &Path, release: &FileTree) -> Result<()> {
     repo::write(&root.join(backup::FOLDER).join(".gitignore"), "*\n")?;
     let bytes = Base::of_tree(String::new(), release).record().packed()?;
     File { bytes, executable: false }.write(&record_path(root))
 }
 
 fn stored(root: &Path) -> Option<Base> {
-    let record = Tree::unpacked(&std::fs::read(record_path(root)).ok()?).ok()?;
+    let record = FileTree::unpacked(&std::fs::read(record_path(root)).ok()?).ok()?;
     Some(Base::of_record("the release in this folder".into(), record))
 }
 
@@ -66,7 +66,7 @@ fn known_releases(read: Read<'_>) -> Option<Releases> {
 }
 
 /// A base that also has the original of each file that the learner has changed or deleted, for merging.
-fn with_originals(mut base: Base, mut tree: Tree, read: Read<'_>) -> Base {
+fn with_originals(mut base: Base, mut tree: FileTree, read: Read<'_>) -> Base {
     tree.0.retain(|path, file| read(path).as_ref() != Some(&file.bytes));
     tree.0.retain(|path, file| base.sums.get(path) == Some(&checksum(&file.bytes)));
     base.texts.0.extend(tree.0);
@@ -77,7 +77,7 @@ fn with_originals(mut base: Base, mut tree: Tree, read: Read<'_>) -> Base {
 ///
 /// A copy that still has a file of the previous release was made between the two. Any of its differences may
 /// then be an old version of ours, so those files must be replaced.
-fn recognised(newest: &Tree, read: Read<'_>) -> Result<Base> {
+fn recognised(newest: &FileTree, read: Read<'_>) -> Result<Base> {
     let mut base = Base::recognised(newest, read)?;
     let Some(previous) = Releases::of(&base.texts)?.all.pop() else { return Ok(base) };
     let previous = Base::released(newest, &previous.commit)?;

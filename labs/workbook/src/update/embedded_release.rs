@@ -6,7 +6,7 @@
 
 use anyhow::Result;
 
-use super::file_tree::{File, Tree};
+use super::file_tree::{File, FileTree};
 use crate::author::generate;
 use crate::repo::Repo;
 
@@ -17,13 +17,13 @@ pub(super) const WHY_MISSING: &str =
     "this program includes no release, because it is a debug build or lacks the default features";
 
 /// The embedded release, if this program has one.
-pub(crate) fn tree() -> Result<Option<Tree>> {
-    if ARCHIVE.is_empty() { Ok(None) } else { Tree::unpacked(ARCHIVE).map(Some) }
+pub(crate) fn tree() -> Result<Option<FileTree>> {
+    if ARCHIVE.is_empty() { Ok(None) } else { FileTree::unpacked(ARCHIVE).map(Some) }
 }
 
 /// The files of this repository, with every lab reset to its starter.
-pub(crate) fn around(repo: &Repo) -> Result<Tree> {
-    let mut tree = Tree::of_folder(&repo.root)?;
+pub(crate) fn around(repo: &Repo) -> Result<FileTree> {
+    let mut tree = FileTree::of_folder(&repo.root)?;
     for lab in &repo.labs {
         // Helper modules and spare copies are the learner's work too.
         tree.0.retain(|path, _| !path.starts_with(&lab.lab) || *path == lab.lab.join("Cargo.toml"));

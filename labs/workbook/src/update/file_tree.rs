@@ -21,7 +21,7 @@ pub(crate) struct File {
 
 /// Files, keyed by path relative to the repository root.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Tree(pub(crate) BTreeMap<PathBuf, File>);
+pub(crate) struct FileTree(pub(crate) BTreeMap<PathBuf, File>);
 
 /// The binary file that the macOS Finder writes into the folders that it shows.
 const FINDER_FILE: &str = ".DS_Store";
@@ -38,10 +38,10 @@ pub(crate) fn is_empty_folder(folder: &Path) -> bool {
     entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == FINDER_FILE))
 }
 
-impl Tree {
+impl FileTree {
     /// The files below a folder.
-    pub(crate) fn of_folder(root: &Path) -> Result<Tree> {
-        let mut tree = Tree::default();
+    pub(crate) fn of_folder(root: &Path) -> Result<FileTree> {
+        let mut tree = FileTree::default();
         let mut left = vec![PathBuf::new()];
         while let Some(next) = left.pop() {
             let context = || format!("cannot read {}", root.join(&next).display());
@@ -63,9 +63,9 @@ impl Tree {
     }
 
     /// The files of a tar archive.
-    pub(crate) fn of_tar(archive: impl Read) -> Result<Tree> {
+    pub(crate) fn of_tar(archive: impl Read) -> Result<FileTree> {
         let context = || "cannot read a release's archive";
-        let mut tree = Tree::default();
+        let mut tree = FileTree::default();
         for entry in tar::Archive::new(archive).entries().with_context(context)? {
             let mut entry = entry.with_context(context)?;
             if !entry.header().entry_type().is_file() {
@@ -81,8 +81,8 @@ impl Tree {
     }
 
     /// The files of a compressed archive.
-    pub(crate) fn unpacked(archive: &[u8]) -> Result<Tree> {
-        Tree::of_tar(GzDecoder::new(archive))
+    pub(crate) fn unpacked(archive: &[u8]) -> Result<FileTree> {
+        FileTree::of_tar(GzDecoder::new(archive))
     }
 
     /// Packs the files into a compressed archive. The result is reproducible.

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 
-use super::file_tree::Tree;
+use super::file_tree::FileTree;
 use super::plan::Plan;
 
 /// A git clone whose root is the workbook's root.
@@ -108,13 +108,13 @@ impl Git {
     }
 
     /// All files of a commit.
-    pub(crate) fn tree(&self, commit: &str) -> Result<Tree> {
-        Tree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
+    pub(crate) fn tree(&self, commit: &str) -> Result<FileTree> {
+        FileTree::of_tar(&run(&mut self.command(&["archive", "--format=tar", commit]))?[..])
     }
 
     /// Fast-forwards the branch to the release. If the learner has commits, creates a merge commit with
     /// the changes that `plan` returns for the files of the last commit.
-    pub(crate) fn record(&self, release: &str, plan: impl Fn(&Tree) -> Result<Plan>) -> Result<()> {
+    pub(crate) fn record(&self, release: &str, plan: impl Fn(&FileTree) -> Result<Plan>) -> Result<()> {
         let head = self.head()?;
         let base = self.merge_base(&head, release);
         let next = if base.as_ref() == Some(&head) {
@@ -132,7 +132,7 @@ impl Git {
     }
 
     /// Creates a merge commit by applying the plan to `head`. All other entries stay, including symbolic
-    /// links and submodules, which a [`Tree`] cannot hold.
+    /// links and submodules, which a [`FileTree`] cannot hold.
     fn merge(&self, head: &str, release: &str, plan: &Plan) -> Result<String> {
         let git = PathBuf::from(self.output_of(&["rev-parse", "--absolute-git-dir"])?);
         let (folder, index) = (git.join("workbook-update"), git.join("workbook-update-index"));

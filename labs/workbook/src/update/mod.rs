@@ -27,8 +27,8 @@ use colored::Colorize;
 pub(crate) use new::{new, repair_handout};
 use terminal::say;
 
-use self::backups::Copies;
-use self::file_tree::Tree;
+use self::backups::Backup;
+use self::file_tree::FileTree;
 use self::git::Git;
 use self::plan::Plan;
 use self::releases::{Base, Releases};
@@ -43,7 +43,7 @@ const INSTALL: &str = "The latest `workbook` program includes the latest release
 
 /// An available release.
 struct Release {
-    tree: Tree,
+    tree: FileTree,
     /// The release's commit, if it was fetched with git.
     commit: Option<String>,
     /// The message for a copy that is up to date. It says where we looked, and where a newer release may be.
@@ -62,7 +62,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<()> {
 }
 
 fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> Result<()> {
-    let unfinished = Copies::unfinished(repo)?;
+    let unfinished = Backup::unfinished(repo)?;
     let read = |path: &Path| match &unfinished {
         Some((copies, _)) => copies.read(path),
         None => std::fs::read(repo.path(path)).ok(),
@@ -95,7 +95,7 @@ fn update_to(repo: &Repo, git: Option<&Git>, release: &Release, check: bool) -> 
     Progress::load(repo)?;
     let copies = match unfinished {
         Some((copies, _)) => copies,
-        None => Copies::make(repo, &plan.keep)?,
+        None => Backup::make(repo, &plan.keep)?,
     };
     copies.replace(&base, &plan.write, &plan.remove)?;
     Progress::edit(repo, |progress| {
@@ -130,7 +130,8 @@ fn newest(git: Option<&Git>, root: &Path) -> Result<Release> {
         let commit = git.fetch(&remote)?;
         let tree = git.tree(&commit)?;
         // The remote may be the learner's own fork, which is never updated.
-        let is_behind = |carried: &Tree| anyhow::Ok(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
+        let is_behind =
+            |carried: &FileTree| anyhow::Ok(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
         if !carried.as_ref().map(is_behind).transpose()?.unwrap_or(false) {
             let mut up_to_date = format!("{} has no new commits.", git.describe(&remote));
             if remote != "upstream" {

@@ -8,7 +8,7 @@ use lessons::mistakes::REDIS_7_0;
 use lessons::patches;
 use terminal::say;
 
-use super::file_tree::{Tree, is_empty_folder};
+use super::file_tree::{FileTree, is_empty_folder};
 use super::{base_release, embedded_release};
 use crate::author::handout::make as seal_all;
 use crate::author::{catalog, generate};
@@ -35,13 +35,13 @@ pub(crate) fn new(folder: &Path) -> Result<()> {
 }
 
 /// Writes a release's files, and the record that the first update needs.
-pub(super) fn write_copy(release: &Tree, folder: &Path) -> Result<()> {
+pub(super) fn write_copy(release: &FileTree, folder: &Path) -> Result<()> {
     release.write(folder)?;
     base_release::store(folder, release)
 }
 
 /// The files of the workbook that contains `here`, for a program without an embedded release.
-fn enclosing_workbook(here: &Path) -> Result<Tree> {
+fn enclosing_workbook(here: &Path) -> Result<FileTree> {
     let root = repo::enclosing_root(here).with_context(|| {
         format!(
             "{}. Install it again without `--debug` or `--no-default-features` (`cargo install --git URL \
@@ -53,7 +53,7 @@ fn enclosing_workbook(here: &Path) -> Result<Tree> {
 }
 
 /// Turns a release into a handout. A release from the teacher's handout is already sealed.
-pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree> {
+pub(super) fn sealed(release: &FileTree, handout: &Handout) -> Result<FileTree> {
     if release.0.contains_key(Path::new(handout::FILE)) {
         return Ok(release.clone());
     }
@@ -62,7 +62,7 @@ pub(super) fn sealed(release: &Tree, handout: &Handout) -> Result<Tree> {
     release.write(&full)?;
     let files: Vec<PathBuf> = release.0.keys().cloned().collect();
     seal_all(&Repo::open(&full)?, &files, &encoded, handout)?;
-    Tree::of_folder(&encoded)
+    FileTree::of_folder(&encoded)
 }
 
 /// Repairs a handout after an update, which runs the generator of the *older* release.

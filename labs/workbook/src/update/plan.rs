@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 use super::answers;
-use super::file_tree::{File, Tree};
+use super::file_tree::{File, FileTree};
 use super::merge::{merge, merge_other};
 use super::releases::{Base, FOLDER, Releases, checksum, is_learners};
 use crate::region::{self, Region};
@@ -20,7 +20,7 @@ pub(crate) type Read<'r> = &'r dyn Fn(&Path) -> Option<Vec<u8>>;
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
     /// Files that change or are new.
-    pub(crate) write: Tree,
+    pub(crate) write: FileTree,
     /// Files that the release no longer has.
     pub(crate) remove: Vec<PathBuf>,
     /// Files with the learner's changes that will be overwritten or removed. They are backed up first.
@@ -76,7 +76,7 @@ struct Source {
 }
 
 /// Plans the update of a copy from `base` to `release`.
-pub(crate) fn plan(release: &Tree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
+pub(crate) fn plan(release: &FileTree, base: &Base, is_handout: bool, read: Read<'_>) -> Result<Plan> {
     let since = Releases::of(release)?.since(&Releases::of(&base.texts)?);
     let mut plan = Plan::default();
     let mut answers: BTreeMap<String, Answer> = BTreeMap::new();

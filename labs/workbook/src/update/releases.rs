@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use sha1::{Digest, Sha1};
 
-use super::file_tree::{File, Tree};
+use super::file_tree::{File, FileTree};
 
 /// The folder of the releases, relative to the repository root.
 pub(crate) const FOLDER: &str = "tests/releases";
@@ -53,7 +53,7 @@ pub(crate) struct Change {
 
 impl Releases {
     /// Reads a tree's list of releases. The oldest trees have none.
-    pub(crate) fn of(tree: &Tree) -> Result<Releases> {
+    pub(crate) fn of(tree: &FileTree) -> Result<Releases> {
         tree.text(LIST).map_or(Ok(Releases::default()), |text| toml::from_str(&text).context(LIST))
     }
 
@@ -85,10 +85,10 @@ pub(crate) struct Base {
     pub(crate) name: String,
     pub(crate) sums: BTreeMap<PathBuf, String>,
     /// Sources and manifests of the labs, and the list of releases.
-    pub(crate) texts: Tree,
+    pub(crate) texts: FileTree,
 }
 
-impl Tree {
+impl FileTree {
     /// A file's text, or `None` if there is no such file.
     pub(crate) fn text(&self, path: impl AsRef<Path>) -> Option<String> {
         self.0.get(path.as_ref()).map(|file| crate::source::text(&file.bytes))
@@ -123,14 +123,14 @@ pub(crate) fn is_learners(path: &Path) -> bool {
 
 impl Base {
     /// Creates a base from all files of a commit.
-    pub(crate) fn of_tree(name: String, tree: &Tree) -> Base {
+    pub(crate) fn of_tree(name: String, tree: &FileTree) -> Base {
         let sums = tree.0.iter().map(|(path, file)| (path.clone(), checksum(&file.bytes))).collect();
         let texts = tree.0.iter().filter(|(path, _)| is_learners(path) || *path == Path::new(LIST));
-        Base { name, sums, texts: Tree(texts.map(|(path, file)| (path.clone(), file.clone())).collect()) }
+        Base { name, sums, texts: FileTree(texts.map(|(path, file)| (path.clone(), file.clone())).collect()) }
     }
 
     /// The contents of `tests/releases/COMMIT/starters.tar.gz`.
-    pub(crate) fn record(&self) -> Tree {
+    pub(crate) fn record(&self) -> FileTree {
         let mut record = self.texts.clone();
         let line =
             |(path, checksum): (&PathBuf, &String)| format!("{checksum} {}\n", crate::repo::slashes(path));
@@ -138,7 +138,7 @@ impl Base {
         record
     }
 
-    pub(crate) fn of_record(name: String, mut record: Tree) -> Base {
+    pub(crate) fn of_record(name: String, mut record: FileTree) -> Base {
         let text = record.text(SUMS).unwrap_or_default();
         record.0.remove(Path::new(SUMS));
         let pair = |line: &str| {
@@ -148,7 +148,7 @@ impl Base {
     }
 
     /// Identifies the release that a copy came from: the one in the `newer` tree that matches the most files.
-    pub(crate) fn recognised(newer: &Tree, read: impl Fn(&Path) -> Option<Vec<u8>>) -> Result<Base> {
+    pub(crate) fn recognised(newer: &FileTree, read: impl Fn(&Path) -> Option<Vec<u8>>) -> Result<Base> {
         let (mut best, mut best_count) = (None, 0);
         for release in Releases::of(newer)?.all.iter().rev() {
             let base = Base::released(newer, &release.commit)?;
@@ -164,10 +164,10 @@ impl Base {
     }
 
     /// Loads the record of a release.
-    pub(crate) fn released(newer: &Tree, commit: &str) -> Result<Base> {
+    pub(crate) fn released(newer: &FileTree, commit: &str) -> Result<Base> {
         let path = Path::new(FOLDER).join(commit).join("starters.tar.gz");
         let file = newer.0.get(&path).with_context(|| format!("{} is missing", path.display()))?;
-        Ok(Base::of_record(format!("the release {commit}"), Tree::unpacked(&file.bytes)?))
+        Ok(Base::of_record(format!("the release {commit}"), FileTree::unpacked(&file.bytes)?))
     }
 }
 
@@ -193,7 +193,7 @@ mod tests {
         let releases: Releases = repo::read_toml(&repo.path(LIST)).unwrap();
         for (index, Release { commit, .. }) in releases.all.iter().enumerate() {
             let record = std::fs::read(repo.path(FOLDER).join(commit).join("starters.tar.gz")).unwrap();
-            let known = Releases::of(&Tree::unpacked(&record).unwrap()).unwrap();
+            let known = Releases::of(&FileTree::unpacked(&record).unwrap()).unwrap();
             let shown = releases.since(&known).all;
             let old = Vec::from_iter(shown[..index].iter().flat_map(|release| &release.news));
             assert!(

@@ -214,8 +214,8 @@ fn interrupted(world: &World) -> Repo {
     world.answer();
     let repo = Repo::open(&world.path("mine")).expect("a workbook");
     let tree = git::Git::of(&repo.root).expect("a clone").tree("HEAD").expect("a commit");
-    let copies = Copies::make(&repo, &[PathBuf::from(LAB)].into()).expect("copies");
-    let half = Tree([(PathBuf::from(LAB), file_tree::File::text("half a fi".into()))].into());
+    let copies = Backup::make(&repo, &[PathBuf::from(LAB)].into()).expect("copies");
+    let half = FileTree([(PathBuf::from(LAB), file_tree::File::text("half a fi".into()))].into());
     copies.replace(&Base::of_tree("before".into(), &tree), &half, &["tests/old.rs".into()]).expect("a step");
     repo
 }
@@ -226,7 +226,7 @@ fn an_interrupted_update_is_resumed() {
     let repo = interrupted(&world);
     world.update().expect("an update");
     world.is_new_and_answered();
-    assert!(Copies::unfinished(&repo).is_ok_and(|left| left.is_none()));
+    assert!(Backup::unfinished(&repo).is_ok_and(|left| left.is_none()));
 }
 
 #[test]
@@ -296,7 +296,7 @@ fn the_finders_file_is_not_content() {
     assert!(file_tree::is_empty_folder(root) && file_tree::is_empty_folder(&root.join("missing")));
     fs::write(root.join(".gitignore"), "").expect("a file");
     assert!(!file_tree::is_empty_folder(root));
-    let files = Tree::of_folder(root).expect("a release").0;
+    let files = FileTree::of_folder(root).expect("a release").0;
     assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from(".gitignore")]);
 }
 
@@ -318,7 +318,7 @@ fn the_embedded_release_has_every_file_that_git_tracks() {
     };
     // A learner may have deleted files, or committed their progress.
     let own = [list(&["--deleted"]), list(&["--cached", "--ignored", "--exclude-standard"])].concat();
-    let embedded = Tree::of_folder(&root).expect("a release").0;
+    let embedded = FileTree::of_folder(&root).expect("a release").0;
     let mut missing = list(&[]);
     assert!(!missing.is_empty());
     missing.retain(|path| !embedded.contains_key(path) && !own.contains(path));
@@ -331,6 +331,6 @@ fn a_release_omits_only_the_learners_own_progress() {
     for path in ["progress.toml", "progress-backup/001/progress.toml", "tests/progress.toml"] {
         crate::repo::write(&folder.path().join(path), "").expect("a file");
     }
-    let files = Tree::of_folder(folder.path()).expect("a release").0;
+    let files = FileTree::of_folder(folder.path()).expect("a release").0;
     assert_eq!(Vec::from_iter(files.into_keys()), [PathBuf::from("tests/progress.toml")]);
 }

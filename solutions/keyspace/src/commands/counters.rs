@@ -2,7 +2,7 @@ use core_types::Args;
 
 use super::{Ctx, integer};
 use crate::context::Outcome;
-use crate::long_double::Extended;
+use crate::long_double::LongDouble;
 use crate::value::{Digits, Str, Value};
 use crate::{Classes, errors};
 
@@ -59,11 +59,11 @@ pub(crate) fn incrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let before = match found {
         Some(position) => {
             let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
-            Extended::parse(string.as_bytes(&mut Digits::default())).ok_or(errors::NOT_A_FLOAT)?
+            LongDouble::parse(string.as_bytes(&mut Digits::default())).ok_or(errors::NOT_A_FLOAT)?
         }
-        None => Extended::ZERO,
+        None => LongDouble::ZERO,
     };
-    let by = Extended::parse(&args[2]).ok_or(errors::NOT_A_FLOAT)?;
+    let by = LongDouble::parse(&args[2]).ok_or(errors::NOT_A_FLOAT)?;
     let sum = before.add(by).ok_or("ERR increment would produce NaN or Infinity")?.to_text();
     // Like Redis, store the sum as a string even if it is an integer. `OBJECT ENCODING` reveals the encoding.
     put(ctx, key, found, Str::Bytes(sum.as_bytes().to_vec()));

@@ -3,7 +3,7 @@ use core_types::Args;
 use super::{Ctx, integer, remove, reply_item};
 use crate::context::{ErrorReply, Outcome};
 use crate::hash::Hash;
-use crate::long_double::Extended;
+use crate::long_double::LongDouble;
 use crate::packed::Item;
 use crate::value::{Digits, Value};
 use crate::{Classes, Keyspace, WrongType, errors};
@@ -164,17 +164,17 @@ pub(crate) fn hincrby(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn hincrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let by = Extended::parse(&args[3]).ok_or(errors::NOT_A_FLOAT)?;
-    if by == Extended::Infinite {
+    let by = LongDouble::parse(&args[3]).ok_or(errors::NOT_A_FLOAT)?;
+    if by == LongDouble::Infinite {
         return Err("ERR value is NaN or Infinity".into());
     }
     let position = find(ctx, &args[1])?;
     let before = match found(ctx.keyspace, ctx.db, position)?.and_then(|hash| hash.get(&args[2])) {
         Some(value) => {
-            let value = Extended::parse(value.as_bytes(&mut Digits::default()));
+            let value = LongDouble::parse(value.as_bytes(&mut Digits::default()));
             value.ok_or("ERR hash value is not a float")?
         }
-        None => Extended::ZERO,
+        None => LongDouble::ZERO,
     };
     let sum = before.add(by).ok_or("ERR increment would produce NaN or Infinity")?.to_text();
     put(ctx, &args[1], position, [(&args[2], sum.as_bytes())], "hincrbyfloat");

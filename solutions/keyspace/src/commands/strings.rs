@@ -52,7 +52,7 @@ fn put(ctx: &mut Ctx<'_>, key: &[u8], text: &[u8], found: Option<usize>, ttl: Tt
                 other => Some(std::mem::replace(other, Value::String(Str::new(text)))),
             };
             if let Some(old) = old {
-                db.leftovers.add_value(old);
+                db.lazy_free.add_value(old);
             }
             position
         }

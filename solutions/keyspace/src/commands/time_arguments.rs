@@ -3,7 +3,7 @@ use core_types::{Args, ExpiredKey, Millis};
 use crate::Ctx;
 use crate::context::ErrorReply;
 use crate::errors;
-use crate::long_double::Extended;
+use crate::long_double::LongDouble;
 use crate::number::parse_i64;
 
 /// The unit of a time argument: seconds or milliseconds, relative or absolute (Unix time).
@@ -54,7 +54,7 @@ pub(super) fn expiry(ctx: &Ctx<'_>, text: &[u8], unit: Unit, command: &str) -> R
 
 /// Parses a blocking command's timeout, in fractional seconds. Returns the deadline, or `None` for 0.
 pub(super) fn timeout(ctx: &Ctx<'_>, text: &[u8]) -> Result<Option<Millis>, ErrorReply> {
-    let seconds = Extended::parse(text).ok_or("ERR timeout is not a float or out of range")?;
+    let seconds = LongDouble::parse(text).ok_or("ERR timeout is not a float or out of range")?;
     let millis = (seconds.to_f64() * 1000.0).ceil();
     // In Redis, a timeout that overflows 64 bits wraps around and is rejected as negative.
     if millis < 0.0 || millis >= i64::MAX as f64 {

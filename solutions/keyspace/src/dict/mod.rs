@@ -1,6 +1,6 @@
 //! Hash tables that grow without long pauses. Databases, hashes, sets and sorted sets are built on them.
 //!
-//! A [`Dense`] table stores its slots in insertion order, without gaps: removing one moves the last one into
+//! A [`Dict`] table stores its slots in insertion order, without gaps: removing one moves the last one into
 //! its place. The order depends only on the commands, never on a hash. `SCAN`, `RANDOMKEY` and snapshots rely
 //! on this (see [`Db`](crate::Db)).
 //!
@@ -30,26 +30,26 @@ pub(crate) use chunks::Chunks;
 pub(crate) use copy_on_write::View;
 use index::Index;
 
-/// An element of a [`Dense`] table. It has an immutable key, and stores that key's hash.
+/// An element of a [`Dict`] table. It has an immutable key, and stores that key's hash.
 pub(crate) trait Slot: Clone {
     /// The key, unique in the table.
     fn key(&self) -> &[u8];
-    /// The result of [`Dense::hash`] for the key.
+    /// The result of [`Dict::hash`] for the key.
     fn hash(&self) -> u32;
 }
 
 /// Slots in insertion order, accessible by key and by position. See the [module](self).
 #[derive(Clone, Debug)]
-pub(crate) struct Dense<S> {
+pub(crate) struct Dict<S> {
     slots: Chunks<S>,
     index: Index,
     hasher: FixedState,
 }
 
-impl<S: Slot> Dense<S> {
+impl<S: Slot> Dict<S> {
     /// An empty table. The seed makes collisions hard to construct; nothing else depends on it.
-    pub(crate) fn new(seed: u64) -> Dense<S> {
-        Dense { slots: Chunks::new(), index: Index::new(), hasher: FixedState::with_seed(seed) }
+    pub(crate) fn new(seed: u64) -> Dict<S> {
+        Dict { slots: Chunks::new(), index: Index::new(), hasher: FixedState::with_seed(seed) }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -74,7 +74,7 @@ impl<S: Slot> Dense<S> {
         self.find_hashed(key, self.hash(key))
     }
 
-    /// Like [`find`](Dense::find), with a precomputed hash.
+    /// Like [`find`](Dict::find), with a precomputed hash.
     #[inline]
     pub(crate) fn find_hashed(&self, key: &[u8], hash: u32) -> Option<usize> {
         self.index.find(hash, |position| self.slots[position].key() == key)

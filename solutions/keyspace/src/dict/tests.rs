@@ -27,13 +27,13 @@ type Model = IndexMap<Box<[u8]>, u64, FixedState>;
 
 /// A table and its model, which get the same changes.
 struct Pair {
-    table: Dense<Row>,
+    table: Dict<Row>,
     model: Model,
 }
 
 impl Pair {
     fn new(seed: u64) -> Pair {
-        Pair { table: Dense::new(seed), model: IndexMap::with_hasher(FixedState::with_seed(seed)) }
+        Pair { table: Dict::new(seed), model: IndexMap::with_hasher(FixedState::with_seed(seed)) }
     }
 
     fn set(&mut self, key: &[u8], value: u64) {
@@ -124,7 +124,7 @@ fn lookups_stay_correct_while_segments_split_and_merge() {
 /// The worst-case cost of a write does not depend on the table's size, and the index's memory is bounded.
 #[test]
 fn segment_size_and_memory_per_slot_stay_bounded() {
-    let mut table = Dense::new(5);
+    let mut table = Dict::new(5);
     for number in 0..300_000u32 {
         // Short and long keys, some of which differ only in the first or last bytes.
         let key = match number % 3 {

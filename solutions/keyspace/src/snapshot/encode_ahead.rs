@@ -63,7 +63,7 @@ impl Snapshot {
             let Some(capture) = &mut db.capture else { return false };
             let Some(mut row) = capture.flushed.as_mut().and_then(|rows| rows.pop()) else { return false };
             capture.save(&mut row, db.epoch);
-            db.leftovers.add_value(row.entry.value);
+            db.lazy_free.add_value(row.entry.value);
             true
         });
         self.queue_old(keyspace);

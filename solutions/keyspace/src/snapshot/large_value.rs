@@ -84,7 +84,7 @@ impl LargeValue {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
             if db.find(&self.writer.key).is_some() {
-                db.leftovers.add_shared(&self.writer.key);
+                db.lazy_free.add_shared(&self.writer.key);
             }
         }
     }
@@ -92,13 +92,13 @@ impl LargeValue {
     /// Drops the view of a cancelled snapshot. If the value was deleted meanwhile, it is freed incrementally.
     pub(super) fn discard(self, keyspace: &mut Keyspace) {
         self.return_chunks(keyspace);
-        let leftovers = &mut keyspace.db_mut(0).leftovers;
+        let lazy_free = &mut keyspace.db_mut(0).lazy_free;
         match self.content {
             Content::String(_) => {}
-            Content::List(nodes, _) => leftovers.add_view(nodes),
-            Content::Hash(view, _) => leftovers.add_view(view),
-            Content::Set(view, _) => leftovers.add_view(view),
-            Content::Zset(view, _) => leftovers.add_view(view),
+            Content::List(nodes, _) => lazy_free.add_view(nodes),
+            Content::Hash(view, _) => lazy_free.add_view(view),
+            Content::Set(view, _) => lazy_free.add_view(view),
+            Content::Zset(view, _) => lazy_free.add_view(view),
         }
     }
 }

@@ -23,10 +23,10 @@
 //! selected several times, which the format allows.
 //!
 //! A large value is never encoded in one go. The snapshot takes a copy-on-write view of it instead
-//! ([`large_value`]), and writes the view over many steps. Taking the view costs one pointer per chunk, much as
-//! `fork` copies page tables. A write then copies only what it touches: an element of a hash, set or sorted
-//! set, a node of a list, a page of a string. A large sorted set is written in the order of its table, not by
-//! score.
+//! ([`large_value`]), and writes the view over many steps. Taking the view costs one pointer per chunk, much
+//! as `fork` copies page tables. A write then copies only what it touches: an element of a hash, set or
+//! sorted set, a node of a list, a page of a string. A large sorted set is written in the order of its table,
+//! not by score.
 //!
 //! The same walk writes either an RDB file or, for a readable append-only file, commands that rebuild the
 //! data set.
@@ -38,7 +38,7 @@ mod queue;
 use core_types::Millis;
 
 use crate::db::KeyEntry;
-use crate::dict::{Chunks, Dense};
+use crate::dict::{Chunks, Dict};
 use crate::rdb::{self, Aux, Crc64};
 use crate::{Db, Entry, Keyspace, Usage, aof};
 use encode_ahead::Ahead;
@@ -117,7 +117,7 @@ impl Db {
     }
 
     /// Passes the `entries` of a flushed table to the running snapshot, or queues them to be freed.
-    pub(crate) fn keep_flushed(&mut self, entries: Dense<KeyEntry>) {
+    pub(crate) fn keep_flushed(&mut self, entries: Dict<KeyEntry>) {
         let slots = entries.into_slots();
         match &mut self.capture {
             Some(capture) if capture.flushed.is_none() => {
@@ -125,7 +125,7 @@ impl Db {
                 capture.cursor = 0;
             }
             // Either no snapshot is running, or this is a second flush and all entries are settled.
-            _ => self.leftovers.add_table(slots),
+            _ => self.lazy_free.add_table(slots),
         }
     }
 }
@@ -269,7 +269,7 @@ impl Snapshot {
             let db = keyspace.db_mut(index);
             let Some(capture) = db.capture.take() else { continue };
             if let Some(flushed) = capture.flushed {
-                db.leftovers.add_table(flushed);
+                db.lazy_free.add_table(flushed);
             }
             capture.old.discard(keyspace);
         }
@@ -333,7 +333,7 @@ impl Snapshot {
             match flushed.pop() {
                 Some(mut row) => {
                     self.settle(&row.key, &mut row.entry, db.epoch, left, out);
-                    db.leftovers.add_value(row.entry.value);
+                    db.lazy_free.add_value(row.entry.value);
                 }
                 None => capture.flushed = None,
             }

@@ -2,7 +2,7 @@ use std::cmp::Ordering;
 
 use core_types::Rng;
 
-use crate::dict::{Chunks, Dense, Slot};
+use crate::dict::{Chunks, Dict, Slot};
 use crate::element_writer::Element;
 use crate::packed::Item;
 
@@ -19,7 +19,7 @@ use crate::packed::Item;
 /// Removing an entry from the table moves the last one into the gap, so the link to that entry is updated.
 #[derive(Clone, Debug)]
 pub struct Tree {
-    nodes: Dense<Node>,
+    nodes: Dict<Node>,
     root: u32,
     /// Generates the priorities.
     rng: Rng,
@@ -69,7 +69,7 @@ const NONE: u32 = u32::MAX;
 
 impl Tree {
     pub(super) fn new(seed: u64) -> Tree {
-        Tree { nodes: Dense::new(seed), root: NONE, rng: Rng::new(seed) }
+        Tree { nodes: Dict::new(seed), root: NONE, rng: Rng::new(seed) }
     }
 
     /// Returns the members, to be freed incrementally.

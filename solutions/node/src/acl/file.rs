@@ -114,8 +114,8 @@ fn trim<'a>(mut text: &'a [u8], blanks: &[u8]) -> &'a [u8] {
 impl Acl {
     /// Replaces all users. If `default` is not among them, it gets the password of `requirepass`.
     pub(crate) fn replace_all(&mut self, users: Users, requirepass: Option<&str>) {
-        let journal = std::mem::take(&mut self.journal);
-        *self = Acl { journal, ..Acl::with_default(User::default_with(requirepass)) };
+        let acl_log = std::mem::take(&mut self.acl_log);
+        *self = Acl { acl_log, ..Acl::with_default(User::default_with(requirepass)) };
         for (name, user) in users {
             self.put(&name, user);
         }

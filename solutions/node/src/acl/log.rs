@@ -56,7 +56,7 @@ pub(crate) struct Denial {
 
 /// The denials, newest first.
 #[derive(Debug, Default)]
-pub(crate) struct Journal {
+pub(crate) struct AclLog {
     pub(crate) entries: VecDeque<Denial>,
 }
 
@@ -65,7 +65,7 @@ const GROUPING_TIME: Millis = Millis(60_000);
 /// How many of the newest entries are searched for an equal denial.
 const GROUPING_DEPTH: usize = 10;
 
-impl Journal {
+impl AclLog {
     pub(crate) fn add(&mut self, denial: Denial, max_len: usize) {
         let same = |known: &Denial| {
             (known.reason, known.context) == (denial.reason, denial.context)

@@ -4,15 +4,6 @@
 //! rules. The user `default` always exists. New clients are authenticated as `default` if it is enabled and
 //! needs no password.
 //!
-//! | file | |
-//! |---|---|
-//! | `catalogue` | every command of Redis 7.0 with its categories, including unsupported ones |
-//! | `selector` | a set of allowed commands, keys and channels |
-//! | `user` | one user: passwords and selectors |
-//! | `describe` | converts permissions back to rules |
-//! | `journal` | recent denials, for `ACL LOG` |
-//! | `file` | parses the ACL file |
-//!
 //! Rules may name any command of Redis 7.0. A rule for an unsupported command is kept but has no effect.
 //!
 //! # Differences from Redis
@@ -36,7 +27,7 @@ use crate::table::Call;
 
 pub(crate) use command_index::is_command;
 pub(crate) use file::{Users, read_users};
-pub(crate) use log::{Context, Denial, Journal, Reason};
+pub(crate) use log::{AclLog, Context, Denial, Reason};
 pub(crate) use selector::{Denied, Selector};
 pub(crate) use user::{User, UserError, is_word, rules_of};
 
@@ -51,7 +42,7 @@ pub(crate) struct Acl {
     users: Vec<Option<User>>,
     /// The user IDs by name, in the order in which users are listed.
     names: BTreeMap<Vec<u8>, UserId>,
-    pub(crate) journal: Journal,
+    pub(crate) acl_log: AclLog,
 }
 
 /// The name of the user that every client starts as.
@@ -78,7 +69,7 @@ impl Acl {
     }
 
     fn with_default(user: User) -> Acl {
-        let mut acl = Acl { users: Vec::new(), names: BTreeMap::new(), journal: Journal::default() };
+        let mut acl = Acl { users: Vec::new(), names: BTreeMap::new(), acl_log: AclLog::default() };
         acl.put(DEFAULT, user);
         acl
     }

@@ -285,7 +285,7 @@ impl Context<'_> {
         if !self.has_shard_data() {
             self.cluster.replicated.clear();
         }
-        self.cluster.upstream.master_until = Some(self.now);
+        self.cluster.master_check.master_until = Some(self.now);
         let cluster = &*self.cluster;
         let (mine, head) = (cluster.myself().config_epoch, cluster.head_of(cluster.myself()));
         self.promote(takeover(mine, epoch, head.slots()));
@@ -392,7 +392,7 @@ mod tests {
             config: &Config::default(),
             rng: &mut rng,
             data,
-            upstream: Some(&Endpoint::new("127.0.0.1", 7000)),
+            master_check: Some(&Endpoint::new("127.0.0.1", 7000)),
             keys_in: &|_| 0,
             is_waiting: &|_| false,
         };

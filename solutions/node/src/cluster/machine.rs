@@ -22,7 +22,7 @@ pub(crate) struct Context<'a> {
     pub(crate) rng: &'a mut Rng,
     pub(crate) data: Data,
     /// The address of the master that this node replicates from, if any.
-    pub(crate) upstream: Option<&'a Endpoint>,
+    pub(crate) master_check: Option<&'a Endpoint>,
     /// Returns the number of keys in a slot.
     pub(crate) keys_in: &'a dyn Fn(Slot) -> usize,
     /// Whether a packet on this link is still waiting for `nodes.conf` to be durable.

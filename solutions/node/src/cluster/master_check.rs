@@ -15,7 +15,7 @@ use crate::layers::safeguards::roles::top_of_chain;
 
 /// The cluster's state about this node's replication. It is not saved.
 #[derive(Debug, Default)]
-pub(crate) struct Upstream {
+pub(crate) struct MasterCheck {
     /// The shard that the data came from.
     pub(super) data: Option<ShardId>,
     /// The last time at which this node was certainly its shard's master: the time of its own promotion, or
@@ -52,7 +52,7 @@ impl Context<'_> {
             return;
         }
         let at = Endpoint::new(master.ip.clone(), master.port);
-        if must_reconnect(self.upstream, &at) {
+        if must_reconnect(self.master_check, &at) {
             self.ask(Output::Follow(at));
         }
     }
@@ -103,7 +103,7 @@ impl Context<'_> {
     pub(crate) fn verify_master(&mut self) -> bool {
         let master = self.cluster.my_master().map(|master| master.id);
         let may_begin = master.is_some_and(|master| starts_sync(master, Event::Connected));
-        self.cluster.upstream.unverified = !may_begin;
+        self.cluster.master_check.unverified = !may_begin;
         if let Some(master) = master.filter(|_| !may_begin) {
             let text =
                 format!("Waiting for master {master} on the bus. Redis would have synchronized at once.");
@@ -119,15 +119,15 @@ impl Context<'_> {
     /// Handles a packet that a member has sent from its known address.
     pub(super) fn confirm_address(&mut self, sender: NodeId) {
         let starts = |master: &Member| starts_sync(master.id, Event::Packet(sender));
-        if self.cluster.upstream.unverified && self.replicated_master().is_some_and(starts) {
-            self.cluster.upstream.unverified = false;
+        if self.cluster.master_check.unverified && self.replicated_master().is_some_and(starts) {
+            self.cluster.master_check.unverified = false;
             self.ask(Output::MasterVerified);
         }
     }
 
     /// Our master, if the replication link leads to its address.
     fn replicated_master(&self) -> Option<&Member> {
-        let at = self.upstream?;
+        let at = self.master_check?;
         self.cluster.my_master().filter(|master| at.host == master.ip && at.port == master.port)
     }
 
@@ -140,8 +140,8 @@ impl Context<'_> {
     /// data.
     pub(super) fn note_sync(&mut self) {
         if let Some(master) = self.synced_master().filter(|master| master.is_master()) {
-            self.cluster.upstream.data = Some(master.shard);
-            self.cluster.upstream.master_until = None;
+            self.cluster.master_check.data = Some(master.shard);
+            self.cluster.master_check.master_until = None;
         }
     }
 
@@ -149,19 +149,19 @@ impl Context<'_> {
     /// shard.
     pub(super) fn note_loaded_data(&mut self) {
         let has_keys = |master: &&Member| master.slots().iter().any(|slot| (self.keys_in)(slot) > 0);
-        self.cluster.upstream.data = self.cluster.my_master().filter(has_keys).map(|master| master.shard);
+        self.cluster.master_check.data = self.cluster.my_master().filter(has_keys).map(|master| master.shard);
     }
 
     /// False on a replica that has no data from its current shard.
     pub(super) fn has_shard_data(&self) -> bool {
-        self.cluster.my_master().is_none_or(|master| self.cluster.upstream.data == Some(master.shard))
+        self.cluster.my_master().is_none_or(|master| self.cluster.master_check.data == Some(master.shard))
     }
 
     /// The replication link state from which the age of our data is computed.
     pub(super) fn last_link(&self) -> MasterLink {
         match (
             self.data.master_link,
-            current_until(self.cluster.upstream.master_until, self.has_shard_data()),
+            current_until(self.cluster.master_check.master_until, self.has_shard_data()),
         ) {
             (MasterLink::Never, Some(since)) => MasterLink::Down { since },
             (link, _) => link,
@@ -196,7 +196,7 @@ impl Context<'_> {
     fn replica_of(&self, master: &Member) -> Replica {
         Replica {
             shard: master.shard.0,
-            synced_in: self.cluster.upstream.data.map(|shard| shard.0),
+            synced_in: self.cluster.master_check.data.map(|shard| shard.0),
             offset: self.data.offset,
             link_is_up: matches!(self.data.master_link, MasterLink::Up { .. }),
             no_failover: self.config.cluster_replica_no_failover,

@@ -198,9 +198,9 @@ impl Context<'_> {
         if cluster.myself().is_master() {
             cluster.migrating.clear();
             cluster.importing.clear();
-            cluster.upstream.data = Some(cluster.myself().shard);
+            cluster.master_check.data = Some(cluster.myself().shard);
             let followed_us_at = cluster.member(&id).and_then(|successor| successor.followed_us_at);
-            cluster.upstream.master_until = cluster.upstream.master_until.max(followed_us_at);
+            cluster.master_check.master_until = cluster.master_check.master_until.max(followed_us_at);
         }
         let myself = cluster.myself_mut();
         myself.flags.clear(Flag::Master);
@@ -243,7 +243,7 @@ impl Context<'_> {
         cluster.note_replicas_of(before);
         cluster.todo.update_health = true;
         cluster.must_save();
-        if self.upstream.is_some() {
+        if self.master_check.is_some() {
             self.ask(Output::Lead(why));
         }
     }

@@ -3,19 +3,21 @@
 //! The cluster is a state machine: [`Cluster`] is its state, and [`machine`] defines its inputs and outputs.
 //! `node::cluster` executes the outputs.
 //!
-//! - `state`, `member`, `owners`: the state, without decisions. `nodes_file`: the state as `nodes.conf`.
+//! - `state`, `member`, `slot_owners`: the state, without decisions. `nodes_conf`: the state as `nodes.conf`.
 //! - `bus`: the protocol between nodes.
 //! - `health`: the cluster state, `ok` or `fail` (chapter 7).
-//! - `candidate`, `voter`, `manual`, `replica_migration`: failover and replica migration (chapter 9).
-//! - `upstream`, `retry`, `migration_notes`, `open_migrations`: a replica's link and data, lost elections,
-//!   and failovers during a slot migration. The decisions are the [safeguards](crate::layers::safeguards).
-//! - `membership`, `slots`, `show`, `arguments`: the `CLUSTER` commands. `view`: what the simulator sees.
+//! - `candidate`, `voter`, `manual_failover`, `replica_migration`: failover and replica migration (chapter
+//!   9).
+//! - `master_check`, `election_retry`, `replicated_migrations`, `open_migrations`: apply the
+//!   [safeguards](crate::layers::safeguards).
+//! - `membership`, `slots`, `introspection`, `arguments`: the `CLUSTER` commands. `view`: what the simulator
+//!   sees.
 //!
 //! # Differences from Redis
 //!
 //! - `nodes.conf` is padded with spaces to whole disk blocks. A file of one block is overwritten in place, as
 //!   Redis 7.0 does at any size; a larger one is written to a new file and renamed. It is synced whenever
-//!   Redis syncs it, but in the background; see `node::cluster::storage`.
+//!   Redis syncs it, but in the background; see `node::cluster::nodes_conf`.
 //! - An unknown flag in `nodes.conf` ends the process with an exit code; Redis aborts.
 
 mod arguments;

@@ -1,7 +1,7 @@
 //! Slot migrations that are open when a master is replaced.
 //!
-//! A replica knows its master's open migrations from the replication stream; see `migration_notes`. After a
-//! promotion, the replica and the node at the other end continue them.
+//! A replica knows its master's open migrations from the replication stream; see `replicated_migrations`.
+//! After a promotion, the replica and the node at the other end continue them.
 //!
 //! # Differences from Redis
 //!

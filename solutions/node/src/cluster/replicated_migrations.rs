@@ -20,7 +20,7 @@ use crate::layers::safeguards::migration::{Open, replicated};
 
 /// The open migrations of our shard, as recorded in its replication stream.
 #[derive(Debug, Default)]
-pub(crate) struct Replicated {
+pub(crate) struct ReplicatedMigrations {
     pub(super) open: BTreeMap<Slot, Open>,
     source: Option<Source>,
     /// The replication ID at the last call of [`Context::check_migration_source`].
@@ -39,7 +39,7 @@ enum Source {
     Valkey,
 }
 
-impl Replicated {
+impl ReplicatedMigrations {
     /// Writes all open migrations to the stream again, for a new replica.
     pub(crate) fn repeat(&mut self) {
         self.repeat = true;

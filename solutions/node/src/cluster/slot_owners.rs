@@ -4,7 +4,7 @@ use core_types::{NodeId, Slot, SlotSet};
 
 /// The owner of each slot, as an index into a short list of IDs. This takes 32 KiB instead of 640 KiB.
 #[derive(Debug)]
-pub(crate) struct Owners {
+pub(crate) struct SlotOwners {
     /// For each slot, the owner's index in `ids` plus one; 0 for no owner.
     indices: Box<[u16]>,
     /// Each owner and its number of slots. An entry without slots is free.
@@ -12,13 +12,13 @@ pub(crate) struct Owners {
     assigned: usize,
 }
 
-impl Default for Owners {
-    fn default() -> Owners {
-        Owners { indices: vec![0; Slot::COUNT as usize].into(), ids: Vec::new(), assigned: 0 }
+impl Default for SlotOwners {
+    fn default() -> SlotOwners {
+        SlotOwners { indices: vec![0; Slot::COUNT as usize].into(), ids: Vec::new(), assigned: 0 }
     }
 }
 
-impl Owners {
+impl SlotOwners {
     #[inline]
     pub(crate) fn get(&self, slot: Slot) -> Option<NodeId> {
         let index = self.indices[slot.index()].checked_sub(1)?;
@@ -97,7 +97,7 @@ mod tests {
     fn slot_owners_match_a_plain_table_after_random_changes() {
         let mut rng = Rng::new(7);
         let names: Vec<NodeId> = (0..9).map(|_| NodeId::random(&mut rng)).collect();
-        let mut owners = Owners::default();
+        let mut owners = SlotOwners::default();
         let mut plain: Vec<Option<NodeId>> = vec![None; Slot::COUNT as usize];
         for step in 0..20_000 {
             let slot = Slot::new((rng.next_u64() % u64::from(Slot::COUNT)) as u16).unwrap();

@@ -20,10 +20,10 @@ use super::bitmaps;
 use super::bus::Bus;
 use super::candidate::Election;
 use super::machine::Output;
-use super::master_check::Upstream;
+use super::master_check::MasterCheck;
 use super::member::{Flag, Member};
-use super::replicated_migrations::Replicated;
-use super::slot_owners::Owners;
+use super::replicated_migrations::ReplicatedMigrations;
+use super::slot_owners::SlotOwners;
 use crate::layers::gossip::health::Serving;
 use crate::layers::safeguards::history::ShardId;
 use crate::layers::sharding::from_wire;
@@ -34,7 +34,7 @@ pub(crate) struct Cluster {
     me: NodeId,
     /// All members, including this node. One in handshake has a random ID until [`Cluster::rename`].
     members: BTreeMap<NodeId, Member>,
-    owners: Owners,
+    owners: SlotOwners,
     /// Slots that their owner no longer claims, and that no other member has claimed yet.
     orphaned: SlotSet,
     /// Our slots that are migrating, with their targets.
@@ -42,8 +42,8 @@ pub(crate) struct Cluster {
     /// The slots that we are importing, with their sources.
     pub(crate) importing: BTreeMap<Slot, NodeId>,
     /// The open migrations, as recorded in the replication stream.
-    pub(crate) replicated: Replicated,
-    pub(super) upstream: Upstream,
+    pub(crate) replicated: ReplicatedMigrations,
+    pub(super) master_check: MasterCheck,
     /// The last shard ID that was allocated. Our first shard is 0.
     last_shard: u64,
     /// The greatest epoch that this node has seen.
@@ -112,12 +112,12 @@ impl Cluster {
         Cluster {
             me,
             members: BTreeMap::from([(me, myself)]),
-            owners: Owners::default(),
+            owners: SlotOwners::default(),
             orphaned: SlotSet::new(),
             migrating: BTreeMap::new(),
             importing: BTreeMap::new(),
-            replicated: Replicated::default(),
-            upstream: Upstream::default(),
+            replicated: ReplicatedMigrations::default(),
+            master_check: MasterCheck::default(),
             last_shard: 0,
             current_epoch: Epoch(0),
             last_vote_epoch: Epoch(0),

@@ -64,8 +64,8 @@ impl Mode {
     /// Does the directive apply in this mode? If not, its value is validated, as in Redis, and then ignored.
     /// `CONFIG REWRITE` leaves its line unchanged.
     pub(super) fn has(self, directive: &Directive) -> bool {
-        let inert = matches!(directive.kind, Kind::Inert { .. });
-        self != Mode::Sentinel || inert || SENTINEL_DIRECTIVES.contains(&directive.name)
+        let ignored = matches!(directive.kind, Kind::Ignored { .. });
+        self != Mode::Sentinel || ignored || SENTINEL_DIRECTIVES.contains(&directive.name)
     }
 }
 

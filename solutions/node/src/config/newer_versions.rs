@@ -4,7 +4,7 @@
 //! `unixsocketgroup`, `import-mode`) is not here. Ignoring it would do harm, so it is refused like any
 //! unknown directive.
 
-use super::ignored::{Shape, inert};
+use super::ignored::{ValueKind, ignored};
 use super::table::{Change, Directive, hidden};
 
 /// New names of old directives. `CONFIG REWRITE` of a newer server replaces the old name in the file.
@@ -26,13 +26,13 @@ pub(super) fn name_in_redis_7(name: &str) -> &str {
 
 /// A newer tuning directive. It is hidden, so that `CONFIG GET *` lists the same names as in Redis 7.0.
 const fn tuning(name: &'static str, default: &'static str) -> Directive {
-    hidden(inert(name, Change::AtStart, Shape::Text, default))
+    hidden(ignored(name, Change::AtStart, ValueKind::Text, default))
 }
 
 /// Newer directives that are accepted without effect. The startup log lists those with non-default values.
 pub(super) static NEWER: &[Directive] = &[
     // `valkey-cli` 9 reads this directive, because a Valkey 9 cluster can have several databases.
-    hidden(inert("cluster-databases", Change::AtStart, Shape::Number(1, 1), "1")),
+    hidden(ignored("cluster-databases", Change::AtStart, ValueKind::Number(1, 1), "1")),
     tuning("active-defrag-cycle-us", "500"),
     tuning("aof-load-corrupt-tail-max-size", "0"),
     tuning("array-slice-size", "4096"),

@@ -3,7 +3,7 @@ use core_types::Millis;
 use super::Config;
 use super::endpoints::announced_name;
 use super::error::ValueError;
-use super::ignored::{INERT, Shape};
+use super::ignored::{INERT, ValueKind};
 use super::limits;
 use super::newer_versions::{self, NEWER};
 use super::process;
@@ -38,7 +38,7 @@ pub(super) enum Kind {
     /// An integer in a range. With `memory`, it is a byte count with an optional unit.
     Number { get: fn(&Config) -> i64, set: fn(&mut Config, i64), min: i64, max: i64, memory: bool },
     /// Validated, stored and shown, but without effect, because the feature does not exist here.
-    Inert { name: &'static str, shape: Shape, default: &'static str },
+    Ignored { name: &'static str, shape: ValueKind, default: &'static str },
     /// Takes several words, or one argument that holds them.
     Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), ValueError> },
 }
@@ -77,15 +77,15 @@ impl Directive {
         match self.kind {
             Kind::Word { get, .. } | Kind::Words { get, .. } => get(config),
             Kind::Number { get, .. } => get(config).to_string(),
-            Kind::Inert { name, default, .. } => {
-                config.inert.get(name).map_or_else(|| default.to_owned(), Clone::clone)
+            Kind::Ignored { name, default, .. } => {
+                config.ignored.get(name).map_or_else(|| default.to_owned(), Clone::clone)
             }
         }
     }
 
     /// Does the directive take several words, possibly in one argument?
     pub(super) fn takes_words(&self) -> bool {
-        matches!(self.kind, Kind::Words { .. } | Kind::Inert { shape: Shape::Words(_), .. })
+        matches!(self.kind, Kind::Words { .. } | Kind::Ignored { shape: ValueKind::Words(_), .. })
     }
 
     /// Sets the directive from the single argument of `CONFIG SET`. An error leaves `config` unchanged.
@@ -100,7 +100,7 @@ impl Directive {
     pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), ValueError> {
         match (&self.kind, words) {
             (Kind::Words { set, .. }, _) => set(config, words)?,
-            (Kind::Inert { name, shape, .. }, _) => drop(config.inert.insert(name, shape.read(words)?)),
+            (Kind::Ignored { name, shape, .. }, _) => drop(config.ignored.insert(name, shape.read(words)?)),
             (Kind::Word { set, .. }, [word]) => set(config, word)?,
             (&Kind::Number { set, min, max, memory, .. }, [word]) => {
                 let number = if memory { values::memory(word)? } else { values::integer(word)? };

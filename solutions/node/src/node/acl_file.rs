@@ -19,7 +19,7 @@ pub(crate) struct FileJob {
 
 impl Node {
     /// Starts `ACL LOAD` or `ACL SAVE`. The client is blocked until the file is read, or is durable.
-    pub(crate) fn begin_users_file(&mut self, conn: &mut Conn, args: Args<'_>) {
+    pub(crate) fn begin_acl_file(&mut self, conn: &mut Conn, args: Args<'_>) {
         let name = self.config.aclfile.clone();
         if name.is_empty() {
             return conn.encoder().error(NO_FILE);
@@ -44,7 +44,7 @@ impl Node {
     }
 
     /// Handles an event of the ACL file. Returns false if the event is for another file.
-    pub(crate) fn users_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
+    pub(crate) fn acl_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
         let Some(job) = self.files.users.as_mut().filter(|job| job.file == file) else { return false };
         let name = &self.config.aclfile;
         match (event, &mut job.read) {
@@ -61,11 +61,11 @@ impl Node {
                 let why = format!("ERR Error loading ACLs, opening file '{name}': {why}");
                 self.users_loaded(Err(why.into()));
             }
-            (FileEvent::Committed, None) => self.users_file_ended(Ok(())),
+            (FileEvent::Committed, None) => self.acl_file_ended(Ok(())),
             (FileEvent::Failed(why), None) => {
                 let why = format!("Writing ACL file for ACL SAVE: {why}");
                 self.log(LogLevel::Warning, why);
-                self.users_file_ended(Err("ERR There was an error trying to save the ACLs. Please check the server logs for more information".into(),
+                self.acl_file_ended(Err("ERR There was an error trying to save the ACLs. Please check the server logs for more information".into(),
                 ));
             }
             _ => {}
@@ -76,19 +76,19 @@ impl Node {
     /// Installs the loaded users, and disconnects all clients of users other than `default`.
     fn users_loaded(&mut self, users: Result<Users, ErrorReply>) {
         match users {
-            Err(why) => self.users_file_ended(Err(why)),
+            Err(why) => self.acl_file_ended(Err(why)),
             Ok(users) => {
                 let default = self.acl.find(DEFAULT).unwrap_or_default();
                 let gone = self.conns.iter().filter(|conn| conn.is_client() && conn.user != default);
                 let gone: Vec<ConnId> = gone.map(|conn| conn.id).collect();
                 self.acl.replace_all(users, self.config.requirepass.as_deref());
-                self.users_file_ended(Ok(()));
+                self.acl_file_ended(Ok(()));
                 gone.into_iter().for_each(|id| self.close(id));
             }
         }
     }
 
-    fn users_file_ended(&mut self, result: Result<(), ErrorReply>) {
+    fn acl_file_ended(&mut self, result: Result<(), ErrorReply>) {
         let Some(job) = self.files.users.take() else { return };
         self.answer_waiting(job.client, |reply| reply.done(result));
     }

@@ -11,7 +11,7 @@ use crate::table::Call;
 impl Node {
     /// Checks that the client is authenticated, if required, and that its user may run this command.
     #[inline]
-    pub(crate) fn permit(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), ErrorReply> {
+    pub(crate) fn authorize(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), ErrorReply> {
         if !conn.authenticated && !call.spec.flags.contains(Flags::NO_AUTH) && !self.acl.is_open() {
             return Err("NOAUTH Authentication required.".into());
         }
@@ -37,7 +37,7 @@ impl Node {
     }
 
     /// Checks a queued command again at `EXEC`, because the ACL rules may have changed.
-    pub(crate) fn permit_queued(
+    pub(crate) fn authorize_queued(
         &mut self,
         conn: &Conn,
         call: Call,
@@ -76,7 +76,7 @@ impl Node {
         let client = crate::node::commands::describe_client(self, conn).trim_end().to_owned();
         let denial =
             Denial { count: 0, reason, context, object: object.to_vec(), user, at: self.now, client };
-        self.acl.journal.add(denial, self.config.acllog_max_len);
+        self.acl.acl_log.add(denial, self.config.acllog_max_len);
     }
 }
 

@@ -9,7 +9,8 @@
 //! - While work remains, the next slice follows a millisecond later. Its time budget is a share of the time
 //!   since the last slice. That share starts at an eighth, and grows to the whole.
 //!
-//! The node looks for work ten times a second. Code that creates work calls [`Node::schedule_upkeep`].
+//! The node looks for work ten times a second. Code that creates work calls
+//! [`Node::schedule_background_work`].
 //!
 //! In the simulator no time passes within an event. Only cost ends a slice there, so runs are reproducible.
 //!
@@ -68,7 +69,7 @@ const CLOSED_AT_ONCE: usize = 64;
 
 /// The schedule of background work.
 #[derive(Default)]
-pub(crate) struct Upkeep {
+pub(crate) struct BackgroundWork {
     /// When the next slice is due; `None` if no work is known.
     due: Option<Millis>,
     /// The number of consecutive slices that left work undone.
@@ -81,7 +82,7 @@ pub(crate) struct Upkeep {
     closing: VecDeque<ConnId>,
 }
 
-impl Upkeep {
+impl BackgroundWork {
     pub(crate) fn deadline(&self) -> Option<Millis> {
         self.due
     }
@@ -97,28 +98,28 @@ impl Upkeep {
 impl Node {
     /// Schedules a slice now, without waiting for the next cron tick.
     #[inline]
-    pub(crate) fn schedule_upkeep(&mut self) {
-        self.upkeep.due.get_or_insert(self.now);
+    pub(crate) fn schedule_background_work(&mut self) {
+        self.background.due.get_or_insert(self.now);
     }
 
     /// Starts an expiry cycle and schedules a slice. Runs ten times a second.
     pub(crate) fn look_for_work(&mut self) {
         self.begin_expiry();
-        self.schedule_upkeep();
+        self.schedule_background_work();
     }
 
     /// Runs a slice if one is due. Called at the end of each event.
     #[inline]
-    pub(crate) fn run_due_upkeep(&mut self) {
-        self.upkeep.closed = 0;
-        if self.upkeep.due.is_some_and(|due| due <= self.now) && !self.has_blocked_transaction() {
+    pub(crate) fn run_background_work(&mut self) {
+        self.background.closed = 0;
+        if self.background.due.is_some_and(|due| due <= self.now) && !self.has_blocked_transaction() {
             self.run_slice();
         }
     }
 
     fn run_slice(&mut self) {
-        let begun = self.gauges.meters.micros();
-        let allowance = self.upkeep.allowance(begun);
+        let begun = self.resource_usage.meters.micros();
+        let allowance = self.background.allowance(begun);
         let (mut micros, mut cost) = (begun, 0);
         let (mut left, mut took) = (KINDS.map(|_| true), KINDS.map(|_| 0));
         while left.contains(&true) && cost < SLICE && micros.saturating_sub(begun) < allowance {
@@ -127,7 +128,7 @@ impl Node {
                 if left[at] {
                     left[at] = (kind.step)(self);
                     cost += kind.cost;
-                    let before = std::mem::replace(&mut micros, self.gauges.meters.micros());
+                    let before = std::mem::replace(&mut micros, self.resource_usage.meters.micros());
                     took[at] += micros.saturating_sub(before);
                 }
             }
@@ -138,9 +139,9 @@ impl Node {
             }
         }
         let is_left = left.contains(&true);
-        self.upkeep.behind = if is_left { self.upkeep.behind + 1 } else { 0 };
-        self.upkeep.due = is_left.then(|| self.now + Millis(1));
-        self.upkeep.ended = micros;
+        self.background.behind = if is_left { self.background.behind + 1 } else { 0 };
+        self.background.due = is_left.then(|| self.now + Millis(1));
+        self.background.ended = micros;
     }
 
     fn free_step(&mut self) -> bool {
@@ -150,22 +151,22 @@ impl Node {
     /// Asks the driver to close a connection. If one event closes many, the rest are closed in the
     /// background, because each close blocks the driver briefly.
     pub(crate) fn ask_to_close(&mut self, conn: ConnId) {
-        self.upkeep.closed += 1;
-        if self.upkeep.closed <= CLOSED_AT_ONCE {
+        self.background.closed += 1;
+        if self.background.closed <= CLOSED_AT_ONCE {
             self.outbox.push(Effect::Close { conn });
         } else {
-            self.upkeep.closing.push_back(conn);
-            self.schedule_upkeep();
+            self.background.closing.push_back(conn);
+            self.schedule_background_work();
         }
     }
 
     fn close_step(&mut self) -> bool {
-        if let Some(conn) = self.upkeep.closing.pop_front()
+        if let Some(conn) = self.background.closing.pop_front()
             // The peer may have closed the connection already.
             && self.conns.get(conn).is_some()
         {
             self.outbox.push(Effect::Close { conn });
         }
-        !self.upkeep.closing.is_empty()
+        !self.background.closing.is_empty()
     }
 }

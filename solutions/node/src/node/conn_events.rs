@@ -203,7 +203,7 @@ impl Node {
     /// Does the work that is due at the end of every event.
     #[inline]
     pub(super) fn end_event(&mut self) {
-        self.run_due_upkeep();
+        self.run_background_work();
         self.publish_events(None);
         if self.persistence.emptied_now && !self.has_blocked_transaction() {
             self.in_persistence(|context| context.save_emptied());

@@ -20,7 +20,7 @@ impl Node {
     pub(crate) fn execute_all(&mut self, conn: &mut Conn, input: &mut Input, buffer: &[u8]) -> usize {
         let mut used = 0;
         conn.throttled = false;
-        self.gauges.start();
+        self.resource_usage.start();
         while used < buffer.len() && !conn.closing && !conn.waits() {
             if conn.out.len() >= OUTPUT_HIGH_WATER && matches!(conn.kind, Kind::Client) {
                 conn.throttled = true;
@@ -63,7 +63,7 @@ impl Node {
         let before = conn.out.len();
         conn.reply_begins = before;
         let resolved = self.config.commands.resolve(args, self.sentinel.is_some());
-        let resolved = resolved.and_then(|call| self.permit(conn, call, args).map(|()| call));
+        let resolved = resolved.and_then(|call| self.authorize(conn, call, args).map(|()| call));
         if self.cluster.is_some()
             && let Ok(call) = &resolved
             && self.redirect(conn, *call, args)
@@ -167,7 +167,7 @@ impl Node {
     pub(crate) fn run_unmonitored(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         conn.last_command = call.spec.name;
         self.stats.commands_processed += 1;
-        let (begin, begun) = (conn.out.len(), self.gauges.begun());
+        let (begin, begun) = (conn.out.len(), self.resource_usage.begun());
         match call.command.run {
             Run::Data(handler) => {
                 match self.router().and_then(|router| router.unsupported(call.spec, args)) {
@@ -177,7 +177,7 @@ impl Node {
             }
             Run::Node(index) => HANDLERS[index].1(self, conn, args),
         }
-        let took = self.gauges.lap(begun);
+        let took = self.resource_usage.lap(begun);
         let failed = conn.out.get(begin) == Some(&b'-');
         let track = self.config.latency_tracking;
         let counted = self.stats.command(call.index);

@@ -20,7 +20,7 @@ impl Node {
 
     /// Handles the replacement of whole databases, which produces no events for single keys.
     pub(crate) fn data_replaced(&mut self, databases: &[usize]) {
-        self.schedule_upkeep();
+        self.schedule_background_work();
         self.touch_databases(databases);
         if self.blocking.clients() > 0 {
             self.blocking.recheck(&self.keyspace);

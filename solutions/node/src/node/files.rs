@@ -32,7 +32,7 @@ impl Node {
         }
         if !self.cluster_file_event(file, &event)
             && !self.rewrite_event(file, &event)
-            && !self.users_file_event(file, &event)
+            && !self.acl_file_event(file, &event)
         {
             self.in_persistence(|context| context.file_event(file, event));
         }

@@ -142,7 +142,7 @@ impl Node {
             ),
             "stats" => self.info_stats(),
             "replication" => self.replication.info(self.now, &self.config),
-            "cpu" => self.gauges.cpu_info(),
+            "cpu" => self.resource_usage.cpu_info(),
             "modules" => Vec::new(),
             "sentinel" => {
                 self.sentinel.as_ref().map_or_else(Vec::new, |watcher| watcher.machine.info(self.now))
@@ -160,9 +160,9 @@ impl Node {
     }
 
     fn info_memory(&self) -> Vec<(String, String)> {
-        let used = self.gauges.meters.used_memory();
-        let resident = self.gauges.meters.resident_memory();
-        let peak = self.gauges.peak_memory().max(used);
+        let used = self.resource_usage.meters.used_memory();
+        let resident = self.resource_usage.meters.resident_memory();
+        let peak = self.resource_usage.peak_memory().max(used);
         let on_connections = self.replica_buffers();
         // As in Redis, the log counts as backlog up to `repl-backlog-size`, and the rest as replica buffers.
         let log = self.replication.log().map_or(0, |log| log.len());
@@ -172,8 +172,8 @@ impl Node {
         let bus = self.cluster_host.bus.memory(&self.conns);
         let clients = self.conns.iter().filter(|conn| !matches!(conn.kind, Kind::Bus(_)));
         let clients = clients.map(Conn::memory).sum::<usize>().saturating_sub(on_connections);
-        let overhead = (replicas + backlog + clients + bus) as u64 + self.gauges.startup_memory();
-        let total = self.gauges.meters.total_memory();
+        let overhead = (replicas + backlog + clients + bus) as u64 + self.resource_usage.startup_memory();
+        let total = self.resource_usage.meters.total_memory();
         let max = self.config.maxmemory;
         fields([
             ("used_memory", used.to_string()),
@@ -184,7 +184,7 @@ impl Node {
             ("used_memory_peak_human", human(peak)),
             ("used_memory_peak_perc", format!("{:.2}%", percent(used, peak))),
             ("used_memory_overhead", overhead.to_string()),
-            ("used_memory_startup", self.gauges.startup_memory().to_string()),
+            ("used_memory_startup", self.resource_usage.startup_memory().to_string()),
             ("used_memory_dataset", used.saturating_sub(overhead).to_string()),
             ("used_memory_dataset_perc", format!("{:.2}%", percent(used.saturating_sub(overhead), used))),
             ("total_system_memory", total.to_string()),
@@ -231,7 +231,7 @@ impl Node {
             ("redis_git_dirty", "0".into()),
             ("redis_build_id", "0".into()),
             ("redis_mode", self.config.mode().word().into()),
-            ("os", self.gauges.meters.system()),
+            ("os", self.resource_usage.meters.system()),
             ("server_name", format!("{} {}", crate::config::NAME, crate::config::VERSION)),
             ("arch_bits", usize::BITS.to_string()),
             ("process_id", self.process.id.to_string()),
@@ -244,7 +244,7 @@ impl Node {
             ("hz", self.config.hz.to_string()),
             ("configured_hz", self.config.hz.to_string()),
             ("lru_clock", (self.now.as_secs() & 0x00ff_ffff).to_string()),
-            ("executable", self.gauges.meters.executable()),
+            ("executable", self.resource_usage.meters.executable()),
             ("config_file", self.config.file.clone()),
             ("io_threads_active", "0".into()),
         ]);

@@ -8,7 +8,7 @@ use crate::table;
 
 /// A histogram of durations in microseconds. A bucket spans 1/32 of its value, for an error of about 3 %.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Latency {
+pub(crate) struct LatencyHistogram {
     /// Grows up to the highest bucket in use.
     buckets: Vec<u32>,
 }
@@ -19,7 +19,7 @@ const STEPS: u64 = 32;
 /// Longer durations are clamped to this value, about 18 minutes.
 const MAX_MICROS: u64 = 1 << 30;
 
-impl Latency {
+impl LatencyHistogram {
     #[inline]
     pub(crate) fn count(&mut self, micros: u64) {
         let bucket = bucket_of(micros.min(MAX_MICROS));
@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn percentiles_and_cumulative_counts_match_the_samples() {
-        let mut latency = Latency::default();
+        let mut latency = LatencyHistogram::default();
         (1..=99).for_each(|_| latency.count(7));
         latency.count(50_000);
         assert_eq!((latency.percentile(0.0), latency.percentile(50.0), latency.percentile(99.0)), (7, 7, 7));

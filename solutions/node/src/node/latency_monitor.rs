@@ -33,7 +33,7 @@ impl LatencyEvent {
 
 /// The samples of each event.
 #[derive(Debug, Default)]
-pub(crate) struct Spikes(BTreeMap<LatencyEvent, Series>);
+pub(crate) struct LatencyMonitor(BTreeMap<LatencyEvent, Series>);
 
 #[derive(Debug, Default)]
 struct Series {
@@ -49,7 +49,7 @@ struct Sample {
     millis: u64,
 }
 
-impl Spikes {
+impl LatencyMonitor {
     fn add(&mut self, event: LatencyEvent, second: u64, millis: u64) {
         let series = self.0.entry(event).or_default();
         series.worst = series.worst.max(millis);
@@ -74,15 +74,15 @@ impl Node {
     pub(crate) fn note_latency(&mut self, event: LatencyEvent, micros: u64) {
         let threshold = self.config.latency_monitor_threshold;
         if threshold > 0 && micros / 1000 >= threshold {
-            self.diagnostics.spikes.add(event, self.now.as_secs(), micros / 1000);
+            self.diagnostics.latency_monitor.add(event, self.now.as_secs(), micros / 1000);
         }
     }
 }
 
 /// `LATENCY HISTORY event`
-pub(crate) fn history(spikes: &Spikes, conn: &mut Conn, args: Args<'_>) {
+pub(crate) fn history(latency_monitor: &LatencyMonitor, conn: &mut Conn, args: Args<'_>) {
     let mut reply = conn.encoder();
-    let series = spikes.of(&args[2]).map(|(_, series)| series);
+    let series = latency_monitor.of(&args[2]).map(|(_, series)| series);
     reply.array(series.map_or(0, |series| series.samples.len()));
     for sample in series.iter().flat_map(|series| &series.samples) {
         reply.array(2);
@@ -92,10 +92,10 @@ pub(crate) fn history(spikes: &Spikes, conn: &mut Conn, args: Args<'_>) {
 }
 
 /// `LATENCY LATEST`
-pub(crate) fn latest(spikes: &Spikes, conn: &mut Conn) {
+pub(crate) fn latest(latency_monitor: &LatencyMonitor, conn: &mut Conn) {
     let mut reply = conn.encoder();
-    reply.array(spikes.0.len());
-    for (event, series) in &spikes.0 {
+    reply.array(latency_monitor.0.len());
+    for (event, series) in &latency_monitor.0 {
         let last = series.samples.back().copied().unwrap_or(Sample { second: 0, millis: 0 });
         reply.array(4);
         reply.bulk(event.name().as_bytes());
@@ -106,18 +106,18 @@ pub(crate) fn latest(spikes: &Spikes, conn: &mut Conn) {
 }
 
 /// `LATENCY RESET [event …]`
-pub(crate) fn reset(spikes: &mut Spikes, conn: &mut Conn, args: Args<'_>) {
-    let before = spikes.0.len();
+pub(crate) fn reset(latency_monitor: &mut LatencyMonitor, conn: &mut Conn, args: Args<'_>) {
+    let before = latency_monitor.0.len();
     let named = |event: &str| args.iter().skip(2).any(|name| name.eq_ignore_ascii_case(event.as_bytes()));
-    spikes.0.retain(|event, _| args.len() > 2 && !named(event.name()));
-    let gone = before - spikes.0.len();
+    latency_monitor.0.retain(|event, _| args.len() > 2 && !named(event.name()));
+    let gone = before - latency_monitor.0.len();
     conn.encoder().integer(gone as i64);
 }
 
 /// `LATENCY GRAPH event`: a bar for each sample, the newest last.
-pub(crate) fn graph(spikes: &Spikes, now: Millis, conn: &mut Conn, args: Args<'_>) {
+pub(crate) fn graph(latency_monitor: &LatencyMonitor, now: Millis, conn: &mut Conn, args: Args<'_>) {
     const WIDTH: u64 = 60;
-    let Some((event, series)) = spikes.of(&args[2]) else {
+    let Some((event, series)) = latency_monitor.of(&args[2]) else {
         let event = String::from_utf8_lossy(&args[2]).replace(['\r', '\n'], " ");
         return conn.encoder().error(&format!("ERR No samples available for event '{event}'"));
     };
@@ -132,9 +132,9 @@ pub(crate) fn graph(spikes: &Spikes, now: Millis, conn: &mut Conn, args: Args<'_
 }
 
 /// `LATENCY DOCTOR`: a readable summary with advice.
-pub(crate) fn doctor(spikes: &Spikes, threshold: u64, conn: &mut Conn) {
+pub(crate) fn doctor(latency_monitor: &LatencyMonitor, threshold: u64, conn: &mut Conn) {
     let mut text = String::new();
-    for (event, series) in &spikes.0 {
+    for (event, series) in &latency_monitor.0 {
         let count = series.samples.len() as u64;
         let mean = series.samples.iter().map(|sample| sample.millis).sum::<u64>() / count.max(1);
         let advice = match *event {

@@ -77,12 +77,12 @@ impl Node {
         if !self.is_over_limit() {
             return true;
         }
-        let begun = self.gauges.meters.micros();
+        let begun = self.resource_usage.meters.micros();
         let mut steps = 0;
         let (result, took) = loop {
             let result = self.evict_one();
             steps += 1;
-            let took = self.gauges.meters.micros().saturating_sub(begun);
+            let took = self.resource_usage.meters.micros().saturating_sub(begun);
             let is_spent = steps >= EVICT_KEYS || took >= EVICT_MICROS;
             // Keep going if no later eviction could make up for a write that is wrongly accepted.
             if result != Eviction::Freed || (is_spent && (!needs_memory || self.can_evict_later())) {
@@ -90,7 +90,7 @@ impl Node {
             }
         };
         if result == Eviction::Freed {
-            self.schedule_upkeep();
+            self.schedule_background_work();
         }
         self.note_latency(LatencyEvent::EvictionCycle, took);
         result != Eviction::None || !needs_memory
@@ -110,7 +110,7 @@ impl Node {
         if limit == 0 || left_to_master || is_loading || self.is_paused() || self.propagation.in_unit() {
             return false;
         }
-        let used = self.gauges.meters.used_memory();
+        let used = self.resource_usage.meters.used_memory();
         used > limit && used.saturating_sub(self.uncounted_memory()) > limit
     }
 

@@ -6,16 +6,16 @@
 //!
 //! | modules | purpose |
 //! |---|---|
-//! | `events`, `timers`, `conn`, `output` | the interface to the driver |
-//! | `dispatch`, `permit`, `commands`, `propagate` | a command, from its bytes to its reply and replicas |
+//! | `conn_events`, `timers`, `conn`, `output` | the interface to the driver |
+//! | `dispatch`, `auth`, `commands`, `propagate` | a command, from its bytes to its reply and replicas |
 //! | `transaction`, `watch`, `blocked_transaction` | transactions |
 //! | `blocking`, `pause` | clients that wait |
 //! | `replication`, `cluster`, `sentinel`, `persistence`, `migrate` | the hosts of the state machines |
-//! | `files`, `users_file`, `barrier` | file events; the ACL file; output that waits for a file |
+//! | `files`, `acl_file`, `durability_barrier` | file events; the ACL file; output that waits for a file |
 //! | `pubsub`, `monitor` | messages to clients |
-//! | `upkeep`, `expiry`, `memory` | background work between commands |
-//! | `info`, `stats`, `gauges`, `latency`, `spikes`, `slowlog` | statistics |
-//! | `observe`, `learner`, `partition` | support for tests and exercises |
+//! | `background`, `expiry`, `memory` | background work between commands |
+//! | `info`, `stats`, `resource_usage`, `latency_histogram`, `latency_monitor`, `slowlog` | statistics |
+//! | `accessors`, `exercise_calls`, `partition` | support for tests and exercises |
 //! | `process`, `shutdown`, `http` | the process and its end; peers that speak HTTP |
 
 mod accessors;
@@ -98,7 +98,7 @@ pub struct Node {
     keyspace: Keyspace,
     propagation: propagate::Propagation,
     expiry: expiry::Expiry,
-    upkeep: background::Upkeep,
+    background: background::BackgroundWork,
     files: files::Files,
     barrier: durability_barrier::Barrier,
 
@@ -113,7 +113,7 @@ pub struct Node {
 
     // Statistics and diagnostics.
     stats: stats::Stats,
-    gauges: resource_usage::Gauges,
+    resource_usage: resource_usage::ResourceUsage,
     diagnostics: Diagnostics,
 }
 
@@ -123,7 +123,7 @@ struct Diagnostics {
     /// The connections that have sent `MONITOR`.
     monitors: BTreeSet<ConnId>,
     slowlog: slowlog::Slowlog,
-    spikes: latency_monitor::Spikes,
+    latency_monitor: latency_monitor::LatencyMonitor,
     http_warnings: http::HttpWarnings,
 }
 
@@ -175,7 +175,7 @@ impl Node {
             acl: Acl::new(
                 config.requirepass.as_deref(),
                 &config.users,
-                config.users_file.as_deref(),
+                config.acl_file.as_deref(),
                 config.acl_opens_channels,
             ),
             timers: timers::Timers::new(now),
@@ -189,12 +189,12 @@ impl Node {
             partition: Default::default(),
             propagation: Default::default(),
             expiry: Default::default(),
-            upkeep: Default::default(),
+            background: Default::default(),
             barrier: Default::default(),
             replication_host: Default::default(),
             cluster_host: Default::default(),
             stats: Default::default(),
-            gauges: Default::default(),
+            resource_usage: Default::default(),
             diagnostics: Default::default(),
             blocked_transaction: None,
             paused: None,
@@ -219,7 +219,7 @@ impl Node {
 
     /// Sets the driver's meters. Without them, durations and memory are reported as zero.
     pub fn set_meters(&mut self, meters: Box<dyn Meters>) {
-        self.gauges = resource_usage::Gauges::new(meters);
+        self.resource_usage = resource_usage::ResourceUsage::new(meters);
     }
 
     /// Sets the interface through which `CONFIG SET` changes the process. By default only `Config` changes.

@@ -93,7 +93,7 @@ impl Node {
         self.persistence.changes += self.propagation.effects.dirty;
         self.persistence.emptied_now |= self.propagation.effects.emptied;
         if self.keyspace.db(db).has_leftovers() {
-            self.schedule_upkeep();
+            self.schedule_background_work();
         }
         if !self.propagation.effects.events.is_empty() {
             let mut events = std::mem::take(&mut self.propagation.effects.events);

@@ -3,7 +3,7 @@
 use crate::meters::{Meters, NoMeters};
 use crate::node::info::fields;
 
-pub(super) struct Gauges {
+pub(super) struct ResourceUsage {
     pub(super) meters: Box<dyn Meters>,
     /// When the current command began, in microseconds. One clock reading is both the end of one command and
     /// the start of the next.
@@ -15,15 +15,15 @@ pub(super) struct Gauges {
     startup_memory: u64,
 }
 
-impl Default for Gauges {
-    fn default() -> Gauges {
-        Gauges::new(Box::new(NoMeters))
+impl Default for ResourceUsage {
+    fn default() -> ResourceUsage {
+        ResourceUsage::new(Box::new(NoMeters))
     }
 }
 
-impl Gauges {
-    pub(super) fn new(meters: Box<dyn Meters>) -> Gauges {
-        Gauges { startup_memory: meters.used_memory(), meters, begun: 0, stalled: 0, peak_memory: 0 }
+impl ResourceUsage {
+    pub(super) fn new(meters: Box<dyn Meters>) -> ResourceUsage {
+        ResourceUsage { startup_memory: meters.used_memory(), meters, begun: 0, stalled: 0, peak_memory: 0 }
     }
 
     #[inline]

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use core_types::Millis;
 
-use crate::node::latency_histogram::Latency;
+use crate::node::latency_histogram::LatencyHistogram;
 use crate::table;
 
 /// Counters since the start, or since `CONFIG RESETSTAT`, as `INFO stats` shows them.
@@ -45,7 +45,7 @@ pub(crate) struct CommandStats {
     /// Calls that ran and replied with an error.
     pub(crate) failed: u64,
     /// How long each call took, unless `latency-tracking` is off.
-    pub(crate) latency: Latency,
+    pub(crate) latency: LatencyHistogram,
 }
 
 impl CommandStats {

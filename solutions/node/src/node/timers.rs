@@ -60,7 +60,7 @@ impl Node {
             self.cluster_cron();
             self.close_migrate_sockets(self.migrations.expired_sockets(now), Ended::Closed);
             self.stats.sample(now);
-            self.gauges.sample_memory();
+            self.resource_usage.sample_memory();
         }
         if second {
             self.in_replication(|context| context.cron());
@@ -86,7 +86,7 @@ impl Node {
             self.evict_clients();
             self.update_oom_score();
             self.stats.sample(self.now);
-            self.gauges.sample_memory();
+            self.resource_usage.sample_memory();
         }
         if second {
             self.close_idle_clients();
@@ -115,7 +115,7 @@ impl Node {
             self.process.shutdown.deadline(),
             self.migrations.deadline(),
             self.blocking.deadline(),
-            self.upkeep.deadline(),
+            self.background.deadline(),
         ];
         Some(deadlines.into_iter().flatten().fold(self.timers.cron.min(self.timers.second), Millis::min))
     }

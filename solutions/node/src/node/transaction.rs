@@ -146,7 +146,7 @@ impl Node {
             // `EXEC` has already admitted all commands together. If one of them changes the role or a limit,
             // the others still run. Only the ACL rules are checked again.
             let resolved = self.config.commands.resolve(args, self.sentinel.is_some());
-            let allowed = resolved.and_then(|call| self.permit_queued(conn, call, args).map(|()| call));
+            let allowed = resolved.and_then(|call| self.authorize_queued(conn, call, args).map(|()| call));
             match allowed {
                 Ok(call) => self.run(conn, call, args, false),
                 Err(text) => conn.encoder().error(&text),

@@ -6,7 +6,7 @@
 //! decide which data to give up.
 //!
 //! Redis 6 and older kept the AOF as a single file next to `dump.rdb`. If there is no manifest, or only one
-//! from an interrupted upgrade, that file is loaded and then becomes the base: see `opening`.
+//! from an interrupted upgrade, that file is loaded and then becomes the base: see `aof_open`.
 //!
 //! A master drops expired keys from an RDB file. If replicas can resume from the file's replication offset,
 //! the backlog starts with a `DEL` for each dropped key. With an AOF, expired keys are kept until loading

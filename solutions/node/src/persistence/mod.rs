@@ -3,14 +3,6 @@
 //! Events are methods of [`Context`], which has access to the data set. Files, clients and replicas are
 //! reached only through [`Output`]s, and [`Context::file_event`] reports the result of each file operation.
 //!
-//! - `job`: the one snapshot that may be in progress, for replicas, the RDB file or an AOF base.
-//! - `commands`, `rdb_file`: `SAVE`, `BGSAVE`, save points and shutdown.
-//! - `sync_file`: the RDB file that a full synchronisation leaves on a replica.
-//! - `loading`, `replay`, `tail`, `reload`, `error`: reading files at startup and for `DEBUG RELOAD`.
-//! - `opening`: preparing a loaded AOF for appending.
-//! - `manifest`, `aof`: the AOF's parts, in Redis 7's layout, and rewrites.
-//! - `feed`, `outcome`: appending to the AOF, durability, and failed writes.
-//!
 //! # Differences from Redis
 //!
 //! - Nothing forks. A snapshot is written in small steps between commands (see [`keyspace::Snapshot`]).
@@ -19,7 +11,7 @@
 //! - One thread does all slow disk work in order: snapshots and every `fsync`. The small writes that clients
 //!   wait for are done immediately (`FileEffect::Record`), even while that thread is busy.
 //! - With `everysec`, Redis delays a write for up to two seconds during an `fsync`, and replies before it.
-//!   Here a reply is never sent before `write(2)`: see `feed`.
+//!   Here a reply is never sent before `write(2)`: see `aof_feed`.
 //! - A replica that cannot write its master's snapshot to disk logs the error and still comes online, because
 //!   it does not load from the file. It counts the keys as unsaved changes. Redis synchronises again.
 //! - With save points, `FLUSHALL` saves the RDB file after the commands that arrived together with it, so the
@@ -54,7 +46,7 @@ use aof::Aof;
 use loading::Loading;
 pub(crate) use machine::{Context, HostState, Output};
 pub(crate) use rdb_file::NO_SHUTDOWN;
-use snapshot_job::Job;
+use snapshot_job::SnapshotJob;
 
 /// The state of snapshots, the append-only file and loading.
 #[derive(Default)]
@@ -67,9 +59,9 @@ pub(crate) struct Persistence {
     /// Files are being loaded; clients must wait.
     loading: Option<Box<Loading>>,
     /// The snapshot in progress.
-    job: Option<Box<Job>>,
+    job: Option<Box<SnapshotJob>>,
     /// The copy on disk of the snapshot that our master is sending.
-    sync_file: Option<replica_rdb::SyncFile>,
+    replica_rdb: Option<replica_rdb::ReplicaRdb>,
     pub(crate) aof: Aof,
     /// The names of the files in `appenddirname` at startup.
     pub(crate) aof_files: Vec<String>,
@@ -139,7 +131,7 @@ impl Persistence {
         self.is_loading()
             || self.is_exiting()
             || self.job.is_some()
-            || self.sync_file.is_some()
+            || self.replica_rdb.is_some()
             || self.aof.on
     }
 
@@ -163,7 +155,7 @@ impl Context<'_> {
             self.reload_saved(&event);
         } else if self.persistence.job.as_ref().is_some_and(|job| job.file() == Some(file)) {
             self.job_event(event);
-        } else if !self.emptied_event(file, &event) && !self.sync_file_event(file, &event) {
+        } else if !self.emptied_event(file, &event) && !self.replica_rdb_event(file, &event) {
             self.aof_event(file, event);
         }
     }

@@ -4,7 +4,7 @@ use core_types::Millis;
 use keyspace::{ErrorReply, rdb};
 
 use super::machine::{Context, Output};
-use super::snapshot_job::{Job, Purpose};
+use super::snapshot_job::{Purpose, SnapshotJob};
 use super::{Exit, Persistence};
 use crate::config::Config;
 use crate::effect::{ConnId, Effect, FileEvent, FileId};
@@ -44,7 +44,7 @@ impl Context<'_> {
     }
 
     /// Handles the success or failure of a save.
-    pub(super) fn save_ended(&mut self, job: Option<&Job>, outcome: Result<(), ()>) {
+    pub(super) fn save_ended(&mut self, job: Option<&SnapshotJob>, outcome: Result<(), ()>) {
         // A failed final save is reported to the `SHUTDOWN` client, and does not block later writes.
         if self.persistence.exiting.is_none() {
             self.persistence.last_failed = outcome.is_err();
@@ -192,7 +192,7 @@ impl Context<'_> {
             return self.refuse_exit(exit.clients);
         }
         self.persistence.exiting = Some(exit);
-        self.discard_sync_file();
+        self.discard_replica_rdb();
         self.emit(Output::ReadyToExit);
     }
 }

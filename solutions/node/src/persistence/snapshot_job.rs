@@ -15,7 +15,7 @@ const STEP: usize = 64 * 1024;
 /// The snapshot pauses while this many bytes wait for the disk.
 const MAX_UNWRITTEN: usize = 1024 * 1024;
 
-pub(super) struct Job {
+pub(super) struct SnapshotJob {
     snapshot: Snapshot,
     pub(super) started: Millis,
     /// The data set's change count when the snapshot began.
@@ -48,7 +48,7 @@ pub(super) enum Purpose {
     Base,
 }
 
-impl Job {
+impl SnapshotJob {
     pub(super) fn file(&self) -> Option<FileId> {
         match &self.target {
             Target::File { file, .. } => Some(*file),
@@ -172,8 +172,14 @@ impl Context<'_> {
         };
         let dirty = self.persistence.changes;
         self.emit(Output::SnapshotBegun);
-        self.persistence.job =
-            Some(Box::new(Job { snapshot, started: self.now, dirty, bytes: 0, target, for_replicas: false }));
+        self.persistence.job = Some(Box::new(SnapshotJob {
+            snapshot,
+            started: self.now,
+            dirty,
+            bytes: 0,
+            target,
+            for_replicas: false,
+        }));
     }
 
     /// Takes one step. A snapshot for replicas is cancelled if no replica waits for it any more, unless it is
@@ -195,7 +201,7 @@ impl Context<'_> {
     pub(super) fn finish_job_now(&mut self) {
         while matches!(
             self.persistence.job.as_deref(),
-            Some(Job { target: Target::File { complete: false, .. }, .. })
+            Some(SnapshotJob { target: Target::File { complete: false, .. }, .. })
         ) {
             self.step_job(16 * MAX_UNWRITTEN);
         }

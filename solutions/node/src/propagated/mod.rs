@@ -4,10 +4,6 @@
 //! [`decode`] maps a command to an [`Action`], and an unrecognized command is an [`ApplyError`]. An error
 //! reply is an `ApplyError` too, because servers propagate only commands that succeeded. After an error the
 //! node stops following the source, unless its own data caused the error.
-//!
-//! - `functions`: changes to the function libraries.
-//! - `newer`: the forms that only servers after Redis 7.0 propagate.
-//! - `run`: running a write without a client.
 
 mod functions;
 mod newer_versions;

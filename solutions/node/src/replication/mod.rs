@@ -10,7 +10,7 @@
 //! | as a master, or as a replica with replicas of its own | |
 //! |---|---|
 //! | `log` | the one log that all replicas read from, and the end of a turn |
-//! | `hello`, `psync` | the handshake: partial or full resynchronisation |
+//! | `replconf`, `psync` | the handshake: partial or full resynchronisation |
 //! | `replica`, `feed` | one attached replica, its output and its acknowledgements |
 //! | `snapshot` | one snapshot for all replicas that wait for one |
 //! | `wait` | `WAIT`, and the write gate |

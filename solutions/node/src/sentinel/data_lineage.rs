@@ -1,6 +1,7 @@
 //! Which replicas hold the group's data, as far as their `INFO` replies show it.
 //!
-//! Each `INFO` updates two records, by which `choice` ranks the replicas. Neither can prevent a failover.
+//! Each `INFO` updates two records, by which `replica_selection` ranks the replicas. Neither can prevent a
+//! failover.
 //!
 //! - The group's *lineage* lists the replication IDs of its masters. An ID enters it when the master reports
 //!   it, or a replica that has synchronised with the master.
@@ -65,7 +66,7 @@ impl Sentinel {
     /// That happens after a restart, if the roles are given on the nodes' command lines.
     fn follows_a_member(&self, replica: &Instance) -> bool {
         let is_its_master =
-            |other: &Instance| replica.its_master.as_ref().is_some_and(|at| self.same(at, &other.at));
+            |other: &Instance| replica.its_master.as_ref().is_some_and(|at| self.same_address(at, &other.at));
         self.replicas(&replica.master)
             .any(|other| other.role == Role::Master && !other.foreign && is_its_master(other))
     }

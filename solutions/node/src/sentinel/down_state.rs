@@ -91,7 +91,7 @@ impl Sentinel {
             })
             .collect();
         let instance = self.instance(master.key);
-        let at = self.shown(&instance.at);
+        let at = self.announced(&instance.at);
         let (ip, port) = (at.host, at.port.to_string());
         let candidate = if master.failover.is_some() { self.id.to_string() } else { "*".into() };
         let epoch = self.current_epoch.to_string();
@@ -107,7 +107,7 @@ impl Sentinel {
     }
 
     /// Handles a reply to `is-master-down-by-addr`, which may include a vote.
-    pub(super) fn opinion(&mut self, key: Key, frame: &Frame) {
+    pub(super) fn process_opinion(&mut self, key: Key, frame: &Frame) {
         let now = self.now;
         let Frame::Array(parts) = frame else { return };
         let [Frame::Integer(down), leader, Frame::Integer(epoch)] = &parts[..] else { return };
@@ -137,11 +137,12 @@ impl Sentinel {
     ) -> (bool, Option<VoteAnswer>) {
         self.now = now;
         let asked = Endpoint::new(host, port);
-        let found = self.masters.iter().find(|(_, master)| self.same(&self.instance(master.key).at, &asked));
+        let found =
+            self.masters.iter().find(|(_, master)| self.same_address(&self.instance(master.key).at, &asked));
         let Some((name, master)) = found else {
             // A sentinel that has missed a failover asks about the old master, which is a replica here.
             let mut replicas = self.masters.keys().flat_map(|name| self.replicas(name));
-            let replica = replicas.find(|replica| self.same(&replica.at, &asked));
+            let replica = replicas.find(|replica| self.same_address(&replica.at, &asked));
             let own = replica.is_some_and(Instance::is_down);
             return (answer(replica.map(|replica| replica.kind), own, self.tilt.is_on()), None);
         };

@@ -36,12 +36,12 @@ impl Sentinel {
             Kind::Replica => "slave",
             Kind::Sentinel => "sentinel",
         };
-        let at = self.shown(&instance.at);
+        let at = self.announced(&instance.at);
         let own = format!("{kind} {} {} {}", self.name_of(key), at.host, at.port);
         if instance.kind == Kind::Master {
             return own;
         }
-        let master = self.shown(&self.instance(self.masters[&instance.master].key).at);
+        let master = self.announced(&self.instance(self.masters[&instance.master].key).at);
         format!("{own} @ {} {} {}", instance.master, master.host, master.port)
     }
 
@@ -52,7 +52,7 @@ impl Sentinel {
             (Kind::Master, _) => instance.master.clone(),
             (Kind::Sentinel, Some(id)) => id.to_string(),
             _ => {
-                let at = self.shown(&instance.at);
+                let at = self.announced(&instance.at);
                 let host = if at.host.contains(':') { format!("[{}]", at.host) } else { at.host };
                 format!("{host}:{}", at.port)
             }

@@ -237,7 +237,7 @@ impl Sentinel {
         self.event(LogLevel::Warning, "+failover-state-reconf-slaves", old, "");
         let (from, to) = (self.instance(old).at.clone(), self.instance(key).at.clone());
         self.call_reconfig_script(&name, "leader", &from, &to);
-        self.greet_all(&name);
+        self.send_hello_to_all(&name);
         // An old master that lost its data still accepts writes. Demote it now, or those are lost too.
         if had_lost_data {
             self.send_replicaof(old, Some(&to));
@@ -342,14 +342,14 @@ impl Sentinel {
         let old = self.instance(master.key).at.clone();
         // If this switch reverts our own promotion, the address that clients use is the promoted replica's.
         let promoted = master.promoted_master().map(|key| self.instance(key).at.clone());
-        let from = promoted.filter(|_| self.same(&old, &to)).unwrap_or_else(|| old.clone());
-        let (old_shown, new_shown) = (self.shown(&from), self.shown(&to));
+        let from = promoted.filter(|_| self.same_address(&old, &to)).unwrap_or_else(|| old.clone());
+        let (old_shown, new_shown) = (self.announced(&from), self.announced(&to));
         let text =
             format!("{name} {} {} {} {}", old_shown.host, old_shown.port, new_shown.host, new_shown.port);
         self.event_about(LogLevel::Warning, "+switch-master", name, text);
         let master = &self.masters[name];
         let nodes = master.replicas.iter().chain([&master.key]).map(|key| self.instance(*key));
-        let (new, others): (Vec<&Instance>, _) = nodes.partition(|node| self.same(&node.at, &to));
+        let (new, others): (Vec<&Instance>, _) = nodes.partition(|node| self.same_address(&node.at, &to));
         let replicas: Vec<(Endpoint, bool)> =
             others.iter().map(|node| (node.at.clone(), node.foreign)).collect();
         let (run_id, storage) = new.first().map(|new| (new.run_id, new.storage)).unwrap_or_default();
@@ -373,7 +373,7 @@ impl Sentinel {
 
     fn call_reconfig_script(&mut self, name: &str, role: &str, from: &Endpoint, to: &Endpoint) {
         if let Some(path) = self.masters[name].settings.reconfig_script.clone() {
-            let (from, to) = (self.shown(from), self.shown(to));
+            let (from, to) = (self.announced(from), self.announced(to));
             let (from_port, to_port) = (from.port.to_string(), to.port.to_string());
             let args = [name, role, "start", &from.host, &from_port, &to.host, &to_port];
             self.schedule_script(path, args.map(String::from).to_vec());
@@ -387,7 +387,7 @@ impl Sentinel {
             return false;
         }
         let (host, port) = match master {
-            Some(master) => (self.shown(master).host, master.port.to_string()),
+            Some(master) => (self.announced(master).host, master.port.to_string()),
             None => ("NO".into(), "ONE".into()),
         };
         let replicaof: &[&str] = &["SLAVEOF", &host, &port];

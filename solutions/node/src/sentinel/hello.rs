@@ -9,7 +9,7 @@ use crate::layers::watching::{Hello, Kind, Peer, Sighting, sighting};
 
 impl Sentinel {
     /// Sends a hello to an instance. A master or replica publishes it; a sentinel handles it directly.
-    pub(super) fn greet(&mut self, key: Key) {
+    pub(super) fn send_hello(&mut self, key: Key) {
         let instance = self.instance(key);
         let name = instance.master.clone();
         let own_ip = instance.commands.local_ip.clone();
@@ -34,10 +34,10 @@ impl Sentinel {
     }
 
     /// Sends a hello to all instances of a master's group now, without waiting for the hello period.
-    pub(super) fn greet_all(&mut self, name: &str) {
+    pub(super) fn send_hello_to_all(&mut self, name: &str) {
         for key in self.family(name) {
             if self.instance(key).connected() {
-                self.greet(key);
+                self.send_hello(key);
             }
         }
     }
@@ -49,12 +49,12 @@ impl Sentinel {
         if kind.as_bytes() == Some(b"message")
             && let Some(payload) = payload.as_bytes()
         {
-            self.greeted(&String::from_utf8_lossy(payload));
+            self.process_hello(&String::from_utf8_lossy(payload));
         }
     }
 
     /// Handles a hello from a channel or a direct `PUBLISH`. Ignores malformed hellos and unknown masters.
-    pub(crate) fn greeted(&mut self, text: &str) {
+    pub(crate) fn process_hello(&mut self, text: &str) {
         let Ok(hello) = Hello::parse(text) else { return };
         let name = hello.master_name.clone();
         if !self.masters.contains_key(&name) {
@@ -131,7 +131,8 @@ impl Sentinel {
         let master = &self.masters[name];
         let at = self.instance(master.key).at.clone();
         // The hello may use another name for the same address.
-        let advertised = if self.same(&at, &hello.master) { at.clone() } else { hello.master.clone() };
+        let advertised =
+            if self.same_address(&at, &hello.master) { at.clone() } else { hello.master.clone() };
         let ours = AdvertisedConfig { master: at.clone(), epoch: master.config_epoch };
         let theirs = AdvertisedConfig { master: advertised.clone(), epoch: hello.config_epoch };
         if !newer(&ours, &theirs) {
@@ -140,9 +141,9 @@ impl Sentinel {
         self.masters.get_mut(name).expect("it was there a moment ago").config_epoch = hello.config_epoch;
         // If our own failover has promoted a replica and the hello names the old master, switch back to the
         // old master. If we did not, one epoch would name two masters.
-        let leads_elsewhere = self.masters[name]
-            .promoted_master()
-            .is_some_and(|promoted| at == advertised && !self.same(&self.instance(promoted).at, &advertised));
+        let leads_elsewhere = self.masters[name].promoted_master().is_some_and(|promoted| {
+            at == advertised && !self.same_address(&self.instance(promoted).at, &advertised)
+        });
         // Our failover must not promote a replica if its epoch is older than the hello's configuration.
         let master = &self.masters[name];
         let is_overtaken =

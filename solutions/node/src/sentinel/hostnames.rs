@@ -42,13 +42,13 @@ impl Sentinel {
     }
 
     /// Whether two endpoints resolve to the same address.
-    pub(super) fn same(&self, one: &Endpoint, other: &Endpoint) -> bool {
+    pub(super) fn same_address(&self, one: &Endpoint, other: &Endpoint) -> bool {
         let (one, other) = (self.resolved(one), self.resolved(other));
         one.port == other.port && one.host.eq_ignore_ascii_case(&other.host)
     }
 
     /// The form of an endpoint to announce: its name with `announce-hostnames`, otherwise its address.
-    pub(super) fn shown(&self, at: &Endpoint) -> Endpoint {
+    pub(super) fn announced(&self, at: &Endpoint) -> Endpoint {
         if self.announce_hostnames { at.clone() } else { self.resolved(at) }
     }
 
@@ -62,7 +62,7 @@ impl Sentinel {
         }
         self.addresses.insert(at.host.clone(), ip.to_owned());
         // Remove replicas that now turn out to have the same address.
-        let is_duplicate = |other: &Key| *other != key && self.same(&self.instance(*other).at, &at);
+        let is_duplicate = |other: &Key| *other != key && self.same_address(&self.instance(*other).at, &at);
         let duplicates: Vec<Key> =
             self.masters[&master].replicas.iter().copied().filter(is_duplicate).collect();
         for duplicate in duplicates {

@@ -3,7 +3,7 @@
 use core_types::{Endpoint, History, LogLevel, Millis, Offset, Position, ReplId, RunId};
 
 use super::instance::{HandoverStage, Role};
-use super::persistence_info::{Storage, StorageReport};
+use super::persistence_info::{PersistenceInfo, Storage};
 use super::{Key, Sentinel};
 use crate::layers::failover::{
     Correction, Reconfiguration, ReconfigurationStep, Reported, Stage, Standing, correction, rewired,
@@ -13,7 +13,7 @@ use crate::layers::watching::Kind;
 
 /// The lines of an `INFO` that a sentinel reads.
 #[derive(Debug, Default)]
-struct Report {
+struct InfoReply {
     run_id: Option<RunId>,
     role: Option<Role>,
     replicas: Vec<Endpoint>,
@@ -33,12 +33,12 @@ struct Report {
     keys: u64,
     loading: bool,
     failing_over: Option<bool>,
-    storage: StorageReport,
+    storage: PersistenceInfo,
 }
 
-impl Report {
-    fn read(text: &str) -> Report {
-        let mut report = Report::default();
+impl InfoReply {
+    fn read(text: &str) -> InfoReply {
+        let mut report = InfoReply::default();
         for line in text.lines() {
             let Some((name, value)) = line.split_once(':') else { continue };
             report.storage.read(name, value);
@@ -103,9 +103,9 @@ pub fn listed_replica(name: &str, value: &str) -> Option<Endpoint> {
 
 impl Sentinel {
     /// Handles an `INFO` reply.
-    pub(super) fn informed(&mut self, key: Key, text: String) {
+    pub(super) fn process_info(&mut self, key: Key, text: String) {
         let now = self.now;
-        let report = Report::read(&text);
+        let report = InfoReply::read(&text);
         let master = self.instance(key).master.clone();
         let watches_reboots = self.masters[&master].settings.reboot_down_after > Millis::ZERO;
         let instance = self.instance_mut(key);
@@ -178,7 +178,7 @@ impl Sentinel {
         }
     }
 
-    fn note_replica(&mut self, key: Key, report: &Report) {
+    fn note_replica(&mut self, key: Key, report: &InfoReply) {
         let now = self.now;
         let reported = report.master_host.clone().zip(report.master_port);
         let reported = reported.map(|(host, port)| self.as_known(key, Endpoint::new(host, port)));
@@ -198,7 +198,7 @@ impl Sentinel {
     fn as_known(&self, key: Key, at: Endpoint) -> Endpoint {
         let master = &self.masters[&self.instance(key).master];
         let known = std::iter::once(master.key).chain(master.promoted).map(|key| self.instance(key));
-        known.into_iter().find(|known| self.same(&known.at, &at)).map_or(at, |known| known.at.clone())
+        known.into_iter().find(|known| self.same_address(&known.at, &at)).map_or(at, |known| known.at.clone())
     }
 
     fn note_role(&mut self, key: Key, role: Role) {

@@ -22,7 +22,7 @@ impl Sentinel {
         let since = |at: Millis| now.since(at).0.to_string();
         let mut fields = vec![
             ("name", self.name_of(key)),
-            ("ip", self.shown(&instance.at).host),
+            ("ip", self.announced(&instance.at).host),
             ("port", instance.at.port.to_string()),
             ("runid", instance.run_id.map_or_else(String::new, |id| id.to_string())),
             ("flags", self.flags(key)),

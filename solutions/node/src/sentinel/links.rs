@@ -199,7 +199,7 @@ impl Sentinel {
             Asked::Info => {
                 if let Some(text) = frame.as_bytes() {
                     let text = String::from_utf8_lossy(text).into_owned();
-                    self.informed(key, text);
+                    self.process_info(key, text);
                 }
             }
             // A hello that could not be published is tried again with the next tick.
@@ -208,7 +208,7 @@ impl Sentinel {
                     self.instance_mut(key).contact.greeted(now);
                 }
             }
-            Asked::Opinion => self.opinion(key, &frame),
+            Asked::Opinion => self.process_opinion(key, &frame),
             Asked::Handover => self.handover_answered(key, &frame),
         }
     }
@@ -252,7 +252,7 @@ impl Sentinel {
             match probe {
                 Probe::Info => self.send(key, Asked::Info, &["INFO"]),
                 Probe::Ping => self.ping(key),
-                Probe::Hello => self.greet(key),
+                Probe::Hello => self.send_hello(key),
             }
         }
     }

@@ -7,20 +7,6 @@
 //! The sentinel is a state machine: ticks, connection events and replies go in, and [`Output`]s come out. The
 //! node executes them in order, so all of this also runs in the simulator.
 //!
-//! | file | |
-//! |---|---|
-//! | `instance` | one master, replica or sentinel, as this sentinel knows it |
-//! | `links` | opening and probing links, and matching replies to commands |
-//! | `report`, `storage` | handling `INFO` replies |
-//! | `greeting` | sending and receiving hellos |
-//! | `names` | host names |
-//! | `judge` | subjectively and objectively down, and votes |
-//! | `act`, `choice`, `copies` | the failover, the replica that it promotes, and who holds the group's data |
-//! | `restart` | a master that has restarted without its data |
-//! | `manual`, `handover` | `SENTINEL FAILOVER`, and its option `COORDINATED` |
-//! | `events`, `scripts`, `date` | events for the log, subscribers and scripts |
-//! | `commands`, `itself`, `show`, `settings` | the `SENTINEL` command and the configuration file |
-//!
 //! The node handles the sockets, the file and the clients; see `node::sentinel`.
 //!
 //! # Differences from Redis
@@ -329,7 +315,7 @@ impl Sentinel {
     /// Adds a discovered or configured replica. Returns `None` if it is already known.
     pub(crate) fn add_replica(&mut self, master: &str, at: Endpoint) -> Option<Key> {
         let known = &self.masters.get(master)?.replicas;
-        if known.iter().any(|key| self.same(&self.instances[key].at, &at)) {
+        if known.iter().any(|key| self.same_address(&self.instances[key].at, &at)) {
             return None;
         }
         let key = self.add_instance(Kind::Replica, master, at, None);
@@ -386,7 +372,7 @@ impl Sentinel {
     pub(crate) fn master_address(&self, name: &str) -> Option<Endpoint> {
         let master = self.masters.get(name)?;
         let key = master.promoted_master().unwrap_or(master.key);
-        Some(self.shown(&self.instances.get(&key)?.at))
+        Some(self.announced(&self.instances.get(&key)?.at))
     }
 
     pub(crate) fn instance(&self, key: Key) -> &Instance {

@@ -52,9 +52,9 @@ impl Sentinel {
     }
 
     /// Handles a hello that was published directly to this sentinel.
-    pub(crate) fn hear(&mut self, now: Millis, text: &str) {
+    pub(crate) fn receive_hello(&mut self, now: Millis, text: &str) {
         self.now = now;
-        self.greeted(text);
+        self.process_hello(text);
     }
 
     /// Whether the pending outputs include a save.
@@ -69,7 +69,7 @@ impl Sentinel {
     }
 
     /// A random number below `bound`.
-    pub(crate) fn draw(&mut self, bound: u64) -> u64 {
+    pub(crate) fn random_below(&mut self, bound: u64) -> u64 {
         self.rng.below(bound)
     }
 
@@ -160,7 +160,7 @@ impl Sentinel {
             };
             let text = format!(
                 "name={name},status={status},address={},slaves={},sentinels={}",
-                self.shown(&instance.at),
+                self.announced(&instance.at),
                 master.replicas.len(),
                 master.sentinels.len() + 1
             );

@@ -210,16 +210,19 @@ impl Sentinel {
             for key in &master.replicas {
                 // In a failover the promoted replica is written as the master, and the master as a replica.
                 let replica = self.instance(*key).at.clone();
-                let shown =
-                    if self.same(&replica, &at) { self.instance(master.key).at.clone() } else { replica };
-                let shown = self.shown(&shown);
+                let shown = if self.same_address(&replica, &at) {
+                    self.instance(master.key).at.clone()
+                } else {
+                    replica
+                };
+                let shown = self.announced(&shown);
                 add("known-replica", format!("{} {}", shown.host, shown.port));
             }
             for key in &master.sentinels {
                 let peer = self.instance(*key);
                 debug_assert_eq!(peer.kind, Kind::Sentinel, "the list holds sentinels");
                 if let Some(id) = peer.run_id {
-                    let at = self.shown(&peer.at);
+                    let at = self.announced(&peer.at);
                     add("known-sentinel", format!("{} {} {id}", at.host, at.port));
                 }
             }

@@ -351,7 +351,7 @@ fn the_notification_script_runs_for_every_warning() {
     let candidate = RunId::random(&mut Rng::new(7));
     bench.sentinel.give_opinion(bench.now, "127.0.0.1", 7000, Epoch(3), Some(candidate));
     let hello = format!("127.0.0.1,26380,{candidate},3,{NAME},127.0.0.1,7001,3");
-    bench.sentinel.hear(bench.now, &hello);
+    bench.sentinel.receive_hello(bench.now, &hello);
     bench.run(Millis(100));
     let notifications: Vec<String> = bench.scripts.iter().map(|args| args.join(" ")).collect();
     assert_eq!(
@@ -434,7 +434,7 @@ fn a_sentinel_that_its_own_file_lists_is_not_one_of_the_others() {
     assert_eq!(Vec::from_iter(others), [Some(other)]);
 
     // The layer's index refers to the shorter list.
-    sentinel.hear(now, &format!("127.0.0.1,26381,{other},0,{NAME},127.0.0.1,{MASTER},0"));
+    sentinel.receive_hello(now, &format!("127.0.0.1,26381,{other},0,{NAME},127.0.0.1,{MASTER},0"));
     let ports = sentinel.masters[NAME].sentinels.iter().map(|key| sentinel.instance(*key).at.port);
     assert_eq!(Vec::from_iter(ports), [26379, 26381]);
 }

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 /// The documentation of one command or subcommand.
 #[derive(Debug, Default)]
-pub(super) struct Facts {
+pub(super) struct CommandDocs {
     pub(super) summary: &'static str,
     pub(super) since: &'static str,
     pub(super) complexity: Option<&'static str>,
@@ -33,10 +33,10 @@ pub(super) struct Argument {
 }
 
 /// The documentation of all commands, by full name.
-pub(super) fn all() -> &'static BTreeMap<&'static str, Facts> {
-    static FACTS: OnceLock<BTreeMap<&'static str, Facts>> = OnceLock::new();
+pub(super) fn all() -> &'static BTreeMap<&'static str, CommandDocs> {
+    static FACTS: OnceLock<BTreeMap<&'static str, CommandDocs>> = OnceLock::new();
     FACTS.get_or_init(|| {
-        let mut all: Vec<(&str, Facts)> = Vec::new();
+        let mut all: Vec<(&str, CommandDocs)> = Vec::new();
         for line in include_str!("docs.txt").lines().filter(|line| !line.starts_with('#')) {
             match (line.strip_prefix("  "), all.last_mut()) {
                 (Some(more), Some((_, facts))) => facts.add(more.trim_start()),
@@ -48,11 +48,12 @@ pub(super) fn all() -> &'static BTreeMap<&'static str, Facts> {
 }
 
 /// Parses a line `name since complexity: summary`.
-fn headline(line: &'static str) -> (&'static str, Facts) {
+fn headline(line: &'static str) -> (&'static str, CommandDocs) {
     let (head, summary) = line.split_once(": ").unwrap_or((line, ""));
     let mut words = head.split(' ');
     let name = words.next().unwrap_or_default();
-    let mut facts = Facts { summary, since: words.next().unwrap_or_default(), ..Facts::default() };
+    let mut facts =
+        CommandDocs { summary, since: words.next().unwrap_or_default(), ..CommandDocs::default() };
     for word in words {
         match word {
             "syscmd" => facts.is_internal = true,
@@ -62,7 +63,7 @@ fn headline(line: &'static str) -> (&'static str, Facts) {
     (name, facts)
 }
 
-impl Facts {
+impl CommandDocs {
     fn add(&mut self, line: &'static str) {
         match line.strip_prefix("deprecated ").and_then(|rest| rest.split_once(": ")) {
             Some(deprecated) => self.deprecated = Some(deprecated),

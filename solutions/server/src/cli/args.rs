@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, ArgGroup, ArgMatches, Args, CommandFactory, FromArgMa
 use solution_0::split_inline;
 
 use super::cluster::{ClusterArgs, options};
-use super::diagnostics::Survey;
+use super::diagnostics::Diagnostics;
 use super::uri::Uri;
 
 /// Connection and login options, shared by the client and `--cluster`.
@@ -156,7 +156,7 @@ pub(super) struct ClientArgs {
     #[arg(long, value_name = "pattern", value_parser = unquote_text, overrides_with = "pattern")]
     pub(super) quoted_pattern: Option<String>,
     #[command(flatten)]
-    pub(super) survey: Survey,
+    pub(super) diagnostics: Diagnostics,
     /// With --tally or --delete-tally: ask the sentinel at -h and -p for the master with this name
     #[arg(long, value_name = "name", requires = "tallies", conflicts_with = "cluster_mode")]
     pub(super) sentinel: Option<String>,
@@ -246,8 +246,8 @@ fn client_parser() -> clap::Command {
     let parser = ClientArgs::command();
     let version = Arg::new("version").short('v').short_alias('V').long("version").action(ArgAction::Version);
     // The tools exclude each other, except for `--memkeys` and `--memkeys-samples`.
-    let survey = parser.get_groups().filter(|group| group.get_id() == "Survey");
-    let tools: Vec<_> = survey.flat_map(ArgGroup::get_args).cloned().collect();
+    let diagnostics = parser.get_groups().filter(|group| group.get_id() == "Diagnostics");
+    let tools: Vec<_> = diagnostics.flat_map(ArgGroup::get_args).cloned().collect();
     let tools_but = |name: &'static str| tools.iter().filter(move |tool| *tool != name);
     parser
         .args_override_self(true)
@@ -257,7 +257,7 @@ fn client_parser() -> clap::Command {
             let has_value = !arg.is_positional() && arg.get_action().takes_values();
             arg.allow_hyphen_values(has_value)
         })
-        .mut_group("Survey", |_| ArgGroup::new("Survey").args(tools_but("memkeys_samples")))
+        .mut_group("Diagnostics", |_| ArgGroup::new("Diagnostics").args(tools_but("memkeys_samples")))
         .group(ArgGroup::new("samples").args(tools_but("memkeys")))
 }
 

@@ -13,7 +13,7 @@ use super::client::Client;
 /// The slot table is fetched only after the first redirection. Until then every command goes to the initial
 /// server, as with `redis-cli -c`, so that the user can see the redirection.
 #[derive(Debug)]
-pub(super) struct Smart {
+pub(super) struct ClusterRouting {
     cache: Cache,
     redirected: bool,
     keys: BTreeMap<Vec<u8>, KeysAt>,
@@ -30,9 +30,9 @@ enum KeysAt {
     AskServer,
 }
 
-impl Smart {
-    pub(super) fn new(start: Endpoint) -> Smart {
-        Smart { cache: Cache::new([start]), redirected: false, keys: BTreeMap::new() }
+impl ClusterRouting {
+    pub(super) fn new(start: Endpoint) -> ClusterRouting {
+        ClusterRouting { cache: Cache::new([start]), redirected: false, keys: BTreeMap::new() }
     }
 
     /// The addresses of all known nodes.
@@ -139,8 +139,8 @@ mod tests {
     #[test]
     fn an_empty_slot_table_does_not_erase_the_known_nodes() {
         let here = Endpoint::new("127.0.0.1", 7000);
-        let mut smart = Smart::new(here.clone());
-        smart.learn(&Frame::Array(Vec::new()), &here);
-        assert_eq!(smart.nodes(), [here]);
+        let mut cluster_routing = ClusterRouting::new(here.clone());
+        cluster_routing.learn(&Frame::Array(Vec::new()), &here);
+        assert_eq!(cluster_routing.nodes(), [here]);
     }
 }

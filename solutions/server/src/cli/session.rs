@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use core_types::{Endpoint, Frame};
 
 use super::client::Client;
-use super::cluster_routing::Smart;
+use super::cluster_routing::ClusterRouting;
 use super::connection::Connection;
 use super::docs::Docs;
 use super::interrupt::Interrupt;
@@ -36,7 +36,7 @@ pub(super) struct Session {
     /// The server that got the last command. It also gets the next one, unless the slot table says otherwise.
     here: Endpoint,
     connections: BTreeMap<Endpoint, Connection>,
-    smart: Option<Smart>,
+    cluster_routing: Option<ClusterRouting>,
     transaction: Transaction,
     /// The connection that carried the last command is gone.
     has_lost_connection: bool,
@@ -50,7 +50,7 @@ impl Session {
     pub(super) fn new(settings: Settings) -> Session {
         let here = settings.start.clone();
         Session {
-            smart: settings.cluster_mode.then(|| Smart::new(here.clone())),
+            cluster_routing: settings.cluster_mode.then(|| ClusterRouting::new(here.clone())),
             settings,
             interrupt: Interrupt::default(),
             interrupted: false,
@@ -81,7 +81,7 @@ impl Session {
         self.transaction = Transaction::default();
         self.has_lost_connection = false;
         self.settings.socket = None;
-        self.smart = self.settings.cluster_mode.then(|| Smart::new(address.clone()));
+        self.cluster_routing = self.settings.cluster_mode.then(|| ClusterRouting::new(address.clone()));
         self.here = address;
         self.connect()
     }

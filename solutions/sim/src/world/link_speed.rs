@@ -10,7 +10,7 @@ use super::{HostId, Profile, World};
 const PIECE: usize = 16 * 1024;
 
 /// The latency and bandwidth of the network.
-pub(super) struct Wires {
+pub(super) struct LinkSpeed {
     usual: (Millis, Millis),
     bandwidth: Option<u64>,
     /// Ordered pairs of hosts with a latency of their own.
@@ -28,9 +28,9 @@ struct Uplink {
     busy_until: u64,
 }
 
-impl Wires {
-    pub(super) fn new(profile: &Profile) -> Wires {
-        Wires {
+impl LinkSpeed {
+    pub(super) fn new(profile: &Profile) -> LinkSpeed {
+        LinkSpeed {
             usual: profile.latency,
             bandwidth: profile.bandwidth,
             between: BTreeMap::new(),
@@ -89,22 +89,22 @@ impl Wires {
 impl World<'_> {
     /// Limits the bytes per second that this host can send over all its connections. `None` means unlimited.
     pub fn set_bandwidth(&mut self, id: HostId, bandwidth: Option<u64>) {
-        self.net.wires.uplinks[id.0].bandwidth = bandwidth;
+        self.net.link_speed.uplinks[id.0].bandwidth = bandwidth;
     }
 
     /// Sets the minimum and maximum latency between two hosts, in both directions.
     pub fn set_latency(&mut self, a: HostId, b: HostId, latency: (Millis, Millis)) {
-        self.net.wires.set_latency(a.0, b.0, Some(latency));
-        self.net.wires.set_latency(b.0, a.0, Some(latency));
+        self.net.link_speed.set_latency(a.0, b.0, Some(latency));
+        self.net.link_speed.set_latency(b.0, a.0, Some(latency));
     }
 
     /// The latency set by [`set_latency`](World::set_latency) or a fault. `None` means the default.
     pub fn latency(&self, from: HostId, to: HostId) -> Option<(Millis, Millis)> {
-        self.net.wires.between.get(&(from.0, to.0)).copied()
+        self.net.link_speed.between.get(&(from.0, to.0)).copied()
     }
 
     /// Bytes that one host has handed to its connections with another.
     pub fn sent_between(&self, from: HostId, to: HostId) -> u64 {
-        self.net.wires.sent.get(&(from.0, to.0)).copied().unwrap_or(0)
+        self.net.link_speed.sent.get(&(from.0, to.0)).copied().unwrap_or(0)
     }
 }

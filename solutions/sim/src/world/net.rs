@@ -11,7 +11,7 @@ use bytes::Bytes;
 use core_types::{Endpoint, Millis, Rng};
 
 use super::host::Conn;
-use super::link_speed::Wires;
+use super::link_speed::LinkSpeed;
 use super::{Fault, HostId, Profile};
 use crate::Trace;
 use crate::resp::RespLabeler;
@@ -116,14 +116,14 @@ pub(super) struct Net<'t> {
     /// Ordered pairs of hosts between which nothing gets through.
     pub(super) blocked: BTreeSet<(usize, usize)>,
     pub(super) faults: Vec<Fault>,
-    pub(super) wires: Wires,
+    pub(super) link_speed: LinkSpeed,
     queue: BinaryHeap<Reverse<(Millis, u64, Event)>>,
     sequence: u64,
 }
 
 impl<'t> Net<'t> {
     pub(super) fn new(rng: Rng, profile: Profile, trace: Option<&'t mut Trace>) -> Net<'t> {
-        let wires = Wires::new(&profile);
+        let link_speed = LinkSpeed::new(&profile);
         Net {
             now: Millis::ZERO,
             rng,
@@ -133,7 +133,7 @@ impl<'t> Net<'t> {
             links: Vec::new(),
             blocked: BTreeSet::new(),
             faults: Vec::new(),
-            wires,
+            link_speed,
             queue: BinaryHeap::new(),
             sequence: 0,
         }
@@ -154,7 +154,7 @@ impl<'t> Net<'t> {
     }
 
     fn latency(&mut self, from: usize, to: usize) -> Millis {
-        self.wires.latency(&mut self.rng, from, to)
+        self.link_speed.latency(&mut self.rng, from, to)
     }
 
     /// The host that has or had this IP address, and the index of the address among that host's addresses.
@@ -264,10 +264,10 @@ impl<'t> Net<'t> {
         stream.in_flight += taken;
         self.record_write(conn, start, &bytes[..taken]);
         let hosts = self.links[link as usize].hosts;
-        self.wires.count(hosts[end], hosts[1 - end], taken);
+        self.link_speed.count(hosts[end], hosts[1 - end], taken);
         let mut rest = Bytes::copy_from_slice(&bytes[..taken]);
         while !rest.is_empty() {
-            let size = self.segment_size(rest.len()).min(self.wires.longest(hosts[end]));
+            let size = self.segment_size(rest.len()).min(self.link_speed.longest(hosts[end]));
             let segment = rest.split_to(size);
             self.push(link, end, Item::Bytes(segment));
         }
@@ -286,7 +286,7 @@ impl<'t> Net<'t> {
         let hosts = self.links[link as usize].hosts;
         let latency = self.latency(hosts[end], hosts[1 - end]);
         let size = if let Item::Bytes(bytes) = &item { bytes.len() } else { 0 };
-        let departure = self.wires.departure(self.now, hosts[end], size);
+        let departure = self.link_speed.departure(self.now, hosts[end], size);
         let stream = &mut self.links[link as usize].streams[end];
         let arrival = stream.last_arrival.max(departure + latency + stream.lag);
         stream.last_arrival = arrival;

@@ -19,9 +19,9 @@ impl World<'_> {
         for (from, to) in self.net.blocked.clone() {
             self.net.set_blocked(from, to, false);
         }
-        if !self.net.wires.is_usual() {
+        if !self.net.link_speed.is_usual() {
             self.record_fault("all links are fast again".into());
-            self.net.wires.make_usual();
+            self.net.link_speed.make_usual();
         }
         self.net.end_lag(|_| true);
         for id in self.hosts() {
@@ -113,8 +113,8 @@ impl World<'_> {
             }
             Fault::Fast(a, b) => {
                 self.record_fault(format!("fast again: {} and {}", self.name(a), self.name(b)));
-                self.net.wires.set_latency(a.0, b.0, None);
-                self.net.wires.set_latency(b.0, a.0, None);
+                self.net.link_speed.set_latency(a.0, b.0, None);
+                self.net.link_speed.set_latency(b.0, a.0, None);
                 self.net.end_lag(|hosts| hosts == [a.0, b.0] || hosts == [b.0, a.0]);
             }
             Fault::Jump(id, by) => {

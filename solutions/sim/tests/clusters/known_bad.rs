@@ -14,7 +14,7 @@ use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{NODES_FILE, NodeHost};
 
 use crate::hostile::each_packet;
-use crate::parameters::{Kind, Setting};
+use crate::parameters::{Kind, Parameters};
 use crate::play::{ANSWERS, Defect, FORMED, play_changed, play_with_a_liar};
 use crate::run_kinds::{ANNOUNCED, OBEYED, REPLACED, STOPS};
 
@@ -53,7 +53,7 @@ fn each_case_breaks_its_rule() {
 
 /// Plays a seed if its run is of this kind.
 fn of_kind(seed: u64, kind: Kind, defect: Defect) -> Result<(), Broken> {
-    let can_show = Setting::draw(&mut Rng::new(seed)).kind == kind;
+    let can_show = Parameters::draw(&mut Rng::new(seed)).kind == kind;
     if can_show { play_changed(seed, None, |_| (), defect).map(drop) } else { Ok(()) }
 }
 

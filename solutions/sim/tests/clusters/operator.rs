@@ -47,7 +47,7 @@ impl Run {
     /// Sends a random operator command to a random node.
     pub(crate) fn give_an_order(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let Some(host) = self.rng.pick(&self.joined).copied() else { return Ok(()) };
-        let free = self.setting.kind == Kind::FaultsAndOperator;
+        let free = self.parameters.kind == Kind::FaultsAndOperator;
         match self.rng.below(if free { 18 } else { 5 }) {
             0..=2 => self.order_failover(world, host, "CLUSTER FAILOVER")?,
             3..=4 => self.order_failover(world, host, "CLUSTER FAILOVER FORCE")?,
@@ -114,7 +114,7 @@ impl Run {
         // Wait until files are loaded.
         world.run_for(Millis(500))?;
         // The operator must repeat a handshake that timed out during a fault.
-        for new in self.joined[self.setting.members()..].iter().copied() {
+        for new in self.joined[self.parameters.members()..].iter().copied() {
             world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", new.ip()))?;
         }
         // A recent manual failover may still complete. As in Redis, its deadline follows the node's clock, so
@@ -129,7 +129,7 @@ impl Run {
             return Ok(());
         }
         for _ in 0..20 {
-            world.run_for(Millis(2000 + self.setting.timeout.0 * 2))?;
+            world.run_for(Millis(2000 + self.parameters.timeout.0 * 2))?;
             let mover = self.operator.mover;
             let idle = |world: &World<'_>| world.get::<Mover>(mover).is_some_and(Mover::is_idle);
             world.run_to(Millis::from_secs(60), SLOTS_SETTLE, idle)?;
@@ -159,7 +159,7 @@ impl Run {
     /// replica follows a successor only if the successor claims exactly the old master's slots. If a slot
     /// migrated during the failover, the replica never follows the successor. Redis behaves the same way.
     fn strays(&self, world: &World<'_>) -> Vec<(HostId, NodeId)> {
-        if self.setting.allow_migration { Vec::new() } else { self.replicas_of_replicas(world) }
+        if self.parameters.allow_migration { Vec::new() } else { self.replicas_of_replicas(world) }
     }
 
     /// Each replica whose master has become a replica, with its master's master.

@@ -23,10 +23,10 @@ pub(crate) enum Kind {
 
 /// Everything that is drawn from the seed, except the faults.
 #[derive(Debug)]
-pub(crate) struct Setting {
+pub(crate) struct Parameters {
     pub(crate) profile: Profile,
     pub(crate) kind: Kind,
-    pub(crate) nodes: Vec<NodeSetting>,
+    pub(crate) nodes: Vec<NodeParameters>,
     /// The initial members. The remaining nodes can join later.
     pub(crate) layout: Layout,
     pub(crate) timeout: Millis,
@@ -49,14 +49,14 @@ pub(crate) struct Setting {
 }
 
 #[derive(Debug)]
-pub(crate) struct NodeSetting {
+pub(crate) struct NodeParameters {
     member: Member,
     pub(crate) no_failover: bool,
     appendonly: bool,
 }
 
-impl Setting {
-    pub(crate) fn draw(rng: &mut Rng) -> Setting {
+impl Parameters {
+    pub(crate) fn draw(rng: &mut Rng) -> Parameters {
         let kind = match rng.below(20) {
             0..=4 => Kind::Death,
             5..=7 => Kind::Minority,
@@ -66,9 +66,9 @@ impl Setting {
         };
         let masters = *rng.pick(&[3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]).unwrap_or(&3);
         let spares = if kind == Kind::FaultsAndOperator { rng.below(3) as usize } else { 0 };
-        let mut nodes: Vec<NodeSetting> = Vec::new();
+        let mut nodes: Vec<NodeParameters> = Vec::new();
         for index in 0..masters {
-            let mut node = NodeSetting::draw(rng);
+            let mut node = NodeParameters::draw(rng);
             node.member.slots = Some(Layout::share(index, masters));
             nodes.push(node);
         }
@@ -77,7 +77,7 @@ impl Setting {
             // The first master has at least one replica, so that a failover is possible.
             let replicas = rng.below(max_replicas + 1).max(u64::from(master == 0));
             for _ in 0..replicas {
-                let mut node = NodeSetting::draw(rng);
+                let mut node = NodeParameters::draw(rng);
                 node.member.master = Some(master);
                 // Disable failover only on a replica that has a sibling.
                 node.no_failover = kind != Kind::ManualFailovers && replicas > 1 && rng.chance(5);
@@ -85,21 +85,21 @@ impl Setting {
             }
         }
         while nodes.len() < 6 {
-            let mut node = NodeSetting::draw(rng);
+            let mut node = NodeParameters::draw(rng);
             node.member.master = Some(rng.below(masters as u64) as usize);
             nodes.push(node);
         }
         nodes.truncate(20 - spares);
         let layout = layout(&nodes);
         for _ in 0..spares {
-            nodes.push(NodeSetting::draw(rng));
+            nodes.push(NodeParameters::draw(rng));
         }
         let cut_off = (kind == Kind::Minority).then(|| {
             let index = rng.below(masters as u64) as usize;
             (index, layout.tag(index))
         });
         let slow = rng.between(2, 20);
-        Setting {
+        Parameters {
             profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
             kind,
             nodes,
@@ -124,16 +124,16 @@ impl Setting {
     }
 
     /// A fixed setting for scenarios: three masters, and a replica for each index in `replicas`.
-    pub(crate) fn plain(rng: &mut Rng, replicas: &[usize]) -> Setting {
+    pub(crate) fn plain(rng: &mut Rng, replicas: &[usize]) -> Parameters {
         let cuts = [0, 5461, 10923, Slot::COUNT];
         let masters = cuts.windows(2).map(|cut| (None, Some(cut[0]..=cut[1] - 1)));
         let roles = masters.chain(replicas.iter().map(|master| (Some(*master), None)));
         let nodes = roles.map(|(master, slots)| {
-            let id = NodeSetting::draw(rng).member.id;
-            NodeSetting { member: Member { id, master, slots }, no_failover: false, appendonly: false }
+            let id = NodeParameters::draw(rng).member.id;
+            NodeParameters { member: Member { id, master, slots }, no_failover: false, appendonly: false }
         });
-        let nodes: Vec<NodeSetting> = nodes.collect();
-        Setting {
+        let nodes: Vec<NodeParameters> = nodes.collect();
+        Parameters {
             profile: Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() },
             kind: Kind::Faults,
             layout: layout(&nodes),
@@ -178,13 +178,13 @@ impl Setting {
     }
 }
 
-impl NodeSetting {
-    fn draw(rng: &mut Rng) -> NodeSetting {
+impl NodeParameters {
+    fn draw(rng: &mut Rng) -> NodeParameters {
         let member = Member { id: NodeId::random(rng), master: None, slots: None };
-        NodeSetting { member, no_failover: false, appendonly: rng.chance(25) }
+        NodeParameters { member, no_failover: false, appendonly: rng.chance(25) }
     }
 }
 
-fn layout(nodes: &[NodeSetting]) -> Layout {
+fn layout(nodes: &[NodeParameters]) -> Layout {
     Layout(nodes.iter().map(|node| node.member.clone()).collect())
 }

@@ -13,7 +13,7 @@ use sim::{Boot, HostId, Tally, Trace, World};
 use crate::chaos;
 use crate::hostile;
 use crate::operator::Operator;
-use crate::parameters::{Kind, Setting};
+use crate::parameters::{Kind, Parameters};
 
 pub(crate) const FORMED: Rule = "with nothing broken, a cluster is formed";
 pub(crate) const NOTHING_LOST: Rule = "with nothing broken, CLUSTER FAILOVER loses nothing";
@@ -37,17 +37,17 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken
 pub(crate) fn play_changed(
     seed: u64,
     trace: Option<&mut Trace>,
-    change: fn(&mut Setting),
+    change: fn(&mut Parameters),
     defect: Defect,
 ) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
-    let mut setting = Setting::draw(&mut rng);
-    change(&mut setting);
-    let (mut world, mut run) = Run::stage(setting, rng, trace, defect);
+    let mut parameters = Parameters::draw(&mut rng);
+    change(&mut parameters);
+    let (mut world, mut run) = Run::stage(parameters, rng, trace, defect);
     world.start_all()?;
     let shards = run.form(&mut world)?;
-    run.audit.borrow_mut().allow_unvoted_epochs(run.setting.kind == Kind::FaultsAndOperator);
-    match run.setting.kind {
+    run.audit.borrow_mut().allow_unvoted_epochs(run.parameters.kind == Kind::FaultsAndOperator);
+    match run.parameters.kind {
         Kind::Death => run.one_death(&mut world, &shards)?,
         Kind::Minority => run.one_is_cut_off(&mut world, &shards)?,
         Kind::ManualFailovers => run.orders(&mut world)?,
@@ -63,9 +63,9 @@ pub(crate) fn play_with_a_liar(
     defect: Defect,
 ) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
-    let mut setting = Setting::draw(&mut rng);
-    (setting.kind, setting.from_files, setting.has_liar) = (Kind::FaultsAndOperator, true, true);
-    let (mut world, mut run) = Run::stage(setting, rng, trace, defect);
+    let mut parameters = Parameters::draw(&mut rng);
+    (parameters.kind, parameters.from_files, parameters.has_liar) = (Kind::FaultsAndOperator, true, true);
+    let (mut world, mut run) = Run::stage(parameters, rng, trace, defect);
     let plan = chaos::random_faults(&mut run.rng, Millis::from_secs(1), &run.roster, &run.joined);
     world.plan(&plan);
     world.start_all()?;
@@ -92,18 +92,18 @@ pub(crate) fn play_with_a_liar(
     Ok(Tally::of(&world))
 }
 
-fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Option<usize>) -> Roster {
-    let nodes: Vec<HostId> = (0..setting.nodes.len())
+fn stage(world: &mut World<'_>, parameters: &Rc<Parameters>, defect: Defect, liar: Option<usize>) -> Roster {
+    let nodes: Vec<HostId> = (0..parameters.nodes.len())
         .map(|index| {
-            let setting = Rc::clone(setting);
-            world.add_node(&format!("n{index}"), setting.config(index), move |config, boot| {
+            let parameters = Rc::clone(parameters);
+            world.add_node(&format!("n{index}"), parameters.config(index), move |config, boot| {
                 let host = NodeHost::with_files(config, boot)
-                    .with_slow_disk((Millis(0), setting.disk), boot.seed)
+                    .with_slow_disk((Millis(0), parameters.disk), boot.seed)
                     .with_log(LogLevel::Notice)
                     .with_wiretap();
                 let host = match boot.disk.read(NODES_FILE) {
-                    None if setting.from_files && index < setting.members() => {
-                        host.with_file(NODES_FILE, &setting.layout.file(index))
+                    None if parameters.from_files && index < parameters.members() => {
+                        host.with_file(NODES_FILE, &parameters.layout.file(index))
                     }
                     _ => host,
                 };
@@ -112,17 +112,17 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Opt
         })
         .collect();
     let seeds: Vec<Endpoint> =
-        nodes[..setting.members()].iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
-    let clients = (0..setting.clients).map(|index| {
-        let (seeds, pace, name) = (seeds.clone(), setting.pace, format!("c{index}"));
-        let tag = setting.cut_off.as_ref().filter(|_| index == 0).map_or("", |(_, tag)| tag);
+        nodes[..parameters.members()].iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
+    let clients = (0..parameters.clients).map(|index| {
+        let (seeds, pace, name) = (seeds.clone(), parameters.pace, format!("c{index}"));
+        let tag = parameters.cut_off.as_ref().filter(|_| index == 0).map_or("", |(_, tag)| tag);
         let key = format!("{tag}{name}");
         world.add(&name, &[], move |boot| ClusterClient::new(&key, seeds.clone(), pace, boot))
     });
     let clients = clients.collect();
     Roster {
         clients,
-        timeout: setting.timeout,
+        timeout: parameters.timeout,
         // A packet can be delayed by a pause or a partition.
         memory: chaos::LONGEST + Millis(4000),
         liar: liar.map(|index| nodes[index]),
@@ -131,7 +131,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Opt
 }
 
 pub(crate) struct Run {
-    pub(crate) setting: Rc<Setting>,
+    pub(crate) parameters: Rc<Parameters>,
     pub(crate) roster: Roster,
     pub(crate) audit: Rc<RefCell<Audit>>,
     pub(crate) lineage: Rc<RefCell<Lineage>>,
@@ -145,22 +145,22 @@ pub(crate) struct Run {
 impl Run {
     /// Adds all hosts to a world, and starts the audit.
     pub(crate) fn stage(
-        setting: Setting,
+        parameters: Parameters,
         mut rng: Rng,
         trace: Option<&mut Trace>,
         defect: Defect,
     ) -> (World<'_>, Run) {
-        let setting = Rc::new(setting);
-        let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-        let liar = setting.has_liar.then(|| rng.below(setting.members() as u64) as usize);
-        let roster = stage(&mut world, &setting, defect, liar);
+        let parameters = Rc::new(parameters);
+        let mut world = World::new(rng.next_u64(), parameters.profile.clone(), trace);
+        let liar = parameters.has_liar.then(|| rng.below(parameters.members() as u64) as usize);
+        let roster = stage(&mut world, &parameters, defect, liar);
         // In a cluster formed by commands, all masters start in the same epoch. A liar can take any epoch.
-        let audit = Audit::watch(&mut world, roster.clone(), !setting.from_files || liar.is_some());
+        let audit = Audit::watch(&mut world, roster.clone(), !parameters.from_files || liar.is_some());
         // A liar's packets are unreliable, so do not track histories in a run with a liar.
         let lineage = Lineage::watch(&mut world, if liar.is_some() { &[] } else { &roster.nodes });
-        let joined = roster.nodes[..setting.members()].to_vec();
+        let joined = roster.nodes[..parameters.members()].to_vec();
         let operator = Operator::new(&mut world, &roster.nodes);
-        (world, Run { setting, roster, audit, lineage, rng, joined, operator, tally: Tally::default() })
+        (world, Run { parameters, roster, audit, lineage, rng, joined, operator, tally: Tally::default() })
     }
 
     /// Waits until all nodes agree.
@@ -186,18 +186,18 @@ impl Run {
 
     /// Forms the cluster, and waits until clients can write.
     pub(crate) fn form(&mut self, world: &mut World<'_>) -> Result<Vec<Shard>, Broken> {
-        let setting = Rc::clone(&self.setting);
-        if !setting.from_files {
+        let parameters = Rc::clone(&self.parameters);
+        if !parameters.from_files {
             // Wait until all nodes have loaded their files, because a loading node ignores `MEET`.
             let nodes = &self.joined;
             let awake = |world: &World<'_>| {
                 nodes.iter().all(|id| rules::node(world, *id).is_some_and(|node| !node.is_loading()))
             };
             world.run_to(Millis::from_secs(10), FORMED, awake)?;
-            for index in 1..setting.members() {
+            for index in 1..parameters.members() {
                 world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", HostId(index).ip()))?;
             }
-            for (index, node) in setting.layout.0.iter().enumerate() {
+            for (index, node) in parameters.layout.0.iter().enumerate() {
                 if let Some(slots) = &node.slots {
                     let (first, last) = (slots.start(), slots.end());
                     world.order(self.joined[index], &format!("CLUSTER ADDSLOTSRANGE {first} {last}"))?;
@@ -209,7 +209,7 @@ impl Run {
                 nodes.iter().all(|id| rules::cluster_view(world, *id).is_some_and(knows_all))
             };
             world.poll_to(POLL, Millis::from_secs(60), FORMED, discovered)?;
-            for (index, node) in setting.layout.0.iter().enumerate() {
+            for (index, node) in parameters.layout.0.iter().enumerate() {
                 let Some(master) = node.master else { continue };
                 let id = world.query(self.joined[master], "CLUSTER MYID")?;
                 world.order(self.joined[index], &format!("CLUSTER REPLICATE {id}"))?;
@@ -258,14 +258,16 @@ impl Run {
             clients.iter().zip(&before).all(|(client, before)| acknowledged(world, *client) > *before)
         };
         world.run_to(Millis::from_secs(30), WRITABLE, written)?;
-        world.run_for(Millis(self.setting.timeout.0 * 2))?;
+        world.run_for(Millis(self.parameters.timeout.0 * 2))?;
         for client in &self.roster.clients {
             world.act(*client, |client: &mut ClusterClient, _| client.stop())?;
         }
         // Replica migration can still happen: five seconds after a master loses its last replica, a spare one
         // moves to it. The cluster then has to converge again.
         let migrated = match clusters::settled(world, &self.joined) {
-            Err(_) if self.setting.allow_migration => self.converge(world, Millis::from_secs(20), STAYS)?,
+            Err(_) if self.parameters.allow_migration => {
+                self.converge(world, Millis::from_secs(20), STAYS)?
+            }
             settled => settled.map_err(|why| Broken::new(STAYS, why))?,
         };
         let owners = |shards: &[Shard]| -> Vec<_> {
@@ -291,7 +293,7 @@ impl Run {
     fn outcome(&self, world: &World<'_>, shards: &[Shard]) -> Result<Tally, Broken> {
         let audit = self.audit.borrow();
         let losses = audit.count_losses(world, shards)?;
-        if self.setting.kind == Kind::ManualFailovers && losses.get(LOST) > 0 {
+        if self.parameters.kind == Kind::ManualFailovers && losses.get(LOST) > 0 {
             return Err(Broken::new(NOTHING_LOST, losses.to_string()));
         }
         let mut tally = Tally::of(world).and(&self.tally).and(&audit.tally).and(&losses);
@@ -299,7 +301,7 @@ impl Run {
             tally = tally.and(&client.reads);
         }
         // Count only the elections of other runs, so that `Death` runs cannot satisfy the minimum alone.
-        Ok(if self.setting.kind == Kind::Death { tally } else { tally.and(&audit.elections()) })
+        Ok(if self.parameters.kind == Kind::Death { tally } else { tally.and(&audit.elections()) })
     }
 }
 

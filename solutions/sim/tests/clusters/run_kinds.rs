@@ -43,7 +43,7 @@ impl Run {
             newest.is_some_and(|ack| shard.slots.contains(ack.slot) && ack.by.host != dead)
         };
         world.run_to(Millis::from_secs(60), REPLACED, written)?;
-        let (took, timeout) = (world.now().since(death), self.setting.timeout);
+        let (took, timeout) = (world.now().since(death), self.parameters.timeout);
         self.tally.count("failovers measured", 1);
         self.tally.sample("from a master's death to the next write, ms", took.0);
         self.tally.sample(
@@ -55,12 +55,12 @@ impl Run {
 
     /// The replicas that may fail over automatically.
     fn candidates(&self, shard: &Shard) -> Vec<HostId> {
-        shard.replicas.iter().filter(|id| !self.setting.nodes[id.0].no_failover).copied().collect()
+        shard.replicas.iter().filter(|id| !self.parameters.nodes[id.0].no_failover).copied().collect()
     }
 
     /// Partitions a master and a client from all other hosts, long enough for a failover.
     pub(crate) fn one_is_cut_off(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
-        let Some((master, _)) = self.setting.cut_off else { return Ok(()) };
+        let Some((master, _)) = self.parameters.cut_off else { return Ok(()) };
         let master = self.roster.nodes[master];
         let Some(shard) = shards.iter().find(|shard| shard.master == master).cloned() else { return Ok(()) };
         let client = self.roster.clients[0];
@@ -70,18 +70,18 @@ impl Run {
             world.inflict(Fault::Cut(client, *other))?;
         }
         let cut = world.now();
-        world.run_for(Millis(self.setting.timeout.0 * 3 + self.rng.between(3000, 6000)))?;
+        world.run_for(Millis(self.parameters.timeout.0 * 3 + self.rng.between(3000, 6000)))?;
         // Allow for the node timeout, the next cron tick, and the reply's latency.
-        let limit = Millis(self.setting.timeout.0 * 3 / 2 + 1000);
+        let limit = Millis(self.parameters.timeout.0 * 3 / 2 + 1000);
         let ip = world.ip(shard.master).to_string();
         if let Some(client) = world.get::<ClusterClient>(client) {
-            let epoch = self.setting.profile.epoch;
+            let epoch = self.parameters.profile.epoch;
             let by_it = client.acknowledged().iter().rev().find(|ack| ack.by.host == ip);
             let last = by_it.map_or(Millis::ZERO, |ack| ack.at.since(epoch).since(cut));
             self.tally.count("masters that took writes while cut off", u64::from(last > Millis::ZERO));
             self.tally.sample(
                 "from a cut to the master's last write, % of the node timeout",
-                last.0 * 100 / self.setting.timeout.0,
+                last.0 * 100 / self.parameters.timeout.0,
             );
             if last > limit {
                 return Err(Broken::new(
@@ -96,7 +96,7 @@ impl Run {
     /// Promotes replicas with `CLUSTER FAILOVER`.
     pub(crate) fn orders(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         for _ in 0..self.rng.between(1, 4) {
-            world.run_for(Millis(self.setting.timeout.0 * 2))?;
+            world.run_for(Millis(self.parameters.timeout.0 * 2))?;
             // A spare replica may have migrated. Its new master ignores a pause request until it knows that.
             let shards = self.converge(world, Millis::from_secs(60), AGREED)?;
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
@@ -127,7 +127,7 @@ impl Run {
                     && view.members().all(|member| member.master().map_or(member.votes(), has_slots))
             })
         };
-        let limit = Millis(100 + 16 * self.setting.disk.0 + 4 * self.setting.profile.latency.1.0);
+        let limit = Millis(100 + 16 * self.parameters.disk.0 + 4 * self.parameters.profile.latency.1.0);
         world.poll_to(Millis(20), limit, ANNOUNCED, is_known).map(drop)
     }
 

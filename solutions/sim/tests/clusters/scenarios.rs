@@ -8,7 +8,7 @@ use sim::nodes::clusters::{self, LOST, LOST_IN_RESTART};
 use sim::nodes::{Client, rules};
 use sim::{Fault, HostId, World};
 
-use crate::parameters::Setting;
+use crate::parameters::Parameters;
 use crate::play::Run;
 
 pub(crate) const TAKES_OVER: Rule = "with a majority on its side, a replica replaces its master";
@@ -16,7 +16,7 @@ pub(crate) const TAKES_OVER: Rule = "with a majority on its side, a replica repl
 /// Forms a cluster of three masters, with a replica for each index in `replicas`, and writes to it.
 fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken> {
     let mut rng = Rng::new(seed);
-    let (mut world, mut run) = Run::stage(Setting::plain(&mut rng, replicas), rng, None, |host, _| host);
+    let (mut world, mut run) = Run::stage(Parameters::plain(&mut rng, replicas), rng, None, |host, _| host);
     world.start_all()?;
     run.form(&mut world)?;
     Ok((world, run))

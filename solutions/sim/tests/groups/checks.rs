@@ -53,7 +53,7 @@ fn the_printed_replay_command_reproduces_the_failure() {
     let cargo = " cargo test -p sim --features switch --test groups -- ";
     let parts = replay.strip_prefix("env ").and_then(|rest| rest.split_once(cargo));
     let (variables, args) = parts.unwrap_or_else(|| panic!("this selects another build: {replay}"));
-    assert!(args.contains("--exact ordinary::"), "the replay would run this test again: {replay}");
+    assert!(args.contains("--exact routine_operations::"), "the replay would run this test again: {replay}");
     assert_eq!(failure(variables, args)[..3], first[..3]);
 }
 

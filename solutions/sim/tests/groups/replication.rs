@@ -18,7 +18,7 @@ const EQUAL: Rule = "after all is repaired, the data sets become equal";
 const SEEDS: u64 = 300;
 
 /// What a seed decides before the run begins.
-struct Setting {
+struct Parameters {
     profile: Profile,
     timeout: Millis,
     delay: Millis,
@@ -31,10 +31,10 @@ struct Setting {
     value_size: u64,
 }
 
-impl Setting {
-    fn draw(rng: &mut Rng) -> Setting {
+impl Parameters {
+    fn draw(rng: &mut Rng) -> Parameters {
         let slow = rng.between(1, 40);
-        Setting {
+        Parameters {
             profile: Profile {
                 split_percent: rng.below(80),
                 buffer: rng.between(200, 64 * 1024) as usize,
@@ -100,19 +100,19 @@ fn stage<'t>(
     seed: u64,
     trace: Option<&'t mut Trace>,
     change: impl Fn(NodeHost) -> NodeHost + Clone + 'static,
-) -> (World<'t>, Roster, Setting) {
+) -> (World<'t>, Roster, Parameters) {
     let mut rng = Rng::new(seed);
-    let setting = Setting::draw(&mut rng);
-    let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let master = world.add_node("master", setting.config(None), NodeHost::new);
-    let second_follows = if setting.chained { "replica-1" } else { "master" };
+    let parameters = Parameters::draw(&mut rng);
+    let mut world = World::new(rng.next_u64(), parameters.profile.clone(), trace);
+    let master = world.add_node("master", parameters.config(None), NodeHost::new);
+    let second_follows = if parameters.chained { "replica-1" } else { "master" };
     let replicas = [("replica-1", "master"), ("replica-2", second_follows)].map(|(name, follows)| {
         let change = change.clone();
-        world.add_node(name, setting.config(Some(follows)), move |config, boot| {
+        world.add_node(name, parameters.config(Some(follows)), move |config, boot| {
             change(NodeHost::new(config, boot))
         })
     });
-    let (size, password) = (setting.value_size, setting.password);
+    let (size, password) = (parameters.value_size, parameters.password);
     let mut greeted = !password;
     let client = world.add("client", &[], move |boot: &Boot| {
         let load = Load {
@@ -128,10 +128,14 @@ fn stage<'t>(
         Client::new(Endpoint::new("master", PORT), boot).with_load(load)
     });
     let hosts = [master, replicas[0], replicas[1]];
-    let mix =
-        FaultMix { until: setting.busy, at_most: 6, longest: Millis::from_secs(20), ..FaultMix::default() };
+    let mix = FaultMix {
+        until: parameters.busy,
+        at_most: 6,
+        longest: Millis::from_secs(20),
+        ..FaultMix::default()
+    };
     world.plan(&FaultPlan::random(&mut rng, &hosts, &mix));
-    (world, Roster { client, master, replicas }, setting)
+    (world, Roster { client, master, replicas }, parameters)
 }
 
 /// After every step, checks that each pair's replica (the second host) is consistent with its master.
@@ -146,12 +150,12 @@ fn play(
     trace: Option<&mut Trace>,
     change: impl Fn(NodeHost) -> NodeHost + Clone + 'static,
 ) -> Result<Tally, Broken> {
-    let (mut world, roster, setting) = stage(seed, trace, change);
+    let (mut world, roster, parameters) = stage(seed, trace, change);
     let Roster { client, master, replicas: [one, two] } = roster;
-    let upstream = if setting.chained { one } else { master };
+    let upstream = if parameters.chained { one } else { master };
     check_pairs(&mut world, [(master, one), (upstream, two)]);
     world.start_all()?;
-    world.run_until(setting.busy)?;
+    world.run_until(parameters.busy)?;
     world.heal_all()?;
     world.run_for(Millis::from_secs(2))?;
     world.act(client, |client: &mut Client, _| client.stop_load())?;
@@ -172,9 +176,9 @@ fn replicas_converge_after_random_faults() {
 /// Like `play`, but operators promote and demote the replicas at random.
 fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed ^ 0x5eed);
-    let (mut world, roster, setting) = stage(seed, trace, |node| node);
+    let (mut world, roster, parameters) = stage(seed, trace, |node| node);
     let Roster { client, master, replicas: [one, two] } = roster;
-    let password = setting.password;
+    let password = parameters.password;
     let operators = [(one, "replica-1"), (two, "replica-2")]
         .map(|(node, name)| (world.add_client(&format!("operator of {name}"), name), node));
     check_pairs(&mut world, [(master, one), (master, two), (one, two), (two, one)]);
@@ -187,7 +191,7 @@ fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Br
             client.send(io, command)
         })
     };
-    while world.now() < setting.busy {
+    while world.now() < parameters.busy {
         world.run_for(Millis(rng.between(500, 8000)))?;
         let (operator, node) = operators[rng.below(2) as usize];
         let other = if node == one { "replica-2" } else { "replica-1" };

@@ -2,8 +2,8 @@
 //!
 //! The other families ask whether the node avoids Redis's bugs. This one asks whether it still does what
 //! Redis does right, because a safeguard that misjudges a restart or a restore can lose data that Redis
-//! keeps. Each seed draws a deployment and one operation ([`parameters`]), and is played twice ([`operations`]):
-//! with the safeguards, and with [`switch::as_redis`].
+//! keeps. Each seed draws a deployment and one operation ([`parameters`]), and is played twice
+//! ([`operations`]): with the safeguards, and with [`switch::as_redis`].
 //!
 //! [`comparison`] has the rules, and says what they do not judge.
 
@@ -18,7 +18,7 @@ mod run;
 use sim::{Tally, family};
 
 use comparison::Pair;
-use parameters::{Operation, Setting};
+use parameters::{Operation, Parameters};
 
 const SEEDS: u64 = 400;
 const EXCUSED: &str = "seeds in which a difference was excused as chance";
@@ -26,13 +26,13 @@ const EXCUSED: &str = "seeds in which a difference was excused as chance";
 #[test]
 fn ordinary_operations_go_as_well_as_on_redis() {
     let report = family::check("ordinary operations", SEEDS, |seed, trace| {
-        let setting = Setting::draw(seed);
-        let pair = Pair::play(&setting, 0, trace)?;
-        let by_chance = comparison::check(&pair, |timing| Pair::play(&setting, timing, None))?;
+        let parameters = Parameters::draw(seed);
+        let pair = Pair::play(&parameters, 0, trace)?;
+        let by_chance = comparison::check(&pair, |timing| Pair::play(&parameters, timing, None))?;
         if by_chance > 0 {
             println!("seed {seed} is excused: {pair:?}");
         }
-        let mut tally = tally(&setting, &pair);
+        let mut tally = tally(&parameters, &pair);
         tally.count("runs", 1);
         tally.count(EXCUSED, u64::from(by_chance > 0));
         Ok(tally)
@@ -54,11 +54,11 @@ fn ordinary_operations_go_as_well_as_on_redis() {
 }
 
 /// Counts an operation only if Redis recovered from it, because most rules say nothing about other seeds.
-fn tally(setting: &Setting, Pair { ours, redis }: &Pair) -> Tally {
+fn tally(parameters: &Parameters, Pair { ours, redis }: &Pair) -> Tally {
     let mut tally = Tally::default();
     tally.count("steps", ours.steps + redis.steps);
-    tally.count(setting.operation.name(), u64::from(redis.stuck.is_none()));
-    tally.count("clusters", u64::from(setting.is_cluster()));
+    tally.count(parameters.operation.name(), u64::from(redis.stuck.is_none()));
+    tally.count("clusters", u64::from(parameters.is_cluster()));
     tally.count("writes acknowledged", ours.acknowledged);
     tally.count("failover commands that took effect", ours.switchovers);
     tally.count("restores that Redis kept", u64::from(redis.restore_kept == Some(true)));

@@ -6,7 +6,7 @@ use colored::Colorize;
 use formats::catalog::{Exercise, Promise, stage_section};
 
 use super::{Layout, Screen, field, indented};
-use crate::captured_output::{Case, Printed};
+use crate::captured_output::{CapturedOutput, Case};
 use crate::compare::{Gutter, Timeline};
 use crate::test_file;
 use crate::verdict::Verdict;
@@ -30,7 +30,7 @@ impl Screen<'_> {
             self.verdict_with(&mut text, exercise, verdict, layout, context);
             text
         };
-        let silent = Verdict { printed: Printed::default(), backtrace: Vec::new(), ..verdict.clone() };
+        let silent = Verdict { printed: CapturedOutput::default(), backtrace: Vec::new(), ..verdict.clone() };
         // The verdict on a bug's starter is followed by a row that names the file to fix.
         let is_unfixed = self.rows.iter().any(|row| row.exercise.id == exercise.id && row.bug.is_some());
         let (measured, max_rows, max_context) = match self.is_task(exercise) {

@@ -164,12 +164,12 @@ fn same_effect(setups: &mut [Setup; 2], what: &str, action: impl Fn(&mut Setup))
 }
 
 /// A description, and a function that builds the packet.
-type Lie = (&'static str, fn(&Setup) -> Vec<u8>);
+type Forgery = (&'static str, fn(&Setup) -> Vec<u8>);
 
 const MASTER: u16 = node_flag::MASTER;
 
 /// The packets are sent in order, and each builds on the state left by the earlier ones.
-const LIES: &[Lie] = &[
+const LIES: &[Forgery] = &[
     ("nothing", |_| Vec::new()),
     ("a greater current epoch", |s| s.beat(|header| header.current_epoch = Epoch(7), 0..0, 0)),
     ("slots of the node, in an older epoch", |s| s.beat(|_| {}, 50..60, 4)),
@@ -251,8 +251,8 @@ fn false_claims_of_a_member_have_the_same_effect_as_in_redis() {
         return;
     }
     let mut setups = [Kind::Ours, Kind::Redis].map(Setup::new);
-    for (what, lie) in LIES {
-        same_effect(&mut setups, what, |setup| setup.liar.deliver(&setup.node, &lie(setup)));
+    for (what, forgery) in LIES {
+        same_effect(&mut setups, what, |setup| setup.liar.deliver(&setup.node, &forgery(setup)));
     }
 }
 

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use system::cluster::Cluster;
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::{Kind, Server, both, ha_cli, redis_tool_or_skip, timeout, wait};
 
 use crate::cli::{each_case, run_on};
@@ -150,7 +150,7 @@ fn scan_prints_binary_keys_as_redis_cli_does() {
 #[test]
 fn scan_pauses_between_any_two_batches() {
     let (sender, arrivals) = std::sync::mpsc::channel();
-    let server = ScriptedMaster::start(move |command| {
+    let server = FakeMaster::start(move |command| {
         sender.send(wait::now()).ok()?;
         let cursor = if command == "SCAN 0" { 1 } else { 0 };
         Some(format!("*2\r\n$1\r\n{cursor}\r\n*0\r\n").into())

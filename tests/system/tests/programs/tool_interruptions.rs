@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command};
 
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::{Kind, Server, ha_cli, timeout, wait};
 
 /// A running `ha-cli`. It is killed when dropped, because some tools outlive their server.
@@ -57,7 +57,7 @@ fn stat_and_latency_log_in_again_after_a_restart() {
 
 #[test]
 fn stat_and_latency_watch_a_loading_server_until_their_pipe_closes() {
-    let server = ScriptedMaster::start(|command| match command {
+    let server = FakeMaster::start(|command| match command {
         "INFO" => Some(bulk("loading:1\r\n")),
         _ => Some(b"-LOADING Redis is loading the dataset in memory\r\n".into()),
     });
@@ -84,7 +84,7 @@ fn ctrl_c_ends_a_key_scan_with_a_partial_summary() {
 
 #[test]
 fn pipe_reports_an_unknown_outcome_and_does_not_resend() {
-    let server = ScriptedMaster::start(|_| None);
+    let server = FakeMaster::start(|_| None);
     let mut tool = spawn(server.port(), "--pipe");
     tool.stdin.take().expect("a pipe").write_all(b"*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n").expect("it reads");
     let (text, succeeded) = timeout::printed(&timeout::end_of(tool));
@@ -103,7 +103,7 @@ fn pipe_counts_a_timeout_as_an_error() {
 #[test]
 fn cluster_call_reports_an_unknown_outcome_and_does_not_resend() {
     let nodes = format!("{} :0@0 myself,master - 0 0 1 connected 0-16383\n", "a".repeat(40));
-    let server = ScriptedMaster::start(move |command| (command == "CLUSTER NODES").then(|| bulk(&nodes)));
+    let server = FakeMaster::start(move |command| (command == "CLUSTER NODES").then(|| bulk(&nodes)));
     let (text, _) = crate::cli_cluster::run(&ha_cli(), &format!("call 127.0.0.1:{} INCR n", server.port()));
     assert!(text.contains("Failed!") && text.contains("is unknown"), "{text}");
     assert_eq!(server.received("INCR").len(), 1);

@@ -14,14 +14,14 @@ fn wait_counts_the_replicas_that_have_the_write() {
         let far = Server::start(near.kind(), &QUIET);
         follow(&near, master.port());
         near.wait_for_link();
-        let cable = follow_by_cable(&far, &master);
+        let link_proxy = follow_by_cable(&far, &master);
         settle(&[&master, &near, &far]);
 
         let mut client = master.client();
         assert_eq!(client.run("WAIT 2 0"), Frame::Integer(2), "who has written nothing waits for nothing");
         client.run("SET k v");
         assert_eq!(client.run("WAIT 2 0"), Frame::Integer(2));
-        cable.pinch();
+        link_proxy.pinch();
         client.run("SET k w");
         assert_eq!(client.run("WAIT 1 0"), ONE);
         assert_eq!(client.run("WAIT 2 100"), ONE, "the time is up, and so many have it");
@@ -38,7 +38,7 @@ fn wait_counts_the_replicas_that_have_the_write() {
         assert_eq!(client.next_reply().expect("the SET is answered"), ok());
         let mut other = master.client();
         wait::until("a client that is blocked", || other.info("blocked_clients") == "1");
-        cable.repair();
+        link_proxy.repair();
         assert_eq!(client.next_reply().expect("both have it"), Frame::Integer(2));
     });
 }
@@ -66,9 +66,9 @@ fn wait_counts_a_reconnected_replica_twice_while_its_old_connection_is_open() {
 fn wait_after_a_read_differs_between_redis_7_0_and_newer_servers() {
     together(both().into_iter().chain(newer_or_skip()), |&kind| {
         let (master, replica) = (Server::start(kind, &QUIET), Server::start(kind, &QUIET));
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         settle(&[&master, &replica]);
-        cable.pinch();
+        link_proxy.pinch();
         master.ok("SET k new");
 
         let mut reader = master.client();
@@ -80,7 +80,7 @@ fn wait_after_a_read_differs_between_redis_7_0_and_newer_servers() {
         // In every version, a client's own write covers everything before it.
         reader.ok("SET marker 1");
         assert_eq!(reader.run("WAIT 1 100"), ZERO);
-        cable.repair();
+        link_proxy.repair();
         assert_eq!(reader.run("WAIT 1 0"), ONE);
         assert_eq!(replica.text("GET k"), "new");
     });
@@ -89,14 +89,14 @@ fn wait_after_a_read_differs_between_redis_7_0_and_newer_servers() {
 #[test]
 fn wait_returns_when_a_replica_reconnects() {
     each_quiet_pair(|master, replica| {
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         settle(&[&master, &replica]);
-        cable.cut();
+        link_proxy.cut();
         master.wait_for_info("connected_slaves", "0");
         let mut client = master.client();
         client.send(b"SET k v\r\nWAIT 1 0\r\n").expect("it is sent");
         assert_eq!(client.next_reply().expect("the SET is answered"), ok());
-        cable.repair();
+        link_proxy.repair();
         assert_eq!(client.next_reply().expect("it has it"), ONE);
     });
 }
@@ -104,8 +104,8 @@ fn wait_returns_when_a_replica_reconnects() {
 #[test]
 fn wait_ends_when_the_master_becomes_a_replica() {
     each_quiet_pair(|master, replica| {
-        let cable = follow_by_cable(&replica, &master);
-        cable.pinch();
+        let link_proxy = follow_by_cable(&replica, &master);
+        link_proxy.pinch();
         let mut client = master.client();
         client.send(b"SET k v\r\nWAIT 1 0\r\n").expect("it is sent");
         assert_eq!(client.next_reply().expect("the SET is answered"), ok());
@@ -131,16 +131,16 @@ fn writes_are_refused_below_min_replicas_to_write() {
         let replica = Server::start(replica, &QUIET);
         let refused = error("NOREPLICAS Not enough good replicas to write.");
         assert_eq!(master.run("SET k v"), refused);
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         let mut client = master.client();
         wait::until("a write", || client.run("SET k v") == ok());
         assert_eq!(client.info("min_slaves_good_slaves"), "1");
-        cable.pinch();
+        link_proxy.pinch();
         wait::until("a write that is refused", || client.run("SET k w") == refused);
         assert_eq!(client.info("min_slaves_good_slaves"), "0");
         assert!(client.info("slave0").contains("state=online"), "it is still there, only late");
         assert_eq!(client.run("GET nokey"), Frame::Null, "reads go on");
-        cable.repair();
+        link_proxy.repair();
         wait::until("a write", || client.run("SET k x") == ok());
         // The setting does not apply to writes that a replica receives from its master.
         replica.run("CONFIG SET min-replicas-to-write 1");

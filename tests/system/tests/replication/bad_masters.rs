@@ -1,7 +1,7 @@
 //! Masters that violate the protocol: the replica keeps running, logs the error, and keeps its data.
 
 use core_types::Frame;
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::reply::bulk;
 use system::topology::follow;
 use system::{Kind, Server, snapshot_of, wait};
@@ -10,7 +10,7 @@ use system::{Kind, Server, snapshot_of, wait};
 const NOT_LOADED: &str = "Failed trying to load the MASTER synchronization DB from socket";
 
 /// Points a replica with one key at `master`. The replica must log `message`, retry, and keep its key.
-fn keeps_its_data(master: &ScriptedMaster, message: &str) {
+fn keeps_its_data(master: &FakeMaster, message: &str) {
     let mut replica = Server::start(Kind::Ours, &[]);
     replica.run("SET precious data");
     follow(&replica, master.port());
@@ -25,8 +25,8 @@ fn keeps_its_data(master: &ScriptedMaster, message: &str) {
 }
 
 /// A master that completes the handshake, and replies to `PSYNC` with these bytes.
-fn answers_psync(bytes: Vec<u8>) -> ScriptedMaster {
-    ScriptedMaster::start(move |command| ScriptedMaster::handshake(command, &bytes))
+fn answers_psync(bytes: Vec<u8>) -> FakeMaster {
+    FakeMaster::start(move |command| FakeMaster::handshake(command, &bytes))
 }
 
 fn full_resync(payload: &[u8]) -> Vec<u8> {
@@ -54,14 +54,14 @@ fn a_replica_survives_a_bad_reply_to_ping() {
         ),
         ("x".repeat(1 << 20), "Reply to PING from master has no line end"),
     ] {
-        keeps_its_data(&ScriptedMaster::start(move |_| Some(reply.clone().into_bytes())), message);
+        keeps_its_data(&FakeMaster::start(move |_| Some(reply.clone().into_bytes())), message);
     }
 }
 
 #[test]
 fn a_replica_survives_a_disconnect_at_psync() {
-    let master = ScriptedMaster::start(|command| {
-        if command.starts_with("PSYNC") { None } else { ScriptedMaster::handshake(command, b"") }
+    let master = FakeMaster::start(|command| {
+        if command.starts_with("PSYNC") { None } else { FakeMaster::handshake(command, b"") }
     });
     keeps_its_data(&master, "Master did not reply to PSYNC, will try later");
 }
@@ -113,7 +113,7 @@ fn a_truncated_snapshot_is_rejected() {
     let mut bytes = good_full_resync();
     bytes.truncate(bytes.len() / 2);
     let master =
-        ScriptedMaster::start_and_hang_up(move |command| ScriptedMaster::handshake(command, &bytes), "PSYNC");
+        FakeMaster::start_and_hang_up(move |command| FakeMaster::handshake(command, &bytes), "PSYNC");
     keeps_its_data(&master, "I/O error trying to sync with MASTER: connection lost");
 }
 

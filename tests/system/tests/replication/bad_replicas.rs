@@ -2,10 +2,10 @@
 //! with Redis.
 
 use system::compare::alike;
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::reply::{bulk, error};
 use system::topology::{QUIET, each_quiet_pair, follow, settle, together};
-use system::{Cable, Kind, Server, cases, fake_replica, quoted_cases, snapshot_of, wait};
+use system::{Kind, LinkProxy, Server, cases, fake_replica, quoted_cases, snapshot_of, wait};
 
 use Kind::Ours;
 
@@ -163,12 +163,12 @@ fn commands_sent_by_a_replica_are_handled_as_in_redis() {
 }
 
 /// A master that sends these replies to successive `PSYNC`s, and disconnects after each.
-fn scripted_master(answers: [Vec<u8>; 2]) -> ScriptedMaster {
+fn scripted_master(answers: [Vec<u8>; 2]) -> FakeMaster {
     let mut answers = answers.into_iter();
     let script = move |command: &str| {
-        if command.contains("SYNC") { answers.next() } else { ScriptedMaster::handshake(command, b"") }
+        if command.contains("SYNC") { answers.next() } else { FakeMaster::handshake(command, b"") }
     };
-    ScriptedMaster::start_and_hang_up(script, "PSYNC")
+    FakeMaster::start_and_hang_up(script, "PSYNC")
 }
 
 /// Syncs a replica at offset 100 of ID `aaa…`, sends one command, and replies to its next `PSYNC` with
@@ -225,11 +225,11 @@ fn two_nodes_that_replicate_each_other_need_a_promotion_to_sync() {
     each_quiet_pair(|a, b| {
         a.run("SET k v");
         // Delay the first link, so that neither server is synced when the other sends `PSYNC`.
-        let cable = Cable::to(b.port());
-        cable.cut();
-        follow(&a, cable.port());
+        let link_proxy = LinkProxy::to(b.port());
+        link_proxy.cut();
+        follow(&a, link_proxy.port());
         follow(&b, a.port());
-        cable.repair();
+        link_proxy.repair();
         for server in [&a, &b] {
             server.wait_for_log("Can't SYNC while not connected with my master");
             assert_eq!(server.info("master_link_status"), "down");

@@ -4,7 +4,7 @@ use core_types::Frame;
 use system::load::Load;
 use system::reply::{bulk, error, ok, text_of};
 use system::topology::{QUIET, Syncs, each_quiet_pair, follow, follow_by_cable, settle};
-use system::{Cable, Client, Server, wait};
+use system::{Client, LinkProxy, Server, wait};
 
 /// Runs a scenario with each pair of a master and its replica, in sync and directly connected.
 fn each_synced_pair(scenario: impl Fn(Server, Server) + Sync) {
@@ -72,13 +72,13 @@ fn a_failover_preserves_all_writes() {
 }
 
 /// Runs a scenario with each pair in which the replica is stalled and behind, so that a failover must wait.
-fn each_stalled_pair(scenario: impl Fn(Server, Server, Cable) + Sync) {
+fn each_stalled_pair(scenario: impl Fn(Server, Server, LinkProxy) + Sync) {
     each_quiet_pair(|master, replica| {
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         settle(&[&master, &replica]);
-        cable.pinch();
+        link_proxy.pinch();
         master.run("SET unheard word");
-        scenario(master, replica, cable);
+        scenario(master, replica, link_proxy);
     });
 }
 
@@ -92,7 +92,7 @@ fn held_back_write(master: &Server) -> Client {
 
 #[test]
 fn a_failover_is_aborted_at_its_timeout() {
-    each_stalled_pair(|master, replica, cable| {
+    each_stalled_pair(|master, replica, link_proxy| {
         // Pipeline the commands, so that the timeout cannot pass between them. The last reply shows that the
         // write waited for the failover to end.
         let commands = ["FAILOVER TIMEOUT 700", "INFO replication", "SET later word", "INFO replication"];
@@ -101,14 +101,14 @@ fn a_failover_is_aborted_at_its_timeout() {
         assert!(text_of(&replies[1]).contains("master_failover_state:waiting-for-sync"), "{replies:?}");
         assert!(text_of(&replies[3]).contains("master_failover_state:no-failover"), "{replies:?}");
         assert_eq!(master.info("role"), "master");
-        cable.repair();
+        link_proxy.repair();
         settle(&[&master, &replica]);
     });
 }
 
 #[test]
 fn failover_abort_resumes_writes() {
-    each_stalled_pair(|master, replica, cable| {
+    each_stalled_pair(|master, replica, link_proxy| {
         master.ok("FAILOVER");
         let mut client = held_back_write(&master);
         assert_eq!(master.run("GET unheard"), bulk("word"), "reads go on");
@@ -121,7 +121,7 @@ fn failover_abort_resumes_writes() {
         master.ok("FAILOVER ABORT");
         assert_eq!(client.next_reply().expect("writes go on"), ok());
         assert_eq!(master.info("master_failover_state"), "no-failover");
-        cable.repair();
+        link_proxy.repair();
         settle(&[&master, &replica]);
         assert_eq!(replica.run("GET later"), bulk("word"));
     });
@@ -129,10 +129,10 @@ fn failover_abort_resumes_writes() {
 
 #[test]
 fn a_failover_waits_for_the_replica_to_catch_up() {
-    each_stalled_pair(|master, replica, cable| {
+    each_stalled_pair(|master, replica, link_proxy| {
         master.ok("FAILOVER");
         let mut client = held_back_write(&master);
-        cable.repair();
+        link_proxy.repair();
         wait_until_swapped(&master, &replica);
         assert_eq!(replica.run("GET unheard"), bulk("word"));
         let refused = client.next_reply().expect("an answer");
@@ -142,14 +142,14 @@ fn a_failover_waits_for_the_replica_to_catch_up() {
 
 #[test]
 fn a_forced_failover_loses_unreplicated_writes() {
-    each_stalled_pair(|master, replica, cable| {
+    each_stalled_pair(|master, replica, link_proxy| {
         let force = format!("FAILOVER TO 127.0.0.1 {} FORCE TIMEOUT 300", replica.port());
         master.ok(&force);
         wait_until_swapped(&master, &replica);
         for server in [&master, &replica] {
             assert_eq!(server.run("EXISTS unheard"), Frame::Integer(0));
         }
-        drop(cable);
+        drop(link_proxy);
         let syncs = Syncs::of(&replica);
         assert_eq!((syncs.full, syncs.partial), (1, 0), "the old master was ahead: it begins again");
     });

@@ -5,7 +5,7 @@
 
 use core_types::Frame;
 use system::compare::assert_alike;
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::topology::{QUIET, cut_off, follow, follow_by_cable, settle, together};
 use system::{Kind, Server, has_redis, wait};
 
@@ -112,8 +112,8 @@ fn replication(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     master.run("SET k v");
     transcript.note("a master that has written", &master);
 
-    let cable = follow_by_cable(&replica, &master);
-    transcript.call(cable.port(), "cable");
+    let link_proxy = follow_by_cable(&replica, &master);
+    transcript.call(link_proxy.port(), "cable");
     settle(&[&master, &replica]);
     wait_for_ack(&master);
     transcript.note("a master with a replica", &master);
@@ -140,14 +140,14 @@ fn replication(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     transcript.note("a master that wants replicas", &master);
     master.run("CONFIG SET min-replicas-to-write 0");
 
-    cut_off(&replica, &cable);
+    cut_off(&replica, &link_proxy);
     master.wait_for_info("connected_slaves", "0");
     transcript.note("a master whose replica is gone", &master);
     replica.run("CONFIG SET replica-priority 7");
     replica.run("CONFIG SET replica-announced no");
     transcript.note("a replica without its master", &replica);
     transcript.note("a leaf whose master is without its own", &leaf);
-    cable.repair();
+    link_proxy.repair();
     settle(&[&master, &replica, &leaf]);
     wait_for_ack(&master);
     transcript.note("a master whose replica is back", &master);
@@ -200,7 +200,7 @@ fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<String> {
 
     // This master stops in the middle of the snapshot.
     let begun = format!("+FULLRESYNC {} 17\r\n$1000\r\nREDIS0010", "a".repeat(40));
-    let scripted = ScriptedMaster::start(move |command| ScriptedMaster::handshake(command, begun.as_bytes()));
+    let scripted = FakeMaster::start(move |command| FakeMaster::handshake(command, begun.as_bytes()));
     let loading = Server::start(replica, &QUIET);
     transcript.call(scripted.port(), "scripted");
     follow(&loading, scripted.port());
@@ -213,12 +213,12 @@ fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     transcript.note("a replica without its master, which it has never met", &nobody);
 
     let (old, new) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
-    let cable = follow_by_cable(&new, &old);
+    let link_proxy = follow_by_cable(&new, &old);
     transcript.call(new.port(), "new");
-    transcript.call(cable.port(), "cable");
+    transcript.call(link_proxy.port(), "cable");
     settle(&[&old, &new]);
     wait_for_ack(&old);
-    cable.pinch();
+    link_proxy.pinch();
     old.run("SET k v");
     old.run("FAILOVER");
     transcript.note("a master that waits for its successor", &old);

@@ -4,7 +4,7 @@ use core_types::Frame;
 use system::compare::alike;
 use system::load::grow;
 use system::topology::{QUIET, Syncs, cut_off, each_pair, each_quiet_pair, follow, follow_by_cable, settle};
-use system::{Cable, Client, Kind, Server, data, wait};
+use system::{Client, Kind, LinkProxy, Server, data, wait};
 
 /// A master that is turned into a replica first tries a partial sync with its own replication ID. That
 /// attempt is refused, and counted.
@@ -14,11 +14,11 @@ const FIRST_OFFER: u64 = 1;
 fn a_brief_disconnect_is_followed_by_a_partial_resync() {
     each_quiet_pair(|master, replica| {
         data::write(&mut master.client(), 1, 400);
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         for round in 1..=2 {
-            cut_off(&replica, &cable);
+            cut_off(&replica, &link_proxy);
             data::write(&mut master.client(), 1 + round, 400);
-            cable.repair();
+            link_proxy.repair();
             settle(&[&master, &replica]);
             assert_eq!(Syncs::of(&master), Syncs { full: 1, partial: round, refused: FIRST_OFFER });
         }
@@ -32,12 +32,12 @@ fn an_outage_longer_than_the_backlog_needs_a_full_sync() {
     each_pair(|master, replica| {
         let flags = [&QUIET[..], &["--repl-backlog-size", "16384"]].concat();
         let (master, replica) = (Server::start(master, &flags), Server::start(replica, &flags));
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         data::write(&mut master.client(), 1, 400);
         settle(&[&master, &replica]);
-        cut_off(&replica, &cable);
+        cut_off(&replica, &link_proxy);
         grow(&master, 1 << 20);
-        cable.repair();
+        link_proxy.repair();
         settle(&[&master, &replica]);
         assert_eq!(Syncs::of(&master), Syncs { full: 2, partial: 0, refused: FIRST_OFFER + 1 });
     });
@@ -142,10 +142,10 @@ fn shut_down_and_save(server: &mut Server) {
 #[test]
 fn a_silent_link_times_out_on_both_sides() {
     each_quiet_pair(|master, replica| {
-        let cable = follow_by_cable(&replica, &master);
+        let link_proxy = follow_by_cable(&replica, &master);
         data::write(&mut master.client(), 1, 100);
         settle(&[&master, &replica]);
-        cable.pinch();
+        link_proxy.pinch();
         for server in [&master, &replica] {
             server.run("CONFIG SET repl-timeout 1");
         }
@@ -155,8 +155,8 @@ fn a_silent_link_times_out_on_both_sides() {
             server.run("CONFIG SET repl-timeout 60");
         }
         data::write(&mut master.client(), 2, 100);
-        cable.cut();
-        cable.repair();
+        link_proxy.cut();
+        link_proxy.repair();
         settle(&[&master, &replica]);
         let syncs = Syncs::of(&master);
         assert_eq!((syncs.full, syncs.refused), (1, FIRST_OFFER), "{syncs:?}");
@@ -200,15 +200,15 @@ fn repl_backlog_ttl_frees_the_backlog_as_in_redis() {
 fn an_interrupted_full_sync_is_retried() {
     each_quiet_pair(|master, replica| {
         data::write(&mut master.client(), 1, 2000);
-        let cable = Cable::to(master.port());
-        follow(&replica, cable.port());
+        let link_proxy = LinkProxy::to(master.port());
+        follow(&replica, link_proxy.port());
         // Cut five attempts at arbitrary points, then let one finish.
         for _ in 0..5 {
-            let attempts = cable.forwarded();
-            wait::until("an attempt", || cable.forwarded() > attempts || replica_is_up(&replica));
-            cable.cut();
+            let attempts = link_proxy.forwarded();
+            wait::until("an attempt", || link_proxy.forwarded() > attempts || replica_is_up(&replica));
+            link_proxy.cut();
             wait::until("the link to be down", || !replica_is_up(&replica));
-            cable.repair();
+            link_proxy.repair();
         }
         settle(&[&master, &replica]);
     });

@@ -6,7 +6,7 @@
 use std::time::Instant;
 
 use system::compare::assert_alike;
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::reply::info_field;
 use system::topology::{QUIET, follow, settle, together};
 use system::{Cluster, Kind, Server, free_port, has_redis, newer_or_skip, wait};
@@ -111,13 +111,13 @@ fn stale_replica(replica: &Server, master: &Server, sibling: &Server) -> Vec<Str
     transcript.note("repointed and locked out", replica);
 
     replica.configure("masterauth", "");
-    let loading = ScriptedMaster::start(|command| ScriptedMaster::handshake(command, b"-LOADING wait\r\n"));
+    let loading = FakeMaster::start(|command| FakeMaster::handshake(command, b"-LOADING wait\r\n"));
     follow(replica, loading.port());
     replica.wait_for_log("-LOADING wait");
     transcript.note("its PSYNC is refused", replica);
 
     let begun = format!("+FULLRESYNC {} 17\r\n$1000\r\nREDIS0010", "a".repeat(40));
-    let stalled = ScriptedMaster::start(move |command| ScriptedMaster::handshake(command, begun.as_bytes()));
+    let stalled = FakeMaster::start(move |command| FakeMaster::handshake(command, begun.as_bytes()));
     follow(replica, stalled.port());
     replica.wait_for_info("master_sync_read_bytes", "9");
     transcript.note("its snapshot stalls", replica);

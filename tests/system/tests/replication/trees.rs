@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 use system::load::{Load, grow};
 use system::topology::{QUIET, Syncs, all_online, cut_off, follow, follow_by_cable, settle, together};
-use system::{Cable, Kind, Server, has_redis, wait};
+use system::{Kind, LinkProxy, Server, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
@@ -33,7 +33,7 @@ type History = Vec<(&'static str, BTreeMap<&'static str, Syncs>)>;
 
 struct Tree {
     servers: BTreeMap<&'static str, Server>,
-    cables: BTreeMap<&'static str, Cable>,
+    cables: BTreeMap<&'static str, LinkProxy>,
     history: History,
 }
 
@@ -46,16 +46,16 @@ impl Tree {
     }
 
     fn attach(&mut self, child: &'static str, parent: &str) {
-        let cable = follow_by_cable(&self.servers[child], &self.servers[parent]);
-        self.cables.insert(child, cable);
+        let link_proxy = follow_by_cable(&self.servers[child], &self.servers[parent]);
+        self.cables.insert(child, link_proxy);
     }
 
     /// Disconnects a node for twenty batches of writes.
     fn interrupt(&self, name: &str, load: &Load) {
-        let (server, cable) = (&self.servers[name], &self.cables[name]);
-        cut_off(server, cable);
+        let (server, link_proxy) = (&self.servers[name], &self.cables[name]);
+        cut_off(server, link_proxy);
         load.wait_for_more();
-        cable.repair();
+        link_proxy.repair();
         server.wait_for_link();
     }
 

@@ -9,7 +9,7 @@
 //!   recognises its own ID only on the monitored channel.
 
 use core_types::Frame;
-use system::fake_master::ScriptedMaster;
+use system::fake_master::FakeMaster;
 use system::reply::{pair_value, text_of};
 use system::topology::together;
 use system::{Kind, Sentinel, Server, WATCHED, both, cases, has_redis, wait, watching};
@@ -82,11 +82,11 @@ fn invalid_and_forged_hellos_are_handled_as_in_redis() {
 }
 
 /// Runs a scenario with each kind of sentinel and each of the `replies`, which its master sends to `PING`.
-fn each_reply(replies: &[&'static str], scenario: impl Fn(&str, &ScriptedMaster, &Sentinel) + Sync) {
+fn each_reply(replies: &[&'static str], scenario: impl Fn(&str, &FakeMaster, &Sentinel) + Sync) {
     let kinds = both();
     let cases = replies.iter().flat_map(|pong| kinds.iter().map(move |kind| (*pong, *kind)));
     together(cases, |&(pong, kind)| {
-        let master = ScriptedMaster::start(move |command| {
+        let master = FakeMaster::start(move |command| {
             let reply = match command.split(' ').next().unwrap_or_default() {
                 name if name == "PING" || pong.starts_with("-NOAUTH") => pong,
                 "INFO" => "$13\r\nrole:master\r\n\r\n",

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, ensure};
 
 use super::{Options, sessions};
-use crate::selection::Only;
+use crate::selection::Selection;
 use crate::session::{Cost, Programs};
 use book_preprocessor::data::{Cell, Column, Measured, Recording, Table, Unit};
 use book_preprocessor::session::{Action, REAL_SERVERS};
@@ -30,7 +30,7 @@ pub fn write(workspace: &Workspace) -> Result<PathBuf> {
         with: format!("Redis {}, Redis {} and Valkey {}", old?, redis?, valkey?),
         date: chrono::Local::now().date_naive().to_string(),
     };
-    let (on, only) = (REAL_SERVERS.map(String::from).into(), Only(vec!["runbooks".into()]));
+    let (on, only) = (REAL_SERVERS.map(String::from).into(), Selection(vec!["runbooks".into()]));
     let options = Options { programs: Some(programs), on, only, ..Options::default() };
     let findings = sessions::run(workspace, &options, |script| {
         script.actions().any(|action| matches!(action, Action::Lost { row: Some(_), .. }))

@@ -1,11 +1,11 @@
 //! Checks that every runbook and every tested fix runs on our node, or says why it does not.
 
-use super::session_library::{Library, Session};
+use super::session_library::{Session, SessionLibrary};
 use book_preprocessor::problem::Problem;
 use book_preprocessor::session::{Action, Block, OUR_SERVER};
 
 /// Reports each block that leaves out our node without a reason, and each reason that is not needed.
-pub(super) fn check(library: &Library) -> Vec<Problem> {
+pub(super) fn check(library: &SessionLibrary) -> Vec<Problem> {
     let standalone: Vec<&Session> = library.standalone().collect();
     let mut problems = Vec::new();
     for session in library.sessions().filter(|session| is_procedure(session)) {

@@ -10,7 +10,7 @@ use regex::Regex;
 
 use super::generated_pages::check_file;
 use super::read;
-use super::session_library::Library;
+use super::session_library::SessionLibrary;
 use book_preprocessor::problem::{Problem, line_of};
 use book_preprocessor::session::REAL_SERVERS;
 use book_preprocessor::symptoms::{self, Advice, Symptoms};
@@ -27,7 +27,7 @@ const SAVE_COPIES: &str = "[Save every copy](runbooks.md#save-copies)";
 
 pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, symptoms::FILE, |symptoms: Symptoms, file| {
-        let (library, text) = (Library::read(workspace).0, read(file));
+        let (library, text) = (SessionLibrary::read(workspace).0, read(file));
         let problem = |advice: Advice<'_>| {
             let error = check_advice(&library, &advice).err()?;
             Some(Problem::new(file, line_of(&text, advice.fix), error))
@@ -38,7 +38,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
 
 /// Checks that the tests of a fix run on all real servers, and use each command that changes a node. Such a
 /// fix must also begin with [`SAVE_COPIES`].
-fn check_advice(library: &Library, advice: &Advice<'_>) -> Result<()> {
+fn check_advice(library: &SessionLibrary, advice: &Advice<'_>) -> Result<()> {
     ensure!(!advice.fix.contains("runbooks.md") || !advice.tests.is_empty(), "name the runbook's `tests`");
     let mut quoted = Vec::new();
     for test in advice.tests {

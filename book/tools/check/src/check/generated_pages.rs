@@ -7,10 +7,10 @@ use book_preprocessor::catalog::Catalog;
 use book_preprocessor::differences;
 use book_preprocessor::language::English;
 use book_preprocessor::mistakes::{self, Evidence, Mistakes};
-use book_preprocessor::outline::Contents;
+use book_preprocessor::outline::Outline;
 use book_preprocessor::problem::{Problem, line_of};
 use book_preprocessor::syllabus::{self, Syllabus};
-use book_preprocessor::time_estimates::{self, Times};
+use book_preprocessor::time_estimates::{self, TimeEstimates};
 use book_preprocessor::workspace::{Workspace, read_toml};
 use serde::de::DeserializeOwned;
 
@@ -82,7 +82,7 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
 
 /// Checks that `times.toml` lists exactly the exercises of the catalogues, and that the README agrees.
 pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
-    check_file(workspace, time_estimates::FILE, |times: Times, file| {
+    check_file(workspace, time_estimates::FILE, |times: TimeEstimates, file| {
         let catalog = Catalog::read(&workspace.root);
         let all = || catalog.exercises.iter().chain(&catalog.tasks);
         let without = all().filter(|exercise| !times.exercises.contains_key(&exercise.id));
@@ -96,11 +96,11 @@ pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
 
 /// Compares the README's time for the main path with the book's. The README is not preprocessed, so its
 /// number is typed.
-fn check_readme_hours(workspace: &Workspace, times: &Times, catalog: &Catalog) -> Option<Problem> {
+fn check_readme_hours(workspace: &Workspace, times: &TimeEstimates, catalog: &Catalog) -> Option<Problem> {
     let file = workspace.root.join("README.md");
     let readme = std::fs::read_to_string(&file).ok()?;
     let contents =
-        Contents::collect(&book_preprocessor::Document::all(&load(workspace)?.book), &workspace.src());
+        Outline::collect(&book_preprocessor::Document::all(&load(workspace)?.book), &workspace.src());
     let total = times.way("all", &contents, catalog, &English).ok()?;
     let expected = format!("About {} hours", total.split_whitespace().next()?);
     let what = format!("the time for the main path must match the book's: write \"{expected}\"");

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::session_library::{Library, Session};
+use super::session_library::{Session, SessionLibrary};
 use book_preprocessor::problem::Problem;
 use book_preprocessor::session::Action;
 
@@ -39,7 +39,7 @@ pub(super) fn pairwise<'a>(lists: &[&'a [String]]) -> Vec<Vec<&'a str>> {
 }
 
 /// Reports each condition on a trait that no run has, because a misspelt name would skip a step in silence.
-pub(super) fn check(library: &Library) -> Vec<Problem> {
+pub(super) fn check(library: &SessionLibrary) -> Vec<Problem> {
     let known: BTreeSet<&String> = library.sessions().flat_map(Session::trait_lists).flatten().collect();
     let mut problems = Vec::new();
     for session in library.sessions() {

@@ -83,15 +83,15 @@ impl Script {
 
 /// All sessions of the book.
 #[derive(Default)]
-pub(super) struct Library {
+pub(super) struct SessionLibrary {
     sessions: Vec<Session>,
     symptoms: Option<Symptoms>,
 }
 
-impl Library {
+impl SessionLibrary {
     /// Reads the sessions, and reports what is wrong with the files of claims.
-    pub(super) fn read(workspace: &Workspace) -> (Library, Vec<Problem>) {
-        let (mut library, mut problems) = (Library::default(), Vec::new());
+    pub(super) fn read(workspace: &Workspace) -> (SessionLibrary, Vec<Problem>) {
+        let (mut library, mut problems) = (SessionLibrary::default(), Vec::new());
         let Some(book) = load(workspace) else { return (library, problems) };
         // Other parts of the check report an invalid file.
         library.symptoms = read_toml(&workspace.src(), symptoms::FILE).unwrap_or_default();
@@ -211,7 +211,7 @@ impl Library {
 
 /// A script under construction.
 struct Expansion<'a> {
-    library: &'a Library,
+    library: &'a SessionLibrary,
     name: &'a str,
     server: &'a str,
     traits: &'a [&'a str],

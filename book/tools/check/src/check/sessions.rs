@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use super::session_library::{Library, Script, Session};
+use super::session_library::{Script, Session, SessionLibrary};
 use super::{Options, exemptions, pairwise, read};
-use crate::selection::Only;
+use crate::selection::Selection;
 use crate::session::{Cost, Edit, Outcome, Programs, Runner};
 use book_preprocessor::problem::Problem;
 use book_preprocessor::session::OUR_SERVER;
@@ -56,15 +56,15 @@ pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
 }
 
 /// Whether these names and servers select any run, or one that cannot be planned.
-pub(super) fn selects(workspace: &Workspace, only: &Only, on: &[String]) -> bool {
-    let (library, mut problems) = Library::read(workspace);
+pub(super) fn selects(workspace: &Workspace, only: &Selection, on: &[String]) -> bool {
+    let (library, mut problems) = SessionLibrary::read(workspace);
     let options = Options { only: only.clone(), on: on.to_vec(), ..Options::default() };
     !plan(&library, &options, &mut problems).is_empty() || !problems.is_empty()
 }
 
 /// Runs the sessions that the options select, and whose script is `wanted`.
 pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) -> bool) -> Findings {
-    let (library, problems) = Library::read(workspace);
+    let (library, problems) = SessionLibrary::read(workspace);
     let mut findings = Findings { problems, costs: Vec::new() };
     findings.problems.extend(exemptions::check(&library));
     findings.problems.extend(pairwise::check(&library));
@@ -88,7 +88,7 @@ pub(super) fn run(workspace: &Workspace, options: &Options, wanted: fn(&Script) 
 }
 
 /// The runs that the options select.
-fn plan<'a>(library: &'a Library, options: &'a Options, problems: &mut Vec<Problem>) -> Vec<Run<'a>> {
+fn plan<'a>(library: &'a SessionLibrary, options: &'a Options, problems: &mut Vec<Problem>) -> Vec<Run<'a>> {
     let asked: Vec<&str> = options.on.iter().map(String::as_str).collect();
     let mut runs = Vec::new();
     let variants = library.standalone().flat_map(|session| {
@@ -119,7 +119,11 @@ fn plan<'a>(library: &'a Library, options: &'a Options, problems: &mut Vec<Probl
 
 /// The name and the traits of each combination that the options select. Without `--on`, a session's name
 /// selects only the first.
-fn select<'a>(library: &'a Library, session: &'a Session, options: &Options) -> Vec<(String, Vec<&'a str>)> {
+fn select<'a>(
+    library: &'a SessionLibrary,
+    session: &'a Session,
+    options: &Options,
+) -> Vec<(String, Vec<&'a str>)> {
     let is_selected = options.only.matches(&session.page) || options.only.matches(&session.name);
     let combinations = library.combinations(session);
     let varies = combinations.len() > 1;

@@ -8,12 +8,12 @@ use book_preprocessor::data::Recording;
 use book_preprocessor::problem::Problem;
 use book_preprocessor::workspace::Workspace;
 
-use crate::selection::Only;
+use crate::selection::Selection;
 
-type Recordings = fn(&Only) -> Vec<(&'static str, Recording)>;
+type Recordings = fn(&Selection) -> Vec<(&'static str, Recording)>;
 
 /// Records the runs again, and compares them with the stored files.
-pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) -> Vec<Problem> {
+pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Selection) -> Vec<Problem> {
     let folder = workspace.traces();
     let Ok(recorded) = std::panic::catch_unwind(|| recordings(only)) else {
         return vec![Problem::new(folder, 0, "recording panics; the message is above")];
@@ -58,7 +58,7 @@ pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) 
 
 /// Writes the selected recordings that have changed, and removes obsolete files. Returns one line for each
 /// change.
-pub fn write(workspace: &Workspace, recordings: Recordings, only: &Only) -> io::Result<Vec<String>> {
+pub fn write(workspace: &Workspace, recordings: Recordings, only: &Selection) -> io::Result<Vec<String>> {
     let folder = workspace.traces();
     std::fs::create_dir_all(&folder)?;
     let mut done = Vec::new();
@@ -81,7 +81,7 @@ pub fn write(workspace: &Workspace, recordings: Recordings, only: &Only) -> io::
 }
 
 /// The files of the selected recordings, each with the recording's name.
-fn named(folder: &Path, only: &Only) -> Vec<(PathBuf, String)> {
+fn named(folder: &Path, only: &Selection) -> Vec<(PathBuf, String)> {
     let name = |file: &PathBuf| file.file_stem().map(|name| name.to_string_lossy().into_owned());
     let files = crate::files(folder, "*.json").into_iter();
     let named = files.filter_map(|file| name(&file).map(|name| (file, name)));

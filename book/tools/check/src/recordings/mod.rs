@@ -25,7 +25,7 @@ use sim::nodes::stories;
 
 use book_preprocessor::data::Recording;
 
-use crate::selection::Only;
+use crate::selection::Selection;
 use script::Scripts;
 
 type Recorded = Vec<(&'static str, Recording)>;
@@ -49,7 +49,7 @@ const CHAPTERS: [(&str, Record); 12] = [
 ];
 
 /// Makes the selected recordings. Our extra safeguards are off, so that the nodes behave like Redis.
-pub fn all(only: &Only) -> Recorded {
+pub fn all(only: &Selection) -> Recorded {
     let _as_redis = switch::as_redis().enter();
     let mut all = Vec::new();
     for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_match_in(chapter)) {

@@ -16,7 +16,7 @@ use book_preprocessor::data::Recording;
 use book_preprocessor::scene::{self, Scene};
 use book_preprocessor::workspace::Workspace;
 
-use crate::selection::Only;
+use crate::selection::Selection;
 
 /// The host with this name writes from the start.
 const CLIENT: &str = "client";
@@ -26,7 +26,7 @@ const BEGIN: u64 = 2000;
 const REACTION_TIME: u64 = 1000;
 
 /// Records the selected scenes of the book.
-pub(super) fn all(only: &Only) -> Vec<(&'static str, Recording)> {
+pub(super) fn all(only: &Selection) -> Vec<(&'static str, Recording)> {
     let chapters = Workspace::find().expect("the book is in a workspace").src();
     let read = |file| std::fs::read_to_string(file).expect("the chapters can be read");
     let scenes: Vec<Scene> =

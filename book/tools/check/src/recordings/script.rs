@@ -24,7 +24,7 @@ use toml::{Table, Value};
 use book_preprocessor::data::Recording;
 
 use super::Recorded;
-use crate::selection::Only;
+use crate::selection::Selection;
 use example::Outline;
 use logbook::Logbook;
 pub(super) use run::Run;
@@ -80,7 +80,7 @@ impl Scripts {
     }
 
     /// Records the selected scripts under `run`.
-    pub(super) fn record(&self, only: &Only) -> Result<Recorded> {
+    pub(super) fn record(&self, only: &Selection) -> Result<Recorded> {
         let record = |name: &String| {
             let recording =
                 self.get(name).and_then(|script| script.record()).with_context(|| name.clone())?;

@@ -1,7 +1,7 @@
 //! `check` finds each kind of error in a small book that has only that error.
 
 use book_check::check::{self, Options, Part};
-use book_check::selection::Only;
+use book_check::selection::Selection;
 use book_preprocessor::data::Recording;
 use sim::Trace;
 
@@ -119,7 +119,7 @@ fn a_preprocessor_that_mdbook_would_skip_is_reported() {
 
 #[test]
 fn stale_missing_and_obsolete_recordings_are_reported() {
-    fn recordings(_: &Only) -> Vec<(&'static str, Recording)> {
+    fn recordings(_: &Selection) -> Vec<(&'static str, Recording)> {
         let mut trace = Trace::table("calls");
         trace.call("f(1)", "2");
         vec![("calls", trace.into())]
@@ -127,7 +127,10 @@ fn stale_missing_and_obsolete_recordings_are_reported() {
     let book = SmallBook::new("# A\n\n{{#transcript calls}}\n");
     let check = || book.check_with(Options { parts: vec![Part::Traces], recordings, ..Options::default() });
     one(&check(), "book/src/traces/calls.json: ", "not recorded yet");
-    assert_eq!(check::record(&book.workspace(), recordings, &Only::default()).unwrap(), ["recorded calls"]);
+    assert_eq!(
+        check::record(&book.workspace(), recordings, &Selection::default()).unwrap(),
+        ["recorded calls"]
+    );
     assert_eq!(check(), Vec::<String>::new());
     assert_eq!(book.check(&[Part::Chapters, Part::Links]), Vec::<String>::new());
     let stale = book.read("book/src/traces/calls.json").replace("f(1)", "f(0)");
@@ -135,7 +138,7 @@ fn stale_missing_and_obsolete_recordings_are_reported() {
     one(&check(), "book/src/traces/calls.json:", "differs");
     book.write("book/src/traces/other.json", &stale);
     assert_eq!(
-        check::record(&book.workspace(), recordings, &Only::default()).unwrap(),
+        check::record(&book.workspace(), recordings, &Selection::default()).unwrap(),
         ["recorded calls", "removed other"]
     );
     book.write("book/src/traces/other.json", &stale);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use book::serve::{Recorded, Site};
+use book::serve::{FailedRun, Site};
 use core_types::Millis;
 use drill::{REST, Schedule, cut, kill, mend_all, pause, restart, resume, say};
 use serde_json::{Value, json};
@@ -42,7 +42,7 @@ fn the_player_is_read_only_for_a_recorded_run() {
     let Some(mut reader) = Reader::new() else { return };
     let file = tempfile::NamedTempFile::new().expect("a file");
     record(file.path());
-    let run = Recorded::read(file.path()).expect("a run");
+    let run = FailedRun::read(file.path()).expect("a run");
     reader.url = serve(Site::listen(PAGES.clone(), "127.0.0.1", 0).expect("a free port").with_run(run));
     for width in [1280, 360] {
         reader.visit(&("run.html".into(), 0), width, "");

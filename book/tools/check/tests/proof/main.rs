@@ -2,12 +2,12 @@
 //! unless `HA_REQUIRE_CHROMIUM` is set.
 //!
 //! - `check`, `sessions` and `look` test that a deliberate error in a `small_book` is found.
-//! - `scenes`, `answers`, `deployment`, `page`, `preview`, `promises`, `quiz`, `recorded` and `translated`
-//!   use the real book in a browser (`reader`). Shared code is tested on a few sample pages, or on every
-//!   page with `HA_BOOK_ALL=1`.
-//! - `writes`: the squares in a scene's nodes are the keys that those nodes have.
-//! - `traffic`: a dot reaches only a host that has received its message.
-//! - `causes`: scenes draw the backlog, the output buffer and the holders of a lock.
+//! - `scenes`, `scene_answers`, `deployment`, `theme`, `preview`, `promises`, `quiz`, `failed_run` and
+//!   `translated` use the real book in a browser (`browser`). Shared code is tested on a few sample pages, or
+//!   on every page with `HA_BOOK_ALL=1`.
+//! - `scene_keys`: the squares in a scene's nodes are the keys that those nodes have.
+//! - `scene_traffic`: a dot reaches only a host that has received its message.
+//! - `scene_causes`: scenes draw the backlog, the output buffer and the holders of a lock.
 //! - `follow`: the Copy buttons give the text that `cargo book follow` pastes, and that check can fail.
 //! - `logs`: the log lines in pages and recordings are Redis's.
 //! - `shells`: bash, zsh and fish parse each command of the book alike.

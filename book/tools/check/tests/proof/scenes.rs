@@ -91,7 +91,7 @@ fn the_focus_moves_to_the_next_step_unless_the_reader_has_moved_it() {
 }
 
 #[test]
-fn every_experiment_responds_to_its_controls() {
+fn every_demo_responds_to_its_controls() {
     let Some(mut reader) = Reader::new() else { return };
     for (page, width) in elements("ha-experiment").iter().flat_map(|(page, _)| [(page, 1280), (page, 360)]) {
         reader.open(page, width);

@@ -4,7 +4,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use book_check::check::Options;
-use book_check::selection::Only;
+use book_check::selection::Selection;
 
 use crate::small_book::SmallBook;
 
@@ -206,7 +206,7 @@ fn a_failing_combination_of_traits_is_found_and_can_be_replayed_by_its_name() {
     let problems = book.sessions_with(Options { on: vec!["ha-server".into()], ..Options::default() });
     assert!(problems.len() == 1 && problems[0].contains("session s/b,x on ha-server"), "{problems:?}");
     assert_eq!(
-        book.sessions_with(Options { only: Only(vec!["s/b,x".into()]), ..Options::default() }),
+        book.sessions_with(Options { only: Selection(vec!["s/b,x".into()]), ..Options::default() }),
         problems
     );
 }
@@ -214,7 +214,7 @@ fn a_failing_combination_of_traits_is_found_and_can_be_replayed_by_its_name() {
 #[test]
 fn each_name_must_select_something() {
     let book = SmallBook::new(&with_server("$ ha-cli -p 7000 GET a\nwrong"));
-    let only = Only(vec!["s".into(), "typo".into()]);
+    let only = Selection(vec!["s".into(), "typo".into()]);
     let problems = book.sessions_with(Options { only, ..Options::default() });
     assert!(problems.len() == 1 && problems[0].contains("has `typo` in its name"), "{problems:?}");
 }

@@ -24,19 +24,19 @@ const SCROLL_TO_VIOLATION: &str = r#"<script>addEventListener("load", () => {
 
 /// A run that a lab's harness has written to the location in `SCORE_RUNS`.
 #[derive(Clone, Debug)]
-pub struct Recorded {
+pub struct FailedRun {
     text: Arc<str>,
     title: Arc<str>,
     /// The HTML content of the page.
     main: Arc<str>,
 }
 
-impl Recorded {
+impl FailedRun {
     /// Reads the file.
     ///
     /// # Errors
     /// If the file does not contain a run.
-    pub fn read(path: &Path) -> Result<Recorded> {
+    pub fn read(path: &Path) -> Result<FailedRun> {
         let wrong = || format!("{} holds no recorded run", path.display());
         let text = std::fs::read_to_string(path).with_context(wrong)?;
         let run: Value = serde_json::from_str(&text).with_context(wrong)?;
@@ -63,7 +63,7 @@ impl Recorded {
             escape(&lines("yours", "\n")),
             &FILE[1..],
         );
-        Ok(Recorded { text: text.into(), title: title.into(), main: main.into() })
+        Ok(FailedRun { text: text.into(), title: title.into(), main: main.into() })
     }
 
     pub(super) fn text(&self) -> &str {
@@ -89,10 +89,10 @@ fn with_inside(page: &str, begin: &str, end: &str, inside: &str) -> String {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<Recorded> {
+    fn read(text: &str) -> Result<FailedRun> {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), text).unwrap();
-        Recorded::read(file.path())
+        FailedRun::read(file.path())
     }
 
     #[test]
@@ -118,6 +118,6 @@ mod tests {
             let error = read(text).unwrap_err().to_string();
             assert!(error.ends_with("holds no recorded run"), "{error}");
         }
-        assert!(Recorded::read(Path::new("/nowhere")).is_err());
+        assert!(FailedRun::read(Path::new("/nowhere")).is_err());
     }
 }

@@ -20,7 +20,7 @@ const MAX_WAITING: usize = 64;
 
 /// The state of the last build, and the pending polls.
 #[derive(Default)]
-pub(super) struct Live {
+pub(super) struct LiveReload {
     state: Mutex<State>,
 }
 
@@ -44,7 +44,7 @@ impl State {
     }
 }
 
-impl Live {
+impl LiveReload {
     /// Publishes the result of a build to all pending polls.
     pub(super) fn show(&self, problems: Vec<String>) {
         let mut state = self.state.lock().expect("the lock is not poisoned");

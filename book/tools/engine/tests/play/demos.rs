@@ -1,4 +1,4 @@
-//! The experiments that need no cluster.
+//! The demos, which need no cluster.
 
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 //! A mutant is a reference answer with one small change, which a learner could make too. Its exercise must
 //! fail, or else the mutant must be [listed](survivors) as a correct answer.
 //!
-//! Each mutant is an [alternative body](crate::author::suite_runner) of a function, so the [small_exercises] exercises of a
-//! lab share one build, and a design or a program needs one as a [designs_and_programs].
+//! Each mutant is an [alternative body](crate::author::suite_runner) of a function, so the [small_exercises]
+//! exercises of a lab share one build, and a design or a program needs one as a [designs_and_programs].
 
 mod deletions;
 mod design;
@@ -29,14 +29,14 @@ use regions::copy::{Choice, Source};
 use self::swaps::Effects;
 use crate::author::suite_runner::{self, CompileError};
 use crate::exercises::{self, Exercise};
-use crate::lab_name::Name;
+use crate::lab_name::LabName;
 use crate::repo::{Lab, Repo};
 
 /// Which mutants to run.
 #[derive(Args)]
 pub(crate) struct Options {
     /// Only this lab, or this exercise
-    pub(super) name: Option<Name>,
+    pub(super) name: Option<LabName>,
     /// Only the core exercises
     #[arg(long)]
     core: bool,

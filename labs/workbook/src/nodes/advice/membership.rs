@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::{BY_HAND, steps};
 use crate::nodes::cluster_members::{self, SLOTS, View};
-use crate::nodes::node_status::{Observation, clause};
+use crate::nodes::node_status::{NodeStatus, clause};
 
 /// How to restart the unreachable members that the reader has added.
-pub(super) fn restarts(nodes: &[Observation]) -> Vec<String> {
-    let newest = cluster_members::newest(nodes.iter().filter_map(Observation::view));
+pub(super) fn restarts(nodes: &[NodeStatus]) -> Vec<String> {
+    let newest = cluster_members::newest(nodes.iter().filter_map(NodeStatus::view));
     let others = newest.into_iter().flat_map(|view| view.other_members(nodes));
     // A member that was reset has a new ID. Its old entry has no address, so no restart would help.
     let lost = others.filter(|row| row.trouble().is_some() && !row.has("noaddr") && !row.has("handshake"));
@@ -16,15 +16,14 @@ pub(super) fn restarts(nodes: &[Observation]) -> Vec<String> {
 }
 
 /// The next repair, if the cluster needs one that the nodes cannot make by themselves.
-pub(super) fn repair(client: &str, nodes: &[Observation]) -> Option<String> {
+pub(super) fn repair(client: &str, nodes: &[NodeStatus]) -> Option<String> {
     let views = Vec::from_iter(nodes.iter().filter_map(|one| Some((one, one.view()?))));
     let (contact, largest) = *views.iter().rev().max_by_key(|(_, view)| view.rows.len())?;
     let port = contact.node.port;
-    let is_alone = |one: &&Observation| one.view().is_some_and(|view| view.rows.len() == 1);
+    let is_alone = |one: &&NodeStatus| one.view().is_some_and(|view| view.rows.len() == 1);
     let alone = Vec::from_iter(nodes.iter().filter(is_alone).filter(|one| one.node.port != port));
     if !alone.is_empty() {
-        let meet =
-            |one: &&Observation| format!("{client} -p {} CLUSTER MEET 127.0.0.1 {port}", one.node.port);
+        let meet = |one: &&NodeStatus| format!("{client} -p {} CLUSTER MEET 127.0.0.1 {port}", one.node.port);
         let heading = clause(&alone, "knows no other node. To add it:", "know no other node. To add them:");
         return Some(steps(&heading, &Vec::from_iter(alone.iter().map(meet))));
     }
@@ -40,7 +39,7 @@ pub(super) fn repair(client: &str, nodes: &[Observation]) -> Option<String> {
     let heading =
         format!("No master claims {} of the slots. To assign them:", usize::from(SLOTS) - claimed.len());
     // The others still send clients to a master that has forgotten its slots, so it should take them back.
-    let reclaim = |(one, view): &(&Observation, &View)| {
+    let reclaim = |(one, view): &(&NodeStatus, &View)| {
         let id = &view.own().filter(|own| own.has("master"))?.id;
         let rows = views.iter().flat_map(|(_, other)| &other.rows).filter(|row| row.id == *id);
         let known = BTreeSet::from_iter(cluster_members::slots(&view.rows));

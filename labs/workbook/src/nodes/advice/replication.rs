@@ -3,29 +3,29 @@
 use std::path::Path;
 
 use super::steps;
-use crate::nodes::node_status::{Observation, names};
+use crate::nodes::node_status::{NodeStatus, names};
 use crate::nodes::{client, programs, shell, storage};
 use crate::repo::Repo;
 
 /// The replicas whose master is down. If it restarts without its latest writes, they copy that state.
 ///
 /// A replica below a crashed relay is safe, because the relay first copies the master that is still running.
-pub(super) fn orphans(nodes: &[Observation]) -> Vec<&Observation> {
-    let is_orphan = |one: &&Observation| {
-        let shares_history = |other: &Observation| other.field("master_replid") == one.field("master_replid");
+pub(super) fn orphans(nodes: &[NodeStatus]) -> Vec<&NodeStatus> {
+    let is_orphan = |one: &&NodeStatus| {
+        let shares_history = |other: &NodeStatus| other.field("master_replid") == one.field("master_replid");
         master_of(one, nodes).is_some_and(|master| master.is_down() && !master.node.is_durable)
             && !nodes.iter().any(|other| other.is_master() && shares_history(other))
     };
     nodes.iter().filter(is_orphan).collect()
 }
 
-fn master_of<'a>(one: &Observation, nodes: &'a [Observation]) -> Option<&'a Observation> {
+fn master_of<'a>(one: &NodeStatus, nodes: &'a [NodeStatus]) -> Option<&'a NodeStatus> {
     nodes.iter().find(|other| Some(other.node.port) == one.master_port())
 }
 
 /// What a restart of their masters does to these [`orphans`], and how to keep their keys.
-pub(super) fn restart_warning(repo: &Repo, nodes: &[Observation], orphans: &[&Observation]) -> String {
-    let is_lost = |one: &&Observation| orphans.iter().any(|other| other.master_port() == Some(one.node.port));
+pub(super) fn restart_warning(repo: &Repo, nodes: &[NodeStatus], orphans: &[&NodeStatus]) -> String {
+    let is_lost = |one: &&NodeStatus| orphans.iter().any(|other| other.master_port() == Some(one.node.port));
     let lost = Vec::from_iter(nodes.iter().filter(is_lost));
     let (masters, replicas) = (names(&lost), names(orphans));
     let warning = if lost.iter().all(|one| storage::restarts_as_empty_master(repo, &one.node)) {
@@ -54,12 +54,12 @@ pub(super) fn restart_warning(repo: &Repo, nodes: &[Observation], orphans: &[&Ob
 
 /// Chooses one master for all running nodes, and returns its name and the commands. `None` if there is
 /// nothing to change, or if a node does not say what it holds.
-pub(super) fn unite(repo: &Repo, nodes: &[Observation]) -> Option<(String, Vec<String>)> {
+pub(super) fn unite(repo: &Repo, nodes: &[NodeStatus]) -> Option<(String, Vec<String>)> {
     let running = Vec::from_iter(nodes.iter().filter(|one| !one.is_down()));
     running.iter().all(|one| one.answer.is_ok()).then(|| unite_group(repo, &running))?
 }
 
-fn unite_group(repo: &Repo, group: &[&Observation]) -> Option<(String, Vec<String>)> {
+fn unite_group(repo: &Repo, group: &[&NodeStatus]) -> Option<(String, Vec<String>)> {
     let client = programs::client_name(repo);
     let master = best(group)?;
     let mut commands = Vec::new();
@@ -76,7 +76,7 @@ fn unite_group(repo: &Repo, group: &[&Observation]) -> Option<(String, Vec<Strin
 }
 
 /// The node whose data the others should copy. An empty node comes last, even if it is a master.
-fn best<'a>(group: &[&'a Observation]) -> Option<&'a Observation> {
+fn best<'a>(group: &[&'a NodeStatus]) -> Option<&'a NodeStatus> {
     // Among equal nodes, take the first.
     group.iter().copied().rev().max_by_key(|one| {
         let was_promoted = one.is_master() && one.number("second_repl_offset").is_some();
@@ -85,7 +85,7 @@ fn best<'a>(group: &[&'a Observation]) -> Option<&'a Observation> {
 }
 
 /// Whether this node may hold writes that `master` lacks. A connected replica only mirrors another node.
-fn would_lose_writes(one: &Observation, master: &Observation) -> bool {
+fn would_lose_writes(one: &NodeStatus, master: &NodeStatus) -> bool {
     let id = one.field("master_replid");
     let is_contained = (id == master.field("master_replid") && one.offset() <= master.offset())
         || (id == master.field("master_replid2") && one.offset() < master.number("second_repl_offset"));
@@ -93,13 +93,13 @@ fn would_lose_writes(one: &Observation, master: &Observation) -> bool {
 }
 
 /// The fewest ports to reconfigure so that the whole group descends from `master`.
-fn roots(group: &[&Observation], master: u16) -> Vec<u16> {
+fn roots(group: &[&NodeStatus], master: u16) -> Vec<u16> {
     let find = |port| group.iter().copied().find(|one| one.node.port == port);
     let mut roots = Vec::new();
     for &one in group {
         // Walk up to the top of this node's tree. The limit ends the walk at some node of a cycle.
-        let is_done = |one: &Observation| one.node.port == master || roots.contains(&one.node.port);
-        let above = |one: &&Observation| find(one.master_port().filter(|_| !is_done(one))?);
+        let is_done = |one: &NodeStatus| one.node.port == master || roots.contains(&one.node.port);
+        let above = |one: &&NodeStatus| find(one.master_port().filter(|_| !is_done(one))?);
         let top = std::iter::successors(Some(one), above).take(group.len() + 1).last().unwrap_or(one);
         if !is_done(top) {
             roots.push(top.node.port);
@@ -109,7 +109,7 @@ fn roots(group: &[&Observation], master: u16) -> Vec<u16> {
 }
 
 /// The commands that copy a node's keys to a new file, because a synchronisation overwrites its snapshot too.
-fn copy(repo: &Repo, one: &Observation) -> Option<[String; 2]> {
+fn copy(repo: &Repo, one: &NodeStatus) -> Option<[String; 2]> {
     let port = one.node.port;
     let setting = |name| client::ask_list(port, &format!("CONFIG GET {name}")).ok()?.pop();
     let (directory, file) = (setting("dir")?, setting("dbfilename")?);
@@ -129,10 +129,10 @@ mod tests {
     use crate::nodes::shape::Node;
 
     /// A node with a port, a master's port (0 for none), a replication ID, an offset and a number of keys.
-    fn node((port, master, id, offset, keys): (u16, u16, &str, u64, u64)) -> Observation {
+    fn node((port, master, id, offset, keys): (u16, u16, &str, u64, u64)) -> NodeStatus {
         let role = if master == 0 { "master".into() } else { format!("slave\nmaster_port:{master}") };
         let info = format!("role:{role}\nmaster_replid:{id}\nmaster_repl_offset:{offset}\ndb0:keys={keys},");
-        Observation { node: Node { port, ..Node::default() }, answer: Ok(Answer::Data(info)) }
+        NodeStatus { node: Node { port, ..Node::default() }, answer: Ok(Answer::Data(info)) }
     }
 
     #[test]

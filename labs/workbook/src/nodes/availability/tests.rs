@@ -5,7 +5,7 @@ use crate::nodes::shape::{Plan, Shape};
 fn verdict(shape: Shape, answer: impl Fn(usize) -> Option<Answer>) -> String {
     colored::control::set_override(false);
     let nodes = Plan { shape, ..Plan::default() }.nodes().into_iter().enumerate();
-    let observe = |(number, node)| Observation { node, answer: answer(number).ok_or(Unavailable::Down) };
+    let observe = |(number, node)| NodeStatus { node, answer: answer(number).ok_or(Unavailable::Down) };
     judge(&Vec::from_iter(nodes.map(observe)), &[], true).to_string()
 }
 

@@ -4,7 +4,7 @@ use anyhow::{Result, bail, ensure};
 use terminal::say;
 
 use super::{start_nodes, up};
-use crate::nodes::section_servers::Section;
+use crate::nodes::section_servers::SectionServers;
 use crate::nodes::shape::{Plan, UpOptions};
 use crate::nodes::{advice, discovery, faults, status};
 use crate::repo::Repo;
@@ -14,7 +14,7 @@ pub(super) fn all(repo: &Repo) -> Result<()> {
     #[cfg(unix)]
     crate::nodes::scratch::restart::missing(repo, |_| true)?;
     if Plan::load(repo).is_none() {
-        if Section::load(repo).is_some() {
+        if SectionServers::load(repo).is_some() {
             status::status(repo);
             return Ok(());
         }
@@ -45,7 +45,9 @@ pub(super) fn named(repo: &Repo, names: &[String]) -> Result<()> {
         port: node.port,
         is_down: discovery::process_of(repo, node).is_none(),
     }));
-    for port in Section::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port) {
+    for port in
+        SectionServers::load(repo).iter().flat_map(|section| &section.servers).map(|server| server.port)
+    {
         if nodes.iter().all(|node| node.port != port) {
             let is_down = discovery::pid_on(&servers, port).is_none();
             targets.push(Target { name: port.to_string(), port, is_down });

@@ -51,7 +51,7 @@ fn drawn(views: Vec<Option<View>>, columns: Option<usize>) -> String {
             view: view.ok_or(Unavailable::Down),
         })
         .collect();
-    Drawing::new(&probes).picture(columns).lines(columns).join("\n")
+    ClusterTable::new(&probes).table(columns).lines(columns).join("\n")
 }
 
 #[test]

@@ -384,7 +384,7 @@ impl Driver<'_> {
     fn print_nodes(&self, heading: &str) {
         if !is_interrupted() {
             self.narration.line(&format!("\n  {heading}\n"));
-            self.narration.picture(&combined_status::state(self.repo, &self.plan));
+            self.narration.table(&combined_status::state(self.repo, &self.plan));
         }
     }
 

@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use terminal::say;
 
-use crate::nodes::status_table::Picture;
+use crate::nodes::status_table::StatusTable;
 use crate::repo;
 
 pub(super) enum Narration {
@@ -36,10 +36,10 @@ impl Narration {
         }
     }
 
-    pub(super) fn picture(&self, picture: &Picture) {
+    pub(super) fn table(&self, table: &StatusTable) {
         match self {
-            Narration::Screen => picture.print(),
-            Narration::File(_) => self.line(&picture.lines(None).join("\n")),
+            Narration::Screen => table.print(),
+            Narration::File(_) => self.line(&table.lines(None).join("\n")),
         }
     }
 
@@ -73,7 +73,7 @@ mod tests {
         narration.title("A pair");
         narration.progress("    master crashes …");
         narration.line("master: \x1b[31mshuts down\x1b[0m");
-        narration.picture(&Picture { notes: vec!["Epoch  7".into()], ..Picture::default() });
+        narration.table(&StatusTable { notes: vec!["Epoch  7".into()], ..StatusTable::default() });
         assert_eq!(fs::read_to_string(path).unwrap(), "\n  A pair\nmaster: shuts down\n  Epoch  7\n");
     }
 }

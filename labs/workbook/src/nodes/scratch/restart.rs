@@ -7,7 +7,7 @@ use sessions::Setup;
 use terminal::say;
 
 use super::{search_path, setup};
-use crate::nodes::section_servers::{Section, ServerCommand};
+use crate::nodes::section_servers::{SectionServers, ServerCommand};
 use crate::nodes::shape::Plan;
 use crate::nodes::{READY_TRIES, action_log, client, discovery, log_tail, ports, storage, wait_until};
 use crate::repo::Repo;
@@ -18,13 +18,14 @@ pub(super) fn remember(repo: &Repo, folder: &Path, steps: &[Setup]) -> Result<()
         Setup::Server { command, port, log } => Some(ServerCommand { port: port?, command, log }),
         Setup::Command(_) => None,
     });
-    Section { folder: folder.strip_prefix(&repo.root)?.to_owned(), servers: servers.collect() }.save(repo)
+    SectionServers { folder: folder.strip_prefix(&repo.root)?.to_owned(), servers: servers.collect() }
+        .save(repo)
 }
 
 /// Starts the section's servers that are down and whose ports are wanted, except on ports that the nodes of
 /// `up` have taken over.
 pub(in crate::nodes) fn missing(repo: &Repo, is_wanted: impl Fn(u16) -> bool) -> Result<()> {
-    let Some(section) = Section::load(repo) else { return Ok(()) };
+    let Some(section) = SectionServers::load(repo) else { return Ok(()) };
     let (folder, running) = (repo.path(&section.folder), discovery::servers(repo));
     let nodes = Plan::load(repo).map(|plan| plan.nodes()).unwrap_or_default();
     let mut may_lose_keys = false;

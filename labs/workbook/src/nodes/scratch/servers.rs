@@ -11,7 +11,7 @@ use processes::Process;
 use rustix::process::{Signal, kill_process};
 use terminal::say;
 
-use crate::nodes::section_servers::Section;
+use crate::nodes::section_servers::SectionServers;
 use crate::nodes::{READY_TRIES, SCRATCH_PREFIX, TEST_FOLDER, process, wait_until};
 use crate::repo::Repo;
 
@@ -50,7 +50,7 @@ pub(in crate::nodes) fn stop(repo: &Repo) -> Result<usize> {
     if let Some(Process { line, pid, .. }) = processes::still_running(&servers).first() {
         bail!("cannot stop `{line}` (process {pid}), which runs in a scratch folder");
     }
-    Section::forget_if_stopped(repo);
+    SectionServers::forget_if_stopped(repo);
     let count = without_forks(&servers).len();
     match count {
         0 => {}

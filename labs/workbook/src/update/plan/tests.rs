@@ -37,8 +37,8 @@ exercise = [
 
 const SOURCE: &str = "labs/lab-0-wire/src/lib.rs";
 
-fn tree(files: &[(&str, &str)]) -> Tree {
-    Tree(files.iter().map(|(path, text)| (path.into(), File::text(text.to_string()))).collect())
+fn tree(files: &[(&str, &str)]) -> FileTree {
+    FileTree(files.iter().map(|(path, text)| (path.into(), File::text(text.to_string()))).collect())
 }
 
 fn solved(numbers: std::ops::RangeInclusive<u8>) -> String {
@@ -144,7 +144,7 @@ fn windows_line_endings_do_not_count_as_changes() {
 fn a_handout_keeps_the_learners_changes_and_gets_its_generated_files() {
     let paths = ["README.md", "Cargo.lock", "solutions/wire/exercises/0.1.toml", "tests/a/catalog.json"];
     let mut release = tree(&paths.map(|path| (path, "same")));
-    let written = |release: &Tree| {
+    let written = |release: &FileTree| {
         let base = Base::of_tree("old".into(), release);
         let plan = plan(release, &base, true, &|_| Some(b"changed".to_vec())).unwrap();
         Vec::from_iter(plan.write.0.keys().map(|path| repo::slashes(path)))

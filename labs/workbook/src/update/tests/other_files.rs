@@ -5,8 +5,8 @@ use super::*;
 const LIST: &str = "remote/tests/releases/releases.toml";
 
 impl World {
-    pub(super) fn remote_tree(&self) -> Tree {
-        Tree::of_folder(&self.path("remote")).expect("a release")
+    pub(super) fn remote_tree(&self) -> FileTree {
+        FileTree::of_folder(&self.path("remote")).expect("a release")
     }
 
     /// Records the remote's files as a release, as an author does before working on the next one.
@@ -114,7 +114,7 @@ fn a_copy_from_between_two_releases_keeps_no_old_file() {
     world.write("exact/README.md", "Mine\n");
     world.record_release("b");
     world.update_from_program("between");
-    assert_eq!(Tree::of_folder(&world.path("between")).expect("files"), world.remote_tree());
+    assert_eq!(FileTree::of_folder(&world.path("between")).expect("files"), world.remote_tree());
     world.update_from_program("exact");
     assert_eq!(world.read("exact/README.md"), "Mine\n");
 }
@@ -134,5 +134,5 @@ fn an_update_from_a_program_is_not_mistaken_for_the_learners_work() {
     world.write("remote/tests/new.rs", "new");
     world.commit("remote");
     world.update().expect("an update");
-    assert_eq!(Tree::of_folder(&world.path("mine")).expect("files"), world.remote_tree());
+    assert_eq!(FileTree::of_folder(&world.path("mine")).expect("files"), world.remote_tree());
 }

@@ -45,7 +45,7 @@ fn a_later_release_is_not_mixed_with_reverted_files() {
     world.git("mine", &["revert", "--no-edit", "HEAD"]);
     publish(&world, "tests/new.rs", "newer");
     world.update().expect("an update");
-    assert_eq!(Tree::of_folder(&world.path("mine")).expect("files"), world.remote_tree());
+    assert_eq!(FileTree::of_folder(&world.path("mine")).expect("files"), world.remote_tree());
     assert_eq!(world.git("mine", &["status", "--short"]), "");
 }
 
@@ -60,7 +60,7 @@ fn a_reverted_update_of_a_new_copy_is_applied_again() {
     world.commit("copy");
     world.git("copy", &["revert", "--no-edit", "HEAD"]);
     world.update_from_program("copy");
-    assert_eq!(Tree::of_folder(&world.path("copy")).expect("files"), world.remote_tree());
+    assert_eq!(FileTree::of_folder(&world.path("copy")).expect("files"), world.remote_tree());
 }
 
 #[test]

@@ -96,7 +96,7 @@ impl Node {
             config: &self.config,
             rng: &mut self.rng,
             data,
-            upstream: match self.replication.role() {
+            master_check: match self.replication.role() {
                 Role::Master => None,
                 Role::Replica { of } => Some(of),
             },

@@ -1,9 +1,4 @@
 //! The host of the state machine [`crate::cluster`].
-//!
-//! - `host`: bus connections, and the outputs of the state machine.
-//! - `storage`: reading and writing `nodes.conf`.
-//! - `commands`, `keys`, `steering`: the `CLUSTER` command, the keys of a slot, and fault injection.
-//! - `routing`: serving or redirecting each command.
 
 mod commands;
 mod fault_injection;
@@ -23,7 +18,7 @@ pub(super) use routing::set_routing_flag;
 #[derive(Default)]
 pub(super) struct ClusterHost {
     pub(super) bus: host::BusConns,
-    storage: nodes_conf::Storage,
+    nodes_conf: nodes_conf::NodesConf,
     /// A replica's request for a manual failover (`MFSTART`), deferred until no keys are in flight.
     pub(super) pause_wanted: Option<(LinkId, NodeId)>,
 }

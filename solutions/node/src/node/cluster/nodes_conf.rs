@@ -55,7 +55,7 @@ const QUERIES: [&[u8]; 12] = [
 
 /// The state of `nodes.conf`.
 #[derive(Default)]
-pub(crate) struct Storage {
+pub(crate) struct NodesConf {
     state: State,
     /// We have written the file, and it is one block long.
     is_block: bool,
@@ -87,7 +87,7 @@ impl Node {
             return false;
         }
         let file = self.files.ids.allocate();
-        self.cluster_host.storage.state = State::Reading { file, bytes: Vec::new() };
+        self.cluster_host.nodes_conf.state = State::Reading { file, bytes: Vec::new() };
         self.persistence.before_load = true;
         let name = self.config.cluster_config_file.clone();
         self.file(FileEffect::Read { file, name });
@@ -117,13 +117,13 @@ impl Node {
 
     /// Handles an event of `nodes.conf`. Returns false if the event is for another file.
     pub(crate) fn cluster_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
-        match &mut self.cluster_host.storage.state {
+        match &mut self.cluster_host.nodes_conf.state {
             State::Reading { file: reading, bytes } if *reading == file => {
                 match event {
                     FileEvent::Piece(piece) => bytes.extend_from_slice(piece),
                     FileEvent::End | FileEvent::Missing => {
                         let bytes = std::mem::take(bytes);
-                        self.cluster_host.storage.state = State::Idle;
+                        self.cluster_host.nodes_conf.state = State::Idle;
                         self.cluster_file_read(&bytes);
                     }
                     FileEvent::Failed(why) => {
@@ -143,13 +143,13 @@ impl Node {
                     FileEvent::Failed(why) => Some(why.as_str()),
                     _ => return true,
                 };
-                self.cluster_host.storage.state = State::Idle;
+                self.cluster_host.nodes_conf.state = State::Idle;
                 self.cluster_file_reached(change, !in_place, failure);
                 true
             }
-            _ => match self.cluster_host.storage.syncing {
+            _ => match self.cluster_host.nodes_conf.syncing {
                 Some((syncing, change)) if syncing == file => {
-                    self.cluster_host.storage.syncing = None;
+                    self.cluster_host.nodes_conf.syncing = None;
                     let failure = if let FileEvent::Failed(why) = event { Some(why.as_str()) } else { None };
                     self.cluster_file_reached(change, true, failure);
                     true
@@ -185,19 +185,19 @@ impl Node {
     /// Starts writing the file, unless a write is in flight.
     pub(super) fn save_cluster(&mut self) {
         let Some(cluster) = &mut self.cluster else { return };
-        let storage = &mut self.cluster_host.storage;
-        if !matches!(storage.state, State::Idle) {
+        let nodes_conf = &mut self.cluster_host.nodes_conf;
+        if !matches!(nodes_conf.state, State::Idle) {
             return;
         }
         cluster.todo.save = false;
-        let bytes: Bytes = cluster.to_file(&mut storage.texts).into();
-        let in_place = storage.is_block && bytes.len() == BLOCK;
+        let bytes: Bytes = cluster.to_file(&mut nodes_conf.texts).into();
+        let in_place = nodes_conf.is_block && bytes.len() == BLOCK;
         // A replaced file needs no extra fsync: it is synced before the rename.
-        storage.to_sync |= std::mem::take(&mut cluster.todo.sync) && in_place;
+        nodes_conf.to_sync |= std::mem::take(&mut cluster.todo.sync) && in_place;
         let change = cluster.change();
         let file = self.files.ids.allocate();
-        storage.state = State::Writing { file, change, in_place };
-        storage.is_block = bytes.len() == BLOCK;
+        nodes_conf.state = State::Writing { file, change, in_place };
+        nodes_conf.is_block = bytes.len() == BLOCK;
         let name = self.config.cluster_config_file.clone();
         if in_place {
             return self.file(FileEffect::Overwrite { file, name, bytes });
@@ -207,15 +207,15 @@ impl Node {
 
     /// Starts an fsync after an in-place write, if a change needs one and none is in flight.
     fn sync_cluster(&mut self) {
-        let storage = &mut self.cluster_host.storage;
+        let nodes_conf = &mut self.cluster_host.nodes_conf;
         // Wait for the write in flight, which may contain the change. Its completion calls this again.
-        let writing = !matches!(storage.state, State::Idle);
-        if !storage.to_sync || storage.syncing.is_some() || writing {
+        let writing = !matches!(nodes_conf.state, State::Idle);
+        if !nodes_conf.to_sync || nodes_conf.syncing.is_some() || writing {
             return;
         }
-        storage.to_sync = false;
+        nodes_conf.to_sync = false;
         let file = self.files.ids.allocate();
-        self.cluster_host.storage.syncing = Some((file, self.cluster_host.storage.written));
+        self.cluster_host.nodes_conf.syncing = Some((file, self.cluster_host.nodes_conf.written));
         let name = self.config.cluster_config_file.clone();
         self.file(FileEffect::SyncNamed { file, name });
     }
@@ -223,14 +223,14 @@ impl Node {
     /// Handles the end of a write, or of an fsync if `disk` is set, that covers all changes up to `change`.
     fn cluster_file_reached(&mut self, change: u64, disk: bool, failure: Option<&str>) {
         if let Some(why) = failure {
-            self.cluster_host.storage.is_block = false;
-            if change > self.cluster_host.storage.on_request {
+            self.cluster_host.nodes_conf.is_block = false;
+            if change > self.cluster_host.nodes_conf.on_request {
                 self.log(LogLevel::Verbose, format!("nodes file: {why}"));
                 return self.exit_with_error("Fatal: can't update cluster config file.".into());
             }
         } else {
-            self.cluster_host.storage.written = self.cluster_host.storage.written.max(change);
-            self.mark_durable(Change(Record::Nodes, self.cluster_host.storage.written));
+            self.cluster_host.nodes_conf.written = self.cluster_host.nodes_conf.written.max(change);
+            self.mark_durable(Change(Record::Nodes, self.cluster_host.nodes_conf.written));
             if disk {
                 self.mark_durable(Change(Record::NodesOnDisk, change));
             }
@@ -263,10 +263,10 @@ impl Node {
     /// `CLUSTER SAVECONFIG`
     pub(super) fn save_cluster_on_request(&mut self) {
         if let Some(cluster) = &mut self.cluster {
-            let idle = !cluster.todo.save && matches!(self.cluster_host.storage.state, State::Idle);
+            let idle = !cluster.todo.save && matches!(self.cluster_host.nodes_conf.state, State::Idle);
             cluster.must_sync();
             if idle {
-                self.cluster_host.storage.on_request = cluster.change();
+                self.cluster_host.nodes_conf.on_request = cluster.change();
             }
         }
     }

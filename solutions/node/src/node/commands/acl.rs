@@ -47,7 +47,7 @@ pub(crate) fn acl(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"log" if args.len() > 3 => super::wrong_arguments(conn, &args[1], "ACL"),
         b"log" => show_log(&mut node.acl, node.now, conn, args),
         b"dryrun" => dry_run(node, conn, args),
-        b"load" | b"save" => node.begin_users_file(conn, args),
+        b"load" | b"save" => node.begin_acl_file(conn, args),
         _ => help::answer(&mut conn.encoder(), "ACL"),
     }
 }
@@ -148,7 +148,7 @@ fn make_password(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     let digits = (bits as usize).div_ceil(4);
     let mut bytes = vec![0; digits.div_ceil(2)];
-    if !node.gauges.meters.fill_with_secrets(&mut bytes) {
+    if !node.resource_usage.meters.fill_with_secrets(&mut bytes) {
         // Never fall back to the node's seeded generator. Its other outputs, such as the run ID, would let an
         // attacker compute the password.
         return conn.encoder().error("ERR the system has no source of random numbers");
@@ -160,14 +160,14 @@ fn make_password(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 /// `ACL LOG [count | RESET]`
 fn show_log(acl: &mut Acl, now: Millis, conn: &mut Conn, args: Args<'_>) {
     if args.is(2, "reset") {
-        acl.journal.entries.clear();
+        acl.acl_log.entries.clear();
         return conn.encoder().simple("OK");
     }
     let Some(count) = args.get(2).map_or(Some(10), parse_integer) else {
         return conn.encoder().error("ERR value is not an integer or out of range");
     };
     let count = usize::try_from(count).unwrap_or(0);
-    let entries: Vec<_> = acl.journal.entries.iter().take(count).cloned().collect();
+    let entries: Vec<_> = acl.acl_log.entries.iter().take(count).cloned().collect();
     let mut reply = conn.encoder();
     reply.array(entries.len());
     for entry in entries {

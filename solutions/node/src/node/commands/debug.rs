@@ -35,7 +35,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);
             // The driver sleeps after this event, but the time is charged to this command. The rest of a
             // transaction, and any clients that it unblocks, see the time after the sleep.
-            node.gauges.stall(time.0 * 1000);
+            node.resource_usage.stall(time.0 * 1000);
             node.now += time;
             node.ask(Effect::Stall { time });
             conn.encoder().simple("OK");

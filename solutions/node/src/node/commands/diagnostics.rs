@@ -51,14 +51,16 @@ fn slowlog_get(slowlog: &Slowlog, conn: &mut Conn, args: Args<'_>) {
 /// `LATENCY subcommand`
 pub(crate) fn latency(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match args[1].to_ascii_lowercase().as_slice() {
-        b"latest" => latency_monitor::latest(&node.diagnostics.spikes, conn),
-        b"history" => latency_monitor::history(&node.diagnostics.spikes, conn, args),
-        b"reset" => latency_monitor::reset(&mut node.diagnostics.spikes, conn, args),
+        b"latest" => latency_monitor::latest(&node.diagnostics.latency_monitor, conn),
+        b"history" => latency_monitor::history(&node.diagnostics.latency_monitor, conn, args),
+        b"reset" => latency_monitor::reset(&mut node.diagnostics.latency_monitor, conn, args),
         b"histogram" => latency_histogram::histogram(&node.stats, conn, args),
-        b"doctor" => {
-            latency_monitor::doctor(&node.diagnostics.spikes, node.config.latency_monitor_threshold, conn)
-        }
-        b"graph" => latency_monitor::graph(&node.diagnostics.spikes, node.now, conn, args),
+        b"doctor" => latency_monitor::doctor(
+            &node.diagnostics.latency_monitor,
+            node.config.latency_monitor_threshold,
+            conn,
+        ),
+        b"graph" => latency_monitor::graph(&node.diagnostics.latency_monitor, node.now, conn, args),
         _ => help::answer(&mut conn.encoder(), "LATENCY"),
     }
 }
@@ -85,13 +87,13 @@ node.run_data(conn, *handler, args, false);
 }
 
 fn memory_stats(node: &mut Node, conn: &mut Conn) {
-    let used = node.gauges.meters.used_memory();
+    let used = node.resource_usage.meters.used_memory();
     let clients: usize =
         node.conns.iter().map(|conn| conn.out.capacity() + conn.input.pending.capacity()).sum();
     let keys: usize = (0..node.keyspace.databases()).map(|index| node.keyspace.len(index)).sum();
     let data = used.saturating_sub(clients as u64);
     let figures = [
-        ("peak.allocated", node.gauges.peak_memory().max(used)),
+        ("peak.allocated", node.resource_usage.peak_memory().max(used)),
         ("total.allocated", used),
         ("clients.normal", clients as u64),
         ("keys.count", keys as u64),

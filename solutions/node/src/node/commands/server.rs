@@ -28,7 +28,7 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"set" => config_set(node, conn, args),
         b"resetstat" => {
             node.stats = Stats::default();
-            node.gauges.reset_peak();
+            node.resource_usage.reset_peak();
             node.replication.reset_sync_counts();
             conn.encoder().simple("OK");
         }

@@ -31,7 +31,7 @@ impl Node {
 
     /// Runs the commands of a batch. Stops at the first command that is paused or cannot be applied.
     pub(super) fn apply_batch(&mut self, mut batch: Batch<'_>) {
-        self.gauges.start();
+        self.resource_usage.start();
         let activity = self.activity();
         while batch.has_command() && !(self.paused.is_some() && self.is_paused_for_master(batch.command())) {
             let applied = match self.in_replication_during(activity, |context| context.read(&mut batch)) {
@@ -158,7 +158,7 @@ impl Node {
         let applied = self.apply_action(step.db, &step.action, step.args);
         if let Some(call) = step.call {
             self.stats.commands_processed += 1;
-            let took = self.gauges.lap(self.gauges.begun());
+            let took = self.resource_usage.lap(self.resource_usage.begun());
             let counted = self.stats.command(call.index);
             counted.count(took, self.config.latency_tracking);
             if let Err(ApplyError::Failed { error, .. }) = &applied {

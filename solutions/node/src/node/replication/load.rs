@@ -21,7 +21,7 @@ impl Node {
     }
 
     pub(super) fn begin_master_load(&mut self) {
-        self.in_persistence(|context| context.begin_sync_file());
+        self.in_persistence(|context| context.begin_replica_rdb());
         let loader = self.in_persistence(|context| context.loader());
         self.replication_host.load = Some(Load { loader, error: None });
     }
@@ -36,7 +36,7 @@ impl Node {
             self.in_replication(|context| context.halt(&format!("the snapshot ({error})")));
         }
         self.in_persistence(|context| {
-            context.append_to_sync_file(bytes);
+            context.append_to_replica_rdb(bytes);
             context.delay_loading(loaded);
         });
     }
@@ -47,10 +47,10 @@ impl Node {
         match self.swap_in(load) {
             Ok(db) => {
                 self.in_replication(|context| context.adopt_snapshot(db));
-                self.in_persistence(|context| context.commit_sync_file());
+                self.in_persistence(|context| context.commit_replica_rdb());
             }
             Err(error) => {
-                self.in_persistence(|context| context.discard_sync_file());
+                self.in_persistence(|context| context.discard_replica_rdb());
                 self.in_replication(|context| context.snapshot_loaded(Err(error)));
             }
         }
@@ -65,7 +65,7 @@ impl Node {
         let (keyspace, aux) = loader.finish().map_err(|error| error.to_string())?;
         if aux.started_empty && self.refuses_empty_master() {
             self.keyspace.free_later(keyspace);
-            self.schedule_upkeep();
+            self.schedule_background_work();
             let why = "the master has restarted without its data. Keeping our keys for a few seconds, so \
                        that the sentinels can fail over. Redis would have loaded this snapshot";
             return Err(why.into());
@@ -93,10 +93,10 @@ impl Node {
     }
 
     pub(super) fn discard_master_load(&mut self) {
-        self.in_persistence(|context| context.discard_sync_file());
+        self.in_persistence(|context| context.discard_replica_rdb());
         if let Some(load) = self.replication_host.load.take() {
             self.keyspace.free_later(load.loader.give_up());
-            self.schedule_upkeep();
+            self.schedule_background_work();
         }
     }
 }

@@ -65,7 +65,7 @@ impl SentinelHost {
     /// Schedules the next tick at a random rate of 10 to 20 Hz, as in Redis. The randomness desynchronises
     /// sentinels that start together, which makes split votes rarer.
     fn schedule(&mut self, now: Millis) {
-        self.next_tick = now + Millis(1000 / (10 + self.machine.draw(10)));
+        self.next_tick = now + Millis(1000 / (10 + self.machine.random_below(10)));
     }
 }
 
@@ -239,7 +239,7 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let Some(host) = &mut node.sentinel else { return };
     let mut answer = BytesMut::new();
     let mut reply = Encoder::new(&mut answer, protocol);
-    let may_run = |path: &str| node.gauges.meters.may_run(path);
+    let may_run = |path: &str| node.resource_usage.meters.may_run(path);
     if !host.machine.command(now, conn.id, args, &may_run, &mut reply) {
         return crate::table::help::answer(&mut conn.encoder(), "SENTINEL");
     }
@@ -266,7 +266,7 @@ pub(crate) fn publish(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let now = node.now;
     let text = String::from_utf8_lossy(&args[2]).into_owned();
     if let Some(host) = &mut node.sentinel {
-        host.machine.hear(now, &text);
+        host.machine.receive_hello(now, &text);
     }
     node.serve_sentinel();
     conn.encoder().integer(1);

@@ -63,12 +63,12 @@ pub(super) fn execute_plan(links: &mut Links, view: &View, plan: &[Move<NodeId>]
         keys::check_target(links, view.address(from), view.address(to), &slots)?;
     }
     let bar = console::bar(plan.len());
-    let result = Mover { links, view, bar: &bar, moved: Moved::default(), handovers }.run(plan);
+    let result = SlotMigrator { links, view, bar: &bar, moved: Moved::default(), handovers }.run(plan);
     bar.finish_and_clear();
     result
 }
 
-struct Mover<'a> {
+struct SlotMigrator<'a> {
     links: &'a mut Links,
     view: &'a View,
     bar: &'a ProgressBar,
@@ -77,7 +77,7 @@ struct Mover<'a> {
     handovers: BTreeMap<NodeId, usize>,
 }
 
-impl Mover<'_> {
+impl SlotMigrator<'_> {
     fn run(mut self, plan: &[Move<NodeId>]) -> Result<Moved> {
         let mut waiting: VecDeque<&Move<NodeId>> = plan.iter().collect();
         let mut running: Vec<Running> = Vec::new();
@@ -124,7 +124,7 @@ impl Mover<'_> {
     }
 
     /// Drops the moves that have not started. A target in `started` keeps at least one handover,
-    /// because [`Mover::wait_for_broadcasts`] needs to know which one is its last.
+    /// because [`SlotMigrator::wait_for_broadcasts`] needs to know which one is its last.
     fn cancel(&mut self, started: &BTreeSet<NodeId>, waiting: &mut VecDeque<&Move<NodeId>>) {
         let mut kept = VecDeque::new();
         while let Some(step) = waiting.pop_back() {

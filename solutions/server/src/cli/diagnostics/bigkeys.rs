@@ -6,8 +6,8 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use core_types::Frame;
 
-use super::scan::Walk;
-use super::{SurveyOptions, ask_all, shown};
+use super::scan::Scan;
+use super::{DiagnosticOptions, ask_all, shown};
 use crate::cli::client::Client;
 
 /// How the size of a key is measured.
@@ -53,13 +53,13 @@ struct Tallies {
 /// The number of keys between two progress lines.
 const PROGRESS: u64 = 1_000_000;
 
-pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> Result<()> {
-    let mut walk = Walk::for_summary(client, "biggest keys", options)?;
+pub(super) fn run(client: &mut Client, by: By, options: &DiagnosticOptions) -> Result<()> {
+    let mut scan = Scan::for_summary(client, "biggest keys", options)?;
     let mut found = Tallies::default();
-    while let Some(keys) = walk.next_batch(client)? {
-        found.measure(client, &keys, by, walk.percent(found.keys))?;
+    while let Some(keys) = scan.next_batch(client)? {
+        found.measure(client, &keys, by, scan.percent(found.keys))?;
     }
-    walk.begin_summary(found.keys);
+    scan.begin_summary(found.keys);
     found.print_summary(by);
     Ok(())
 }

@@ -6,19 +6,19 @@
 use anyhow::{Result, bail};
 use core_types::Frame;
 
-use super::scan::Walk;
-use super::{SurveyOptions, ask_all, shown};
+use super::scan::Scan;
+use super::{DiagnosticOptions, ask_all, shown};
 use crate::cli::client::Client;
 
 /// How many keys are listed (`HOTKEYS_SAMPLE` in `redis-cli`).
 const LISTED: usize = 16;
 
-pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
-    let mut walk = Walk::for_summary(client, "hot keys", options)?;
+pub(super) fn run(client: &mut Client, options: &DiagnosticOptions) -> Result<()> {
+    let mut scan = Scan::for_summary(client, "hot keys", options)?;
     let (mut sampled, mut hottest) = (0_u64, Vec::<(u64, String)>::new());
-    while let Some(keys) = walk.next_batch(client)? {
+    while let Some(keys) = scan.next_batch(client)? {
         let commands: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"OBJECT"[..], b"FREQ", key]).collect();
-        let percent = walk.percent(sampled);
+        let percent = scan.percent(sampled);
         for (key, reply) in keys.iter().zip(ask_all(client, &commands)?) {
             sampled += 1;
             let counter = match reply {
@@ -35,7 +35,7 @@ pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
             }
         }
     }
-    walk.begin_summary(sampled);
+    scan.begin_summary(sampled);
     for (counter, key) in hottest {
         outln!("hot key found with counter: {counter}\tkeyname: {key}");
     }

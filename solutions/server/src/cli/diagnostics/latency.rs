@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::bail;
 use core_types::Frame;
 
-use super::SurveyOptions;
+use super::DiagnosticOptions;
 use super::reconnect::poll;
 use crate::cli::client::Client;
 use crate::cli::format::Style;
@@ -60,7 +60,7 @@ impl Samples {
     }
 }
 
-pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -> anyhow::Result<()> {
+pub(super) fn run(client: &mut Client, history: bool, options: &DiagnosticOptions) -> anyhow::Result<()> {
     let settings = &options.settings;
     let is_live = matches!(settings.style, Style::Pretty);
     let usual = if history { HISTORY } else { 1.0 };

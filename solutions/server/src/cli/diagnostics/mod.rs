@@ -38,7 +38,7 @@ use crate::os_error;
 /// The inspection tools. At most one can be selected.
 #[derive(Args, Clone, Debug, Default, PartialEq)]
 #[group(multiple = false)]
-pub(super) struct Survey {
+pub(super) struct Diagnostics {
     /// List all keys, or those that match --pattern
     #[arg(long)]
     scan: bool,
@@ -76,7 +76,7 @@ pub(super) struct Survey {
 
 /// Options shared by the inspection tools.
 #[derive(Clone, Debug)]
-pub(super) struct SurveyOptions {
+pub(super) struct DiagnosticOptions {
     /// Only keys that match this pattern are scanned.
     pub(super) pattern: Option<String>,
     /// The interval (zero without `-i`), the output style, and how to reconnect.
@@ -84,17 +84,17 @@ pub(super) struct SurveyOptions {
 }
 
 /// Runs the selected tool. On failure, prints the error and returns false.
-pub(super) fn run(mut client: Client, survey: &Survey, options: &SurveyOptions) -> bool {
-    let ended = match *survey {
-        Survey { scan: true, .. } => scan::print_keys(&mut client, options),
-        Survey { bigkeys: true, .. } => bigkeys::run(&mut client, bigkeys::By::Elements, options),
-        Survey { memkeys, memkeys_samples: samples, .. } if memkeys || samples.is_some() => {
+pub(super) fn run(mut client: Client, diagnostics: &Diagnostics, options: &DiagnosticOptions) -> bool {
+    let ended = match *diagnostics {
+        Diagnostics { scan: true, .. } => scan::print_keys(&mut client, options),
+        Diagnostics { bigkeys: true, .. } => bigkeys::run(&mut client, bigkeys::By::Elements, options),
+        Diagnostics { memkeys, memkeys_samples: samples, .. } if memkeys || samples.is_some() => {
             bigkeys::run(&mut client, bigkeys::By::Memory { samples }, options)
         }
-        Survey { hotkeys: true, .. } => hotkeys::run(&mut client, options),
-        Survey { hotkeys_for: Some(seconds), .. } => hotkeys_monitor::run(client, seconds),
-        Survey { stat: true, .. } => stat::run(&mut client, options),
-        Survey { latency_history, .. } => latency::run(&mut client, latency_history, options),
+        Diagnostics { hotkeys: true, .. } => hotkeys::run(&mut client, options),
+        Diagnostics { hotkeys_for: Some(seconds), .. } => hotkeys_monitor::run(client, seconds),
+        Diagnostics { stat: true, .. } => stat::run(&mut client, options),
+        Diagnostics { latency_history, .. } => latency::run(&mut client, latency_history, options),
     };
     ended.inspect_err(|why| errln!("Error: {why:#}")).is_ok()
 }

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use core_types::Frame;
 
-use super::{SurveyOptions, ask};
+use super::{DiagnosticOptions, ask};
 use crate::cli::client::Client;
 use crate::cli::format::{Style, quote};
 use crate::cli::{interrupt, output};
@@ -18,8 +18,8 @@ use crate::os_error;
 const BATCHES: u64 = 100;
 
 /// A `SCAN` iteration. Every key that exists from start to end is returned at least once.
-pub(super) struct Walk<'a> {
-    options: &'a SurveyOptions,
+pub(super) struct Scan<'a> {
+    options: &'a DiagnosticOptions,
     cursor: Bytes,
     batches: u64,
     /// The number of keys, for reporting progress.
@@ -28,17 +28,17 @@ pub(super) struct Walk<'a> {
     interrupts: Option<Receiver<()>>,
 }
 
-impl<'a> Walk<'a> {
-    fn new(options: &'a SurveyOptions) -> Walk<'a> {
-        Walk { options, cursor: Bytes::from_static(b"0"), batches: 0, total_keys: 0, interrupts: None }
+impl<'a> Scan<'a> {
+    fn new(options: &'a DiagnosticOptions) -> Scan<'a> {
+        Scan { options, cursor: Bytes::from_static(b"0"), batches: 0, total_keys: 0, interrupts: None }
     }
 
     /// A walk that Ctrl-C ends early, so that the keys so far can be summarized. A second Ctrl-C exits.
     pub(super) fn for_summary(
         client: &mut Client,
         goal: &str,
-        options: &'a SurveyOptions,
-    ) -> Result<Walk<'a>> {
+        options: &'a DiagnosticOptions,
+    ) -> Result<Scan<'a>> {
         outln!("\n# Scanning the entire keyspace to find {goal} as well as");
         outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
         outln!("# per 100 SCAN commands (not usually needed).\n");
@@ -55,7 +55,7 @@ impl<'a> Walk<'a> {
             Some(sender) => _ = sender.send(()),
             None => std::process::exit(interrupt::EXIT_CODE),
         })?;
-        Ok(Walk { total_keys: size.unsigned_abs(), interrupts: Some(receiver), ..Walk::new(options) })
+        Ok(Scan { total_keys: size.unsigned_abs(), interrupts: Some(receiver), ..Scan::new(options) })
     }
 
     pub(super) fn percent(&self, sampled: u64) -> f64 {
@@ -106,9 +106,9 @@ fn read(reply: Frame) -> Option<(Bytes, Vec<Bytes>)> {
 }
 
 /// `--scan`: prints one key per line. Raw output keeps every byte, because scripts pass the names on.
-pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result<()> {
-    let mut walk = Walk::new(options);
-    while let Some(keys) = walk.next_batch(client)? {
+pub(super) fn print_keys(client: &mut Client, options: &DiagnosticOptions) -> Result<()> {
+    let mut scan = Scan::new(options);
+    while let Some(keys) = scan.next_batch(client)? {
         let mut lines = Vec::new();
         for key in keys {
             match options.settings.style {

@@ -4,7 +4,7 @@ use anyhow::{Context, Result, bail};
 use core_types::Frame;
 
 use super::reconnect::poll;
-use super::{SurveyOptions, field, number};
+use super::{DiagnosticOptions, field, number};
 use crate::cli::client::Client;
 use crate::cli::output;
 use crate::clock::{pause, seconds};
@@ -12,7 +12,7 @@ use crate::clock::{pause, seconds};
 /// The header is repeated after this many lines.
 const LINES: u64 = 20;
 
-pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<()> {
+pub(super) fn run(client: &mut Client, options: &DiagnosticOptions) -> Result<()> {
     let settings = &options.settings;
     let interval = seconds(if settings.interval > 0.0 { settings.interval } else { 1.0 });
     let mut before = None;

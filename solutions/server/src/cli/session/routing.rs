@@ -7,33 +7,37 @@ use core_types::{Frame, Slot};
 use node::layers::redirection::{Answer, Next};
 
 use super::{Outcome, Session};
-use crate::cli::cluster_routing::{Smart, redirection};
+use crate::cli::cluster_routing::{ClusterRouting, redirection};
 
 impl Session {
     /// Runs a command. Inside `MULTI` it stays on the current server, which holds the transaction.
     pub(super) fn route(&mut self, command: &[Vec<u8>]) -> Outcome {
-        let Some(mut smart) = self.smart.take_if(|_| !self.transaction.is_in_multi()) else {
+        let Some(mut cluster_routing) = self.cluster_routing.take_if(|_| !self.transaction.is_in_multi())
+        else {
             return self.attempt(command, false);
         };
-        let slot = self.find_slot(&mut smart, command);
-        let outcome =
-            if self.interrupted { Outcome::NotSent } else { self.follow(&mut smart, slot, command) };
-        self.smart = Some(smart);
+        let slot = self.find_slot(&mut cluster_routing, command);
+        let outcome = if self.interrupted {
+            Outcome::NotSent
+        } else {
+            self.follow(&mut cluster_routing, slot, command)
+        };
+        self.cluster_routing = Some(cluster_routing);
         outcome
     }
 
     /// Finds the slot of a command's first key, and reloads a stale slot table. These requests only read, so
     /// any node may answer them.
-    fn find_slot(&mut self, smart: &mut Smart, command: &[Vec<u8>]) -> Option<Slot> {
-        if !smart.is_routing() {
+    fn find_slot(&mut self, cluster_routing: &mut ClusterRouting, command: &[Vec<u8>]) -> Option<Slot> {
+        if !cluster_routing.is_routing() {
             return None;
         }
-        let mut nodes = [self.here.clone()].into_iter().chain(smart.nodes().iter().cloned());
+        let mut nodes = [self.here.clone()].into_iter().chain(cluster_routing.nodes().iter().cloned());
         let address = nodes.find(|address| self.connect_to(address).is_ok())?;
         let client = &mut self.connections.get_mut(&address)?.client;
         let guard = self.interrupt.guard(client);
-        smart.refresh(client, &address);
-        let slot = smart.slot_of(client, command);
+        cluster_routing.refresh(client, &address);
+        let slot = cluster_routing.slot_of(client, command);
         drop(guard);
         self.interrupted = self.interrupt.take();
         if self.interrupted {
@@ -44,8 +48,13 @@ impl Session {
     }
 
     /// Sends a command to the node that the slot table names, and follows redirections.
-    fn follow(&mut self, smart: &mut Smart, slot: Option<Slot>, command: &[Vec<u8>]) -> Outcome {
-        let mut request = smart.request(slot, &self.here);
+    fn follow(
+        &mut self,
+        cluster_routing: &mut ClusterRouting,
+        slot: Option<Slot>,
+        command: &[Vec<u8>],
+    ) -> Outcome {
+        let mut request = cluster_routing.request(slot, &self.here);
         let mut unreachable = Vec::new();
         let outcome = loop {
             self.here = request.to.clone();
@@ -59,7 +68,7 @@ impl Session {
                 _ => None,
             };
             let Some(answer) = answer else { break outcome };
-            if matches!(smart.answered(&mut request, &answer), Next::Done | Next::GiveUp) {
+            if matches!(cluster_routing.answered(&mut request, &answer), Next::Done | Next::GiveUp) {
                 break outcome;
             }
             if unreachable.contains(&request.to) {

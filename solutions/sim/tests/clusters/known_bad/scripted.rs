@@ -16,7 +16,7 @@ use super::loses_writes;
 use crate::handshake::{self, MUTUAL, SAME_VIEW};
 use crate::hostile::each_packet;
 use crate::operator::SLOTS_SETTLE;
-use crate::parameters::{Kind, Setting};
+use crate::parameters::{Kind, Parameters};
 use crate::play::{AGREED, Defect, EQUAL, NOTHING_LOST, Run, STAYS, WRITABLE};
 use crate::scenarios::{self, TAKES_OVER, takes_over};
 
@@ -66,14 +66,14 @@ const REPLICA: HostId = HostId(3);
 /// Forms a cluster of three masters, with a replica for each index in `replicas`, and writes to it.
 fn formed(seed: u64, replicas: &[usize], defect: Defect) -> Result<(World<'static>, Run), Broken> {
     let mut rng = Rng::new(seed);
-    let mut setting = Setting::plain(&mut rng, replicas);
+    let mut parameters = Parameters::plain(&mut rng, replicas);
     // In this kind of run, no write may be lost.
-    setting.kind = Kind::ManualFailovers;
-    form(setting, rng, defect)
+    parameters.kind = Kind::ManualFailovers;
+    form(parameters, rng, defect)
 }
 
-fn form(setting: Setting, rng: Rng, defect: Defect) -> Result<(World<'static>, Run), Broken> {
-    let (mut world, mut run) = Run::stage(setting, rng, None, defect);
+fn form(parameters: Parameters, rng: Rng, defect: Defect) -> Result<(World<'static>, Run), Broken> {
+    let (mut world, mut run) = Run::stage(parameters, rng, None, defect);
     world.start_all()?;
     run.form(&mut world)?;
     Ok((world, run))
@@ -208,9 +208,9 @@ fn master_of_a_new_replica_stalls(seed: u64) -> Result<(), Broken> {
 /// An empty node becomes the first replica of a master with keys, so both are at offset 0.
 fn new_replica_is_told_to_take_over(seed: u64) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let mut setting = Setting::plain(&mut rng, &[0]);
-    setting.layout.0[REPLICA.0].master = None;
-    let (mut world, run) = form(setting, rng, unchecked)?;
+    let mut parameters = Parameters::plain(&mut rng, &[0]);
+    parameters.layout.0[REPLICA.0].master = None;
+    let (mut world, run) = form(parameters, rng, unchecked)?;
     move_replica(&mut world, &run)?;
     Lineage::order_failover(&run.lineage, &mut world, REPLICA, "CLUSTER FAILOVER")?;
     world.run_for(Millis::from_secs(2))

@@ -14,7 +14,7 @@ use sim::Trace;
 use sim::family::Rule;
 
 use super::operations;
-use super::parameters::Setting;
+use super::parameters::Parameters;
 
 pub(super) const RECOVERS: Rule = "if Redis recovers by itself, so do we";
 pub(super) const RESTORE_KEPT: Rule = "a restore that Redis keeps is kept";
@@ -73,9 +73,13 @@ pub(super) struct Pair {
 
 impl Pair {
     /// The trace records our play.
-    pub(super) fn play(setting: &Setting, timing: u64, trace: Option<&mut Trace>) -> Result<Pair, Broken> {
-        let ours = operations::play(setting, timing, trace)?;
-        let sound = Setting { defect: |node, _| node, ..setting.clone() };
+    pub(super) fn play(
+        parameters: &Parameters,
+        timing: u64,
+        trace: Option<&mut Trace>,
+    ) -> Result<Pair, Broken> {
+        let ours = operations::play(parameters, timing, trace)?;
+        let sound = Parameters { defect: |node, _| node, ..parameters.clone() };
         let redis = switch::as_redis().during(|| operations::play(&sound, timing, None))?;
         Ok(Pair { ours, redis })
     }

@@ -7,7 +7,7 @@ use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{BUS_PORT, NODES_FILE, NodeHost, PORT, SENTINEL_PORT, SentinelClient};
 use sim::{HostId, World};
 
-use super::parameters::{Operation, Persistence, Setting, Topology};
+use super::parameters::{Operation, Parameters, Persistence, Topology};
 
 pub(super) const CONF: &str = "node.conf";
 /// The range of the delay between the writer's commands.
@@ -31,24 +31,24 @@ pub(super) fn is_data_file(name: &str) -> bool {
 
 impl Deployment {
     /// Adds all hosts to the world, without starting them.
-    pub(super) fn add(world: &mut World<'_>, setting: &Setting, rng: &mut Rng) -> Deployment {
-        match setting.topology {
-            Topology::Sentinels { count, .. } => Deployment::group(world, setting, count),
-            Topology::Cluster { slotless } => Deployment::cluster(world, setting, slotless, rng),
+    pub(super) fn add(world: &mut World<'_>, parameters: &Parameters, rng: &mut Rng) -> Deployment {
+        match parameters.topology {
+            Topology::Sentinels { count, .. } => Deployment::group(world, parameters, count),
+            Topology::Cluster { slotless } => Deployment::cluster(world, parameters, slotless, rng),
         }
     }
 
     /// The sentinels keep Redis's default periods, because the safeguards' time limits are chosen for those.
-    fn group(world: &mut World<'_>, setting: &Setting, count: usize) -> Deployment {
+    fn group(world: &mut World<'_>, parameters: &Parameters, count: usize) -> Deployment {
         let master = HostId(0).ip();
         let role = |index| if index == 0 { String::new() } else { format!("replicaof {master} {PORT}") };
-        let nodes: Vec<HostId> = (0..=setting.replicas)
-            .map(|index| add_node(world, setting, index, &role(index), false))
+        let nodes: Vec<HostId> = (0..=parameters.replicas)
+            .map(|index| add_node(world, parameters, index, &role(index), false))
             .collect();
         let file = [
             format!("port {SENTINEL_PORT}"),
             format!("sentinel monitor {NAME} {master} {PORT} {}", count / 2 + 1),
-            format!("sentinel down-after-milliseconds {NAME} {}", setting.down_after.0),
+            format!("sentinel down-after-milliseconds {NAME} {}", parameters.down_after.0),
             format!("sentinel failover-timeout {NAME} 10000"),
         ];
         let add_sentinel = |index| {
@@ -64,25 +64,25 @@ impl Deployment {
     }
 
     /// Only the operator's shard has replicas, which keeps the cluster small.
-    fn cluster(world: &mut World<'_>, setting: &Setting, slotless: bool, rng: &mut Rng) -> Deployment {
+    fn cluster(world: &mut World<'_>, parameters: &Parameters, slotless: bool, rng: &mut Rng) -> Deployment {
         let master = if slotless { 3 } else { 0 };
-        let mut layout = Layout::draw(rng, 3, vec![master; setting.replicas]);
+        let mut layout = Layout::draw(rng, 3, vec![master; parameters.replicas]);
         if slotless {
             layout.0.insert(master, Member { id: NodeId::random(rng), master: None, slots: None });
         }
-        let timeout = setting.down_after.0;
+        let timeout = parameters.down_after.0;
         let directives = format!(
             "cluster-enabled yes\ncluster-node-timeout {timeout}\ncluster-allow-replica-migration no"
         );
         // In a mixed shard, the first replica stands for a real Redis server in both plays.
-        let is_mixed = setting.operation == Operation::AbortedMigration && rng.chance(50);
-        let add = |index| add_node(world, setting, index, &directives, is_mixed && index == 3);
+        let is_mixed = parameters.operation == Operation::AbortedMigration && rng.chance(50);
+        let add = |index| add_node(world, parameters, index, &directives, is_mixed && index == 3);
         let nodes: Vec<HostId> = (0..layout.0.len()).map(add).collect();
         for node in &nodes {
             world.disk_mut(*node).write(NODES_FILE, layout.file(node.0).as_bytes());
             world.disk_mut(*node).sync(NODES_FILE);
         }
-        let replicas = &nodes[nodes.len() - setting.replicas..];
+        let replicas = &nodes[nodes.len() - parameters.replicas..];
         let shard = [&[nodes[master]], replicas].concat();
         let seeds = endpoints(&nodes, PORT);
         let writer =
@@ -99,17 +99,17 @@ fn endpoints(hosts: &[HostId], port: u16) -> Vec<Endpoint> {
 /// The node's own invariant checks would take most of the time, and the other families run them.
 fn add_node(
     world: &mut World<'_>,
-    setting: &Setting,
+    parameters: &Parameters,
     index: usize,
     directives: &str,
     is_redis: bool,
 ) -> HostId {
-    let persistence = match setting.persistence {
+    let persistence = match parameters.persistence {
         Persistence::Ephemeral | Persistence::Off => "save \"\"".into(),
         Persistence::Rdb(seconds) => format!("save {seconds} 1"),
         Persistence::Aof(fsync) => format!("save \"\"\nappendonly yes\nappendfsync {fsync}"),
     };
-    let (delay, defect) = (setting.sync_delay, setting.defect);
+    let (delay, defect) = (parameters.sync_delay, parameters.defect);
     let file =
         format!("port {PORT}\ndatabases 1\nrepl-diskless-sync-delay {delay}\n{persistence}\n{directives}");
     let node = world.add(&format!("n{index}"), &[PORT, BUS_PORT], move |boot| {

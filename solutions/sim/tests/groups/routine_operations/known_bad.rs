@@ -12,7 +12,7 @@ use super::comparison::{
 use super::parameters::Operation::{
     self, EmptySwitchover, FullRestart, MasterLost, Restore, RollingFailover,
 };
-use super::parameters::{Defect, Setting};
+use super::parameters::{Defect, Parameters};
 
 pub(crate) const CASES: &[Case] = &[
     case(RECOVERS, &["4.7/one-too-many"], 0..300, |seed| play(seed, MasterLost, |node, _| node)),
@@ -25,11 +25,11 @@ pub(crate) const CASES: &[Case] = &[
 
 /// Checks a seed as the family does, if it draws this operation.
 fn play(seed: u64, operation: Operation, defect: Defect) -> Result<(), Broken> {
-    let setting = Setting { defect, ..Setting::draw(seed) };
-    if setting.operation != operation {
+    let parameters = Parameters { defect, ..Parameters::draw(seed) };
+    if parameters.operation != operation {
         return Ok(());
     }
-    let play = |timing| Pair::play(&setting, timing, None);
+    let play = |timing| Pair::play(&parameters, timing, None);
     comparison::check(&play(0)?, play).map(drop)
 }
 
@@ -57,9 +57,11 @@ fn abstains_after_a_restart(node: NodeHost, boot: &Boot) -> NodeHost {
 /// play of sound nodes stands for all other timings.
 fn loses_writes_in_one_timing() -> Result<(), Broken> {
     let mut excused = 0;
-    for setting in (0..super::SEEDS).map(Setting::draw).filter(|setting| setting.operation == FullRestart) {
-        let sound = Pair::play(&setting, 1, None)?;
-        let faulty = Pair::play(&Setting { defect: ignores_its_files, ..setting }, 0, None)?;
+    for parameters in
+        (0..super::SEEDS).map(Parameters::draw).filter(|parameters| parameters.operation == FullRestart)
+    {
+        let sound = Pair::play(&parameters, 1, None)?;
+        let faulty = Pair::play(&Parameters { defect: ignores_its_files, ..parameters }, 0, None)?;
         excused += comparison::check(&faulty, |_| Ok(sound.clone()))?;
         comparison::check_excused(excused, super::SEEDS)?;
     }

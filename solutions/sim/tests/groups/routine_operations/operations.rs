@@ -9,12 +9,16 @@ use sim::{Fault, HostId, Trace};
 use super::comparison::Outcome;
 use super::deployment::{Deployment, is_data_file};
 use super::observe::{lasting_keys, linked_to};
-use super::parameters::{Data, Operation, Persistence, Setting, pick};
+use super::parameters::{Data, Operation, Parameters, Persistence, pick};
 use super::run::{Run, Stop};
 
 /// Plays a setting once, with the mistakes that are active on this thread.
-pub(super) fn play(setting: &Setting, timing: u64, trace: Option<&mut Trace>) -> Result<Outcome, Broken> {
-    let mut run = Run::new(setting, timing, trace);
+pub(super) fn play(
+    parameters: &Parameters,
+    timing: u64,
+    trace: Option<&mut Trace>,
+) -> Result<Outcome, Broken> {
+    let mut run = Run::new(parameters, timing, trace);
     match run.set_up(timing).and_then(|master| run.operate(master)) {
         Ok(()) => Ok(run.finish(None)),
         Err(Stop::Stuck(why)) => Ok(run.finish(Some(why))),
@@ -42,7 +46,7 @@ impl Run<'_, '_> {
                 false => Err("the sentinels have not found each other and the replicas"),
             }
         })?;
-        if self.setting.operation == Operation::RestartAfterFailover {
+        if self.parameters.operation == Operation::RestartAfterFailover {
             self.world.run_for(Millis(1000))?;
             self.kill(master)?;
             self.wait(|hosts, world| hosts.master(world).ok_or("the dead master is not replaced"))?;
@@ -54,7 +58,7 @@ impl Run<'_, '_> {
     }
 
     fn fill(&mut self, master: HostId, timing: u64) -> Result<(), Broken> {
-        let count = match self.setting.data {
+        let count = match self.parameters.data {
             Data::Empty => 0,
             Data::ShortLived => 3,
             Data::Lasting | Data::Flushed | Data::Deleted => 30,
@@ -63,33 +67,33 @@ impl Run<'_, '_> {
             self.write(master, &format!("order:{number}"))?;
         }
         // The operation begins at any point of the sentinels' `INFO` period, and at another in each timing.
-        let longest = if self.setting.is_cluster() { 3000 } else { 11_000 };
+        let longest = if self.parameters.is_cluster() { 3000 } else { 11_000 };
         let delay = Rng::new(self.rng.next_u64().wrapping_add(timing)).between(1000, longest);
         self.world.run_for(Millis(delay))?;
         let lead = Millis(self.rng.between(20, 1500));
-        let commands = match self.setting.data {
+        let commands = match self.parameters.data {
             Data::Lasting | Data::Empty => Vec::new(),
             Data::Flushed => vec!["FLUSHALL".into()],
             Data::Deleted => self.written.iter().map(|key| format!("DEL {key}")).collect(),
             Data::ShortLived => {
-                let ttl = lead.0 + self.setting.downtime.0 / 2;
+                let ttl = lead.0 + self.parameters.downtime.0 / 2;
                 (0..60)
                     .map(|number| format!("SET {} 1 PX {ttl}", self.key(&format!("limit:{number}"))))
                     .collect()
             }
         };
         commands.iter().try_for_each(|command| self.order(master, command))?;
-        if matches!(self.setting.data, Data::Flushed | Data::Deleted) {
+        if matches!(self.parameters.data, Data::Flushed | Data::Deleted) {
             self.written.clear();
         }
-        if self.setting.writes_throughout {
+        if self.parameters.writes_throughout {
             self.world.start(self.hosts.writer)?;
         }
         self.world.run_for(lead)
     }
 
     fn operate(&mut self, master: HostId) -> Result<(), Stop> {
-        match self.setting.operation {
+        match self.parameters.operation {
             Operation::RollingRestart | Operation::RollingFailover => self.restart_in_turn(master)?,
             Operation::FullRestart | Operation::RestartAfterFailover => self.restart_everything()?,
             Operation::MasterRestart => self.restart(master)?,
@@ -107,7 +111,7 @@ impl Run<'_, '_> {
             self.restart(*replica)?;
             self.wait_for_link(*replica)?;
         }
-        if self.setting.operation == Operation::RollingFailover {
+        if self.parameters.operation == Operation::RollingFailover {
             self.switch_over(master, replicas[replicas.len() - 1])?;
             if self.rng.chance(50) {
                 self.wait(Deployment::converged)?;
@@ -124,7 +128,7 @@ impl Run<'_, '_> {
             if sentinels.contains(&host) { self.world.inflict(Fault::Kill(host)) } else { self.stop(host) }?;
             self.pause(gap)?;
         }
-        self.world.run_for(self.setting.downtime)?;
+        self.world.run_for(self.parameters.downtime)?;
         for host in self.shuffled(hosts) {
             if sentinels.contains(&host) {
                 self.world.inflict(Fault::Restart(host))
@@ -139,7 +143,7 @@ impl Run<'_, '_> {
     /// The restore is kept if, in the end, every node has a key from before the backup and none from after.
     fn restore(&mut self, master: HostId) -> Result<(), Stop> {
         let good = self.write(master, "good")?;
-        if !matches!(self.setting.persistence, Persistence::Aof(_)) {
+        if !matches!(self.parameters.persistence, Persistence::Aof(_)) {
             self.order(master, "SAVE")?;
         }
         let (backup, saved) = (self.world.disk(master).clone(), lasting_keys(&self.world, master));
@@ -151,7 +155,7 @@ impl Run<'_, '_> {
         self.pause(5000)?;
         let replicas = if self.rng.chance(60) { self.replicas_of(master) } else { Vec::new() };
         replicas.iter().chain([&master]).try_for_each(|node| self.stop(*node))?;
-        self.world.run_for(self.setting.downtime)?;
+        self.world.run_for(self.parameters.downtime)?;
         self.discarded = &self.stopped[&master] - &saved;
         self.world.delete_files(master, is_data_file);
         for name in backup.names().filter(|name| is_data_file(name)) {
@@ -178,7 +182,7 @@ impl Run<'_, '_> {
         if self.rng.chance(40) {
             self.world.delete_files(replica, is_data_file);
         }
-        self.world.run_for(self.setting.downtime)?;
+        self.world.run_for(self.parameters.downtime)?;
         if moment > 0 {
             self.start(replica)?;
         }

@@ -92,7 +92,7 @@ pub(super) enum Data {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Setting {
+pub(super) struct Parameters {
     pub(super) seed: u64,
     pub(super) operation: Operation,
     pub(super) topology: Topology,
@@ -113,8 +113,8 @@ pub(super) struct Setting {
     pub(super) defect: Defect,
 }
 
-impl Setting {
-    pub(super) fn draw(seed: u64) -> Setting {
+impl Parameters {
+    pub(super) fn draw(seed: u64) -> Parameters {
         let rng = &mut Rng::new(seed);
         // The last two operations need a cluster, which is slower to simulate, so they get half a share.
         let operation = Operation::ALL[(rng.below(16) % 9) as usize];
@@ -150,7 +150,7 @@ impl Setting {
             _ => Data::ShortLived,
         };
         let has_keys = matches!(data, Data::Lasting | Data::ShortLived);
-        Setting {
+        Parameters {
             seed: rng.next_u64(),
             operation,
             topology,

@@ -10,7 +10,7 @@ use sim::{Fault, HostId, Io, Profile, Trace, World};
 use super::comparison::{IN_FLIGHT, Outcome};
 use super::deployment::{CONF, Deployment, is_data_file};
 use super::observe::{is_master, lasting_keys, linked_to};
-use super::parameters::{Persistence, Setting, Topology};
+use super::parameters::{Parameters, Persistence, Topology};
 
 /// The interval at which the operator checks a condition.
 const POLL: Millis = Millis(50);
@@ -35,7 +35,7 @@ impl From<Broken> for Stop {
 
 pub(super) struct Run<'a, 't> {
     pub(super) world: World<'t>,
-    pub(super) setting: &'a Setting,
+    pub(super) parameters: &'a Parameters,
     pub(super) hosts: Deployment,
     /// The operator's choices, which are the same in every play of a seed.
     pub(super) rng: Rng,
@@ -53,21 +53,25 @@ pub(super) struct Run<'a, 't> {
 
 impl<'a, 't> Run<'a, 't> {
     /// `timing` seeds the network and the nodes, but not the operator.
-    pub(super) fn new(setting: &'a Setting, timing: u64, trace: Option<&'t mut Trace>) -> Run<'a, 't> {
+    pub(super) fn new(parameters: &'a Parameters, timing: u64, trace: Option<&'t mut Trace>) -> Run<'a, 't> {
         let profile = Profile { split_percent: 0, ..Profile::lan(Millis(3)) };
-        let mut world = World::new(setting.seed.wrapping_add(timing), profile, trace);
-        world.note(&format!("{setting:?}"));
-        let mut rng = Rng::new(setting.seed).fork();
-        let hosts = Deployment::add(&mut world, setting, &mut rng);
+        let mut world = World::new(parameters.seed.wrapping_add(timing), profile, trace);
+        world.note(&format!("{parameters:?}"));
+        let mut rng = Rng::new(parameters.seed).fork();
+        let hosts = Deployment::add(&mut world, parameters, &mut rng);
         let (written, discarded, stopped, copies, outcome) = Default::default();
-        Run { world, setting, hosts, rng, written, discarded, stopped, copies, outcome }
+        Run { world, parameters, hosts, rng, written, discarded, stopped, copies, outcome }
     }
 
     /// When the operator gives up a wait that begins now. The time allows for three failed elections.
     fn deadline(&self) -> Millis {
-        let down_after = self.setting.down_after;
+        let down_after = self.parameters.down_after;
         self.world.now()
-            + if self.setting.is_cluster() { Millis(15 * down_after.0) } else { down_after + Millis(90_000) }
+            + if self.parameters.is_cluster() {
+                Millis(15 * down_after.0)
+            } else {
+                down_after + Millis(90_000)
+            }
     }
 
     /// Sends a command on a connection that stays open, because a command may wait for a disk or a replica.
@@ -117,7 +121,7 @@ impl<'a, 't> Run<'a, 't> {
 
     /// Kills a node or shuts it down, as the setting says.
     pub(super) fn stop(&mut self, node: HostId) -> Result<(), Broken> {
-        if self.setting.kills {
+        if self.parameters.kills {
             return self.kill(node);
         }
         self.stopped.insert(node, lasting_keys(&self.world, node));
@@ -126,14 +130,14 @@ impl<'a, 't> Run<'a, 't> {
     }
 
     pub(super) fn start(&mut self, node: HostId) -> Result<(), Broken> {
-        if self.setting.persistence == Persistence::Ephemeral {
+        if self.parameters.persistence == Persistence::Ephemeral {
             self.world.delete_files(node, is_data_file);
         }
         self.start_with_files(node)
     }
 
     pub(super) fn start_with_files(&mut self, node: HostId) -> Result<(), Broken> {
-        if matches!(self.setting.topology, Topology::Sentinels { fixed_roles: true, .. }) {
+        if matches!(self.parameters.topology, Topology::Sentinels { fixed_roles: true, .. }) {
             self.world.delete_files(node, |name| name == CONF);
         }
         self.stopped.remove(&node);
@@ -143,7 +147,7 @@ impl<'a, 't> Run<'a, 't> {
 
     pub(super) fn restart(&mut self, node: HostId) -> Result<(), Broken> {
         self.stop(node)?;
-        self.world.run_for(self.setting.downtime)?;
+        self.world.run_for(self.parameters.downtime)?;
         self.start(node)
     }
 
@@ -186,7 +190,7 @@ impl<'a, 't> Run<'a, 't> {
 
     /// Waits until the deployment has converged, and has then stayed so for a while and accepted writes.
     pub(super) fn settle(&mut self) -> Result<(), Stop> {
-        let quiet = if self.setting.is_cluster() { Millis(2000) } else { INFO_PERIOD + Millis(1000) };
+        let quiet = if self.parameters.is_cluster() { Millis(2000) } else { INFO_PERIOD + Millis(1000) };
         let deadline = self.deadline();
         loop {
             let master = self.wait(Deployment::converged)?;

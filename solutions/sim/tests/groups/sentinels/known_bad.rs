@@ -11,7 +11,7 @@ use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, FaultPlan, HostId, World};
 
 use super::operations::{self, RANKS_LAST, REPLACED_AGAIN, SURVIVES};
-use super::parameters::Setting;
+use super::parameters::Parameters;
 use super::play::{AGREED, CONF, DISCOVERED, EQUAL, LOSSLESS, REPLACED, Run, STAYS, WRITABLE, play};
 
 pub(crate) const CASES: &[Case] = &[
@@ -89,8 +89,8 @@ const SENTINEL: HostId = HostId(3);
 /// A master, two replicas and three sentinels. The sentinels skip their own checks, which might fire first.
 fn started(seed: u64, quorum: usize) -> Result<(World<'static>, Run), Broken> {
     let mut rng = Rng::new(seed);
-    let setting = Setting { quorum, ..Setting::plain(&mut rng, Millis(1000)) };
-    Run::start(setting, rng, None, |host, _| host.without_checks())
+    let parameters = Parameters { quorum, ..Parameters::plain(&mut rng, Millis(1000)) };
+    Run::start(parameters, rng, None, |host, _| host.without_checks())
 }
 
 fn is_master(world: &World<'_>, host: HostId) -> bool {
@@ -125,7 +125,7 @@ fn configuration_is_forgotten(seed: u64) -> Result<(), Broken> {
 fn id_is_not_saved(seed: u64) -> Result<(), Broken> {
     let (mut world, run) = started(seed, 2)?;
     world.run_for(Millis::from_secs(1))?;
-    let file = run.setting.sentinel_file(0);
+    let file = run.parameters.sentinel_file(0);
     let lines: Vec<&str> = file.lines().filter(|line| !line.contains("myid")).collect();
     world.act(SENTINEL, |_: &mut NodeHost, io| {
         io.disk().write(CONF, lines.join("\n").as_bytes());

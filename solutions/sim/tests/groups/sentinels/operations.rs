@@ -21,7 +21,7 @@ use sim::nodes::{NodeHost, PORT, rules};
 use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
 
 use super::chaos::{self, BUSY};
-use super::parameters::Setting;
+use super::parameters::Parameters;
 use super::play::{POLL, Run};
 
 pub(crate) const SURVIVES: Rule =
@@ -36,14 +36,14 @@ const STEP: Millis = Millis(50);
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let kind = rng.below(10);
-    let mut setting = Setting::draw(&mut rng);
+    let mut parameters = Parameters::draw(&mut rng);
     // In this family, nodes lose their data only through `Fault::LoseDisk`.
-    setting.nodes.iter_mut().for_each(|node| node.forgets = false);
+    parameters.nodes.iter_mut().for_each(|node| node.forgets = false);
     if kind >= 8 {
-        setting.nodes.iter_mut().for_each(|node| node.priority = node.priority.max(1));
-        setting.down_after = setting.down_after.max(Millis(1000));
+        parameters.nodes.iter_mut().for_each(|node| node.priority = node.priority.max(1));
+        parameters.down_after = parameters.down_after.max(Millis(1000));
     }
-    let (mut world, mut run) = Run::start(setting, rng, trace, |host, _| host)?;
+    let (mut world, mut run) = Run::start(parameters, rng, trace, |host, _| host)?;
     run.write_origin(&mut world)?;
     match kind {
         0..=3 => run.operate(&mut world, false)?,
@@ -259,9 +259,9 @@ impl Run {
         world.order(master, &format!("MSET{keys}"))?;
         // A sentinel can notice the loss only if it knows the master's replication ID, which changed when the
         // first replica attached.
-        world.run_for(self.setting.periods.info + Millis(500))?;
+        world.run_for(self.parameters.periods.info + Millis(500))?;
         world.inflict(Fault::LoseDisk(master))?;
-        world.run_for(Millis(self.rng.below(self.setting.down_after.0)))?;
+        world.run_for(Millis(self.rng.below(self.parameters.down_after.0)))?;
         world.inflict(Fault::Restart(master))?;
         world.run_for(Millis::from_secs(13))?;
         let survived = self.named_master(world).is_some_and(|master| Audit::has_data(world, master));
@@ -276,7 +276,7 @@ impl Run {
 
     /// Kills two masters in turn. Only the minimum of sentinels is left, so the first leader must vote again.
     fn two_masters_die(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
-        let needed = self.setting.quorum.max(self.roster.sentinels.len() / 2 + 1);
+        let needed = self.parameters.quorum.max(self.roster.sentinels.len() / 2 + 1);
         let (mut master, first_death) = (self.roster.nodes[0], world.now());
         for sentinel in &self.roster.sentinels[needed..] {
             world.inflict(Fault::Kill(*sentinel))?;
@@ -284,11 +284,11 @@ impl Run {
         for is_second in [false, true] {
             world.inflict(Fault::Kill(master))?;
             // Stop well before the replicas become too old to promote, at ten times `down-after`.
-            if world.now().since(first_death) > Millis(5 * self.setting.down_after.0) {
+            if world.now().since(first_death) > Millis(5 * self.parameters.down_after.0) {
                 return Ok(());
             }
             let successor = |world: &World<'_>| self.named_master(world).filter(|host| world.is_up(*host));
-            let bound = Millis(40 * self.setting.failover_timeout.0);
+            let bound = Millis(40 * self.parameters.failover_timeout.0);
             world.poll_to(POLL, bound, REPLACED_AGAIN, |world| successor(world).is_some())?;
             master = successor(world).unwrap_or(master);
             self.tally.count("second masters replaced", u64::from(is_second));

@@ -7,9 +7,9 @@ use sim::{HostId, Profile};
 
 /// Everything that is drawn from the seed, except the faults.
 #[derive(Debug)]
-pub(crate) struct Setting {
+pub(crate) struct Parameters {
     pub(crate) profile: Profile,
-    pub(crate) nodes: Vec<NodeSetting>,
+    pub(crate) nodes: Vec<NodeParameters>,
     /// The run ID of each sentinel.
     pub(crate) sentinels: Vec<String>,
     pub(crate) periods: Periods,
@@ -29,15 +29,15 @@ pub(crate) struct Setting {
 
 /// The settings of a monitored node.
 #[derive(Debug)]
-pub(crate) struct NodeSetting {
+pub(crate) struct NodeParameters {
     pub(crate) priority: u32,
     directives: Vec<String>,
     /// After a crash, the node restarts without data and with its initial configuration.
     pub(crate) forgets: bool,
 }
 
-impl Setting {
-    pub(crate) fn draw(rng: &mut Rng) -> Setting {
+impl Parameters {
+    pub(crate) fn draw(rng: &mut Rng) -> Parameters {
         let sentinels = *rng.pick(&[3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 7]).unwrap_or(&3);
         let nodes = if rng.chance(70) { 3 } else { 4 };
         let calm = rng.chance(33);
@@ -57,9 +57,9 @@ impl Setting {
             link_min_age: Millis(rng.between(500, 6000)),
             election_timeout: Millis(rng.between(1200, 3000)),
         };
-        let nodes = (0..nodes).map(|_| NodeSetting::draw(rng, calm)).collect();
+        let nodes = (0..nodes).map(|_| NodeParameters::draw(rng, calm)).collect();
         let ids = (0..sentinels).map(|_| String::from_utf8_lossy(&rng.hex40()).into_owned()).collect();
-        Setting {
+        Parameters {
             profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
             nodes,
             sentinels: ids,
@@ -77,10 +77,10 @@ impl Setting {
 
     /// A fixed setting: a master, two replicas and three sentinels. All periods but `tilt` are Redis's
     /// defaults.
-    pub(crate) fn plain(rng: &mut Rng, tilt: Millis) -> Setting {
+    pub(crate) fn plain(rng: &mut Rng, tilt: Millis) -> Parameters {
         let directives = vec!["save \"\"".into(), "repl-diskless-sync-delay 0".into()];
-        let node = |_| NodeSetting { priority: 100, directives: directives.clone(), forgets: false };
-        Setting {
+        let node = |_| NodeParameters { priority: 100, directives: directives.clone(), forgets: false };
+        Parameters {
             profile: Profile::lan(Millis(5)),
             nodes: (0..3).map(node).collect(),
             sentinels: (0..3).map(run_id).collect(),
@@ -88,7 +88,7 @@ impl Setting {
             quorum: 2,
             down_after: Millis(1000),
             failover_timeout: Millis(10_000),
-            ..Setting::draw(rng)
+            ..Parameters::draw(rng)
         }
     }
 
@@ -150,8 +150,8 @@ impl Setting {
     }
 }
 
-impl NodeSetting {
-    fn draw(rng: &mut Rng, calm: bool) -> NodeSetting {
+impl NodeParameters {
+    fn draw(rng: &mut Rng, calm: bool) -> NodeParameters {
         let mut directives = vec![
             format!("repl-timeout {}", rng.between(3, 6)),
             "repl-ping-replica-period 1".into(),
@@ -166,6 +166,6 @@ impl NodeSetting {
         }
         // Most priorities are equal, so that offsets and run IDs decide the choice.
         let priority = if rng.chance(80) { 100 } else { *rng.pick(&[0, 10, 200]).unwrap_or(&100) };
-        NodeSetting { priority, directives, forgets: !calm && rng.chance(20) }
+        NodeParameters { priority, directives, forgets: !calm && rng.chance(20) }
     }
 }

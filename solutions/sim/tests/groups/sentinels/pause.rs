@@ -14,13 +14,13 @@ use sim::nodes::sentinels::{self, NAME, Roster};
 use sim::nodes::{NodeHost, rules};
 use sim::{Fault, HostId, World};
 
-use super::parameters::Setting;
+use super::parameters::Parameters;
 use super::play::Run;
 
 /// A master, two replicas and three sentinels that know each other. Nothing is broken.
 fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Roster), Broken> {
     let mut rng = Rng::new(seed);
-    let (world, run) = Run::start(Setting::plain(&mut rng, tilt), rng, None, |host, _| host)?;
+    let (world, run) = Run::start(Parameters::plain(&mut rng, tilt), rng, None, |host, _| host)?;
     Ok((world, run.roster))
 }
 

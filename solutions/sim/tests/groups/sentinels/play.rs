@@ -10,7 +10,7 @@ use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, rules};
 use sim::{Boot, Fault, FaultPlan, HostId, Tally, Trace, World};
 
 use super::chaos;
-use super::parameters::Setting;
+use super::parameters::Parameters;
 
 pub(crate) const CONF: &str = "node.conf";
 pub(crate) const DISCOVERED: Rule = "with nothing broken, all sentinels find each other and all replicas";
@@ -30,8 +30,8 @@ type Defect = fn(NodeHost, u64) -> NodeHost;
 
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
-    let (mut world, mut run) = Run::start(Setting::draw(&mut rng), rng, trace, defect)?;
-    let failovers = if run.setting.calm {
+    let (mut world, mut run) = Run::start(Parameters::draw(&mut rng), rng, trace, defect)?;
+    let failovers = if run.parameters.calm {
         run.only_the_master_dies(&mut world)?;
         "failovers with nothing else broken"
     } else {
@@ -47,47 +47,47 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Resu
 }
 
 /// Adds all hosts to the world.
-fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect) -> Roster {
-    let nodes: Vec<HostId> = (0..setting.nodes.len())
+fn stage(world: &mut World<'_>, parameters: &Rc<Parameters>, defect: Defect) -> Roster {
+    let nodes: Vec<HostId> = (0..parameters.nodes.len())
         .map(|index| {
-            let setting = Rc::clone(setting);
+            let parameters = Rc::clone(parameters);
             world.add(&format!("n{index}"), &[PORT], move |boot| {
-                let file = setting.node_file(index);
+                let file = parameters.node_file(index);
                 let fresh = Boot { disk: sim::Disk::default(), ..boot.clone() };
-                let boot = if setting.nodes[index].forgets { &fresh } else { boot };
+                let boot = if parameters.nodes[index].forgets { &fresh } else { boot };
                 NodeHost::configured(boot, CONF, &file, false)
             })
         })
         .collect();
-    let sentinels: Vec<HostId> = (0..setting.sentinels.len())
+    let sentinels: Vec<HostId> = (0..parameters.sentinels.len())
         .map(|index| {
-            let setting = Rc::clone(setting);
+            let parameters = Rc::clone(parameters);
             world.add(&format!("s{index}"), &[SENTINEL_PORT], move |boot| {
-                let host = NodeHost::configured(boot, CONF, &setting.sentinel_file(index), true)
-                    .with_slow_disk((Millis(0), setting.disk), boot.seed)
+                let host = NodeHost::configured(boot, CONF, &parameters.sentinel_file(index), true)
+                    .with_slow_disk((Millis(0), parameters.disk), boot.seed)
                     .with_log(LogLevel::Warning)
-                    .with_order(&setting.periods_order());
+                    .with_order(&parameters.periods_order());
                 defect(host, boot.seed)
             })
         })
         .collect();
     let targets: Vec<Endpoint> =
         sentinels.iter().map(|id| Endpoint::new(world.ip(*id), SENTINEL_PORT)).collect();
-    let pace = setting.pace;
+    let pace = parameters.pace;
     let client = world.add("client", &[], move |boot| SentinelClient::new(targets.clone(), pace, boot));
     Roster {
         sentinels,
         nodes,
-        priorities: setting.nodes.iter().map(|node| node.priority).collect(),
+        priorities: parameters.nodes.iter().map(|node| node.priority).collect(),
         client,
-        periods: setting.periods,
-        down_after: setting.down_after,
-        quorum: setting.quorum,
+        periods: parameters.periods,
+        down_after: parameters.down_after,
+        quorum: parameters.quorum,
     }
 }
 
 pub(crate) struct Run {
-    pub(crate) setting: Rc<Setting>,
+    pub(crate) parameters: Rc<Parameters>,
     pub(crate) roster: Roster,
     pub(crate) audit: Rc<RefCell<Audit>>,
     pub(crate) rng: Rng,
@@ -97,14 +97,14 @@ pub(crate) struct Run {
 impl Run {
     /// Starts all hosts, and waits until every sentinel knows all other sentinels and all replicas.
     pub(crate) fn start(
-        setting: Setting,
+        parameters: Parameters,
         mut rng: Rng,
         trace: Option<&mut Trace>,
         defect: Defect,
     ) -> Result<(World<'_>, Run), Broken> {
-        let setting = Rc::new(setting);
-        let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-        let roster = stage(&mut world, &setting, defect);
+        let parameters = Rc::new(parameters);
+        let mut world = World::new(rng.next_u64(), parameters.profile.clone(), trace);
+        let roster = stage(&mut world, &parameters, defect);
         let audit = Audit::watch(&mut world, roster.clone());
         world.start_all()?;
         let knows_all = |world: &World<'_>| {
@@ -121,7 +121,7 @@ impl Run {
             roster.sentinels.iter().all(knows) && sentinels::settled(world, &roster).is_some()
         };
         world.poll_to(POLL, Millis::from_secs(60), DISCOVERED, knows_all)?;
-        Ok((world, Run { setting, roster, audit, rng, tally: Tally::default() }))
+        Ok((world, Run { parameters, roster, audit, rng, tally: Tally::default() }))
     }
 
     /// Kills the master, which stays down until the final repair.
@@ -129,7 +129,7 @@ impl Run {
         let end = world.now() + Millis(self.rng.between(200, 1500));
         world.plan(&FaultPlan::none().at(end, Fault::Kill(self.roster.nodes[0])));
         world.run_until(end)?;
-        if !self.setting.has_candidate() {
+        if !self.parameters.has_candidate() {
             return world.run_for(Millis::from_secs(3));
         }
         world.run_to(Millis::from_secs(120), REPLACED, |_| self.audit.borrow().takeovers() > 0).map(drop)
@@ -169,7 +169,7 @@ impl Run {
         world.heal_all()?;
         // Commands that a fault has held up arrive now. As in Redis, one may be the promotion of an aborted
         // failover, so an agreement counts only after their arrival.
-        world.run_for(self.setting.profile.latency.1)?;
+        world.run_for(self.parameters.profile.latency.1)?;
         self.check_recovery(world)
     }
 
@@ -185,7 +185,7 @@ impl Run {
         let before = written(world);
         world.run_to(Millis::from_secs(30), WRITABLE, |world| written(world) > before)?;
         let switches = self.audit.borrow().switches();
-        let calm = self.setting.periods.hello + Millis(500);
+        let calm = self.parameters.periods.hello + Millis(500);
         world.run_for(calm)?;
         let master = sentinels::settled(world, &roster);
         let masters = sentinels::masters(world, &roster);

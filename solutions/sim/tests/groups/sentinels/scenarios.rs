@@ -6,7 +6,7 @@ use sim::nodes::sentinels::{self, NAME};
 use sim::nodes::{PORT, rules};
 use sim::{Fault, HostId, World};
 
-use super::parameters::Setting;
+use super::parameters::Parameters;
 use super::play::Run;
 
 /// A master restarts empty, so a sentinel starts a failover to save the replicas' data. They are gone before
@@ -14,8 +14,8 @@ use super::play::Run;
 #[test]
 fn an_emptied_master_stays_once_no_replica_has_the_old_data() -> Result<(), Broken> {
     let mut rng = Rng::new(1);
-    let setting = Setting { quorum: 1, ..Setting::plain(&mut rng, Millis(1000)) };
-    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let parameters = Parameters { quorum: 1, ..Parameters::plain(&mut rng, Millis(1000)) };
+    let (mut world, run) = Run::start(parameters, rng, None, |host, _| host)?;
     let (master, sentinels) = (run.roster.nodes[0], &run.roster.sentinels);
     world.run_for(Millis::from_secs(11))?;
     world.inflict(Fault::LoseDisk(master))?;
@@ -45,8 +45,8 @@ fn an_emptied_master_stays_once_no_replica_has_the_old_data() -> Result<(), Brok
 #[test]
 fn the_last_copy_is_not_made_a_replica_of_an_emptied_master_after_a_reconnect() -> Result<(), Broken> {
     let mut rng = Rng::new(1);
-    let setting = Setting::plain(&mut rng, Millis(1000));
-    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let parameters = Parameters::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(parameters, rng, None, |host, _| host)?;
     let (master, survivor) = (run.roster.nodes[0], run.roster.nodes[1]);
     // With this quorum, no failover interferes.
     for sentinel in &run.roster.sentinels {
@@ -71,8 +71,8 @@ fn the_last_copy_is_not_made_a_replica_of_an_emptied_master_after_a_reconnect() 
 #[test]
 fn an_emptied_master_is_up_again_soon_after_the_last_copy_is_gone() -> Result<(), Broken> {
     let mut rng = Rng::new(1);
-    let setting = Setting::plain(&mut rng, Millis(1000));
-    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let parameters = Parameters::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(parameters, rng, None, |host, _| host)?;
     let (master, others) = (run.roster.nodes[0], &run.roster.nodes[1..]);
     // With this quorum, no failover interferes.
     for sentinel in &run.roster.sentinels {
@@ -103,8 +103,8 @@ fn an_emptied_master_is_up_again_soon_after_the_last_copy_is_gone() -> Result<()
 #[test]
 fn a_replica_without_a_recent_pong_is_passed_over() -> Result<(), Broken> {
     let mut rng = Rng::new(1);
-    let setting = Setting::plain(&mut rng, Millis(1000));
-    let (mut world, run) = Run::start(setting, rng, None, |host, _| host)?;
+    let parameters = Parameters::plain(&mut rng, Millis(1000));
+    let (mut world, run) = Run::start(parameters, rng, None, |host, _| host)?;
     let (sentinel, best, other) = (run.roster.sentinels[0], run.roster.nodes[1], run.roster.nodes[2]);
     world.order(best, "CONFIG SET replica-priority 10")?;
     world.set_latency(sentinel, best, (Millis(300), Millis(300)));
@@ -127,8 +127,9 @@ fn a_replica_without_a_recent_pong_is_passed_over() -> Result<(), Broken> {
 #[test]
 fn a_promotion_that_arrives_after_the_abort_is_undone() -> Result<(), Broken> {
     let mut rng = Rng::new(1);
-    let setting = Setting { failover_timeout: Millis(300), ..Setting::plain(&mut rng, Millis(1000)) };
-    let (mut world, mut run) = Run::start(setting, rng, None, |host, _| host)?;
+    let parameters =
+        Parameters { failover_timeout: Millis(300), ..Parameters::plain(&mut rng, Millis(1000)) };
+    let (mut world, mut run) = Run::start(parameters, rng, None, |host, _| host)?;
     let (sentinel, master, replica) = (run.roster.sentinels[0], run.roster.nodes[0], run.roster.nodes[1]);
     world.order(replica, "CONFIG SET replica-priority 10")?;
     world.run_for(Millis::from_secs(11))?;

@@ -13,7 +13,7 @@ use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{Ledger, NodeHost, PORT, WaitClient, config, rules};
 use sim::{Boot, Disk, Fault, HostId, Profile, World};
 
-use super::parameters::Setting;
+use super::parameters::Parameters;
 use super::play::{ALL_EQUAL, LEVEL, Run, play};
 
 pub(crate) const CASES: &[Case] = &[
@@ -88,9 +88,9 @@ fn any_run(seed: u64) -> Result<(), Broken> {
 /// Plays only the end of a run, and without the ledger, which would notice a difference earlier.
 fn repaired(seed: u64, defect: fn(NodeHost) -> NodeHost) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let setting = Setting::draw(&mut rng);
-    let mut world = World::new(seed, setting.profile.clone(), None);
-    let run = Run::stage(&mut world, &setting, defect);
+    let parameters = Parameters::draw(&mut rng);
+    let mut world = World::new(seed, parameters.profile.clone(), None);
+    let run = Run::stage(&mut world, &parameters, defect);
     world.start_all()?;
     run.settle(&mut world, &mut rng)
 }

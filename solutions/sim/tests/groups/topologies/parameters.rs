@@ -6,7 +6,7 @@ use sim::nodes::PORT;
 use sim::{FaultMix, Profile};
 
 /// Everything that is drawn from the seed.
-pub(crate) struct Setting {
+pub(crate) struct Parameters {
     pub(crate) profile: Profile,
     pub(crate) nodes: Vec<Member>,
     /// The period in which faults and operator commands happen.
@@ -29,8 +29,8 @@ pub(crate) struct Member {
     directives: Vec<String>,
 }
 
-impl Setting {
-    pub(crate) fn draw(rng: &mut Rng) -> Setting {
+impl Parameters {
+    pub(crate) fn draw(rng: &mut Rng) -> Parameters {
         // Prefer small trees: they are fast, and expose most bugs.
         let max_count = rng.between(3, 12);
         let count = rng.between(2, max_count) as usize;
@@ -46,7 +46,7 @@ impl Setting {
                 Member { name: format!("n{index}"), master, directives }
             })
             .collect();
-        Setting {
+        Parameters {
             profile: Profile {
                 split_percent: rng.below(80),
                 buffer: if rng.chance(30) { rng.between(300, 3000) } else { 64 * 1024 } as usize,

@@ -6,7 +6,7 @@ use sim::nodes::load::Mixture;
 use sim::nodes::{Client, Ledger, NodeHost, PORT, WaitClient, rules};
 use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
 
-use super::parameters::Setting;
+use super::parameters::Parameters;
 
 pub(crate) const LEVEL: Rule = "after all is repaired, offsets become equal";
 pub(crate) const ALL_EQUAL: Rule = "under one root, all nodes are equal";
@@ -40,16 +40,16 @@ fn play_with(
     more_faults: fn(&mut Rng, &[HostId], Millis) -> FaultPlan,
 ) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
-    let setting = Setting::draw(&mut rng);
-    let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let mut run = Run::stage(&mut world, &setting, defect);
+    let parameters = Parameters::draw(&mut rng);
+    let mut world = World::new(rng.next_u64(), parameters.profile.clone(), trace);
+    let mut run = Run::stage(&mut world, &parameters, defect);
     let ledger = Ledger::watch(&mut world, &run.nodes, Some(run.wait_client));
-    world.plan(&FaultPlan::random(&mut rng, &run.nodes, &setting.faults));
-    world.plan(&more_faults(&mut rng, &run.nodes, setting.busy));
+    world.plan(&FaultPlan::random(&mut rng, &run.nodes, &parameters.faults));
+    world.plan(&more_faults(&mut rng, &run.nodes, parameters.busy));
     world.start_all()?;
-    while world.now() < setting.busy {
-        let pause = Millis(rng.between(setting.orders.0.0, setting.orders.1.0));
-        world.run_until((world.now() + pause).min(setting.busy))?;
+    while world.now() < parameters.busy {
+        let pause = Millis(rng.between(parameters.orders.0.0, parameters.orders.1.0));
+        world.run_until((world.now() + pause).min(parameters.busy))?;
         run.rearrange(&mut world, &mut rng)?;
     }
     run.settle(&mut world, &mut rng)?;
@@ -64,15 +64,15 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    pub(crate) fn stage(world: &mut World<'_>, setting: &Setting, defect: Defect) -> Run {
-        let nodes = (0..setting.nodes.len()).map(|index| {
-            let (name, config) = (&setting.nodes[index].name, setting.config(index));
+    pub(crate) fn stage(world: &mut World<'_>, parameters: &Parameters, defect: Defect) -> Run {
+        let nodes = (0..parameters.nodes.len()).map(|index| {
+            let (name, config) = (&parameters.nodes[index].name, parameters.config(index));
             world.add_node(name, config, move |config, boot| defect(NodeHost::with_files(config, boot)))
         });
         let nodes = nodes.collect();
-        let root = Endpoint::new(setting.nodes[0].name.clone(), PORT);
+        let root = Endpoint::new(parameters.nodes[0].name.clone(), PORT);
         let clients = ["client-1", "client-2"].map(|name| {
-            let (root, value) = (root.clone(), setting.value);
+            let (root, value) = (root.clone(), parameters.value);
             world.add(name, &[], move |boot| {
                 let mixture = Mixture { value };
                 Client::new(root.clone(), boot)
@@ -80,7 +80,7 @@ impl Run {
                     .with_load(mixture.load((Millis(5), Millis(120))))
             })
         });
-        let replicas = setting.wait_replicas;
+        let replicas = parameters.wait_replicas;
         let wait_client = world.add("witness", &[], move |boot| {
             WaitClient::new(root.clone(), replicas, Millis(800), "secret", boot)
         });

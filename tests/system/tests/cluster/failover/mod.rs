@@ -1,6 +1,6 @@
-//! Failover in our own and in mixed clusters: by election after a master is killed ([`automatic`]), by the three
-//! forms of `CLUSTER FAILOVER` ([`manual`]), with several replicas ([`several_replicas`]), and during a slot
-//! migration ([`migrations`]).
+//! Failover in our own and in mixed clusters: by election after a master is killed ([`automatic`]), by the
+//! three forms of `CLUSTER FAILOVER` ([`manual`]), with several replicas ([`several_replicas`]), and during a
+//! slot migration ([`migrations`]).
 //!
 //! Clients write throughout ([`load`]).
 

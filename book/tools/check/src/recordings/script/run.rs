@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, bail, ensure};
 use book_engine::stepper::Entry;
-use book_engine::{Act, Hosts, Role};
+use book_engine::{Action, Hosts, Role};
 use book_experiments::{Interpreter, Stage, Values};
 use core_types::{ArgsBuf, Endpoint, Millis};
 use lessons::steps::Step;
@@ -81,18 +81,22 @@ impl<'t> Run<'t> {
 
     fn engine_act(&mut self, mut act: Map<String, Value>) -> Result<()> {
         let value_bytes = act.remove("value-bytes").map(serde_json::from_value).transpose()?;
-        Act::check_fields(&act)?;
+        Action::check_fields(&act)?;
         if let Some(Value::String(command)) = act.get_mut("command") {
             *command = enlarge(std::mem::take(command), value_bytes);
         }
-        match Act::read(&act.into(), &self.hosts)? {
-            Act::Fault(event) => Ok(self.drill.happen(&event)?),
-            Act::FillDisk(host, full) => self.with_node(&host, |node| node.fill_disk(full)),
-            Act::SlowDisk(host, each) => self.with_node(&host, |node| node.slow_syncs(each)),
-            Act::Ask(host, _, args) if self.hosts.is_client(&host) => self.send(&host, args),
-            Act::Ask(host, command, _) => self.order(&host, &command).map(drop),
-            Act::Stop(_) | Act::LoseData(_) | Act::NewAddress(_) => bail!("only a scene has this act"),
-            Act::Write(_) | Act::Load(..) => bail!("a script names what it writes: use `ask`, with `repeat`"),
+        match Action::read(&act.into(), &self.hosts)? {
+            Action::Fault(event) => Ok(self.drill.happen(&event)?),
+            Action::FillDisk(host, full) => self.with_node(&host, |node| node.fill_disk(full)),
+            Action::SlowDisk(host, each) => self.with_node(&host, |node| node.slow_syncs(each)),
+            Action::Ask(host, _, args) if self.hosts.is_client(&host) => self.send(&host, args),
+            Action::Ask(host, command, _) => self.order(&host, &command).map(drop),
+            Action::Stop(_) | Action::LoseData(_) | Action::NewAddress(_) => {
+                bail!("only a scene has this act")
+            }
+            Action::Write(_) | Action::Load(..) => {
+                bail!("a script names what it writes: use `ask`, with `repeat`")
+            }
         }
     }
 
@@ -202,7 +206,7 @@ impl Stage for &mut Run<'_> {
     fn act(&mut self, act: Map<String, Value>) -> Result<()> {
         if !act.contains_key("do") {
             // In a step without `do`, `host` only says where the step's text is shown.
-            return Ok(Act::check_fields(&act)?);
+            return Ok(Action::check_fields(&act)?);
         }
         match serde_json::from_value(act.clone().into())? {
             ScriptAct::Start { host } => self.start(&host)?,

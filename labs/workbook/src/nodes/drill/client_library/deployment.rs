@@ -6,7 +6,7 @@
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::ValueEnum;
 
-use super::tcp_proxy::{Action, Relay};
+use super::tcp_proxy::{Action, TcpProxy};
 use crate::nodes::client::{self, Reply};
 use crate::nodes::drill::testbed::sharding::{create_cluster, set_node_timeout};
 use crate::nodes::drill::testbed::{DrillError, Testbed, address, ask, execute, info};
@@ -73,7 +73,7 @@ pub(super) struct Deployment {
     shape: Shape,
     /// The first one begins as the master.
     pub(super) nodes: Vec<Node>,
-    relay: Option<Relay>,
+    proxy: Option<TcpProxy>,
     /// The ports of the nodes that are dead or frozen.
     down: Vec<u16>,
 }
@@ -89,8 +89,8 @@ impl Deployment {
             _ => (nodes[0].clone(), None),
         };
         testbed.start_nodes(std::slice::from_ref(&master))?;
-        let relay = relay_port.map(|port| Relay::start(port, master.port)).transpose()?;
-        let deployment = Deployment { shape, nodes, relay, down: Vec::new() };
+        let proxy = relay_port.map(|port| TcpProxy::start(port, master.port)).transpose()?;
+        let deployment = Deployment { shape, nodes, proxy, down: Vec::new() };
         let nodes = &deployment.nodes;
         match shape {
             Shape::Sentinel => {
@@ -114,8 +114,8 @@ impl Deployment {
         Ok(deployment)
     }
 
-    pub(super) fn relay(&self) -> &Relay {
-        self.relay.as_ref().expect("the shape or the fault needs a relay")
+    pub(super) fn proxy(&self) -> &TcpProxy {
+        self.proxy.as_ref().expect("the shape or the fault needs a relay")
     }
 
     /// The only replica that can replace the master.
@@ -142,7 +142,7 @@ impl Deployment {
         let (option, addresses) = match self.shape {
             Shape::Sentinel => ("--sentinel", seeds),
             Shape::Cluster => ("--node", seeds),
-            Shape::Endpoint => ("--endpoint", format!("127.0.0.1:{}", self.relay().port)),
+            Shape::Endpoint => ("--endpoint", format!("127.0.0.1:{}", self.proxy().port)),
         };
         testbed.start_program(&[[option, &addresses]])
     }
@@ -167,8 +167,8 @@ impl Deployment {
             }
             Shape::Endpoint => {
                 execute(self.successor(), "REPLICAOF NO ONE")?;
-                self.relay().switch_to(self.successor().port);
-                self.relay.as_mut().map_or(Ok(()), Relay::listen)
+                self.proxy().switch_to(self.successor().port);
+                self.proxy.as_mut().map_or(Ok(()), TcpProxy::listen)
             }
         }
     }
@@ -183,8 +183,8 @@ impl Deployment {
     pub(super) fn crash(&mut self, testbed: &Testbed<'_>, node: &Node) -> Result<()> {
         self.down.push(node.port);
         // The relay goes first, because a client reconnects as soon as the master's connections close.
-        if let Some(relay) = self.relay.as_mut().filter(|relay| relay.master_port() == node.port) {
-            relay.refuse()?;
+        if let Some(proxy) = self.proxy.as_mut().filter(|proxy| proxy.master_port() == node.port) {
+            proxy.refuse()?;
         }
         testbed.crash(node)
     }
@@ -202,7 +202,7 @@ impl Deployment {
         let pid = testbed.pid(&master)?;
         // A short timeout cannot wait for the drill's next poll. If this fails, so does `resume_master`.
         let resume = move || drop(process::signal(pid, Signal::Continue));
-        self.relay().watch(key, Action::OnTimeout(Box::new(resume)));
+        self.proxy().watch(key, Action::OnTimeout(Box::new(resume)));
         self.freeze(testbed, &master)
     }
 
@@ -236,7 +236,7 @@ impl Deployment {
                 testbed.wait_for_reply(&self.seeds()[0], &format!("SENTINEL FAILOVER {WATCHED}"), "OK")?;
             }
             Shape::Cluster => {}
-            Shape::Endpoint => self.relay().switch_to(successor.port),
+            Shape::Endpoint => self.proxy().switch_to(successor.port),
         }
         Ok(())
     }
@@ -256,7 +256,7 @@ impl Deployment {
                     Reply::Error(error) => error.to_string(),
                     _ => address(node),
                 },
-                Shape::Endpoint => self.relay().master_port().to_string(),
+                Shape::Endpoint => self.proxy().master_port().to_string(),
             };
             // An address and a `MOVED` error both end in the port.
             Ok(reply.rsplit([' ', ':']).next().unwrap_or_default().to_owned())

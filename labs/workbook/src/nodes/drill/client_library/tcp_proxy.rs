@@ -18,7 +18,7 @@ use crate::nodes::client::{self, Reply};
 const BACKLOG: i32 = 128;
 
 /// Forwards connections until it is dropped.
-pub(super) struct Relay {
+pub(super) struct TcpProxy {
     pub(super) port: u16,
     state: Arc<State>,
     /// Returns its listener when it stops. `None` while the relay refuses connections.
@@ -48,12 +48,12 @@ struct State {
     is_closed: AtomicBool,
 }
 
-impl Relay {
-    pub(super) fn start(port: u16, master_port: u16) -> Result<Relay> {
+impl TcpProxy {
+    pub(super) fn start(port: u16, master_port: u16) -> Result<TcpProxy> {
         let state = Arc::new(State { master_port: master_port.into(), ..State::default() });
-        let mut relay = Relay { port, state, acceptor: None, reservation: None };
-        relay.listen()?;
-        Ok(relay)
+        let mut proxy = TcpProxy { port, state, acceptor: None, reservation: None };
+        proxy.listen()?;
+        Ok(proxy)
     }
 
     /// Accepts connections, unless it does so already.
@@ -86,7 +86,7 @@ impl Relay {
         Ok(listener)
     }
 
-    /// Refuses new connections until [`Relay::listen`], as a crashed master's port does. Accepting and
+    /// Refuses new connections until [`TcpProxy::listen`], as a crashed master's port does. Accepting and
     /// closing them is not the same: a library may keep its queued commands only while it cannot connect.
     pub(super) fn refuse(&mut self) -> Result<()> {
         let listener = self.stop_accepting().context("the relay cannot stop listening")?;
@@ -126,7 +126,7 @@ impl Relay {
     }
 }
 
-impl Drop for Relay {
+impl Drop for TcpProxy {
     /// Frees the port for the next fault's node. The connections end when the master is stopped.
     fn drop(&mut self) {
         self.stop_accepting();
@@ -206,8 +206,8 @@ mod tests {
     }
 
     /// Both ends of a connection through the relay.
-    fn connect(relay: &Relay, master: &TcpListener) -> [TcpStream; 2] {
-        [TcpStream::connect((Ipv4Addr::LOCALHOST, relay.port)).unwrap(), master.accept().unwrap().0]
+    fn connect(proxy: &TcpProxy, master: &TcpListener) -> [TcpStream; 2] {
+        [TcpStream::connect((Ipv4Addr::LOCALHOST, proxy.port)).unwrap(), master.accept().unwrap().0]
     }
 
     fn deliver([client, master]: &mut [TcpStream; 2], request: &str) {
@@ -226,25 +226,25 @@ mod tests {
         probe.bind(&std::net::SocketAddr::from((Ipv4Addr::LOCALHOST, 0)).into()).unwrap();
         let address = probe.local_addr().unwrap().as_socket().unwrap();
         let ((old, old_port), (new, new_port)) = (listen(), listen());
-        let mut relay = Relay::start(address.port(), old_port).unwrap();
+        let mut proxy = TcpProxy::start(address.port(), old_port).unwrap();
         drop(probe);
-        let mut earlier = connect(&relay, &old);
+        let mut earlier = connect(&proxy, &old);
 
-        relay.refuse().unwrap();
+        proxy.refuse().unwrap();
         assert_eq!(TcpStream::connect(address).unwrap_err().kind(), io::ErrorKind::ConnectionRefused);
         assert_eq!(TcpListener::bind(address).unwrap_err().kind(), io::ErrorKind::AddrInUse);
 
-        relay.switch_to(new_port);
-        relay.listen().unwrap();
-        deliver(&mut connect(&relay, &new), "PING\r\n");
+        proxy.switch_to(new_port);
+        proxy.listen().unwrap();
+        deliver(&mut connect(&proxy, &new), "PING\r\n");
         deliver(&mut earlier, "PING\r\n");
     }
 
     #[test]
     fn a_half_closed_connection_stays_open_until_the_master_closes_it() {
         let (listener, port) = listen();
-        let relay = Relay::start(0, port).unwrap();
-        let [mut client, mut master] = connect(&relay, &listener);
+        let proxy = TcpProxy::start(0, port).unwrap();
+        let [mut client, mut master] = connect(&proxy, &listener);
         client.shutdown(Shutdown::Write).unwrap();
         assert_eq!(master.read(&mut [0]).unwrap(), 0);
         master.write_all(b":1\r\n").unwrap();
@@ -256,14 +256,14 @@ mod tests {
     fn only_a_resent_write_or_its_closed_connection_counts_as_a_timeout() {
         for resends in [true, false] {
             let ((master, port), (sender, timeouts)) = (listen(), mpsc::channel());
-            let relay = Relay::start(0, port).unwrap();
-            relay.watch("k6".into(), Action::OnTimeout(Box::new(move || sender.send(()).unwrap())));
-            deliver(&mut connect(&relay, &master), "PING\r\n");
-            let mut connection = connect(&relay, &master);
+            let proxy = TcpProxy::start(0, port).unwrap();
+            proxy.watch("k6".into(), Action::OnTimeout(Box::new(move || sender.send(()).unwrap())));
+            deliver(&mut connect(&proxy, &master), "PING\r\n");
+            let mut connection = connect(&proxy, &master);
             for request in ["INCR k6\r\n", "EXPIRE k6 9\r\n", "INCR k60\r\n"] {
                 deliver(&mut connection, request);
             }
-            assert!(!relay.has_acted());
+            assert!(!proxy.has_acted());
             if resends {
                 deliver(&mut connection, "INCR k6\r\n");
             } else {

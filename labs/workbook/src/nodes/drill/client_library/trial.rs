@@ -162,7 +162,7 @@ impl Trial<'_, '_> {
         self.is_outage_held = self.fault == Fault::Stall || self.fault.kills_master();
         self.start_clock();
         match self.fault {
-            Fault::LostReply => self.deployment.relay().watch(self.ledger.next_key(), Action::LoseReply),
+            Fault::LostReply => self.deployment.proxy().watch(self.ledger.next_key(), Action::LoseReply),
             Fault::Stall => self.deployment.stall_master(self.testbed, self.ledger.next_key())?,
             Fault::Freeze => self.deployment.freeze(self.testbed, &nodes[0])?,
             Fault::Machine => {
@@ -282,7 +282,7 @@ impl Trial<'_, '_> {
 
     fn has_outage_lasted_enough(&self) -> bool {
         if self.fault == Fault::Stall {
-            return self.deployment.relay().has_acted() || self.elapsed() >= MAX_STALL;
+            return self.deployment.proxy().has_acted() || self.elapsed() >= MAX_STALL;
         }
         let has_failed = self.ledger.count(Outcome::ErrorWithoutMaster) >= ERRORS_BEFORE_FAILOVER;
         self.elapsed() >= if has_failed { MIN_OUTAGE } else { MAX_OUTAGE }
@@ -322,7 +322,7 @@ impl Trial<'_, '_> {
             log: self.testbed.file("log"),
         };
         ensure!(
-            !row.passes() || self.fault != Fault::LostReply || self.deployment.relay().has_acted(),
+            !row.passes() || self.fault != Fault::LostReply || self.deployment.proxy().has_acted(),
             "the write whose reply was to be lost never reached the master. Run this fault again"
         );
         Ok(row)

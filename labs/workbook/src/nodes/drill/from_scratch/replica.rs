@@ -11,8 +11,8 @@ use crate::nodes::shape::{Node, Shape};
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.step("start", "A master and its replica start. Your program follows that replica.");
     let nodes = testbed.plan(Shape::Pair)?;
-    let (master, relay) = (&nodes[0], &nodes[1]);
-    let mine = &Node { name: "your replica".into(), port: relay.port + 1, ..relay.clone() };
+    let (master, proxy) = (&nodes[0], &nodes[1]);
+    let mine = &Node { name: "your replica".into(), port: proxy.port + 1, ..proxy.clone() };
     testbed.start_nodes(&nodes)?;
 
     testbed.step("snapshot", "Three keys were written before your program connects.");
@@ -20,10 +20,10 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     let keys = [("colour", "blue"), ("visits", "41"), ("banner", &"sale!".repeat(10))];
     for (key, value) in keys {
         execute(master, &format!("SET {key} {value}"))?;
-        testbed.wait_for_reply(relay, &format!("GET {key}"), value)?;
+        testbed.wait_for_reply(proxy, &format!("GET {key}"), value)?;
     }
     let port = mine.port.to_string();
-    testbed.start_program(&[["--port", &port], ["--master", &address(relay)], ["--period", "200"]])?;
+    testbed.start_program(&[["--port", &port], ["--master", &address(proxy)], ["--period", "200"]])?;
     for (key, value) in keys {
         testbed.wait_for_reply(mine, &format!("GET {key}"), value)?;
     }
@@ -48,34 +48,34 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
     testbed.observe(&reply.to_string());
 
     testbed.step("resume", "CLIENT KILL breaks your link, and the writes continue.");
-    execute(relay, "CLIENT KILL TYPE replica")?;
+    execute(proxy, "CLIENT KILL TYPE replica")?;
     execute(master, "INCR visits")?;
     testbed.wait_for_reply(mine, "GET visits", "43")?;
-    require_partial_resync(testbed, relay)?;
+    require_partial_resync(testbed, proxy)?;
 
     testbed.step("promotion", "The master crashes, and the node that you follow is promoted.");
     testbed.crash(master)?;
-    execute(relay, "REPLICAOF NO ONE")?;
-    execute(relay, "INCR visits")?;
+    execute(proxy, "REPLICAOF NO ONE")?;
+    execute(proxy, "INCR visits")?;
     testbed.wait_for_reply(mine, "GET visits", "44")?;
-    require_partial_resync(testbed, relay)?;
+    require_partial_resync(testbed, proxy)?;
 
     testbed.step("new ID", "Your link breaks again. Only the new replication ID can resume it.");
-    execute(relay, "CLIENT KILL TYPE replica")?;
-    execute(relay, "INCR visits")?;
+    execute(proxy, "CLIENT KILL TYPE replica")?;
+    execute(proxy, "INCR visits")?;
     testbed.wait_for_reply(mine, "GET visits", "45")?;
-    require_partial_resync(testbed, relay)?;
+    require_partial_resync(testbed, proxy)?;
 
     testbed.step("WAIT", "A client writes to the new master, and waits for one replica.");
-    testbed.wait_for_replica(relay, "paid")?;
+    testbed.wait_for_replica(proxy, "paid")?;
     testbed.wait_for_reply(mine, "GET paid", "yes")?;
     testbed.observe("WAIT returns 1, which is your replica.");
     Ok(())
 }
 
 /// Fails if the node has sent another snapshot since the first one.
-fn require_partial_resync(testbed: &Testbed<'_>, relay: &Node) -> Result<()> {
-    let (full, partial) = (info(relay, "stats", "sync_full")?, info(relay, "stats", "sync_partial_ok")?);
+fn require_partial_resync(testbed: &Testbed<'_>, proxy: &Node) -> Result<()> {
+    let (full, partial) = (info(proxy, "stats", "sync_full")?, info(proxy, "stats", "sync_partial_ok")?);
     ensure!(
         full == "1",
         "your replica needed another snapshot (sync_full:{full}). Check the replication ID and the offset in \
