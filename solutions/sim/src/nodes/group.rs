@@ -1,4 +1,4 @@
-//! A few scripted nodes, sentinels and clients, for experiments, the book's figures, and scenario tests.
+//! A few scripted nodes, sentinels and clients, for measurements, the book's figures, and scenario tests.
 
 use core_types::{ArgsBuf, Broken, Endpoint, Frame, LogLevel, Millis, Role};
 use node::Node;

@@ -1,6 +1,6 @@
 //! Measurements with whole nodes, a network of a given speed, and a steady load.
 //!
-//! Each experiment runs the same code as `ha-server`, and returns numbers for the book. Time is virtual and
+//! Each measurement runs the same code as `ha-server`, and returns numbers for the book. Time is virtual and
 //! the seed is fixed, so results are the same on every machine. CPU time is not simulated: making and loading
 //! a snapshot is instant. `bench sync` measures that on a real machine.
 

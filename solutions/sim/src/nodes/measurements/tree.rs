@@ -1,4 +1,4 @@
-//! The common setup of the replication experiments: a tree of nodes, and clients that write to its root.
+//! The common setup of the replication measurements: a tree of nodes, and clients that write to its root.
 
 use core_types::{ArgsBuf, Endpoint, Millis, Rng};
 use node::config::Config;

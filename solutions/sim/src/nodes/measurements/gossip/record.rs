@@ -142,7 +142,7 @@ impl Run {
 
 /// The header of the file.
 pub const HEAD: &str = "\
-# Written by `cargo run --release -p sim --features nodes --example gossip_size`; see experiments::gossip.
+# Written by `cargo run --release -p sim --features nodes --example gossip_size`; see measurements::gossip.
 # Quiet clusters: pings a second of one node; bytes a second that a machine sends to others, that stay on it, and that
 # the busiest sends to others. Deaths: milliseconds until the first node suspects, until it is agreed, until all know.
 ";
