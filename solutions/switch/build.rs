@@ -12,6 +12,7 @@ use regions::files;
 /// The repository root, relative to the directory in which cargo runs this script.
 const ROOT: &str = "../..";
 
+#[expect(clippy::disallowed_methods, reason = "a build script")]
 fn main() -> Result<(), Box<dyn Error>> {
     let root = Path::new(ROOT);
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?);

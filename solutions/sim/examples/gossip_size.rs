@@ -12,6 +12,7 @@ use std::io::Write;
 
 use sim::nodes::measurements::gossip::record::{FILE, HEAD, plan};
 
+#[expect(clippy::disallowed_methods, reason = "writes the results")]
 fn main() -> std::io::Result<()> {
     let wanted = std::env::args().nth(1);
     let mut text = String::from(HEAD);

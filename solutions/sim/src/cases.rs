@@ -114,6 +114,7 @@ impl Suite {
 ///
 /// # Panics
 /// With all that lack a case, and with any rule that is not declared as a [`Rule`].
+#[expect(clippy::disallowed_methods, reason = "reads the sources")]
 pub fn check_complete(suite: Suite, tables: &[&[Case]]) {
     let cases = || tables.iter().copied().flatten();
     let mut errors = Vec::new();
@@ -136,6 +137,7 @@ pub fn check_complete(suite: Suite, tables: &[&[Case]]) {
 }
 
 /// The files that can hold rules. The drills and their client link are tested with lab 10.
+#[expect(clippy::disallowed_methods, reason = "reads the sources")]
 fn source_files() -> Vec<PathBuf> {
     let (mut pending, mut files) = (vec![PathBuf::from("src/nodes"), PathBuf::from("tests")], Vec::new());
     while let Some(path) = pending.pop() {

@@ -9,6 +9,8 @@
 //!
 //! The regression seeds in `regression_seeds.rs` run first.
 
+#![expect(clippy::disallowed_methods, reason = "the environment selects the seeds, and threads share them")]
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;

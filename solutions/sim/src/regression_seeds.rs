@@ -61,6 +61,7 @@ mod tests {
 
     use super::*;
 
+    #[expect(clippy::disallowed_methods, reason = "reads the sources")]
     fn sources(folder: &Path) -> String {
         let entries = std::fs::read_dir(folder).expect("the tests are there").flatten();
         let read = |path: &Path| match path.is_dir() {

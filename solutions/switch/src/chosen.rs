@@ -97,6 +97,7 @@ impl Mistakes {
 
     /// The initial set of each thread. Unknown names are ignored, because they may belong to another lab's
     /// copy. If two names apply to a region, the later one wins.
+    #[expect(clippy::disallowed_methods, reason = "real nodes get their mistakes from the environment")]
     fn of_process() -> Mistakes {
         let mut set = Mistakes::NONE;
         if cfg!(not(target_family = "wasm")) {

@@ -7,6 +7,7 @@
 use bus::{Body, Decoder, Extension, Kind, Packet, encode, message_flag, node_flag};
 use bytes::BytesMut;
 
+#[expect(clippy::disallowed_methods, reason = "reads test data")]
 pub(crate) fn captured(name: &str) -> Vec<u8> {
     let path = format!("{}/tests/captured/{name}.bin", env!("CARGO_MANIFEST_DIR"));
     std::fs::read(&path).unwrap_or_else(|error| panic!("{path}: {error}"))

@@ -14,6 +14,7 @@ use crate::newer::extensions;
 use crate::redis::reencode;
 
 /// Reads a hex dump: `#` comments, the packet's length, and the non-zero rows, each with its offset.
+#[expect(clippy::disallowed_methods, reason = "reads test data")]
 fn captured(name: &str) -> Vec<u8> {
     let path = format!("{}/tests/captured/valkey-9.1.2/{name}.hex", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"));

@@ -11,6 +11,7 @@ use crate::transcript;
 
 const CRATE: &str = env!("CARGO_MANIFEST_DIR");
 
+#[expect(clippy::disallowed_methods, reason = "reads test data")]
 fn replay(path: &Path, compact: Compact) {
     let recorded = std::fs::read_to_string(path).expect("a transcript");
     let mut pair = Pair::new(1, compact);

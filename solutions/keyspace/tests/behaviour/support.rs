@@ -96,6 +96,7 @@ impl Shell {
     }
 
     /// Plays a [`transcript`] in `tests/effects/`, which lists `effects` in place of replies.
+    #[expect(clippy::disallowed_methods, reason = "reads test data")]
     pub(crate) fn check_effects(&mut self, file: &str, effects: fn(&Shell) -> Vec<String>) {
         let path = format!("{}/tests/effects/{file}", env!("CARGO_MANIFEST_DIR"));
         let expected = std::fs::read_to_string(&path).expect("a transcript");

@@ -24,6 +24,7 @@ use solution_0::split_inline;
 const ARROW: &str = " ⇒ ";
 
 /// The paths of all transcripts. `folder` is the directory of the `keyspace` crate.
+#[allow(clippy::disallowed_methods, reason = "reads test data")]
 pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(format!("{folder}/tests/transcripts")).expect("the transcripts");
     entries.map(|entry| entry.expect("a file").path()).filter(|path| !path.ends_with(".DS_Store")).collect()

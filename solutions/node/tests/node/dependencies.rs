@@ -1,5 +1,7 @@
 //! Checks the dependency rules and the code paths that `solutions/README.md` describes.
 
+#![expect(clippy::disallowed_methods, reason = "reads the sources")]
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};

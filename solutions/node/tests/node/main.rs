@@ -7,6 +7,7 @@ mod cluster;
 mod data_age;
 mod dependencies;
 mod harness;
+mod lints;
 mod log_lines;
 mod persistence;
 mod released_files;

@@ -1,6 +1,8 @@
 //! Files from every release still load. Each release wrote its own fixtures in
 //! `tests/releases/COMMIT/stored`.
 
+#![expect(clippy::disallowed_methods, reason = "reads test data")]
+
 use std::fs;
 use std::path::{Path, PathBuf};
 

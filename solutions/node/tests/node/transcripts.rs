@@ -153,6 +153,7 @@ fn matches(pattern: &str, text: &str) -> bool {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "reads test data")]
 fn nodes_behave_as_in_the_transcripts() {
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/transcripts"));
     let paths = files.expect("the transcripts").map(|entry| entry.expect("a file").path());

@@ -251,6 +251,7 @@ fn run(seed: u64) -> u32 {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "reads the seed to replay")]
 fn replica_converges_despite_random_disconnects() {
     let first = std::env::var("SEED").ok().map(|seed| seed.parse().expect("SEED is a number"));
     let seeds = first.map_or(0..SEEDS, |seed| seed..seed + 1);

@@ -9,6 +9,7 @@ const SIMULATED: [&str; 7] = ["bus", "core-types", "keyspace", "node", "sim", "s
 /// Without these checks, a seed passes although the node has broken one of its own assertions.
 #[test]
 #[ignore = "checks the build that CI uses, so that `--release` stays usable elsewhere"]
+#[expect(clippy::disallowed_methods, reason = "reads the profiles")]
 fn seeds_run_with_debug_assertions_and_overflow_checks() {
     assert!(black_box(cfg!(debug_assertions)), "debug assertions are off: run the seeds without --release");
     assert!(catch_unwind(|| black_box(u8::MAX) + 1).is_err(), "overflow checks are off");
@@ -28,6 +29,7 @@ fn seeds_run_with_debug_assertions_and_overflow_checks() {
 /// test checks that Cargo's arguments select this program, and then starts the program itself.
 #[cfg(feature = "switch")]
 #[test]
+#[expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "reruns this test")]
 fn the_printed_replay_command_reproduces_the_failure() {
     let failure = |variables: &str, args: &str| {
         let mut command = std::process::Command::new(std::env::current_exe().expect("the test has a path"));

@@ -24,6 +24,7 @@ const SEEDS: u64 = 400;
 const EXCUSED: &str = "seeds in which a difference was excused as chance";
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "reads the first seed")]
 fn ordinary_operations_go_as_well_as_on_redis() {
     let report = family::check("ordinary operations", SEEDS, |seed, trace| {
         let parameters = Parameters::draw(seed);
