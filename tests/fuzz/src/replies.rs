@@ -1,6 +1,7 @@
-//! Fuzzes the client's decoder for RESP2 and RESP3 replies.
+//! Fuzzes the two decoders of RESP2 and RESP3 replies: that of `ha-cli`, and that of the crate `client`.
 
 use bytes::BytesMut;
+use client::{Reply, cluster_nodes, info, read_frame};
 use solution_0::FrameDecoder;
 
 use crate::{Chunking, bounded, in_all_chunkings};
@@ -15,6 +16,15 @@ const FACTOR: usize = 256;
 /// If a property is violated: see the crate documentation.
 pub fn check(data: &[u8]) {
     bounded(data.len(), FACTOR, || in_all_chunkings(data, decode));
+    bounded(data.len(), FACTOR, || read(data));
+}
+
+/// Reads replies with the crate `client`, and gives their texts to its other parsers.
+fn read(mut data: &[u8]) {
+    while let Ok(text) = read_frame(&mut data, &mut |_| ()).map(|frame| Reply(frame).to_string()) {
+        cluster_nodes::parse(&text).iter().for_each(|node| _ = node.ranges());
+        info::fields(&text).for_each(|(_, value)| _ = info::subfield(value, "port"));
+    }
 }
 
 /// Returns all replies and the final error as text, because a frame with NaN does not equal itself.

@@ -1,10 +1,9 @@
-use std::io::{self, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, BufRead, ErrorKind, Read, Write};
+use std::net::{Ipv4Addr, TcpStream};
 use std::time::Duration;
 
-use bytes::BytesMut;
-use core_types::{Frame, show_bytes, write_command};
-use solution_0::FrameDecoder;
+use client::{Connection, read_frame};
+use core_types::{Frame, show_bytes};
 
 use crate::reply::{info_field, ok, text_of};
 use crate::wait::Deadline;
@@ -26,11 +25,7 @@ pub fn words(command: &str) -> Vec<Vec<u8>> {
 
 /// A test client that can also send malformed input, and return the raw bytes of a reply.
 #[derive(Debug)]
-pub struct Client {
-    stream: TcpStream,
-    decoder: FrameDecoder,
-    received: BytesMut,
-}
+pub struct Client(Connection);
 
 impl Client {
     /// The timeout of one read or write.
@@ -41,20 +36,17 @@ impl Client {
 
     /// Connects to a server of this machine.
     pub fn connect(port: u16) -> io::Result<Client> {
-        Client::over(TcpStream::connect(("127.0.0.1", port))?)
+        Connection::open((Ipv4Addr::LOCALHOST, port), Client::TIMEOUT).map(Client)
     }
 
     /// Uses an existing connection, such as one that the test has accepted.
     pub fn over(stream: TcpStream) -> io::Result<Client> {
-        stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(Client::TIMEOUT))?;
-        stream.set_write_timeout(Some(Client::TIMEOUT))?;
-        Ok(Client { stream, decoder: FrameDecoder::new(), received: BytesMut::new() })
+        Connection::over(stream, Client::TIMEOUT).map(Client)
     }
 
     /// The port at this end of the connection.
     pub fn local_port(&self) -> u16 {
-        self.stream.local_addr().expect("it is connected").port()
+        self.0.socket.get_ref().local_addr().expect("it is connected").port()
     }
 
     /// Sends a command and waits for its reply.
@@ -101,9 +93,7 @@ impl Client {
 
     /// Sends a command without waiting for its reply.
     pub fn send_command<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<()> {
-        let mut bytes = BytesMut::new();
-        write_command(&mut bytes, command.iter().map(AsRef::as_ref));
-        self.send(&bytes)
+        self.0.send(&[command])
     }
 
     /// Like `pipeline`, for commands that are split at spaces.
@@ -116,9 +106,7 @@ impl Client {
         let mut replies = Vec::with_capacity(commands.len());
         // Send in batches, so that the socket buffers cannot fill up in both directions.
         for part in commands.chunks(500) {
-            let mut bytes = BytesMut::new();
-            part.iter().for_each(|command| write_command(&mut bytes, command.iter().map(Vec::as_slice)));
-            self.send(&bytes).expect("the server reads");
+            self.0.send(part).expect("the server reads");
             replies.extend(part.iter().map(|_| self.next_reply().expect("the server answers")));
         }
         replies
@@ -126,22 +114,13 @@ impl Client {
 
     /// Sends bytes as they are.
     pub fn send(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.stream.write_all(bytes)
+        self.0.socket.get_ref().write_all(bytes)
     }
 
     /// Waits for the next reply.
     pub fn next_reply(&mut self) -> io::Result<Frame> {
         let deadline = Deadline::after(Client::REPLY_TIMEOUT);
-        loop {
-            deadline.check("a reply");
-            let frame = self.decoder.decode(&mut self.received);
-            if let Some(frame) = frame.map_err(|error| io::Error::other(error.to_string()))? {
-                return Ok(frame);
-            }
-            if self.read_more()? == 0 {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-        }
+        read_frame(&mut self.0.socket, &mut |_| deadline.check("a reply"))
     }
 
     /// The bytes of the next reply. Returns `<closed>` at EOF, and `<no reply…` on timeout.
@@ -149,55 +128,34 @@ impl Client {
     /// # Panics
     /// If the input is not RESP.
     pub fn next_bytes(&mut self) -> Vec<u8> {
-        loop {
-            self.drop_newlines();
-            let mut rest = self.received.clone();
-            let frame = FrameDecoder::new().decode(&mut rest);
-            if frame.unwrap_or_else(|error| panic!("{error}: {}", show_bytes(&self.received))).is_some() {
-                return self.received.split_to(self.received.len() - rest.len()).to_vec();
-            }
-            match self.read_more() {
-                Ok(1..) => {}
-                Err(error) if !is_reset(&error) => {
-                    return format!("<no reply: {error}; so far: {}>", show_bytes(&self.received)).into();
-                }
-                _ => return b"<closed>".to_vec(),
-            }
+        let mut bytes = Vec::new();
+        match self.skip_keepalives().and_then(|input| read_frame(input, &mut |part| bytes.extend(part))) {
+            Ok(_) => bytes,
+            Err(error) if is_closed(&error) => b"<closed>".to_vec(),
+            Err(error) if error.kind() == ErrorKind::InvalidData => panic!("{error}: {}", show_bytes(&bytes)),
+            Err(error) => format!("<no reply: {error}; so far: {}>", show_bytes(&bytes)).into(),
         }
-    }
-
-    /// Skips the bare newlines that master and replica send as keepalives during a full sync.
-    fn drop_newlines(&mut self) {
-        let count = self.received.iter().take_while(|byte| **byte == b'\n').count();
-        let _ = self.received.split_to(count);
     }
 
     /// The next command that a server sends to the test, joined with spaces. `None` at EOF.
     pub fn next_command(&mut self) -> Option<String> {
-        let command = FrameDecoder::new().decode(&mut BytesMut::from(&self.next_bytes()[..])).ok()??;
+        let command = read_frame(&mut &self.next_bytes()[..], &mut |_| ()).ok()?;
         let Frame::Array(words) = command else { return None };
         Some(words.iter().map(text_of).collect::<Vec<_>>().join(" "))
     }
 
-    /// All bytes up to and including `end`, or up to the connection's end.
+    /// All bytes up to and including `end`, or up to the connection's end. An empty `end` is never found.
     pub fn read_until(&mut self, end: &[u8]) -> Vec<u8> {
-        self.read_prefix(|bytes| Some(bytes.windows(end.len()).position(|part| part == end)? + end.len()))
-    }
-
-    /// Reads until `length` finds a prefix of the received bytes, or the connection ends.
-    fn read_prefix(&mut self, length: impl Fn(&[u8]) -> Option<usize>) -> Vec<u8> {
-        let deadline = Deadline::after(Client::REPLY_TIMEOUT);
-        loop {
+        let (deadline, mut bytes) = (Deadline::after(Client::REPLY_TIMEOUT), Vec::new());
+        while end.is_empty() || !bytes.ends_with(end) {
             deadline.check("bytes before those that are waited for");
-            if let Some(length) = length(&self.received) {
-                return self.received.split_to(length).to_vec();
-            }
-            match self.read_more() {
+            match self.0.socket.read_until(*end.last().unwrap_or(&b'\n'), &mut bytes) {
                 Ok(1..) => {}
-                Err(error) if !is_reset(&error) => panic!("the connection stays open and silent: {error}"),
-                _ => return self.received.split().to_vec(),
+                Err(error) if !is_closed(&error) => panic!("the connection stays open and silent: {error}"),
+                _ => break,
             }
         }
+        bytes
     }
 
     /// The next line with its CRLF. Skips the bare newlines that a master sends as keepalives before a
@@ -210,21 +168,26 @@ impl Client {
 
     /// The next `count` bytes, or fewer if the connection ends before.
     pub fn read_exactly(&mut self, count: usize) -> Vec<u8> {
-        while self.received.len() < count && self.read_more().expect("bytes, or the end") > 0 {}
-        self.received.split_to(count.min(self.received.len())).to_vec()
+        let mut bytes = Vec::new();
+        (&mut self.0.socket).take(count as u64).read_to_end(&mut bytes).expect("bytes, or the end");
+        bytes
     }
 
     /// All bytes up to the connection's end.
     pub fn read_to_end(&mut self) -> Vec<u8> {
-        self.read_prefix(|_| None)
+        self.read_until(b"")
     }
 
     /// True if nothing arrives within 200 ms, even if a reply comes later.
     pub fn is_silent(&mut self) -> bool {
-        self.stream.set_read_timeout(Some(Duration::from_millis(200))).expect("a timeout can be set");
-        let read = self.read_more();
-        self.stream.set_read_timeout(Some(Client::TIMEOUT)).expect("a timeout can be set");
-        read.is_err_and(|error| matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut))
+        self.0
+            .socket
+            .get_ref()
+            .set_read_timeout(Some(Duration::from_millis(200)))
+            .expect("a timeout can be set");
+        let read = self.peek();
+        self.0.socket.get_ref().set_read_timeout(Some(Client::TIMEOUT)).expect("a timeout can be set");
+        read.is_err_and(|error| matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut))
     }
 
     /// One field of `INFO`, all sections; empty if there is none.
@@ -237,23 +200,26 @@ impl Client {
         self.info(field).parse().unwrap_or_else(|_| panic!("{field} is no number"))
     }
 
-    fn read_more(&mut self) -> io::Result<usize> {
-        let mut chunk = [0; 64 * 1024];
-        let count = loop {
-            match self.stream.read(&mut chunk) {
-                // Linux does not restart a read that has a timeout, even after a signal without a handler.
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                result => break result?,
-            }
-        };
-        self.received.extend_from_slice(&chunk[..count]);
-        Ok(count)
+    /// Skips the bare newlines that master and replica send as keepalives during a full sync.
+    fn skip_keepalives(&mut self) -> io::Result<&mut impl BufRead> {
+        while self.peek()? == Some(b'\n') {
+            self.0.socket.consume(1);
+        }
+        Ok(&mut self.0.socket)
+    }
+
+    fn peek(&mut self) -> io::Result<Option<u8>> {
+        match self.0.socket.fill_buf() {
+            // Linux does not restart a read that has a timeout, even after a signal without a handler.
+            Err(error) if error.kind() == ErrorKind::Interrupted => self.peek(),
+            result => result.map(|bytes| bytes.first().copied()),
+        }
     }
 }
 
 /// A server that closes a socket with unread input resets the connection. That counts as EOF.
-fn is_reset(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe)
+fn is_closed(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe)
 }
 
 #[cfg(all(test, target_os = "linux"))]

@@ -1,8 +1,11 @@
 //! Servers that form a cluster.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use client::cluster_nodes;
+pub use client::cluster_nodes::NodeLine;
 use core_types::Frame;
 use solution_6::key_slot;
 
@@ -181,57 +184,25 @@ pub fn wait_for_bus_links(servers: &[Server]) {
     wait::until("two bus links between each pair of nodes", || servers.iter().all(has_all));
 }
 
-/// One line of `CLUSTER NODES`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeLine {
-    /// The node ID.
-    pub id: String,
-    /// The client port.
-    pub port: u16,
-    /// `master`, `slave`, `fail` and so on, without `myself`.
-    pub flags: Vec<String>,
-    /// The ID of the node's master.
-    pub master: Option<String>,
-    /// The node's configuration epoch, or its master's.
-    pub epoch: u64,
-    /// The link to the node is up.
-    pub connected: bool,
-    /// Slot ranges, as `CLUSTER NODES` prints them.
-    pub slots: Vec<String>,
+/// The lines of `CLUSTER NODES` by ID, without the `myself` flag and pings, so that views can be compared.
+pub type View = BTreeMap<String, NodeLine>;
+
+pub(crate) fn view(text: &str) -> View {
+    let entry = |mut node: NodeLine| {
+        node.flags.retain(|flag| flag != "myself");
+        (node.id.clone(), NodeLine { ping_pending: false, ..node })
+    };
+    cluster_nodes::parse(text).into_iter().map(entry).collect()
 }
 
-impl NodeLine {
-    /// Whether the node has this flag.
-    pub fn is(&self, flag: &str) -> bool {
-        self.flags.iter().any(|own| own == flag)
-    }
-}
-
-/// A server's `CLUSTER NODES`, sorted by ID. Empty if the server does not reply.
+/// A server's [`View`] as a list, without the addresses. Empty if the server does not reply.
 pub fn nodes(server: &Server) -> Vec<NodeLine> {
     let Some(Frame::Bulk(text)) = ask(server.port(), "CLUSTER NODES") else { return Vec::new() };
-    let text = String::from_utf8_lossy(&text).into_owned();
-    let mut nodes: Vec<NodeLine> = text.lines().filter_map(node_line).collect();
-    nodes.sort_by(|one, other| one.id.cmp(&other.id));
-    nodes
+    let view = view(&String::from_utf8_lossy(&text));
+    view.into_values().map(|node| NodeLine { address: String::new(), ..node }).collect()
 }
 
 /// A server's line about one member. `None` if the server does not reply or does not know the member.
 pub fn as_seen_by(server: &Server, member: &Server) -> Option<NodeLine> {
     nodes(server).into_iter().find(|node| node.port == member.port())
-}
-
-fn node_line(line: &str) -> Option<NodeLine> {
-    let fields: Vec<&str> = line.split(' ').collect();
-    let [id, address, flags, master, _, _, epoch, link, slots @ ..] = fields.as_slice() else { return None };
-    let port = address.split(['@', ',']).next()?.rsplit(':').next()?;
-    Some(NodeLine {
-        id: (*id).to_owned(),
-        port: port.parse().ok()?,
-        flags: flags.split(',').filter(|flag| *flag != "myself").map(str::to_owned).collect(),
-        master: Some((*master).to_owned()).filter(|master| master != "-"),
-        epoch: epoch.parse().ok()?,
-        connected: *link == "connected",
-        slots: slots.iter().map(|range| (*range).to_owned()).collect(),
-    })
 }

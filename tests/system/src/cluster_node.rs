@@ -1,7 +1,8 @@
 //! Test helpers for a server in cluster mode.
 
-use std::collections::BTreeMap;
+use client::cluster_nodes;
 
+use crate::cluster::{View, view};
 use crate::reply::info_field;
 use crate::{Kind, Server, free_port, wait};
 
@@ -21,9 +22,9 @@ impl Server {
 
     /// The port of the cluster bus.
     pub fn bus_port(&self) -> u16 {
-        let text = self.text("CLUSTER NODES");
-        let own = text.lines().find(|line| line.contains("myself")).expect("it knows itself");
-        let port = own.split('@').nth(1).and_then(|rest| rest.split([' ', ',']).next());
+        let nodes = cluster_nodes::parse(&self.text("CLUSTER NODES"));
+        let own = nodes.iter().find(|node| node.is("myself")).expect("it knows itself");
+        let port = own.address.split(['@', ',']).nth(1);
         port.and_then(|port| port.parse().ok()).expect("a port of the bus")
     }
 
@@ -32,15 +33,9 @@ impl Server {
         self.ok(&format!("CLUSTER MEET 127.0.0.1 {} {}", other.port(), other.bus_port()));
     }
 
-    /// `CLUSTER NODES` by ID, without the timestamps and the `myself` flag.
-    pub fn cluster_view(&self) -> BTreeMap<String, String> {
-        let text = self.text("CLUSTER NODES");
-        let lines = text.lines().map(|line| {
-            let fields: Vec<&str> = line.split(' ').collect();
-            let flags = fields[2].replace("myself,", "");
-            (fields[0].to_string(), [&[fields[1], &flags, fields[3]], &fields[6..]].concat().join(" "))
-        });
-        lines.collect()
+    /// The node's view of the cluster.
+    pub fn cluster_view(&self) -> View {
+        view(&self.text("CLUSTER NODES"))
     }
 
     /// One field of `CLUSTER INFO`; empty if there is none.

@@ -51,9 +51,7 @@ impl FakePeer {
         inbound.write_all(&pong).expect("the node listens");
         peer.inbound = Some(inbound);
         let id = peer.id.to_string();
-        wait::until("the handshake", || {
-            node.cluster_view().get(&id).is_some_and(|line| line.contains(" connected"))
-        });
+        wait::until("the handshake", || node.cluster_view().get(&id).is_some_and(|line| line.connected));
         // Identify the outbound link as that of a member.
         assert!(peer.settle());
         peer

@@ -20,7 +20,7 @@ pub fn fake_replica(master: &Server, port: u16) -> Client {
     let (mut client, port) = (master.client(), format!(",port={port},"));
     wait::until("the replica to be online", || {
         let text = client.text("INFO replication");
-        text.lines().any(|line| line.contains(&port) && line.contains("state=online"))
+        client::info::fields(&text).any(|(_, row)| row.contains(&port) && row.contains("state=online"))
     });
     replica
 }

@@ -1,7 +1,6 @@
 //! Runs the terminal sessions of the pages.
 
 pub(crate) mod compare;
-mod connection;
 mod disks;
 mod guard;
 mod identity;

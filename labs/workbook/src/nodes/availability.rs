@@ -6,10 +6,11 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use ::client::cluster_nodes::NodeLine;
 use colored::Colorize;
 
 use super::client;
-use super::cluster_members::{self, Row, SLOTS, slots};
+use super::cluster_members::{self, SLOTS, slots};
 use super::node_status::{Answer, NodeStatus, Unavailable, clause, names};
 
 /// Whether the nodes accept writes.
@@ -140,8 +141,8 @@ impl Judge<'_> {
         // We do not ask a member that the reader has started elsewhere, so the other members' view counts.
         let newest = cluster_members::newest(self.nodes.iter().filter_map(NodeStatus::view));
         let mut added = newest.map(|view| view.other_members(self.nodes)).unwrap_or_default();
-        added.retain(|row| !row.slots.is_empty());
-        let (healthy, troubled): (Vec<&Row>, Vec<&Row>) =
+        added.retain(|row| !row.ranges().is_empty());
+        let (healthy, troubled): (Vec<&NodeLine>, Vec<&NodeLine>) =
             added.iter().partition(|row| row.trouble().is_none());
         if newest.is_some_and(|view| view.serves) {
             covered.extend(slots(healthy));
@@ -151,7 +152,7 @@ impl Judge<'_> {
             return (Writes::Accepted, "for all slots".into());
         }
         let owners = self.select(|one| {
-            let is_its_row = |row: &Row| row.port == one.node.port && !row.slots.is_empty();
+            let is_its_row = |row: &NodeLine| row.port == one.node.port && !row.ranges().is_empty();
             one.node.in_cluster && newest.is_none_or(|view| view.rows.iter().any(is_its_row))
         });
         let among_owners = |is_wanted: fn(&NodeStatus) -> bool| {

@@ -1,5 +1,6 @@
 //! The members of `cluster up --shape cluster`: how they form a cluster, and what each of them reports.
 
+use ::client::cluster_nodes::{self, NO_LINK, NodeLine};
 use anyhow::{Context, Result, bail};
 
 use super::client::ErrorReply;
@@ -39,7 +40,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
         }
     }
     let is_ready = |node: &Node| {
-        let linked = |row: &Row| row.trouble() != Some(NO_LINK);
+        let linked = |row: &NodeLine| row.trouble() != Some(NO_LINK);
         match View::ask(node.port) {
             Ok(view) => view.serves && view.rows.iter().all(linked),
             // A node that is loading its AOF will answer soon, but one with a password will not.
@@ -52,9 +53,6 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
 
 pub(super) const SLOTS: u16 = 16384;
 
-/// The state of a member to which there is no bus connection.
-const NO_LINK: &str = "no link";
-
 /// What one member reports about itself and the others.
 #[derive(Debug)]
 pub(super) struct View {
@@ -63,25 +61,7 @@ pub(super) struct View {
     /// The member's `INFO replication` reply.
     pub(super) replication: String,
     pub(super) keys: u64,
-    pub(super) rows: Vec<Row>,
-}
-
-/// A line of `CLUSTER NODES`.
-#[derive(Debug)]
-pub(super) struct Row {
-    pub(super) id: String,
-    pub(super) port: u16,
-    flags: String,
-    /// The ID of the node's master.
-    pub(super) master: Option<String>,
-    /// The node's configuration epoch.
-    pub(super) epoch: u64,
-    /// Whether the bus link to the node is connected.
-    connected: bool,
-    /// The slot ranges, with both ends inclusive.
-    pub(super) slots: Vec<(u16, u16)>,
-    /// The number of slots that are migrating or importing.
-    pub(super) moving: usize,
+    pub(super) rows: Vec<NodeLine>,
 }
 
 impl View {
@@ -103,56 +83,18 @@ impl View {
             current_epoch: client::field(info, "cluster_current_epoch")?.parse().ok()?,
             replication,
             keys: keys.parse().ok()?,
-            rows: table.lines().filter_map(Row::parse).collect(),
+            rows: cluster_nodes::parse(table),
         })
     }
 
     /// The members that are not among these nodes, such as those that the reader has added.
-    pub(super) fn other_members(&self, nodes: &[NodeStatus]) -> Vec<&Row> {
+    pub(super) fn other_members(&self, nodes: &[NodeStatus]) -> Vec<&NodeLine> {
         self.rows.iter().filter(|row| nodes.iter().all(|one| one.node.port != row.port)).collect()
     }
 
     /// The member's own row.
-    pub(super) fn own(&self) -> Option<&Row> {
-        self.rows.iter().find(|row| row.has("myself"))
-    }
-}
-
-impl Row {
-    fn parse(line: &str) -> Option<Row> {
-        let words: Vec<&str> = line.split(' ').collect();
-        let [id, endpoint, flags, master, _, _, epoch, link, slots @ ..] = &words[..] else { return None };
-        let address = endpoint.split(['@', ',']).next()?;
-        let range = |word: &&str| {
-            let (first, last) = word.split_once('-').unwrap_or((word, word));
-            Some((first.parse().ok()?, last.parse().ok()?))
-        };
-        Some(Row {
-            id: (*id).to_owned(),
-            port: address.rsplit_once(':')?.1.parse().ok()?,
-            flags: (*flags).to_owned(),
-            master: (*master != "-").then(|| (*master).to_owned()),
-            epoch: epoch.parse().ok()?,
-            connected: *link == "connected",
-            slots: slots.iter().filter_map(range).collect(),
-            moving: slots.iter().filter(|word| word.starts_with('[')).count(),
-        })
-    }
-
-    pub(super) fn has(&self, flag: &str) -> bool {
-        self.flags.split(',').any(|other| other == flag)
-    }
-
-    /// What is wrong with the node, according to the member that reports this row.
-    pub(super) fn trouble(&self) -> Option<&'static str> {
-        match self.has("myself") {
-            true => None,
-            false if self.has("fail") => Some("FAIL"),
-            false if self.has("fail?") => Some("PFAIL"),
-            false if self.has("handshake") => Some("handshake"),
-            false if !self.connected => Some(NO_LINK),
-            false => None,
-        }
+    pub(super) fn own(&self) -> Option<&NodeLine> {
+        self.rows.iter().find(|row| row.is("myself"))
     }
 }
 
@@ -161,32 +103,6 @@ pub(super) fn newest<'a>(views: impl Iterator<Item = &'a View>) -> Option<&'a Vi
     views.max_by_key(|view| (view.current_epoch, view.rows.len()))
 }
 
-pub(super) fn slots<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Vec<u16> {
-    rows.into_iter().flat_map(|row| &row.slots).flat_map(|&(first, last)| first..=last).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cluster_nodes_output_is_parsed() {
-        let id = "0123456789".repeat(4);
-        let table = format!(
-            "{id} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460 7000 [5-<-{id}]\n\
-             {id} 127.0.0.1:7001@17001,name master,fail? - 0 0 2 disconnected 5461-10922\n\
-             {id} ::1:7004@17004 slave,fail {id} 0 0 2 connected\n\
-             broken\n"
-        );
-        let info = "cluster_state:fail\r\ncluster_current_epoch:6\r\n";
-        let view = View::parse(info, &table, String::new(), "12").expect("a view");
-        assert_eq!((view.serves, view.current_epoch, view.keys, view.rows.len()), (false, 6, 12, 3));
-        let own = view.own().expect("it knows itself");
-        assert_eq!((own.port, own.epoch, own.moving), (7000, 1, 1));
-        assert_eq!(own.slots, [(0, 5460), (7000, 7000)]);
-        assert_eq!(view.rows[1].trouble(), Some("PFAIL"));
-        assert_eq!((view.rows[2].trouble(), view.rows[2].port), (Some("FAIL"), 7004));
-        assert_eq!(view.rows[2].master, Some(id));
-        assert!(View::parse("", "", String::new(), "0").is_none());
-    }
+pub(super) fn slots<'a>(rows: impl IntoIterator<Item = &'a NodeLine>) -> Vec<u16> {
+    rows.into_iter().flat_map(NodeLine::ranges).flat_map(|(first, last)| first..=last).collect()
 }

@@ -6,9 +6,10 @@
 
 use std::collections::BTreeMap;
 
+use ::client::cluster_nodes::NodeLine;
 use colored::{Color, ColoredString, Colorize};
 
-use super::cluster_members::{self, Row, SLOTS, View};
+use super::cluster_members::{self, SLOTS, View};
 use super::node_status::{self, Answer, NodeStatus, Unavailable};
 use super::shape::Node;
 use super::status_table::{self, StatusTable, padded};
@@ -30,7 +31,7 @@ struct Probe<'n> {
 }
 
 impl Probe<'_> {
-    fn own(&self) -> Option<&Row> {
+    fn own(&self) -> Option<&NodeLine> {
         self.view.as_ref().ok()?.own()
     }
 
@@ -84,7 +85,7 @@ impl<'s> ClusterTable<'s> {
     }
 
     /// A node's own `CLUSTER NODES` row, or else its row in the best view.
-    fn row(&self, one: &'s Probe<'s>) -> Option<&'s Row> {
+    fn row(&self, one: &'s Probe<'s>) -> Option<&'s NodeLine> {
         one.own().or_else(|| self.best?.rows.iter().find(|row| row.port == one.node.port))
     }
 
@@ -124,7 +125,8 @@ impl<'s> ClusterTable<'s> {
     /// A node's state for a short terminal. FAIL is in the failed node's own row, where it always fits.
     fn brief(&self, one: &'s Probe<'s>) -> Vec<String> {
         let rows = self.probes.iter().flat_map(|other| &other.view).flat_map(|view| &view.rows);
-        let flags = Vec::from_iter(rows.filter(|row| row.port == one.node.port).filter_map(Row::trouble));
+        let flags =
+            Vec::from_iter(rows.filter(|row| row.port == one.node.port).filter_map(NodeLine::trouble));
         let worst = ["FAIL", "PFAIL"].into_iter().find(|flag| flags.contains(flag));
         let flagged = worst.map(|flag| format!("flagged {flag}").red().to_string());
         let Ok(view) = &one.view else {
@@ -149,19 +151,19 @@ impl<'s> ClusterTable<'s> {
         let row = self.row(one);
         let (Ok(view), Some(row)) = (&one.view, row) else {
             let state = one.view.as_ref().map_or_else(Unavailable::label, |_| "does not know itself");
-            let slots = row.map(|row| ranges(&row.slots)).unwrap_or_default();
+            let slots = row.map(|row| ranges(&row.ranges())).unwrap_or_default();
             let [name, state, slots] =
                 [&node.name, state, &slots].map(|text| painted(text, Some(Color::Red)));
             let none = String::new;
             return [name, node.port.to_string(), state, slots, none(), none(), none(), process];
         };
-        let is_master = row.has("master");
+        let is_master = row.is("master");
         let sees = self.sees(view);
         let state = if view.serves { "serves" } else { "does not serve" };
         let (data, linked) = self.data(one, view, is_master);
-        let mut slots = ranges(&row.slots);
-        if row.moving > 0 {
-            slots += &format!(" ({} migrating)", row.moving);
+        let mut slots = ranges(&row.ranges());
+        if !row.open_slots().is_empty() {
+            slots += &format!(" ({} migrating)", row.open_slots().len());
         }
         let own = is_master.then_some(color_of(node));
         let (cluster, color) = match (view.serves, sees) {
@@ -218,7 +220,7 @@ impl<'s> ClusterTable<'s> {
         (!shown.is_empty()).then(|| shown.join(", "))
     }
 
-    fn name(&self, row: &Row) -> String {
+    fn name(&self, row: &NodeLine) -> String {
         let known = self.probes.iter().find(|one| one.node.port == row.port);
         known.map_or_else(|| format!("port {}", row.port), |one| one.node.name.clone())
     }
@@ -226,15 +228,15 @@ impl<'s> ClusterTable<'s> {
     /// Describes the members that have no row.
     fn other_members(&self) -> Vec<String> {
         let rows = self.best.map(|view| &view.rows[..]).unwrap_or_default();
-        let is_other = |row: &&Row| self.probes.iter().all(|one| one.node.port != row.port);
-        let line = |row: &Row| {
-            let role = if row.has("master") { "master" } else { "replica" };
+        let is_other = |row: &&NodeLine| self.probes.iter().all(|one| one.node.port != row.port);
+        let line = |row: &NodeLine| {
+            let role = if row.is("master") { "master" } else { "replica" };
             let trouble = row.trouble().map_or(String::new(), |trouble| format!(", {trouble}"));
             format!(
                 "Other member: port {}, {role}, epoch {}, slots {}{trouble}",
                 row.port,
                 row.epoch,
-                ranges(&row.slots)
+                ranges(&row.ranges())
             )
         };
         rows.iter().filter(is_other).map(line).collect()
@@ -256,10 +258,8 @@ impl<'s> ClusterTable<'s> {
         let each = usize::from(SLOTS) / length;
         for cell in 0..length {
             let slot = (cell * each) as u16;
-            let owner = best
-                .rows
-                .iter()
-                .find(|row| row.slots.iter().any(|&(first, last)| (first..=last).contains(&slot)));
+            let contains_slot = |&(first, last): &(u16, u16)| (first..=last).contains(&slot);
+            let owner = best.rows.iter().find(|row| row.ranges().iter().any(contains_slot));
             let drawn: ColoredString = match owner {
                 None => "·".red(),
                 Some(row) => {

@@ -95,12 +95,11 @@ pub(super) fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Credit> {
 
 /// Parses `INFO exercises`: `exercise_5.1:2` becomes `((5, 1), 2)`.
 fn parse(info: &str) -> Vec<((u32, u32), u64)> {
-    let field = |line: &str| {
-        let (id, times) = line.trim_end().strip_prefix("exercise_")?.split_once(':')?;
-        let (lab, number) = id.split_once('.')?;
+    let field = |(name, times): (&str, &str)| {
+        let (lab, number) = name.strip_prefix("exercise_")?.split_once('.')?;
         Some(((lab.parse().ok()?, number.parse().ok()?), times.parse().ok()?))
     };
-    info.lines().filter_map(field).collect()
+    client::fields(info).filter_map(field).collect()
 }
 
 #[cfg(test)]

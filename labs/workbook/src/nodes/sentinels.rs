@@ -91,9 +91,8 @@ pub(super) fn probe(
 
 /// The name and port of the first master in a sentinel's `INFO`.
 pub(super) fn first_master(info: &str) -> Option<(&str, u16)> {
-    let value =
-        |prefix| client::field(info, "master0")?.split(',').find_map(|pair| pair.strip_prefix(prefix));
-    Some((value("name=")?, value("address=")?.rsplit(':').next()?.parse().ok()?))
+    let value = |name| client::subfield(client::field(info, "master0")?, name);
+    Some((value("name")?, value("address")?.rsplit(':').next()?.parse().ok()?))
 }
 
 /// The sentinel's current epoch, which is only available from its configuration file.

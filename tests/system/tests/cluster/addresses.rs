@@ -9,8 +9,7 @@ use crate::mixtures;
 
 /// A node's address in a server's view: `ip:port@bus-port,hostname`.
 fn address(server: &Server, of: &str) -> String {
-    let view = server.cluster_view();
-    view.get(of).and_then(|line| line.split(' ').next()).unwrap_or_default().to_string()
+    server.cluster_view().remove(of).unwrap_or_default().address
 }
 
 fn wait_for_address(cluster: &Cluster, of: &str, expected: &str) {
@@ -136,13 +135,12 @@ fn info_reports_bus_statistics() {
         }
         let total = |direction: &str| -> u64 {
             let text = server.text("CLUSTER INFO");
-            let ends = format!("_{direction}:");
-            let counts = text.lines().filter(|line| line.contains(&ends));
-            let number = |line: &str| line.rsplit(':').next().and_then(|n| n.parse::<u64>().ok());
-            let (sums, parts): (Vec<&str>, Vec<&str>) =
-                counts.partition(|line| line.starts_with(&format!("cluster_stats_messages_{direction}:")));
-            let parts: u64 = parts.into_iter().filter_map(number).sum();
-            assert_eq!(sums.into_iter().find_map(number), Some(parts), "{text}");
+            let counts =
+                client::info::fields(&text).filter(|(name, _)| name.ends_with(&format!("_{direction}")));
+            let (sums, parts): (Vec<_>, Vec<_>) =
+                counts.partition(|(name, _)| *name == format!("cluster_stats_messages_{direction}"));
+            let parts: u64 = parts.into_iter().filter_map(|(_, count)| count.parse::<u64>().ok()).sum();
+            assert_eq!(sums[0].1, parts.to_string(), "{text}");
             parts
         };
         assert!(total("sent") > 0 && total("received") > 0);

@@ -6,21 +6,18 @@ use std::path::Path;
 
 use bus::{Gossip, encode, node_flag};
 use core_types::{Epoch, NodeId, Rng};
+use system::cluster::{NodeLine, View};
 use system::fake_peer::{encoded, header};
 use system::{Cluster, FakePeer, Kind, Server, both, free_port, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
 /// Waits until all members have the same view, in which all are connected and healthy, and `also` holds.
-fn agree(members: &[Server], also: impl Fn(&BTreeMap<String, String>) -> bool) -> BTreeMap<String, String> {
+fn agree(members: &[Server], also: impl Fn(&View) -> bool) -> View {
     wait::find("all to tell the same", || {
         let views: Vec<_> = members.iter().map(Server::cluster_view).collect();
-        let is_connected = |line: &String| {
-            line.ends_with("connected") && !line.contains("disconnected") || line.contains(" connected ")
-        };
-        let fine =
-            |line: &String| is_connected(line) && !line.contains("fail") && !line.contains("handshake");
-        let settled = views[0].len() == members.len() && views[0].values().all(fine);
+        let settled =
+            views[0].len() == members.len() && views[0].values().all(|line| line.trouble().is_none());
         (settled && views.iter().all(|view| *view == views[0]) && also(&views[0])).then(|| views[0].clone())
     })
 }
@@ -33,24 +30,23 @@ fn form_cluster(kinds: [Kind; 6]) {
         members[0].meet(other);
     }
     // All nodes discover each other, and every master gets a unique epoch.
-    agree(members, |view| {
-        let epochs = view.values().filter_map(|line| line.split(' ').nth(3));
-        epochs.collect::<BTreeSet<_>>().len() == members.len()
-    });
+    agree(members, |view| BTreeSet::from_iter(view.values().map(|line| line.epoch)).len() == members.len());
     for (index, range) in ["0 5460", "5461 10922", "10923 16383"].into_iter().enumerate() {
         members[index].ok(&format!("CLUSTER ADDSLOTSRANGE {range}"));
     }
     let ids: Vec<String> = members.iter().map(Server::member_id).collect();
-    agree(members, |view| (0..3).all(|index| view[&ids[index]].contains(" connected ")));
+    agree(members, |view| (0..3).all(|index| !view[&ids[index]].slots.is_empty()));
     for index in 3..6 {
         members[index].ok(&format!("CLUSTER REPLICATE {}", ids[(index + 1) % 3]));
     }
     let view = agree(members, |view| {
-        (3..6).all(|index| view[&ids[index]].contains(&format!(" slave {} ", ids[(index + 1) % 3])))
+        let follows =
+            |line: &NodeLine, id: &str| line.flags == ["slave"] && line.master.as_deref() == Some(id);
+        (3..6).all(|index| follows(&view[&ids[index]], &ids[(index + 1) % 3]))
     });
     for (index, member) in members.iter().enumerate() {
-        let address = format!("127.0.0.1:{}@{} ", member.port(), member.bus_port());
-        assert!(view[&ids[index]].starts_with(&address), "{view:#?}");
+        let address = format!("127.0.0.1:{}@{}", member.port(), member.bus_port());
+        assert_eq!(view[&ids[index]].address, address, "{view:#?}");
         member.wait_for_state("ok");
     }
 
@@ -104,8 +100,7 @@ pub(crate) fn gossip_about<'a>(id: NodeId, flags: u16) -> Gossip<'a> {
 fn effect(member: &Server, bytes: &[u8]) -> (bool, BTreeMap<String, i64>) {
     let counts = || -> BTreeMap<String, i64> {
         let info = member.text("CLUSTER INFO");
-        let lines = info.lines().filter_map(|line| line.split_once(':'));
-        let counts = lines.filter(|(name, _)| name.ends_with("_received"));
+        let counts = client::info::fields(&info).filter(|(name, _)| name.ends_with("_received"));
         counts.map(|(name, count)| (name.to_string(), count.parse().expect("a number"))).collect()
     };
     let before = counts();
@@ -177,7 +172,8 @@ fn bad_packets_and_unknown_senders_are_handled_as_in_redis() {
             let view = member.cluster_view();
             assert_eq!(view.len(), 1, "{what} made somebody a member: {view:?}");
             assert!(
-                view.values().all(|line| line.contains(" master - ") && line.ends_with("connected")),
+                view.values()
+                    .all(|line| line.flags == ["master"] && line.master.is_none() && line.slots.is_empty()),
                 "{view:?}"
             );
             assert_eq!(member.cluster_info("cluster_current_epoch"), "0", "{what}");

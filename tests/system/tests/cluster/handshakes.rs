@@ -16,7 +16,7 @@ use Kind::Ours;
 
 /// The number of nodes that are still in handshake.
 fn handshakes(server: &Server) -> usize {
-    server.cluster_view().values().filter(|line| line.contains("handshake")).count()
+    server.cluster_view().values().filter(|line| line.is("handshake")).count()
 }
 
 #[test]
@@ -48,7 +48,8 @@ fn a_failed_cluster_meet_adds_no_node() {
             let view = node.cluster_view();
             assert_eq!(view.len(), 1, "{what}: {view:?}");
             assert!(
-                view.values().all(|line| line.starts_with("127.0.0.1:") || line.starts_with(':')),
+                view.values()
+                    .all(|line| line.address.starts_with("127.0.0.1:") || line.address.starts_with(':')),
                 "{view:?}"
             );
         }
@@ -66,14 +67,13 @@ fn a_cluster_recovers_once_a_duplicate_node_id_is_gone() {
     for kinds in mixtures() {
         let mut cluster = Cluster::masters(&kinds, &["--cluster-node-timeout", "3000"]);
         let (id, view) = (cluster.id(0), cluster.servers[0].cluster_view());
-        let address = view[&id].split(' ').next().unwrap_or_default().to_string();
         let file = std::fs::read(cluster.servers[0].dir().join("nodes.conf")).expect("its file");
         let mut copy = Server::start_member(kinds[0], &["--cluster-node-timeout", "3000"]);
         copy.restart_with_file("nodes.conf", &file);
         assert_eq!(copy.member_id(), id);
         let moved = format!("127.0.0.1:{}@{}", copy.port(), copy.bus_port());
         for server in &cluster.servers[1..] {
-            wait::until("the name to be elsewhere", || server.cluster_view()[&id].starts_with(&moved));
+            wait::until("the name to be elsewhere", || server.cluster_view()[&id].address == moved);
         }
         // All nodes still reply, including the original and the copy.
         for server in cluster.servers.iter().chain([&copy]) {
@@ -81,7 +81,9 @@ fn a_cluster_recovers_once_a_duplicate_node_id_is_gone() {
         }
         copy.kill();
         for server in &cluster.servers {
-            wait::until("the name to be where it was", || server.cluster_view()[&id].starts_with(&address));
+            wait::until("the name to be where it was", || {
+                server.cluster_view()[&id].address == view[&id].address
+            });
         }
         cluster.wait_until_up();
         for server in &mut cluster.servers {
@@ -102,8 +104,8 @@ fn simultaneous_meets_form_one_cluster() {
         wait::until("two of them", || {
             [&one, &other].iter().all(|server| {
                 let view = server.cluster_view();
-                view.len() == 2
-                    && view.values().all(|line| line.ends_with(" connected") && line.contains(" master - "))
+                let is_empty_master = |line: &NodeLine| line.flags == ["master"] && line.slots.is_empty();
+                view.len() == 2 && view.values().all(|line| line.connected && is_empty_master(line))
             })
         });
     }

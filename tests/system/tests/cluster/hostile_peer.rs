@@ -11,6 +11,7 @@ use std::ops::Range;
 
 use bus::{Bitmap, Extension, Gossip, Header, Kind as Packet, encode, message_flag, node_flag};
 use core_types::{Epoch, NodeId};
+use system::cluster::NodeLine;
 use system::fake_peer::{NO_SLOTS, encoded};
 use system::{FakePeer, Kind, Server, has_redis};
 
@@ -61,14 +62,16 @@ impl Setup {
     fn node_state(&self) -> BTreeMap<String, String> {
         let ports = [(self.node.port(), self.node.bus_port()), self.liar.ports(), self.bystander.ports()];
         let mut state: BTreeMap<String, String> = BTreeMap::new();
-        for (name, line) in self.node.cluster_view() {
-            let mut line = line.replace(self.me.as_str(), "me");
+        for (name, NodeLine { address, flags, master, epoch, slots, .. }) in self.node.cluster_view() {
+            // The link state is left out, because for an unreachable address it depends on timing.
+            let (flags, master, slots) = (flags.join(","), master.unwrap_or("-".into()), slots.join(" "));
+            let mut line = format!("{address} {flags} {master} {epoch} {slots}")
+                .trim_end()
+                .replace(self.me.as_str(), "me");
             for ((port, bus_port), label) in ports.iter().zip(["me", "liar", "bystander"]) {
                 line = line.replace(&format!(":{port}@"), &format!(":{label}@"));
                 line = line.replace(&format!("@{bus_port}"), &format!("@{label}"));
             }
-            // The link state of an unreachable address depends on timing.
-            let line = line.replace(" disconnected", "").replace(" connected", "");
             let name = if name == self.me.as_str() { "me".to_string() } else { name };
             let name = if line.contains("handshake") { "somebody new".to_string() } else { name };
             state.insert(name, line);

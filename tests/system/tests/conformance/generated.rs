@@ -6,9 +6,7 @@
 
 use std::fmt::Write;
 
-use bytes::BytesMut;
 use core_types::{Frame, Rng, show_bytes, show_command};
-use solution_0::FrameDecoder;
 use system::grammar::{Compare, PATTERNS, make};
 use system::{Client, Kind, Server, redis_or_skip, setting};
 
@@ -114,8 +112,8 @@ fn run(seed: u64, protocol: &str) {
 }
 
 /// The sorted elements of a reply. Any other reply counts as one element.
-fn sorted(reply: &[u8]) -> Vec<String> {
-    let frame = FrameDecoder::new().decode(&mut BytesMut::from(reply)).ok().flatten();
+fn sorted(mut reply: &[u8]) -> Vec<String> {
+    let frame = client::read_frame(&mut reply, &mut |_| ()).ok();
     let show = |frame: &Frame| format!("{frame:?}");
     let mut elements: Vec<String> = match &frame {
         Some(Frame::Array(items) | Frame::Set(items)) => items.iter().map(show).collect(),

@@ -66,11 +66,8 @@ fn hostnames_are_gossiped_to_and_from_newer_servers() {
         for (index, name) in [(1, "newer.example.org"), (0, "ours.example.org")] {
             let id = cluster.id(index);
             let named = |server: &Server, name: &str| {
-                let view = server.cluster_view();
-                let address = view[&id].split(' ').next().map(str::to_owned);
-                address.is_some_and(|address| {
-                    if name.is_empty() { !address.contains(',') } else { address.ends_with(name) }
-                })
+                let address = &server.cluster_view()[&id].address;
+                if name.is_empty() { !address.contains(',') } else { address.ends_with(name) }
             };
             for name in [name, ""] {
                 cluster.servers[index].configure("cluster-announce-hostname", name);

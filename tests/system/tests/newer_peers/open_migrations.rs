@@ -38,8 +38,8 @@ fn our_replica_continues_exactly_the_open_migrations_of_newer_masters() {
             cluster.promote(replica, "");
             [master, sibling].into_iter().for_each(|other| cluster.wait_until_replica(other, replica));
         }
-        let nodes = cluster.servers[4].text("CLUSTER NODES");
-        let mut flags: Vec<&str> = nodes.split_whitespace().filter(|word| word.starts_with('[')).collect();
+        let nodes = system::cluster::nodes(&cluster.servers[4]);
+        let mut flags: Vec<&str> = nodes.iter().flat_map(|node| node.open_slots()).collect();
         flags.sort_unstable();
         let expected = ["1->-", "4->-", "6001-<-", "6004-<-"].map(|flag| format!("[{flag}{}]", ids[1]));
         assert_eq!(flags, if newer == Valkey { &expected[..] } else { &[] });

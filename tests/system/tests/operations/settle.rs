@@ -70,7 +70,7 @@ pub(crate) fn check(roles: &Roles, servers: &[Server], sentinel: Option<&Sentine
 
 /// A node's `INFO`, and its save points.
 struct State {
-    info: BTreeMap<String, String>,
+    info: String,
     save: String,
 }
 
@@ -78,12 +78,11 @@ impl State {
     fn read(mut client: Client) -> Option<State> {
         let info = text_of(&client.try_call(&words("INFO replication persistence")).ok()?);
         let save = text_of(pair_value(&client.try_call(&words("CONFIG GET save")).ok()?, "save"));
-        let fields = info.lines().filter_map(|line| line.split_once(':'));
-        Some(State { info: fields.map(|(name, value)| (name.into(), value.into())).collect(), save })
+        Some(State { info, save })
     }
 
     fn get(&self, field: &str) -> &str {
-        self.info.get(field).map_or("", String::as_str)
+        client::info::field(&self.info, field).unwrap_or_default()
     }
 
     fn is_linked(&self) -> bool {
@@ -190,13 +189,10 @@ fn has_role(line: &NodeLine, master_id: Option<&str>) -> bool {
 #[test]
 fn a_replica_is_not_known_until_its_master_is() {
     let replica = |master: Option<&str>| NodeLine {
-        id: "replica".into(),
-        port: 7001,
         flags: vec!["slave".into()],
         master: master.map(str::to_owned),
-        epoch: 1,
         connected: true,
-        slots: Vec::new(),
+        ..NodeLine::default()
     };
     assert!(has_role(&replica(Some("master")), Some("master")));
     assert!(!has_role(&replica(None), Some("master")));

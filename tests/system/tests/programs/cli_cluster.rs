@@ -43,7 +43,7 @@ fn slots_in(range: &str) -> std::ops::RangeInclusive<usize> {
 /// How many slots each server claims.
 fn slots(nodes: &Cluster) -> Vec<usize> {
     let own = nodes.servers.iter().map(|server| as_seen_by(server, server).expect("it knows itself"));
-    own.map(|node| node.slots.iter().flat_map(|range| slots_in(range)).count()).collect()
+    own.map(|node| node.ranges().into_iter().flat_map(|(first, last)| first..=last).count()).collect()
 }
 
 /// Writes keys through `ha-cli -c`.

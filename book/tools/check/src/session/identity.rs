@@ -4,19 +4,22 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
+use client::{Connection, info};
 
-use super::connection::Connection;
 use super::programs::OLD_SERVER;
 use book_preprocessor::session::{OUR_SERVER, REAL_SERVERS};
 
 /// The reply to `INFO server`. `None` until the server listens and has loaded its data.
 pub(super) fn ask(address: &SocketAddr, password: Option<&str>, limit: Duration) -> Option<String> {
-    let mut connection = Connection::open(address, limit).ok()?;
-    let pong = connection.text("PING").ok().filter(|reply| !reply.starts_with("-LOADING"))?;
+    let mut connection = Connection::open(*address, limit).ok()?;
+    let mut text = |command: &str| {
+        Some(connection.ask(command).ok()?.into_text().unwrap_or_else(|error| format!("-{error}")))
+    };
+    let pong = text("PING").filter(|reply| !reply.starts_with("-LOADING"))?;
     if let Some(password) = password.filter(|_| pong.starts_with("-NOAUTH")) {
-        connection.text(&format!("AUTH {password}")).ok()?;
+        text(&format!("AUTH {password}"))?;
     }
-    connection.text("INFO server").ok()
+    text("INFO server")
 }
 
 /// Fails unless `info` comes from the server that `program` stands for in a session on `target`.
@@ -40,15 +43,15 @@ pub(super) fn check(program: &str, target: Option<&str>, starts_redis: bool, inf
 
 /// The server's name for `#on`. Our node and Valkey also report a `redis_version`, so it is read last.
 fn identify(info: &str) -> Result<&'static str> {
-    let has = |start: &str| info.lines().any(|line| line.starts_with(start));
+    let has = |name, start| info::field(info, name).is_some_and(|value| value.starts_with(start));
     let marks = [
-        ("server_name:ha-server", OUR_SERVER),
-        ("server_name:valkey", "valkey-9"),
-        ("redis_version:7.", "redis-7"),
-        ("redis_version:", "redis-8"),
+        ("server_name", "ha-server", OUR_SERVER),
+        ("server_name", "valkey", "valkey-9"),
+        ("redis_version", "7.", "redis-7"),
+        ("redis_version", "", "redis-8"),
     ];
-    match marks.into_iter().find(|(start, _)| has(start)) {
-        Some((_, name)) => Ok(name),
+    match marks.into_iter().find(|&(name, start, _)| has(name, start)) {
+        Some((.., server)) => Ok(server),
         None => bail!("`INFO server` does not name the server: {}", info.trim_end()),
     }
 }

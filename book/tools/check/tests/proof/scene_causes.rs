@@ -20,7 +20,7 @@ fn a_full_sync_follows_when_missed_writes_have_left_the_backlog() {
     for at in [7250, 8750, 9750] {
         reader.value(&format!("player().jump({at})"));
         let info = ask(&mut reader, "redis-1", "INFO replication");
-        let bytes = info.lines().find_map(|line| line.strip_prefix("repl_backlog_histlen:")?.parse().ok());
+        let bytes = client::info::field(&info, "repl_backlog_histlen").and_then(|bytes| bytes.parse().ok());
         let writes = bytes.map(|bytes: usize| bytes / 4131);
         assert_eq!(Some(squares(&mut reader, "redis-1", "backlog").len()), writes, "at {at}");
     }

@@ -11,7 +11,7 @@ pub(super) fn restarts(nodes: &[NodeStatus]) -> Vec<String> {
     let newest = cluster_members::newest(nodes.iter().filter_map(NodeStatus::view));
     let others = newest.into_iter().flat_map(|view| view.other_members(nodes));
     // A member that was reset has a new ID. Its old entry has no address, so no restart would help.
-    let lost = others.filter(|row| row.trouble().is_some() && !row.has("noaddr") && !row.has("handshake"));
+    let lost = others.filter(|row| row.trouble().is_some() && !row.is("noaddr") && !row.is("handshake"));
     lost.map(|row| format!("Port {} is unreachable. To restart that member: {BY_HAND}", row.port)).collect()
 }
 
@@ -40,7 +40,7 @@ pub(super) fn repair(client: &str, nodes: &[NodeStatus]) -> Option<String> {
         format!("No master claims {} of the slots. To assign them:", usize::from(SLOTS) - claimed.len());
     // The others still send clients to a master that has forgotten its slots, so it should take them back.
     let reclaim = |(one, view): &(&NodeStatus, &View)| {
-        let id = &view.own().filter(|own| own.has("master"))?.id;
+        let id = &view.own().filter(|own| own.is("master"))?.id;
         let rows = views.iter().flat_map(|(_, other)| &other.rows).filter(|row| row.id == *id);
         let known = BTreeSet::from_iter(cluster_members::slots(&view.rows));
         let forgotten = BTreeSet::from_iter(cluster_members::slots(rows));

@@ -10,6 +10,8 @@ use std::time::Duration;
 use colored::Colorize;
 use workbook::log::Change;
 
+use core_types::Frame;
+
 use super::client::{Client, LISTS, Process};
 use super::health::{self, Member, Problem};
 use super::narration::Narration;
@@ -263,7 +265,7 @@ impl Driver<'_> {
             let mut reply = None;
             if may_send && client::ask(node.port, "PING").is_ok() {
                 reply = client::request(node.port, &[command]).ok();
-                may_send = matches!(reply, Some(client::Reply::Error(_)));
+                may_send = matches!(reply, Some(client::Reply(Frame::Error(_))));
             }
             reply.and_then(|reply| reply.into_text().ok()).ok_or_else(|| Problem::Silent(node.name.clone()))
         })

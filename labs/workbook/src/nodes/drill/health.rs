@@ -2,7 +2,9 @@
 
 use std::{fmt, io};
 
-use crate::nodes::cluster_members::{Row, View};
+use ::client::cluster_nodes::NodeLine;
+
+use crate::nodes::cluster_members::View;
 use crate::nodes::shape::Node;
 use crate::nodes::{client, sentinels};
 
@@ -183,7 +185,8 @@ fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
         if view.rows.iter().any(|row| row.trouble().is_some()) {
             return Err(Problem::Suspects(node.name.clone()));
         }
-        let entry = |row: Row| (row.port, row.master.is_none().then_some(row.epoch), row.master, row.slots);
+        let entry =
+            |row: NodeLine| (row.port, row.master.is_none().then_some(row.epoch), row.ranges(), row.master);
         let table: Vec<_> = view.rows.into_iter().map(entry).collect();
         if *first.get_or_insert_with(|| table.clone()) != table {
             return Err(Problem::Disagree(nodes[0].name.clone(), node.name.clone()));

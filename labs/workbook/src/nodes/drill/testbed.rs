@@ -9,6 +9,7 @@ use std::{fmt, fs};
 
 use anyhow::{Context, Error, Result, anyhow, bail, ensure};
 use colored::Colorize;
+use core_types::Frame;
 use terminal::say;
 
 use crate::nodes::client::{self, Reply};
@@ -195,7 +196,7 @@ impl<'a> Testbed<'a> {
             // `WAIT` refers to the writes of its own connection.
             let count = client::request(master.port, &[&format!("SET {key} yes"), "WAIT 1 500"])?;
             ensure!(
-                count == Reply::Integer(1),
+                count.0 == Frame::Integer(1),
                 "{} answers `WAIT 1 500` with `{count}`, not `1`",
                 master.name
             );
@@ -232,7 +233,7 @@ pub(super) fn ask(node: &Node, command: &str) -> Result<Reply> {
 /// Sends a command that must succeed to one of the drill's own servers.
 pub(super) fn execute(node: &Node, command: &str) -> Result<Reply> {
     let reply = ask(node, command).context(DrillError::Command)?;
-    if matches!(reply, Reply::Error(_)) {
+    if matches!(reply.0, Frame::Error(_)) {
         return Err(anyhow!("{} answers `{command}` with `{reply}`", node.name).context(DrillError::Command));
     }
     Ok(reply)

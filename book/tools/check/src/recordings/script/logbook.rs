@@ -230,10 +230,6 @@ fn value(text: &str, field: &str) -> String {
             (false, _) => format!("`{field}` at most {limit}"),
         };
     }
-    let parts = text.lines().flat_map(|line| line.split(','));
-    let found = parts.filter_map(|part| {
-        let rest = part.strip_prefix(field)?;
-        rest.strip_prefix([':', '=']).map(str::to_string)
-    });
-    found.into_iter().next().unwrap_or_default()
+    let subfield = || client::info::fields(text).find_map(|(_, list)| client::info::subfield(list, field));
+    client::info::field(text, field).or_else(subfield).unwrap_or_default().into()
 }

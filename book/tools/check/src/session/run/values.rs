@@ -5,10 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
+use client::{Connection, Reply, info};
+use core_types::Frame;
 
 use super::Session;
-use crate::session::connection::Connection;
 
 /// The port of the temporary server, on the page.
 const LOADER_PORT: u16 = 7997;
@@ -30,7 +31,7 @@ type NamedCopy = (String, Vec<Value>);
 impl Session<'_> {
     pub(super) fn remember_values(&mut self) -> Result<()> {
         // A sentinel has no such field, and a node that is loading has nothing beyond its files.
-        let in_memory = self.in_memory("loading:0")?;
+        let in_memory = self.in_memory("loading", "0")?;
         for (name, values) in in_memory.into_iter().chain(self.in_files("7[0-9][0-9][0-9]")?) {
             self.remembered.extend(values.into_iter().map(|value| (value, name.clone())));
         }
@@ -40,7 +41,7 @@ impl Session<'_> {
     /// Fails unless all remembered values can be found or, without `kept`, unless one is missing.
     pub(super) fn check_values(&mut self, kept: bool) -> Result<()> {
         ensure!(!self.remembered.is_empty(), "no `#values remember` has found a value");
-        let copies = self.in_memory("role:master")?.into_iter().chain(self.in_files("saved*/**")?);
+        let copies = self.in_memory("role", "master")?.into_iter().chain(self.in_files("saved*/**")?);
         let found: BTreeSet<Value> = copies.flat_map(|(_, values)| values).collect();
         let mut lost = self.remembered.iter().filter(|(value, _)| !found.contains(value));
         match lost.next() {
@@ -54,18 +55,18 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// The data of each running server whose `INFO` has this line.
-    fn in_memory(&mut self, info_line: &str) -> Result<Vec<NamedCopy>> {
+    /// The data of each running server whose `INFO` has this value.
+    fn in_memory(&mut self, field: &str, value: &str) -> Result<Vec<NamedCopy>> {
         let mut copies = Vec::new();
         for (port, server) in &mut self.servers {
             if server.program.status().is_some() {
                 continue;
             }
-            let mut node = Connection::open(&self.addresses[port], self.limit)?;
+            let mut node = Connection::open(self.addresses[port], self.limit)?;
             if let Some(password) = &self.password {
-                node.run(&format!("AUTH default {password}"))?;
+                run(&mut node, &format!("AUTH default {password}"))?;
             }
-            if node.text("INFO")?.lines().any(|line| line == info_line) {
+            if info::field(&node.ask("INFO")?.to_string(), field) == Some(value) {
                 let name = format!("the memory of {port}");
                 let values = read_values(&mut node).with_context(|| format!("cannot read {name}"))?;
                 copies.push((name, values));
@@ -104,7 +105,7 @@ impl Session<'_> {
         );
         let (log, has_ended) = self.start(&command, &[])?;
         ensure!(!has_ended, "{}", log.join(" / "));
-        let values = read_values(&mut Connection::open(&self.addresses[&LOADER_PORT], self.limit)?);
+        let values = read_values(&mut Connection::open(self.addresses[&LOADER_PORT], self.limit)?);
         self.servers.remove(&LOADER_PORT);
         std::fs::remove_dir_all(folder)?;
         values
@@ -114,18 +115,26 @@ impl Session<'_> {
 /// Reads all databases. Unlike `GET`, `DEBUG DIGEST-VALUE` takes any type, and is never redirected.
 fn read_values(node: &mut Connection) -> Result<Vec<Value>> {
     // A replica that answers `MASTERDOWN` would refuse `KEYS`.
-    let setting = node.list("CONFIG GET replica-serve-stale-data")?.join(" ");
-    node.run("CONFIG SET replica-serve-stale-data yes")?;
-    let (keyspace, mut values) = (node.text("INFO keyspace")?, Vec::new());
-    for (database, _) in keyspace.lines().filter_map(|line| line.strip_prefix("db")?.split_once(':')) {
-        node.run(&format!("SELECT {database}"))?;
-        for keys in node.list("KEYS *")?.chunks(KEYS_PER_COMMAND) {
-            let digests = node.list(&format!("DEBUG DIGEST-VALUE {}", keys.join(" ")))?;
+    let setting = run(node, "CONFIG GET replica-serve-stale-data")?.into_list()?.join(" ");
+    run(node, "CONFIG SET replica-serve-stale-data yes")?;
+    let (keyspace, mut values) = (node.ask("INFO keyspace")?.to_string(), Vec::new());
+    for database in info::fields(&keyspace).filter_map(|(name, _)| name.strip_prefix("db")) {
+        run(node, &format!("SELECT {database}"))?;
+        for keys in run(node, "KEYS *")?.into_list()?.chunks(KEYS_PER_COMMAND) {
+            let digests = run(node, &format!("DEBUG DIGEST-VALUE {}", keys.join(" ")))?.into_list()?;
             ensure!(digests.len() == keys.len(), "a key contains a space");
             let value = |(key, digest)| Value { database: database.into(), key, digest };
             values.extend(keys.iter().cloned().zip(digests).map(value));
         }
     }
-    node.run(&format!("CONFIG SET {setting}"))?;
+    run(node, &format!("CONFIG SET {setting}"))?;
     Ok(values)
+}
+
+/// Sends an inline command that must succeed.
+fn run(node: &mut Connection, command: &str) -> Result<Reply> {
+    match node.ask(command)? {
+        Reply(Frame::Error(error)) => bail!("`{command:.40}` replies `-{error}`"),
+        reply => Ok(reply),
+    }
 }

@@ -5,6 +5,7 @@
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::ValueEnum;
+use core_types::Frame;
 
 use super::tcp_proxy::{Action, TcpProxy};
 use crate::nodes::client::{self, Reply};
@@ -153,7 +154,8 @@ impl Deployment {
         let commands = [format!("SET {key} {value}"), format!("WAIT {replicas} 500")];
         testbed.wait(|_| {
             let count = client::request(self.nodes[0].port, &commands.each_ref().map(String::as_str))?;
-            ensure!(count == Reply::Integer(replicas), "the master answers `{}` with `{count}`", commands[1]);
+            let is_complete = count.0 == Frame::Integer(replicas);
+            ensure!(is_complete, "the master answers `{}` with `{count}`", commands[1]);
             Ok(())
         })
     }
@@ -252,8 +254,8 @@ impl Deployment {
                 Shape::Sentinel => {
                     execute(node, &format!("SENTINEL get-master-addr-by-name {WATCHED}"))?.to_string()
                 }
-                Shape::Cluster => match ask(node, &format!("EXISTS {key}"))? {
-                    Reply::Error(error) => error.to_string(),
+                Shape::Cluster => match ask(node, &format!("EXISTS {key}"))?.0 {
+                    Frame::Error(error) => error,
                     _ => address(node),
                 },
                 Shape::Endpoint => self.proxy().master_port().to_string(),

@@ -10,9 +10,10 @@ use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
 
 use anyhow::{Context, Result};
+use core_types::Frame;
 use socket2::SockRef;
 
-use crate::nodes::client::{self, Reply};
+use crate::nodes::client;
 
 /// The length of the accept queue, as in `TcpListener::bind`.
 const BACKLOG: i32 = 128;
@@ -177,7 +178,7 @@ impl State {
     fn takes_reply(&self, master_port: u16) -> bool {
         let Some((key, Action::LoseReply)) = self.watched.get() else { return false };
         let count = client::request(master_port, &[&format!("EXISTS {key}")]);
-        count.is_ok_and(|count| count == Reply::Integer(1)) && !self.has_acted.swap(true, SeqCst)
+        count.is_ok_and(|count| count.0 == Frame::Integer(1)) && !self.has_acted.swap(true, SeqCst)
     }
 }
 

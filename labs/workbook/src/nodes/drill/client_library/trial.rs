@@ -4,6 +4,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use core_types::Frame;
 use terminal::say;
 
 use super::deployment::{Deployment, Shape, TAG};
@@ -307,7 +308,7 @@ impl Trial<'_, '_> {
         let tally = self.testbed.wait(|_| {
             let master = self.deployment.master(&self.probe_key)?;
             self.ledger.tally(|key| match execute(master, &format!("GET {key}"))? {
-                client::Reply::Nil => Ok(0),
+                client::Reply(Frame::Null) => Ok(0),
                 reply => {
                     let value = reply.into_text()?;
                     value.parse().with_context(|| format!("{key} holds {}, not a number", quote(&value)))

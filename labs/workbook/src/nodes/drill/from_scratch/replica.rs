@@ -3,8 +3,8 @@
 //! The program cannot be pointed at another master. By following a replica, it can still witness a promotion.
 
 use anyhow::{Result, ensure};
+use core_types::Frame;
 
-use crate::nodes::client::Reply;
 use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::shape::{Node, Shape};
 
@@ -42,7 +42,7 @@ pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {
 
     testbed.step("read-only", "A client sends SET to your replica.");
     let reply = ask(mine, "SET colour red")?;
-    let is_refused = matches!(&reply, Reply::Error(error) if error.code().starts_with("READONLY"));
+    let is_refused = matches!(&reply.0, Frame::Error(error) if error.starts_with("READONLY"));
     ensure!(is_refused, "your replica answers `{reply}`, not a READONLY error");
     testbed.wait_for_reply(mine, "GET colour", "green")?;
     testbed.observe(&reply.to_string());
