@@ -284,7 +284,7 @@ pub struct Config {
     /// The lines `user name rule …`, without the first word.
     pub users: Vec<Vec<Vec<u8>>>,
     /// The contents of the ACL file at startup.
-    pub acl_file: Option<Vec<u8>>,
+    pub users_file: Option<Vec<u8>>,
     /// The path of the ACL file, inside `dir`; empty for none.
     pub aclfile: String,
     /// A new user may access all channels.
@@ -298,7 +298,7 @@ pub struct Config {
     /// Keep the parts of the append-only file that a rewrite has replaced.
     pub aof_disable_auto_gc: bool,
     /// The values of the directives that have no effect here, by name. They are shown as they were set.
-    pub ignored: BTreeMap<&'static str, String>,
+    pub inert: BTreeMap<&'static str, String>,
     /// Directives that were given, but do not apply in this [`Mode`].
     pub unused: Vec<&'static str>,
 }
@@ -427,14 +427,14 @@ impl Default for Config {
             auto_aof_rewrite_min_size: 64 << 20,
             aof_load_truncated: true,
             users: Vec::new(),
-            acl_file: None,
+            users_file: None,
             aclfile: String::new(),
             acl_opens_channels: false,
             acllog_max_len: 128,
             aof_use_rdb_preamble: true,
             aof_timestamp_enabled: false,
             aof_disable_auto_gc: false,
-            ignored: BTreeMap::new(),
+            inert: BTreeMap::new(),
             unused: Vec::new(),
         }
     }

@@ -81,7 +81,7 @@ const FACILITIES: &[&str] =
 
 use Change::{Any, AtStart};
 
-pub(super) static INERT: &[Directive] = &[
+pub(super) static IGNORED: &[Directive] = &[
     ignored("active-defrag-cycle-max", Any, ValueKind::Number(1, 99), "25"),
     ignored("active-defrag-cycle-min", Any, ValueKind::Number(1, 99), "1"),
     ignored("active-defrag-ignore-bytes", Any, ValueKind::Memory(1, i64::MAX), "104857600"),

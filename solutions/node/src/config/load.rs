@@ -305,7 +305,7 @@ impl<'r> Loader<'r> {
 impl Loader<'_> {
     /// Reads the ACL file, if there is one.
     fn take_users(&mut self) -> Result<(), LoadError> {
-        let Config { aclfile, dir, users, acl_file, acl_opens_channels, .. } = &mut self.config;
+        let Config { aclfile, dir, users, users_file, acl_opens_channels, .. } = &mut self.config;
         if aclfile.is_empty() {
             return Ok(());
         }
@@ -320,7 +320,7 @@ impl Loader<'_> {
         })?;
         crate::acl::read_users(aclfile, &text, *acl_opens_channels)
             .map_err(|error| LoadError::Users(error.to_string()))?;
-        *acl_file = Some(text);
+        *users_file = Some(text);
         Ok(())
     }
 }

@@ -219,7 +219,7 @@ fn every_printed_value_can_be_parsed_again() {
             directive.set_value(&mut again, &shown).unwrap_or_else(|why| panic!("{}: {why}", directive.name));
         }
     }
-    again.ignored.clear();
+    again.inert.clear();
     assert_eq!(again, config);
 }
 

@@ -41,7 +41,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     let ours = config.get::<toml::Table>(&format!("preprocessor.{}", book_preprocessor::NAME)).ok().flatten();
     match ours {
         None => {
-            problem("", format!("plain mdBook needs a section [preprocessor.{}]", book_preprocessor::NAME))
+            problem("", format!("plain mdBook needs a section [preprocessor.{}]", book_preprocessor::NAME));
         }
         Some(table) => {
             let before = table.get("before").and_then(|before| before.as_array());
