@@ -7,7 +7,7 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use lessons::exercises::{self, Exercise};
-use lessons::reproductions::{self, Reproduction};
+use lessons::terminal_experiments::{self, TerminalExperiment};
 use regions::{files, region};
 use supervisor::Ports;
 
@@ -123,7 +123,7 @@ fn each_experiment_detects_its_own_broken_promise_and_no_other() {
     let chapters = env::var("CHAPTERS").unwrap_or_else(|_| "1,2,3,4,5,6,7,8,9".into());
     let mut good = true;
     for chapter in chapters.split(',').map(|chapter| chapter.parse().expect("a chapter")) {
-        let all = reproductions::load(&root(), chapter).expect("experiments");
+        let all = terminal_experiments::load(&root(), chapter).expect("experiments");
         for experiment in &all {
             thread::scope(|scope| {
                 let others = all.iter().filter(|other| !experiment.spoiled_by.contains(&other.promise));
@@ -137,7 +137,7 @@ fn each_experiment_detects_its_own_broken_promise_and_no_other() {
     assert!(good, "see above");
 }
 
-fn play(chapter: u32, experiment: &Reproduction, missing: &str) {
+fn play(chapter: u32, experiment: &TerminalExperiment, missing: &str) {
     let terminal = Terminal::new();
     let shape = if chapter > 5 { "--shape cluster" } else { "" };
     terminal.expect(

@@ -31,6 +31,7 @@
 //!   nodes holds the other end of that pipe, so it leaves no node behind if it is killed.
 
 mod allocator;
+mod bind;
 pub mod cli;
 mod clock;
 mod connection;
@@ -39,7 +40,6 @@ mod disk;
 mod driver;
 mod files;
 mod limits;
-mod listen;
 mod listeners;
 mod log;
 mod meters;

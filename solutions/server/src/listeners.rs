@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 
 use node::Peer;
 
-use crate::listen::Opened;
+use crate::bind::Opened;
 use crate::socket::Socket;
 use crate::tasks::TaskWaker;
 

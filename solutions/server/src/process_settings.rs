@@ -5,7 +5,7 @@ use std::rc::Rc;
 use node::config::Config;
 use node::{Host, OomScore};
 
-use crate::listen::listen_for_clients;
+use crate::bind::listen_for_clients;
 use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
 use crate::reason;

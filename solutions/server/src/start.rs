@@ -10,15 +10,15 @@ use node::Node;
 use node::config::{Config, LoadError, Mode, NAME, VERSION};
 use tokio::task::{LocalSet, spawn_local};
 
+use crate::bind::Opened;
 use crate::disk::Disk;
 use crate::driver::Driver;
-use crate::listen::Opened;
 use crate::listeners::Listeners;
 use crate::log::Log;
 use crate::meters::ProcessMeters;
 use crate::process_settings::Process;
 use crate::signals::Signals;
-use crate::{allocator, clock, daemon, files, limits, listen, reason, unwritten};
+use crate::{allocator, bind, clock, daemon, files, limits, reason, unwritten};
 
 /// If this variable is set, the process exits at the end of standard input.
 pub(crate) const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
@@ -99,7 +99,7 @@ fn run(mut config: Config, args: &[String], log: &Log) -> ExitCode {
         None => return ExitCode::FAILURE,
     }
     log.forget_warnings();
-    let Some(opened) = listen::open_all(&config, log) else { return ExitCode::FAILURE };
+    let Some(opened) = bind::open_all(&config, log) else { return ExitCode::FAILURE };
     let _lock = match files::lock_cluster_file(&config) {
         Ok(lock) => lock,
         Err(why) => {

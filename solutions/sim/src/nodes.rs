@@ -17,12 +17,12 @@ mod disk;
 pub mod drills;
 #[cfg(feature = "nodes")]
 mod group;
-#[cfg(feature = "nodes")]
-mod ledger;
 mod link;
 pub mod load;
 #[cfg(feature = "nodes")]
 pub mod measurements;
+#[cfg(feature = "nodes")]
+mod replication_audit;
 pub mod resync;
 pub mod rules;
 mod sentinel_client;
@@ -45,7 +45,7 @@ pub use client::{Client, Load};
 #[cfg(feature = "nodes")]
 pub use group::Group;
 #[cfg(feature = "nodes")]
-pub use ledger::Ledger;
+pub use replication_audit::Ledger;
 pub use sentinel_client::SentinelClient;
 pub use setup::{BUS_PORT, NODES_FILE, PORT, SENTINEL_PORT, SHOP, config, run_id};
 pub use wait_client::WaitClient;

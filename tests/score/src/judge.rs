@@ -9,7 +9,7 @@ use crate::captured_output::Case;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::{self, Panic};
 use crate::verdict::{Outcome, Verdict};
-use crate::{Check, clock, difference, fingerprint, runs, snapshot, source, watchdog};
+use crate::{Check, difference, fingerprint, runs, snapshot, source, time_underflow, watchdog};
 
 /// The seed of a random scenario, or `None` for the fixed scenario.
 pub(crate) type Seed = Option<u64>;
@@ -152,7 +152,8 @@ fn compare_runs(
                         caught.input.or_else(|| panic::next_input(yours, expected.filter(|_| agree)?));
                     let case = fingerprint::case(yours, wrong, input.as_deref()).filter(|_| agree);
                     verdict.fingerprint = fingerprint::of_panic(&caught.message, case);
-                    verdict.is_clock_overflow = clock::explains(&caught.message, yours, input.as_deref());
+                    verdict.is_clock_overflow =
+                        time_underflow::explains(&caught.message, yours, input.as_deref());
                     // The timeline shows the divergence instead of the end, so the last event is named here.
                     let last_event =
                         || Some(format!("Last event: {}", wrong.and(yours.lines().pop())?.trim()));

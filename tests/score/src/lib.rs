@@ -32,7 +32,6 @@
 mod args;
 mod captured_output;
 mod child;
-mod clock;
 mod compare;
 mod difference;
 mod error;
@@ -54,6 +53,7 @@ mod source;
 mod stale;
 mod task;
 mod test_file;
+mod time_underflow;
 mod verdict;
 mod watchdog;
 

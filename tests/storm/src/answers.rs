@@ -1,6 +1,6 @@
 //! Assertions for testing a design task with known answers.
 
-mod complete;
+mod verdict_check;
 
 use std::fs;
 use std::ops::Range;
@@ -120,7 +120,7 @@ fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, tex
     assert_eq!(first, Some(star), "the first star that {name} loses\n{verdict}");
     assert!(verdict.contains(text), "the verdict on {name} does not say \"{text}\"\n{verdict}");
     if let Some(shown) = judgement.shown.as_ref().filter(|_| star != Star::Lean) {
-        complete::assert_complete(name, shown, faulty_step);
+        verdict_check::assert_complete(name, shown, faulty_step);
         assert_eq!(replayed::<W>(launch, shown.seed).shown, judgement.shown, "the replay of {name}");
     }
     judgement

@@ -5,9 +5,9 @@
 
 mod excerpt;
 pub(crate) mod flood;
-mod ledger;
 #[cfg(test)]
 mod tests;
+mod trace_annotations;
 mod traffic;
 mod wait;
 
@@ -16,7 +16,7 @@ use design::Id;
 use trace::Trace;
 
 use crate::Figure;
-pub(crate) use ledger::{Ledger, Message, Trigger, kind};
+pub(crate) use trace_annotations::{Ledger, Message, Trigger, kind};
 
 /// The rule of the *lean* star.
 pub(crate) const RULE: &str = "A lean design stays within its budget.";

@@ -9,7 +9,7 @@ mod output;
 mod reader;
 mod rules;
 mod terminal;
-mod tree;
+mod workbook_copy;
 
 use std::net::{Ipv4Addr, TcpListener};
 
@@ -78,7 +78,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Result<Report> {
     // In the background of a script, this process ignores SIGINT. The shells would inherit that, and Ctrl-C
     // would stop nothing. A handler is not inherited.
     ctrlc::set_handler(|| std::process::exit(130))?;
-    let tree = tree::Tree::prepare(&workspace.root)?;
+    let tree = workbook_copy::Tree::prepare(&workspace.root)?;
     let mut reader = Reader::start(&tree, options)?;
     let mut report = Report::default();
     let mut airplay = None;

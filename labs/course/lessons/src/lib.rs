@@ -12,10 +12,10 @@ pub mod patches;
 pub mod programs;
 pub mod promises;
 pub mod questions;
-pub mod reproductions;
 pub mod review;
 pub mod section;
 pub mod steps;
+pub mod terminal_experiments;
 
 use std::fmt;
 use std::path::{Path, PathBuf};

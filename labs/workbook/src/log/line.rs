@@ -7,8 +7,9 @@
 //! Sep  4 05:37:39 host redis[8]: Connection with replica …
 //! ```
 //!
-//! Any text may precede the first three forms. JSON is unwrapped earlier, in `envelope`. Most lines are only
-//! scanned and then dropped, and `cargo workbook` is not optimised, so the scans are plain loops over bytes.
+//! Any text may precede the first three forms. JSON is unwrapped earlier, in `line_prefixes`. Most lines are
+//! only scanned and then dropped, and `cargo workbook` is not optimised, so the scans are plain loops over
+//! bytes.
 
 use super::timestamp::Timestamp;
 

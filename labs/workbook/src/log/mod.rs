@@ -2,7 +2,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `line`, `timestamp`, `envelope` | find the server's line inside whatever wraps it |
+//! | `line`, `timestamp`, `line_prefixes` | find the server's line inside whatever wraps it |
 //! | `messages`, `symptoms` | recognise the messages that matter |
 //! | `reader` | read as a stream, and keep only those messages |
 //! | `nodes`, `clocks`, `names` | tell the nodes apart, align their clocks, and name IDs and addresses |
@@ -13,10 +13,10 @@
 //! The account claims only what the lines show. Where a log or a step is missing, it says so.
 
 mod clocks;
-mod envelope;
 mod failovers;
 mod incidents;
 mod line;
+mod line_prefixes;
 mod messages;
 mod names;
 mod nodes;

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use super::envelope::file_stem;
 use super::line::Role;
+use super::line_prefixes::file_stem;
 use super::messages::Kind;
 use super::reader::Process;
 use super::timeline::Step;

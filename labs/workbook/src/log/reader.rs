@@ -6,7 +6,7 @@ use std::io::{self, BufRead, Read};
 use super::line::{self, Line, Role};
 use super::messages::{self, Kind, Rule};
 use super::timestamp::{self, Timestamp};
-use super::{Timeline, envelope};
+use super::{Timeline, line_prefixes};
 
 /// The rest of a longer line is skipped. Redis logs at most 1 KB in a line, and a collector adds its fields.
 const MAX_LINE: u64 = 64 * 1024;
@@ -120,14 +120,14 @@ impl Reader {
             let is_escaped = bytes.contains(&b'\\') && (message.starts_with('\\') || message.contains("\\u"));
             !is_escaped && !bytes.contains(&0x1b)
         };
-        let message = || envelope::valkey_message(text).or_else(|| Some(line::parse(text)?.message));
+        let message = || line_prefixes::valkey_message(text).or_else(|| Some(line::parse(text)?.message));
         !self.keeps_routine
             && message().is_some_and(|message| is_plain(message) && messages::recognise(message).is_none())
     }
 
     fn add(&mut self, text: &str) {
         let text = line::printable(text);
-        let text = envelope::unwrap_json(&text).map_or(text, |inner| line::printable(&inner));
+        let text = line_prefixes::unwrap_json(&text).map_or(text, |inner| line::printable(&inner));
         let line = line::parse(&text);
         match line.and_then(|line| Some((line, Timestamp::parse(line.timestamp)?))) {
             Some((line, timestamp)) => {
@@ -137,7 +137,7 @@ impl Reader {
             None if line::is_from_signal_handler(&text) => self.counts.read += 1,
             // Compose also puts its prefix before an empty line.
             None if text.is_empty() || text.ends_with('|') => {}
-            None => match envelope::tail_heading(&text) {
+            None => match line_prefixes::tail_heading(&text) {
                 Some(name) => self.heading = Some(name.to_owned()),
                 None => self.counts.unreadable += 1,
             },
@@ -175,7 +175,7 @@ impl Reader {
     fn process_of(&mut self, line: &Line<'_>) -> usize {
         let process = Process {
             file: self.files.len() - 1,
-            label: self.heading.as_deref().or_else(|| envelope::label(line)).map(str::to_owned),
+            label: self.heading.as_deref().or_else(|| line_prefixes::label(line)).map(str::to_owned),
             is_sentinel: line.role == Role::Sentinel,
             pid: line.pid.to_owned(),
         };

@@ -1,17 +1,17 @@
 //! `cargo workbook cluster up | down | status | log | kill | partition | heal`: nodes that outlive the
 //! command.
 
+mod args;
 mod restart;
-mod task;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
+pub(crate) use args::Task;
+use args::WatchOption;
 use clap::ValueEnum;
-pub(crate) use task::Task;
-use task::WatchOption;
 use terminal::say;
 
 use super::process::{Candidate, Signal};
@@ -122,7 +122,7 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
         say!("  The experiment:       the book, {section}");
     } else if missing.experiment.is_some() && is_usual && !plan.with_redis {
         say!("  Try this:\n");
-        missing.print_reproduction(repo, plan.port);
+        missing.print_experiment(repo, plan.port);
     }
     say!("  See the consequences: the book, {}\n", missing.address(repo)?);
     Ok(())

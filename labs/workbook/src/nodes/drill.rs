@@ -17,10 +17,10 @@ mod driver;
 mod from_scratch;
 mod health;
 mod narration;
+mod program_testbed;
 mod record;
 mod report;
 mod stages;
-mod testbed;
 
 use std::env;
 use std::path::PathBuf;

@@ -134,7 +134,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         say!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
     } else {
         say!("  This experiment shows it on fresh nodes:\n\n      {}", riddle.command_at(port));
-        named.print_reproduction(repo, port);
+        named.print_experiment(repo, port);
     }
     if is_right {
         say!("  See the consequences:    the book, {}", answer.address(repo)?);
@@ -224,7 +224,7 @@ mod tests {
         let repo = Repo::find().expect("the repository");
         for chapter in 1..=9 {
             let count = candidates(&repo, chapter).expect("a riddle").len();
-            assert_eq!(lessons::reproductions::load(&repo.root, chapter).unwrap().len(), count);
+            assert_eq!(lessons::terminal_experiments::load(&repo.root, chapter).unwrap().len(), count);
             let riddles = || (100..150).map(|number| Riddle { chapter, number });
             assert_eq!(
                 riddles().map(|riddle| riddle.answer_index(count)).collect::<BTreeSet<_>>().len(),

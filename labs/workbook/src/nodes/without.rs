@@ -5,7 +5,7 @@ use std::fs;
 
 use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
-use lessons::reproductions::Reproduction;
+use lessons::terminal_experiments::TerminalExperiment;
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
@@ -64,7 +64,7 @@ impl Without {
 pub(super) struct Missing {
     pub(super) chapter: u32,
     pub(super) promise: Promise,
-    pub(super) experiment: Option<Reproduction>,
+    pub(super) experiment: Option<TerminalExperiment>,
 }
 
 impl Missing {
@@ -125,7 +125,7 @@ impl Missing {
     }
 
     /// Prints the commands that show whether freshly started nodes keep the promise.
-    pub(super) fn print_reproduction(&self, repo: &Repo, port: u16) {
+    pub(super) fn print_experiment(&self, repo: &Repo, port: u16) {
         let Some(experiment) = &self.experiment else { return };
         let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));
         for command in experiment.commands(port) {
@@ -150,7 +150,7 @@ fn removed_promise(line: &str) -> Option<&str> {
 
 /// All promises of a chapter, in the order of its table.
 pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
-    let experiments = lessons::reproductions::load(&repo.root, chapter)?;
+    let experiments = lessons::terminal_experiments::load(&repo.root, chapter)?;
     let complete = |promise: Promise| {
         let experiment = experiments.iter().find(|experiment| experiment.promise == promise.id).cloned();
         Missing { chapter, promise, experiment }

@@ -1,8 +1,8 @@
 //! `progress.toml`: what a learner has done so far. Learners can read and change the file, and git ignores
 //! it.
 
-mod file;
 pub(crate) mod history;
+mod load;
 mod unscored;
 
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ const HEAD: &str = "\
 
 /// The contents of `progress.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(from = "file::Stored")]
+#[serde(from = "load::Stored")]
 pub(crate) struct Progress {
     /// The lab that the learner scored or reset last. Earlier releases neither write nor read this key.
     pub(crate) current_lab: Option<u32>,
@@ -82,7 +82,7 @@ impl Progress {
     /// Reads the file, and adds newer results of `cargo test -p lab-N`. A damaged file is read as far as
     /// possible.
     pub(crate) fn load(repo: &Repo) -> Result<Progress> {
-        Ok(file::read(&path(repo))?.progress.with_last_scores(repo))
+        Ok(load::read(&path(repo))?.progress.with_last_scores(repo))
     }
 
     fn with_last_scores(mut self, repo: &Repo) -> Progress {
@@ -163,7 +163,7 @@ impl Progress {
         // Resolve symbolic links, so that the rename does not replace one. This needs the lock, because on
         // Windows it opens the file, which can make another writer's rename fail.
         let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
-        let contents = file::read(&path)?;
+        let contents = load::read(&path)?;
         if let Some(damage) = &contents.damage {
             let copy = backup::make(repo, [&PathBuf::from(FILE)])?.join(FILE);
             eprintln!(

@@ -4,8 +4,8 @@
 
 #[path = "../drills/mod.rs"]
 mod drills;
-mod libraries;
-mod push;
+mod each_push;
+mod nightly;
 
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,7 @@
 use core_types::{Millis, Offset, ReplId};
 
 use super::input::Input;
-use super::skip::{self, Meta, Part};
+use super::skipped_opcodes::{self, Meta, Part};
 use super::value_builder::Builder;
 use super::{Aux, FIRST_CHECKSUM_VERSION, RdbError, RdbErrorKind, VALKEY_VERSION, WITH_META, kind, opcode};
 use crate::access_stats::AccessStats;
@@ -294,9 +294,9 @@ impl Loader {
             }),
             State::Parts([]) => Some(State::Opcode),
             State::Parts([part, rest @ ..]) => {
-                skip::skip(&mut self.input, *part)?.map(|length| match (part, length) {
-                    (Part::HasDescription, 0) => State::Parts(skip::NOT_DESCRIBED),
-                    (Part::HasDescription, _) => State::Parts(skip::DESCRIBED),
+                skipped_opcodes::skip(&mut self.input, *part)?.map(|length| match (part, length) {
+                    (Part::HasDescription, 0) => State::Parts(skipped_opcodes::NOT_DESCRIBED),
+                    (Part::HasDescription, _) => State::Parts(skipped_opcodes::DESCRIBED),
                     _ => State::Parts(rest),
                 })
             }
@@ -311,10 +311,12 @@ impl Loader {
             State::ModuleId => self.input.length()?.map(|_| State::ModuleItem),
             State::ModuleItem => match self.input.length()? {
                 Some(0) => Some(self.after_module()),
-                Some(code) => Some(State::ModuleValue(skip::of_module(code)?)),
+                Some(code) => Some(State::ModuleValue(skipped_opcodes::of_module(code)?)),
                 None => None,
             },
-            State::ModuleValue(part) => skip::skip(&mut self.input, *part)?.map(|_| State::ModuleItem),
+            State::ModuleValue(part) => {
+                skipped_opcodes::skip(&mut self.input, *part)?.map(|_| State::ModuleItem)
+            }
             State::Key { kind } => self.input.string()?.map(|key| {
                 let build = Builder::new(*kind, &self.keyspace).expect("the type was checked");
                 State::Value { key, build }
@@ -432,14 +434,14 @@ fn after_opcode(code: u8, version: u32) -> Result<State, RdbErrorKind> {
     Ok(match code {
         opcode::AUX => State::AuxName,
         opcode::SELECT_DB => State::SelectDb,
-        opcode::RESIZE_DB => State::Parts(skip::SIZES),
-        opcode::SLOT_INFO => State::Parts(skip::SLOT_INFO),
+        opcode::RESIZE_DB => State::Parts(skipped_opcodes::SIZES),
+        opcode::SLOT_INFO => State::Parts(skipped_opcodes::SLOT_INFO),
         opcode::EXPIRE_MILLIS => State::ExpireMillis,
         opcode::EXPIRE_SECONDS => State::ExpireSeconds,
         opcode::IDLE => State::Idle,
         opcode::FREQ => State::Frequency,
         opcode::FUNCTION2 => State::Library,
-        opcode::FUNCTION_PRE_GA => State::Parts(skip::FUNCTION_PRE_GA),
+        opcode::FUNCTION_PRE_GA => State::Parts(skipped_opcodes::FUNCTION_PRE_GA),
         opcode::MODULE_AUX => State::ModuleId,
         opcode::END => State::Checksum,
         _ if kind::is_known(code, version) => State::Key { kind: code },

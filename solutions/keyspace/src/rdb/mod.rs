@@ -38,7 +38,7 @@ mod input;
 mod listpack;
 mod load;
 mod lzf;
-mod skip;
+mod skipped_opcodes;
 mod value_builder;
 mod write;
 mod ziplist;

@@ -3,7 +3,7 @@
 use core_types::{Endpoint, History, LogLevel, Millis, Offset, Position, ReplId, RunId};
 
 use super::instance::{HandoverStage, Role};
-use super::persistence_info::{PersistenceInfo, Storage};
+use super::restart_info::{RestartInfo, Storage};
 use super::{Key, Sentinel};
 use crate::layers::failover::{
     Correction, Reconfiguration, ReconfigurationStep, Reported, Stage, Standing, correction, rewired,
@@ -33,7 +33,7 @@ struct InfoReply {
     keys: u64,
     loading: bool,
     failing_over: Option<bool>,
-    storage: PersistenceInfo,
+    storage: RestartInfo,
 }
 
 impl InfoReply {

@@ -4,7 +4,7 @@ use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 
 use super::links::Link;
 use super::master_restart::LastSeen;
-use super::persistence_info::Storage;
+use super::restart_info::Storage;
 use crate::layers::failover::{Attempt, Ballot, Failover, Reconfiguration, Stage};
 use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
 use crate::layers::watching::{Contact, Kind, Opinions};

@@ -72,8 +72,8 @@ mod links;
 mod manual_failover;
 mod master_restart;
 mod own_settings;
-mod persistence_info;
 mod replica_selection;
+mod restart_info;
 mod scripts;
 mod settings;
 #[cfg(test)]

@@ -6,7 +6,7 @@ use anyhow::Context;
 use clap::{Arg, ArgAction, ArgGroup, ArgMatches, Args, CommandFactory, FromArgMatches, Parser};
 use solution_0::split_inline;
 
-use super::cluster::{ClusterArgs, options};
+use super::cluster::{ClusterArgs, reorder_args};
 use super::diagnostics::Diagnostics;
 use super::uri::Uri;
 
@@ -226,7 +226,7 @@ impl Invocation {
 /// the command starts. A `--cluster` before that selects the cluster manager, which takes options anywhere.
 pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
     let named = |args: &[OsString]| [&["ha-cli".into()], args].concat();
-    let Some(sorted) = options::sort(args) else {
+    let Some(sorted) = reorder_args::sort(args) else {
         let args = if args == ["-h"] { named(&["--help".into()]) } else { named(args) };
         let matches = client_parser().try_get_matches_from(args)?;
         let mut client = ClientArgs::from_arg_matches(&matches)?;

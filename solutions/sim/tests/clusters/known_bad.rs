@@ -13,7 +13,7 @@ use sim::nodes::clusters::{
 use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{NODES_FILE, NodeHost};
 
-use crate::hostile::each_packet;
+use crate::byzantine::each_packet;
 use crate::parameters::{Kind, Parameters};
 use crate::play::{ANSWERS, Defect, FORMED, play_changed, play_with_a_liar};
 use crate::run_kinds::{ANNOUNCED, OBEYED, REPLACED, STOPS};

@@ -12,9 +12,9 @@
 //! `SIM_CLUSTER_SEEDS=20000` runs more seeds, and `SIM_SEED=17` replays one. A run takes at least 0.1 s, so
 //! this family plays a tenth of `SIM_SEEDS`. `--nocapture` shows election, failover and loss statistics.
 
+mod byzantine;
 mod chaos;
 mod handshake;
-mod hostile;
 #[cfg(feature = "switch")]
 mod known_bad;
 mod operator;

@@ -10,8 +10,8 @@ use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, LOST, Lin
 use sim::nodes::{NODES_FILE, NodeHost, PORT, rules};
 use sim::{Boot, HostId, Tally, Trace, World};
 
+use crate::byzantine;
 use crate::chaos;
-use crate::hostile;
 use crate::operator::Operator;
 use crate::parameters::{Kind, Parameters};
 
@@ -107,7 +107,7 @@ fn stage(world: &mut World<'_>, parameters: &Rc<Parameters>, defect: Defect, lia
                     }
                     _ => host,
                 };
-                if liar == Some(index) { hostile::liar(host, boot.seed) } else { defect(host, boot) }
+                if liar == Some(index) { byzantine::liar(host, boot.seed) } else { defect(host, boot) }
             })
         })
         .collect();

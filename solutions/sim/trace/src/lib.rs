@@ -7,17 +7,17 @@
 //! A trace has three output formats: text ([`Trace::to_text`], for snapshots, verdicts and transcripts in the
 //! book), a sequence diagram ([`Trace::to_svg`]) and JSON (`to_json`, behind the feature `json`).
 
+mod event_counter;
 #[cfg(feature = "json")]
 mod json;
 mod svg;
 mod text;
-mod watch;
 
 use core_types::Millis;
 use serde::{Deserialize, Serialize};
 
+pub use event_counter::{happened, watch};
 pub use svg::{MARK, SvgOptions};
-pub use watch::{happened, watch};
 
 /// The events of one run, across all hosts.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Deserialize)]
@@ -132,7 +132,7 @@ impl Trace {
     /// Appends an event unchanged.
     pub fn push(&mut self, at: Millis, kind: Kind) {
         self.events.push(Event { at, kind });
-        watch::happened();
+        event_counter::happened();
     }
 
     /// Adds a row to a table of calls (in a timed trace: at the time of the last event).

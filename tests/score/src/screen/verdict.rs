@@ -122,7 +122,7 @@ impl Screen<'_> {
         // Other mistakes can fail in the same way, so the cause is only a suggestion.
         let mistake = verdict.cause(exercise);
         let why = mistake.map(|mistake| mistake.why.as_str());
-        if let Some(why) = why.or(verdict.is_clock_overflow.then_some(crate::clock::CAUSE)) {
+        if let Some(why) = why.or(verdict.is_clock_overflow.then_some(crate::time_underflow::CAUSE)) {
             let known = format!("This often means: {}.", why.trim().trim_end_matches('.'));
             self.paragraph(out, "Cause", &known.yellow().to_string(), &known);
             if let Some(Promise { name, address }) =

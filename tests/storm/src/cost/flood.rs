@@ -5,7 +5,7 @@ use core_types::{Broken, Millis};
 use trace::{Event, Kind, Trace};
 
 use super::excerpt::{LINES, copy, with_whole};
-use super::ledger::Step;
+use super::trace_annotations::Step;
 use super::{Ledger, MAX_PARTS, Measured, Message, Parts, Span, Traced, Trigger};
 use crate::{End, Shown};
 

@@ -1,4 +1,4 @@
-use super::ledger::kind;
+use super::trace_annotations::kind;
 use super::*;
 
 #[test]

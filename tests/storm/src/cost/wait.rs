@@ -3,7 +3,7 @@
 use trace::{Kind, Trace};
 
 use super::excerpt::{LINES, copy};
-use super::ledger::Step;
+use super::trace_annotations::Step;
 use super::{Message, Parts, Span, Traced, Trigger};
 
 /// The most lines that show how a span begins.

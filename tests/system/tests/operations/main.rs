@@ -14,7 +14,7 @@
 //! - `HA_SHRINK`: how many faults are shrunk. The default is 1, because each takes minutes.
 #![cfg(unix)]
 
-mod detection;
+mod disturbance_coverage;
 mod generate;
 mod plan;
 mod play;

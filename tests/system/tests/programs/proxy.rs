@@ -143,7 +143,8 @@ fn a_client_that_stops_reading_is_closed_while_others_stay_connected() {
     assert_eq!(other.integer("STRLEN big"), 1 << 20);
 }
 
-/// Each proxy reads what the other has written. (`distribution.rs` compares all hashes and distributions.)
+/// Each proxy reads what the other has written. (`key_distribution.rs` compares all hashes and
+/// distributions.)
 #[test]
 fn our_proxy_and_twemproxy_can_share_servers() {
     if redis_tool_or_skip("nutcracker").is_none() {

@@ -8,7 +8,7 @@ mod sentinel_bad_input;
 mod sentinel_client;
 mod sentinel_commands;
 mod sentinel_files;
-mod sentinel_names;
+mod sentinel_hostnames;
 mod upstream_bugs;
 
 use system::{Kind, Sentinel, Server, watching};

@@ -11,7 +11,7 @@ use super::Options;
 use super::groups::START;
 use super::output::Expected;
 use super::terminal::Terminal;
-use super::tree::Tree;
+use super::workbook_copy::Tree;
 use crate::session::compare::Masks;
 
 /// The timeout for a paste, which may include a first build.

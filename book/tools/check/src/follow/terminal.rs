@@ -12,7 +12,7 @@ use clap::ValueEnum;
 use supervisor::Deadline;
 
 use super::output;
-use super::tree::Tree;
+use super::workbook_copy::Tree;
 
 /// The shell prints this before it runs what was entered, which separates the output from the echo.
 const RUNNING: &str = "<running>";

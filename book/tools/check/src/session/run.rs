@@ -1,7 +1,7 @@
 //! Runs a session with real processes and sockets, and a timeout for every step.
 
+mod client_impact;
 mod commands;
-mod costs;
 mod servers;
 mod values;
 

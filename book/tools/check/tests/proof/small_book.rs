@@ -27,7 +27,7 @@ pub(crate) fn preprocessor(command: &str) -> String {
 
 /// The command of our own preprocessor.
 pub(crate) fn our_command() -> String {
-    format!("\"{}\" preprocess", pretend().display())
+    format!("\"{}\" preprocess", fake_server().display())
 }
 
 /// A book that is removed when it goes out of scope.
@@ -79,7 +79,7 @@ impl SmallBook {
     }
 
     pub(crate) fn sessions_with(&self, options: Options) -> Vec<String> {
-        let as_program = |word: &str| [pretend(), word.into()];
+        let as_program = |word: &str| [fake_server(), word.into()];
         let programs = Some(
             Programs::default().with("ha-server", as_program("server")).with("ha-cli", as_program("cli")),
         );
@@ -88,9 +88,9 @@ impl SmallBook {
 }
 
 /// The path of the binary built from `examples/fake_server.rs`. Cargo puts `examples` next to the programs.
-fn pretend() -> PathBuf {
+fn fake_server() -> PathBuf {
     let examples = Path::new(env!("CARGO_BIN_EXE_book-check")).with_file_name("examples");
-    let path = examples.join(format!("pretend{}", std::env::consts::EXE_SUFFIX));
+    let path = examples.join(format!("fake_server{}", std::env::consts::EXE_SUFFIX));
     assert!(path.is_file(), "{} is missing: `cargo build -p book-check --examples`", path.display());
     path
 }

@@ -18,7 +18,7 @@ use clap::Args;
 use colored::Colorize;
 use terminal::say;
 
-use super::testbed::{self, Executable, Testbed};
+use super::program_testbed::{self, Executable, Testbed};
 use super::{is_interrupted, with_cleanup};
 use crate::nodes::nodes_folder;
 use crate::repo::Repo;
@@ -62,8 +62,8 @@ pub(super) fn run(repo: &Repo, options: &super::Options) -> Result<bool> {
     ensure!(!options.keep && !options.reference, "`drill client` has neither --keep nor --reference");
     let shape = shape.unwrap_or(Shape::Sentinel);
     let faults = fault::select(faults, shape)?;
-    let port = testbed::choose_port(repo, options.port, |port| deployment::listeners(shape, port))?;
-    let server = testbed::choose_server(repo, options.server.as_deref())?;
+    let port = program_testbed::choose_port(repo, options.port, |port| deployment::listeners(shape, port))?;
+    let server = program_testbed::choose_server(repo, options.server.as_deref())?;
     let directory = env::current_dir().context("cannot read the current directory")?;
 
     let server_name = server.file_stem().unwrap_or_default().display();

@@ -16,7 +16,7 @@ use formats::report::State;
 use lessons::programs::{LAB, Program, REPLICA, SENTINEL};
 use terminal::say;
 
-use super::testbed::{self, Executable, Testbed};
+use super::program_testbed::{self, Executable, Testbed};
 use super::{Options, is_interrupted, with_cleanup};
 use crate::nodes::shape::{Plan, Shape};
 use crate::nodes::{build_progress, nodes_folder};
@@ -32,7 +32,7 @@ pub(super) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Resul
     );
     // The ports of a cluster include those of the other two scenarios.
     let cluster = |port| Plan { shape: Shape::Cluster, port, ..Plan::default() }.nodes();
-    let port = testbed::choose_port(repo, options.port, cluster)?;
+    let port = program_testbed::choose_port(repo, options.port, cluster)?;
 
     let finished = if options.reference { selected.to_vec() } else { finished(repo, selected)? };
     if finished.is_empty() {
@@ -42,7 +42,7 @@ pub(super) fn run(repo: &Repo, selected: &[Program], options: &Options) -> Resul
     }
     let executables = finished.iter().map(|program| executable(repo, *program, options.reference));
     let executables = executables.collect::<Result<Vec<_>>>()?;
-    let server = testbed::choose_server(repo, options.server.as_deref())?;
+    let server = program_testbed::choose_server(repo, options.server.as_deref())?;
     // Stop at the first failure, because the next scenario would overwrite the logs.
     let play = |(program, executable): (&Program, _)| play(repo, *program, executable, &server, port);
     let passes = with_cleanup(repo, || finished.iter().zip(&executables).all(play))?;

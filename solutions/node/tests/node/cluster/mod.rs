@@ -3,7 +3,7 @@
 mod failover;
 mod migrate;
 mod open_migrations;
-mod operator;
+mod operator_overrides;
 
 use node::config::Config;
 

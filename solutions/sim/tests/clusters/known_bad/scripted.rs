@@ -13,8 +13,8 @@ use sim::{Boot, Fault, FaultPlan, HostId, World};
 use switch::Mistakes;
 
 use super::loses_writes;
+use crate::byzantine::each_packet;
 use crate::handshake::{self, MUTUAL, SAME_VIEW};
-use crate::hostile::each_packet;
 use crate::operator::SLOTS_SETTLE;
 use crate::parameters::{Kind, Parameters};
 use crate::play::{AGREED, Defect, EQUAL, NOTHING_LOST, Run, STAYS, WRITABLE};

@@ -9,8 +9,8 @@ use core_types::Frame;
 
 use super::tcp_proxy::{Action, TcpProxy};
 use crate::nodes::client::{self, Reply};
-use crate::nodes::drill::testbed::sharding::{create_cluster, set_node_timeout};
-use crate::nodes::drill::testbed::{DrillError, Testbed, address, ask, execute, info};
+use crate::nodes::drill::program_testbed::sharding::{create_cluster, set_node_timeout};
+use crate::nodes::drill::program_testbed::{DrillError, Testbed, address, ask, execute, info};
 use crate::nodes::process::{self, Signal};
 use crate::nodes::sentinels::WATCHED;
 use crate::nodes::shape::{self, Node, Plan};

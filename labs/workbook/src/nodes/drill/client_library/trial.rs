@@ -14,8 +14,8 @@ use super::report::{Failure, RECOVERY_LIMIT, Row, quote};
 use super::tcp_proxy::Action;
 use crate::nodes::drill::driver::SENTINEL_LIMIT;
 use crate::nodes::drill::is_interrupted;
-use crate::nodes::drill::testbed::sharding::Migration;
-use crate::nodes::drill::testbed::{Testbed, execute};
+use crate::nodes::drill::program_testbed::sharding::Migration;
+use crate::nodes::drill::program_testbed::{Testbed, execute};
 use crate::nodes::{client, now, pause};
 
 /// Longer than the 5 s and 10 s that many libraries use as their timeout.

@@ -4,8 +4,8 @@ use anyhow::{Context, Result, bail, ensure};
 
 use crate::nodes::drill::driver::LIMIT;
 use crate::nodes::drill::is_interrupted;
-use crate::nodes::drill::testbed::sharding::{Migration, create_cluster, set_node_timeout};
-use crate::nodes::drill::testbed::{Testbed, address, execute, info};
+use crate::nodes::drill::program_testbed::sharding::{Migration, create_cluster, set_node_timeout};
+use crate::nodes::drill::program_testbed::{Testbed, address, execute, info};
 use crate::nodes::process::Signal;
 use crate::nodes::shape::{Node, Shape};
 use crate::nodes::{now, pause};

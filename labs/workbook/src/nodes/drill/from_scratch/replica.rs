@@ -5,7 +5,7 @@
 use anyhow::{Result, ensure};
 use core_types::Frame;
 
-use crate::nodes::drill::testbed::{Testbed, address, ask, execute, info};
+use crate::nodes::drill::program_testbed::{Testbed, address, ask, execute, info};
 use crate::nodes::shape::{Node, Shape};
 
 pub(super) fn play(testbed: &mut Testbed<'_>) -> Result<()> {

@@ -4,7 +4,7 @@ use core_types::Millis;
 
 /// The fields of one `INFO` that describe files and loading.
 #[derive(Debug, Default)]
-pub(super) struct PersistenceInfo {
+pub(super) struct RestartInfo {
     uptime: Option<Millis>,
     /// The keys in the last RDB file that was loaded, including expired ones. Redis reports them since 7.0.
     rdb_keys: Option<u64>,
@@ -14,7 +14,7 @@ pub(super) struct PersistenceInfo {
     started_empty: Option<bool>,
 }
 
-impl PersistenceInfo {
+impl RestartInfo {
     /// Takes one field of `INFO`, and ignores it if it is about something else.
     pub(super) fn read(&mut self, name: &str, value: &str) {
         let Ok(number) = value.parse::<u64>() else { return };
@@ -49,7 +49,7 @@ pub(crate) struct Storage {
 
 impl Storage {
     /// Records an `INFO` in which the node has reported this many keys.
-    pub(super) fn update(&mut self, now: Millis, report: &PersistenceInfo, keys: u64, loading: bool) {
+    pub(super) fn update(&mut self, now: Millis, report: &RestartInfo, keys: u64, loading: bool) {
         self.started_empty |= !loading && report.proves_empty_start(keys);
         let started_at = report.uptime.map(|uptime| now - uptime);
         self.ready_at = if loading { Some(now) } else { self.ready_at.or(started_at) };

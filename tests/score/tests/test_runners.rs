@@ -1,6 +1,6 @@
 //! Calls a fake lab as cargo and nextest do. This binary is also that lab, if `FAKE_LAB` is set.
 
-#[path = "tools/stale_build.rs"]
+#[path = "test_runners/stale_build.rs"]
 mod stale_build;
 
 use std::path::PathBuf;

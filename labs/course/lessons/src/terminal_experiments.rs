@@ -12,7 +12,7 @@ const FILE: &str = "terminal.toml";
 /// Commands for freshly started nodes, and the output that shows whether the promise holds.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub struct Reproduction {
+pub struct TerminalExperiment {
     /// The ID of the promise.
     pub promise: String,
     /// Mistakes to use if the promise's own have no visible effect in a terminal.
@@ -40,7 +40,7 @@ pub struct Outcome {
     pub prints: String,
 }
 
-impl Reproduction {
+impl TerminalExperiment {
     /// The commands for nodes whose ports begin at `port`.
     pub fn commands(&self, port: u16) -> Vec<String> {
         let fill = |text: String, node: u16| text.replace(&format!("{{{node}}}"), &(port + node).to_string());
@@ -49,10 +49,10 @@ impl Reproduction {
 }
 
 /// The experiments of a chapter, which may have none. `root` is the repository root.
-pub fn load(root: &Path, chapter: u32) -> Result<Vec<Reproduction>> {
+pub fn load(root: &Path, chapter: u32) -> Result<Vec<TerminalExperiment>> {
     #[derive(Deserialize)]
     struct File {
-        experiment: Vec<Reproduction>,
+        experiment: Vec<TerminalExperiment>,
     }
     if !labs::solution(root, chapter).is_some_and(|solution| solution.join(FILE).is_file()) {
         return Ok(Vec::new());
