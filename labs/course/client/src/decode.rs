@@ -15,8 +15,7 @@ pub fn read_frame(input: &mut dyn BufRead, observe: &mut dyn FnMut(&[u8])) -> Re
 
 fn read_nested(input: &mut dyn BufRead, observe: &mut dyn FnMut(&[u8]), depth: usize) -> Result<Frame> {
     let line = read_line(input, observe)?;
-    // The program on this port may not be a Redis server.
-    let invalid = || Error::new(ErrorKind::InvalidData, format!("invalid reply: {line}"));
+    let invalid = || invalid_reply(&line);
     let (kind, text) = line.split_at_checked(1).filter(|_| depth <= MAX_DEPTH).ok_or_else(invalid)?;
     // Nothing is allocated for an announced length, only for what has arrived.
     let length = || text.parse::<u64>().map_err(|_| invalid());
@@ -54,14 +53,20 @@ fn read_nested(input: &mut dyn BufRead, observe: &mut dyn FnMut(&[u8]), depth: u
     })
 }
 
-/// The next line, without its line ending.
+/// The next line, without its CRLF.
 fn read_line(input: &mut dyn BufRead, observe: &mut dyn FnMut(&[u8])) -> Result<String> {
     let mut line = Vec::new();
     let length = input.take(MAX_LINE).read_until(b'\n', &mut line)? as u64;
     observe(&line);
-    match line.strip_suffix(b"\n") {
-        Some(line) => Ok(String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(line)).into()),
-        None if length < MAX_LINE => Err(Error::new(ErrorKind::UnexpectedEof, "no reply")),
-        None => Err(Error::new(ErrorKind::InvalidData, "invalid reply: a line is too long")),
+    match &line[..] {
+        [text @ .., b'\r', b'\n'] => Ok(String::from_utf8_lossy(text).into()),
+        [text @ .., b'\n'] => Err(invalid_reply(&String::from_utf8_lossy(text))),
+        _ if length < MAX_LINE => Err(Error::new(ErrorKind::UnexpectedEof, "no reply")),
+        _ => Err(invalid_reply("a line is too long")),
     }
+}
+
+/// The program on the port may not be a Redis server.
+fn invalid_reply(text: &str) -> Error {
+    Error::new(ErrorKind::InvalidData, format!("invalid reply: {text}"))
 }

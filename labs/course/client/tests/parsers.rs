@@ -35,9 +35,10 @@ fn a_reply_survives_a_round_trip_in_any_chunks() {
 }
 
 #[test]
-fn a_web_server_a_huge_length_and_deep_nesting_are_errors() {
+fn a_web_server_a_bare_line_feed_a_huge_length_and_deep_nesting_are_errors() {
     let error = |text: &str| read_frame(&mut text.as_bytes(), &mut |_| ()).unwrap_err().to_string();
     assert_eq!(error("HTTP/1.1 403 Forbidden\r\n\r\n"), "invalid reply: HTTP/1.1 403 Forbidden");
+    assert_eq!(error("+OK\n"), "invalid reply: +OK");
     assert_eq!(error(&format!("*{0}\r\n${0}\r\n", u64::MAX)), "no reply");
     assert_eq!(error(&"*1\r\n".repeat(100_000)), "invalid reply: *1");
 }

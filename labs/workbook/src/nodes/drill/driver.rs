@@ -8,9 +8,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use colored::Colorize;
-use workbook::log::Change;
-
 use core_types::Frame;
+use workbook::log::Change;
 
 use super::client::{Client, LISTS, Process};
 use super::health::{self, Member, Problem};
