@@ -77,7 +77,7 @@ fn a_labs_files_are_those_that_the_compiler_reads() {
 
 #[test]
 fn spare_files_change_neither_the_digest_nor_the_reference() {
-    let lab = lab("spares", &[("src/lib.rs", "mod answer;"), ("src/response.rs", ANSWER)]);
+    let lab = lab("spares", &[("src/lib.rs", "mod answer;"), ("src/answer.rs", ANSWER)]);
     let before = digest(&lab);
     add_spares(&lab.join("src"), "answer", "rs");
     for file in ["src copy/answer.rs", "src/old/answer.rs", "notes.py"] {
@@ -97,7 +97,7 @@ fn an_edit_to_any_helper_changes_the_digest() {
             ("Cargo.toml", "[[bin]]\nname = \"my-replica\"\npath = \"src/replica.rs\"\n"),
             ("src/replica.rs", "mod tests;"),
             ("src/lib.rs", root),
-            ("src/response.rs", ANSWER),
+            ("src/answer.rs", ANSWER),
         ],
     );
     for helper in ["src/util/deep.rs", "../shared.rs", "src/a.in", "src/tests/mod.rs"] {
@@ -132,11 +132,11 @@ fn programs_in_other_languages_count_without_their_copies_and_output() {
 #[test]
 fn an_exercise_is_found_in_the_module_that_is_compiled() {
     for (root, expected) in [
-        ("mod a; mod answer;", "src/response.rs"),
+        ("mod a; mod answer;", "src/answer.rs"),
         ("#[path = \"a.rs\"] mod answer;", "src/a.rs"),
-        ("", "src/response.rs"),
+        ("", "src/answer.rs"),
     ] {
-        let lab = lab("moved", &[("src/lib.rs", root), ("src/response.rs", ANSWER), ("src/a.rs", ANSWER)]);
-        assert_eq!(exercise_file(&lab, "src/response.rs".as_ref(), "1.1"), Path::new(expected), "{root}");
+        let lab = lab("moved", &[("src/lib.rs", root), ("src/answer.rs", ANSWER), ("src/a.rs", ANSWER)]);
+        assert_eq!(exercise_file(&lab, "src/answer.rs".as_ref(), "1.1"), Path::new(expected), "{root}");
     }
 }
