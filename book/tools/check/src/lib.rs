@@ -1,11 +1,5 @@
 //! Checks the book: every listing, figure, transcript, number and terminal session must match the current
 //! code.
-//!
-//! - [`recordings`] makes the runs behind figures and transcripts, and [`defaults`] records the node's
-//!   default configuration.
-//! - [`session`] runs the terminal sessions of the pages on free ports, and `follow` pastes them into a
-//!   shell.
-//! - [`check`] finds errors, including those that mdBook ignores, and [`look`] opens every page in a browser.
 
 pub mod check;
 pub mod defaults;

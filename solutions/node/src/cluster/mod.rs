@@ -3,16 +3,6 @@
 //! The cluster is a state machine: [`Cluster`] is its state, and [`machine`] defines its inputs and outputs.
 //! `node::cluster` executes the outputs.
 //!
-//! - `state`, `member`, `slot_owners`: the state, without decisions. `nodes_conf`: the state as `nodes.conf`.
-//! - `bus`: the protocol between nodes.
-//! - `health`: the cluster state, `ok` or `fail` (chapter 7).
-//! - `candidate`, `voter`, `manual_failover`, `replica_migration`: failover and replica migration (chapter
-//!   9).
-//! - `master_check`, `election_retry`, `replicated_migrations`, `open_migrations`: apply the
-//!   [safeguards](crate::layers::safeguards).
-//! - `membership`, `slots`, `introspection`, `arguments`: the `CLUSTER` commands. `view`: what the simulator
-//!   sees.
-//!
 //! # Differences from Redis
 //!
 //! - `nodes.conf` is padded with spaces to whole disk blocks. A file of one block is overwritten in place, as

@@ -1,3 +1,5 @@
+//! An invalid request gets a one-sentence error.
+
 use book_engine::Engine;
 use serde_json::{Value, json};
 

@@ -1,3 +1,5 @@
+//! A run that is played in parts equals one that is played at once.
+
 use std::collections::BTreeMap;
 
 use book_engine::Engine;

@@ -1,4 +1,4 @@
-//! Plays random actions in every scene.
+//! Plays random actions in every scene, with more seeds if `HA_BOOK_ALL` is set.
 
 use book_engine::Engine;
 use core_types::Rng;

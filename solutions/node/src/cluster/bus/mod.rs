@@ -4,17 +4,6 @@
 //! request. The layers of chapters 7 and 9 ([`crate::layers`]) make the decisions, and this module applies
 //! them:
 //!
-//! | file | |
-//! |---|---|
-//! | `links` | opening, accepting and closing links |
-//! | `send` | building packets and choosing their receivers |
-//! | `receive` | identifying a packet's sender, and dispatching the packet |
-//! | `gossip` | gossip entries and new members |
-//! | `failures` | `PFAIL`, failure reports, `FAIL` |
-//! | `roles` | roles and slot ownership |
-//! | `election` | the messages of elections and manual failovers |
-//! | `cron` | ten times a second: links, pings, timeouts |
-//!
 //! # Packets
 //!
 //! | packet | sent when | carries |

@@ -1,8 +1,4 @@
 //! The host of [`crate::replication`]: connects the state machine to connections, snapshots and the data set.
-//!
-//! - `commands`: `REPLICAOF`, `PSYNC`, `WAIT` and the others.
-//! - `load`: loads our master's snapshot.
-//! - `apply`: applies our master's stream. `halt`: what happens if that fails.
 
 mod apply;
 pub(super) mod commands;
