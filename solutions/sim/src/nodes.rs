@@ -51,6 +51,7 @@ pub use setup::{BUS_PORT, NODES_FILE, PORT, SENTINEL_PORT, SHOP, config, run_id}
 pub use wait_client::WaitClient;
 
 // The earlier name, kept for existing callers.
+#[cfg(feature = "nodes")]
 #[doc(hidden)]
 pub use measurements as experiments;
 
