@@ -13,7 +13,7 @@
 //!     "acts": [{"at": 1000, "do": "load", "client": "client", "every": 500},
 //!              {"at": 3000, "do": "kill", "host": "redis-1"}],
 //!     "until": 20000, "after": 0}"#;
-//! let answer = play::run(request);
+//! let answer = book_engine::run(request);
 //! assert!(answer.contains(r#""name":"promoted","host":"redis-2""#));
 //! ```
 //!
