@@ -10,10 +10,13 @@ pub(crate) use regions::files::{read, slashes, sorted_entries, write};
 use terminal::Folder;
 
 /// The repository and its labs.
+#[derive(Clone)]
 pub(crate) struct Repo {
     /// The directory with the workspace's `Cargo.toml`.
     pub(crate) root: PathBuf,
     pub(crate) labs: Vec<Lab>,
+    /// The folder of the nodes' logs and data, if it is not the usual one.
+    pub(crate) nodes_folder: Option<PathBuf>,
 }
 
 impl Repo {
@@ -30,7 +33,7 @@ impl Repo {
     }
 
     pub(crate) fn open(root: &Path) -> Result<Repo> {
-        Ok(Repo { root: root.to_path_buf(), labs: lessons::labs::load(root)? })
+        Ok(Repo { root: root.to_path_buf(), labs: lessons::labs::load(root)?, nodes_folder: None })
     }
 
     /// Finds a lab by its number. The error lists the labs.

@@ -161,6 +161,28 @@ pub(crate) fn score_unscored(repo: &Repo, name: Option<LabName>) -> Result<()> {
     report.map_or(Ok(()), |report| remember(repo, lab, &report, &digests, None))
 }
 
+/// Those of these exercises whose current code fails. Scores the ones that have no score for that code.
+pub(crate) fn failing_now(repo: &Repo, lab: &Lab, mut ids: Vec<String>) -> Result<Vec<String>> {
+    if ids.is_empty() {
+        return Ok(ids);
+    }
+    let (digests, mut progress) = (history::digests(repo, lab)?, Progress::load(repo)?);
+    let is_scored = |id: &String| history::read(repo, lab).digests.get(id) == digests.get(id);
+    let has_result = |id: &String| progress.passed(id) || progress.failed(id);
+    let outdated = Vec::from_iter(ids.iter().filter(|id| !(is_scored(id) && has_result(id))).cloned());
+
+    if !outdated.is_empty() {
+        say!("  Running the tests of lab {} …", lab.id);
+        // If the tests do not compile, the compiler's messages say so.
+        if let Some(report) = run_suite(repo, &lab.package(), &outdated, false)? {
+            remember(repo, lab, &report, &digests, None)?;
+            progress = Progress::load(repo)?;
+        }
+    }
+    ids.retain(|id| is_scored(id) && progress.failed(id));
+    Ok(ids)
+}
+
 /// Fails if the lab or exercise does not exist.
 pub(crate) fn require(repo: &Repo, name: LabName) -> Result<()> {
     match name.exercise {

@@ -7,9 +7,19 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use lessons::exercises::{self, Exercise};
+use lessons::mistakes;
 use lessons::terminal_experiments::{self, TerminalExperiment};
-use regions::{files, region};
+use regions::{copy, files, region};
 use supervisor::Ports;
+
+/// A mistake in each exercise of "In one evening". The nodes recover from all incidents despite them.
+const EVENING_MISTAKES: [&str; 5] = [
+    "2.3/common-past-one-short",
+    "4.7/own-opinion-is-enough",
+    "5.1/votes-twice",
+    "5.2/half-is-enough",
+    "6.5/whole-key",
+];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -123,10 +133,12 @@ fn each_experiment_detects_its_own_broken_promise_and_no_other() {
     let chapters = env::var("CHAPTERS").unwrap_or_else(|_| "1,2,3,4,5,6,7,8,9".into());
     let mut good = true;
     for chapter in chapters.split(',').map(|chapter| chapter.parse().expect("a chapter")) {
-        let all = terminal_experiments::load(&root(), chapter).expect("experiments");
+        let mut all = terminal_experiments::load(&root(), chapter).expect("experiments").all;
+        all.retain(|experiment| experiment.recipe.is_some());
         for experiment in &all {
             thread::scope(|scope| {
-                let others = all.iter().filter(|other| !experiment.spoiled_by.contains(&other.promise));
+                let spoiled_by = &experiment.recipe.as_ref().expect("a recipe").spoiled_by;
+                let others = all.iter().filter(|other| !spoiled_by.contains(&other.promise));
                 let runs: Vec<_> = others
                     .map(|other| scope.spawn(move || play(chapter, experiment, &other.promise)))
                     .collect();
@@ -144,10 +156,19 @@ fn play(chapter: u32, experiment: &TerminalExperiment, missing: &str) {
         &format!("cargo workbook cluster up --without {missing} {shape} --port {}", terminal.port),
         &format!("#without-{missing}"),
     );
+    let port_of = |name: &str| {
+        let number = match name.split_once('-') {
+            Some(("sentinel", number)) => number.parse::<u16>().ok()? + 2,
+            Some((_, number)) => number.parse().ok()?,
+            None => u16::from(name == "replica"),
+        };
+        Some(terminal.port + number)
+    };
+    let recipe = experiment.recipe.as_ref().expect("a recipe");
     let output: Vec<String> =
-        experiment.commands(terminal.port).iter().map(|line| terminal.run(line)).collect();
+        recipe.commands(&experiment.steps, port_of).iter().map(|line| terminal.run(line)).collect();
     let last = output.last().expect("a command");
-    let shown = [&experiment.with, &experiment.without].map(|outcome| last.contains(&outcome.prints));
+    let shown = [&recipe.with, &recipe.without].map(|outcome| last.contains(&outcome.prints));
     let is_away = missing == experiment.promise;
     assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {output:?}", experiment.promise);
 }
@@ -157,21 +178,36 @@ fn play(chapter: u32, experiment: &TerminalExperiment, missing: &str) {
 fn a_drill_passes_with_the_reference_answers_and_fails_with_a_known_mistake() {
     let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
     write_answers(&tree, |_| true);
-    drill("9", &["Your code decided", "Recovered.", "exit 0"]);
-    refuse_votes_in_the_current_epoch(&tree);
-    drill("9", &["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
+    let kept = "✓ a majority of all (9.5)";
+    drill("9", &["Your code decided", kept, "with one line", "Recovered.", "promises kept", "exit 0"]);
+
+    // One clean crash needs no majority, so only an experiment can show this mistake.
+    write_mistakes(&tree, &["9.5/first-vote-wins"]);
+    let terminal = Terminal::new();
+    let output =
+        terminal.run(&format!("cargo workbook drill 9 --keep --port {}; echo exit $?", terminal.port));
+    for part in ["✗ a majority of all (9.5)", "1 vote of 3", "✓ one vote per epoch", "1 broken", "exit 1"]
+    {
+        assert!(output.contains(part), "no {part:?} in\n{output}");
+    }
+    assert!(!output.contains("Recovered."), "{output}");
+    for master in [terminal.port, terminal.port + 4] {
+        terminal.expect(&format!("ha-cli -p {master} SET key:0 lamp"), "OK");
+    }
+    terminal.expect("cargo workbook cluster log", "node-4 replaced node-0");
 }
 
-/// `drill all` with four sets of answers.
+/// `drill all` with five sets of answers.
 #[test]
-#[ignore = "builds the nodes four times, and waits for real failovers"]
+#[ignore = "builds the nodes five times, and waits for real failovers"]
 fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
     let tree = scratch_tree().expect("HA_SCRATCH_TREE names a copy");
     let drill_all = |expected: &[&str]| {
         let output = drill("all", expected);
-        // Two titles with an empty line before each, and at most ten phases, precede the first table.
+        // Two titles with an empty line before each, at most ten phases, and three lines about the
+        // experiments precede the first table.
         let progress = output.lines().skip_while(|line| !line.contains("drill.log")).skip(1);
-        assert!((1..=15).contains(&progress.take_while(|line| !line.contains("Report:")).count()));
+        assert!((1..=18).contains(&progress.take_while(|line| !line.contains("Report:")).count()));
     };
     write_answers(&tree, |_| true);
     refuse_votes_in_the_current_epoch(&tree);
@@ -180,6 +216,16 @@ fn capstone_passes_with_correct_answers_and_identifies_a_wrong_answer() {
     drill_all(&["Your code decided", "Recovered.", "exit 0"]);
     write_answers(&tree, |exercise| exercise.core);
     drill_all(&["Your code decided", "reference: ", "Recovered.", "exit 0"]);
+    write_answers(&tree, |_| false);
+    write_mistakes(&tree, &EVENING_MISTAKES);
+    drill_all(&[
+        "✗ the old ID stays valid (2.3)",
+        "✗ nobody acts alone (4.7)",
+        "✗ one vote per epoch (5.1)",
+        "✗ a majority of all (5.2)",
+        "✗ same tag, same slot (6.5)",
+        "exit 1",
+    ]);
     write_answers(&tree, |_| false);
     drill_all(&["You have written nothing yet", "Recovered.", "exit 0"]);
 }
@@ -203,6 +249,24 @@ fn refuse_votes_in_the_current_epoch(tree: &Path) {
     let wrong = right.replace("request.epoch < voter", "request.epoch <= voter");
     assert_ne!(right, wrong);
     files::write(&votes, &wrong).expect("lab 9");
+}
+
+/// Writes the bodies of these known mistakes into the labs of `tree`.
+fn write_mistakes(tree: &Path, names: &[&str]) {
+    for lab in lessons::labs::load(&root()).expect("labs").iter().filter(|lab| lab.layer) {
+        let solution = root().join(&lab.solution);
+        let sources = copy::reference(&solution).expect("a solution");
+        let choices = mistakes::choices(&solution, &sources).expect("mistakes");
+        for choice in choices.iter().filter(|choice| names.contains(&choice.name.as_str())) {
+            let is_its = |region: &region::Region| region.name() == choice.region;
+            let source = sources.iter().find(|source| source.regions.iter().any(is_its)).expect("a region");
+            let path = tree.join(&lab.lab).join("src").join(&source.file);
+            let text = files::read(&path).expect("a lab");
+            let regions = region::parse(&path, &text).expect("regions");
+            let text = region::replace(&text, &regions, |region| is_its(region).then(|| choice.body.clone()));
+            files::write(&path, &text).expect("a lab");
+        }
+    }
 }
 
 /// Writes this repository's labs into `tree`, with the reference answers to the chosen exercises.

@@ -70,8 +70,9 @@ pub enum Fallback {
     After(String),
     /// This body, instead of the existing one.
     Replaced(String),
-    /// The body `default`. If `name` is selected, the one-line `statement` and the existing body run instead.
-    Optional { name: String, statement: String, default: String },
+    /// The body `default`. If one of the `names` is selected, the one-line `statement` and the existing body
+    /// run instead.
+    Optional { names: Vec<String>, statement: String, default: String },
 }
 
 /// Writes the sources of one crate.
@@ -182,9 +183,9 @@ impl Generator {
                 body.fill(String::new());
                 *open = format!("{indent}{}", reference(&other)?);
             }
-            Fallback::Optional { name, statement, default } => {
-                // The last name has no arm of its own, so it selects the existing body.
-                names.push(name);
+            Fallback::Optional { names: own, statement, default } => {
+                // These names have no arm of their own, so they select the existing body.
+                names.extend(own);
                 arms = format!("0 => {}, ", reference(&default)?);
                 *open = statement;
             }

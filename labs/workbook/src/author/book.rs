@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn a_section_is_found_by_its_derived_or_explicit_id() {
         let folder = tempfile::tempdir().unwrap();
-        let repo = Repo { root: folder.path().into(), labs: Vec::new() };
+        let repo = Repo { root: folder.path().into(), labs: Vec::new(), nodes_folder: None };
         repo::write(&repo.path("book/src/a.md"), "## Who leads?\n### The sum {#total}\n").unwrap();
         let addresses = ["a.html#who-leads", "a.html#total", "a.html#the-sum", "b.html#total", "a.html"];
         assert_eq!(

@@ -10,8 +10,8 @@ use std::time::SystemTime;
 use chrono::{Local, NaiveDateTime};
 use workbook::log::FORMAT;
 
-use super::nodes_folder;
-use super::shape::Node;
+use super::shape::{Node, Plan};
+use super::{nodes_folder, partition};
 use crate::repo::Repo;
 
 /// A line's text before and after its time, as in a server's log.
@@ -34,6 +34,17 @@ pub(super) fn record(repo: &Repo, action: &str, names: impl IntoIterator<Item = 
     let line = format!("{PREFIX}{}{SEPARATOR}{action} {names}\n", Local::now().format(FORMAT));
     let _ =
         File::options().append(true).open(path(repo)).and_then(|mut file| file.write_all(line.as_bytes()));
+}
+
+/// Records that the plan's partition is about to be applied.
+pub(super) fn record_partition(repo: &Repo, plan: &Plan) {
+    match &plan.partition[..] {
+        [] => record(repo, "heal", [""; 0]),
+        [sides @ .., _] => {
+            let sides = partition::named(&plan.nodes(), sides).join(" | ");
+            record(repo, "partition", [format!("{sides} from the others")]);
+        }
+    }
 }
 
 /// When the journal began, and the names of the nodes that started then.

@@ -120,7 +120,7 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<()> {
     let is_usual = plan.shape == Shape::of_chapter(missing.chapter) && plan.mine_in == missing.nodes();
     if let Some(section) = missing.section(repo)? {
         say!("  The experiment:       the book, {section}");
-    } else if missing.experiment.is_some() && is_usual && !plan.with_redis {
+    } else if missing.recipe().is_some() && is_usual && !plan.with_redis {
         say!("  Try this:\n");
         missing.print_experiment(repo, plan.port);
     }
@@ -169,7 +169,7 @@ fn start_nodes(repo: &Repo, plan: &Plan, missing: &[&Node], is_new: bool) -> Res
 /// Waits until nodes that have just been started know each other.
 pub(super) fn wait_for_discovery(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
     if nodes[0].in_cluster {
-        cluster_members::make_cluster(repo, programs, nodes)?;
+        cluster_members::make_cluster(repo, programs, nodes, 1)?;
     }
     let (watchers, data) = watchers_and_data(nodes);
     // Sentinels only know the master's direct replicas.

@@ -13,9 +13,9 @@ use crate::repo::Repo;
 /// A member's flags. The node timeout is short, so that users can watch a failover happen.
 pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
 
-/// Creates the cluster if the nodes are new. Then waits, up to a timeout, until each node serves and is
-/// connected to all others. Restarted nodes reconnect without help.
-pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> Result<()> {
+/// Creates the cluster if the nodes are new, with this many `replicas` for each master. Then waits, up to a
+/// timeout, until each node serves and is connected to all others. Restarted nodes reconnect without help.
+pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node], replicas: usize) -> Result<()> {
     let is_alone = |node: &Node| {
         client::ask(node.port, "CLUSTER INFO")
             .is_ok_and(|info| client::field(&info, "cluster_known_nodes") == Some("1"))
@@ -26,7 +26,7 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
             .client()?
             .args(["--cluster", "create"])
             .args(addresses)
-            .args(["--cluster-replicas", "1", "--cluster-yes"])
+            .args(["--cluster-replicas", &replicas.to_string(), "--cluster-yes"])
             .output()
             .context("cannot run ha-cli")?;
         if !output.status.success() {

@@ -1,5 +1,5 @@
 //! `cargo workbook drill`: runs the learner's code in real nodes under write load, injects faults, and checks
-//! the recovery.
+//! the recovery. Meanwhile, experiments on other nodes put each of that code's [promises] at risk.
 //!
 //! A drill has one or two [stages](stages), each with its own nodes and a list of incidents. After each
 //! incident the [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes
@@ -18,9 +18,11 @@ mod from_scratch;
 mod health;
 mod narration;
 mod program_testbed;
+mod promises;
 mod record;
 mod report;
 mod stages;
+mod verdict;
 
 use std::env;
 use std::path::PathBuf;
@@ -29,17 +31,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
-use formats::report::{Score, State};
 use lessons::programs::{self, Program};
 use terminal::say;
 
 use super::mine::{self, Author};
 use super::programs::Programs;
 use super::shape::{FIRST_PORT, Node, Plan, first_port};
-use super::{cluster, locks, nodes_folder, ports, process};
-use crate::repo::Repo;
-use crate::{exercises, lab_name, scoring};
+use super::{cluster, locks, log, nodes_folder, ports, process};
+use crate::exercises::{self, Exercise};
+use crate::repo::{Lab, Repo};
+use crate::{lab_name, scoring};
 use narration::Narration;
+use promises::Target;
 use record::Record;
 use stages::Stage;
 
@@ -62,7 +65,7 @@ pub(crate) struct Options {
     /// `client` needs no lab. It shows what your own program does when a master fails.
     #[arg(value_name = "LAB", value_parser = subject)]
     subject: Subject,
-    /// Leave the nodes running
+    /// Leave the nodes running: those that broke a promise, or else those of the incidents
     #[arg(long)]
     keep: bool,
     /// The port of the first node (default: 7000, or a free one); the others use the following ports
@@ -126,30 +129,35 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         Scope::All => stages::capstone(&mine::begun(repo)?),
     };
     ensure!(!options.reference && options.server.is_none(), "--reference and --server are only for lab 12");
+    let is_drilled = |lab: &&Lab| lab.layer && [Scope::All, Scope::Lab(lab.id)].contains(&scope);
+    let labs = Vec::from_iter(repo.labs.iter().filter(is_drilled));
     let mut authors = Vec::new();
-    for lab in repo.labs.iter().filter(|lab| lab.layer) {
-        if [Scope::All, Scope::Lab(lab.id)].contains(&scope) {
-            authors.extend(mine::authors(repo, lab)?);
-        }
+    for lab in &labs {
+        authors.extend(mine::authors(repo, lab)?);
     }
+    let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
+    let written = Vec::from_iter(written.map(|(exercise, _)| exercise));
+    let ids = Vec::from_iter(written.iter().map(|exercise| exercise.id.clone()));
+    let mut targets = promises::targets(repo, &Vec::from_iter(labs.iter().map(|lab| lab.id)), &ids)?;
+
     let programs = prepare(repo, &mut stages, scope, options.port)?;
+    // The tests run first, so that their build does not stall the nodes.
+    let failing = failing_exercises(repo, &labs, &written)?;
     let narration = narration(repo, scope)?;
-    let records = with_cleanup(repo, || play(repo, &programs, &stages, options, &narration))?;
+    let records = with_cleanup(repo, || play(repo, &programs, &stages, &mut targets, options, &narration))?;
     if is_interrupted() {
         say!("\n  Interrupted. The nodes are stopped.\n");
         return Ok(false);
     }
-    say!("{}", report::render(&records, &authors, scope));
-    if records.iter().all(Record::passes) {
-        return Ok(true);
+
+    let passes = records.iter().all(Record::passes) && !targets.iter().any(Target::is_broken);
+    let mut text = report::render(&records, &promises::calls(&targets), &authors, scope);
+    text += &promises::report::render(repo, &targets, &written, scope != Scope::All);
+    if passes && failing.is_empty() {
+        text += &promises::report::suggestion(&targets, &written);
     }
-    if let Some(failed) = records.iter().find(|record| !record.passes() && !record.is_inconclusive()) {
-        let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
-        let written: Vec<&str> = written.map(|(exercise, _)| exercise.id.as_str()).collect();
-        say!("{}", report::suspects(&failing_exercises(repo, failed, &written)?, failed));
-    }
-    say!("  Logs: {}\n", nodes_folder(repo).display());
-    Ok(false)
+    say!("{text}{}", verdict::render(&records, &targets, &failing, &nodes_folder(repo)));
+    Ok(passes)
 }
 
 /// Gives the stages their ports, and builds their programs. Stops nodes left over from this drill's last run.
@@ -207,8 +215,37 @@ fn start_janitor(repo: &Repo) -> Result<Child> {
     process::detach(&mut command).spawn().context("cannot start the cleanup process")
 }
 
-/// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
+/// Runs the stages, and the experiments beside them. `--keep` keeps the nodes of a broken promise, if there
+/// is one.
 fn play(
+    repo: &Repo,
+    programs: &Programs,
+    stages: &[Stage],
+    targets: &mut [Target],
+    options: &Options,
+    narration: &Narration,
+) -> Vec<Record> {
+    let records =
+        promises::attack(repo, programs, targets, || play_stages(repo, programs, stages, options, narration));
+    if !options.keep {
+        return records;
+    }
+
+    if targets.iter().any(Target::is_broken) && !is_interrupted() {
+        cluster::stop_all(repo, |_| ());
+        promises::keep_broken(repo, programs, targets, stages[0].plan.port);
+    }
+    if is_interrupted() {
+        cluster::stop_all(repo, |_| ());
+    } else {
+        say!("\n  The nodes are still running. To stop them: cargo workbook cluster down");
+        say!("  {}", log::POINTER);
+    }
+    records
+}
+
+/// Runs the stages in order. `--keep` keeps the nodes of the last stage, or of the first one that fails.
+fn play_stages(
     repo: &Repo,
     programs: &Programs,
     stages: &[Stage],
@@ -218,10 +255,9 @@ fn play(
     let mut records = Vec::new();
     for (number, stage) in (1..).zip(stages) {
         let record = driver::play(repo, programs, stage, narration);
-        let is_kept = options.keep && (number == stages.len() || !record.passes()) && !is_interrupted();
+        let is_kept = options.keep && (number == stages.len() || !record.passes());
         records.push(record);
         if is_kept {
-            say!("\n  The nodes are still running. To stop them: cargo workbook cluster down");
             break;
         }
         narration.line("");
@@ -233,27 +269,16 @@ fn play(
     records
 }
 
-/// Scores the learner's exercises that a stage uses, and returns the failing ones. Goes from the highest lab
-/// downwards, and stops at the first lab with a failing exercise that ran in the nodes.
-fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>> {
+/// Those of the learner's exercises that fail their tests.
+fn failing_exercises<'a>(repo: &Repo, labs: &[&Lab], written: &[&'a Exercise]) -> Result<Vec<&'a Exercise>> {
     let mut failing = Vec::new();
-    for lab in repo.labs.iter().rev().filter(|lab| record.shape.runs(lab.id)) {
-        let of_lab = written.iter().filter(|id| exercises::number(id).0 == lab.id);
-        let ids: Vec<String> = of_lab.map(|id| id.to_string()).collect();
-        if ids.is_empty() || is_interrupted() {
-            continue;
-        }
-        say!("  Running the tests of lab {} …", lab.id);
-        let scores = scoring::run_suite(repo, &lab.package(), &ids, false)?;
-        let scores = scores.with_context(|| format!("`cargo test -p {}` gives no score", lab.package()))?;
-        failing.extend(scores.exercises.into_iter().filter(|score| score.state == State::Failed));
-        if failing.iter().any(|score| record.has_run(&score.id)) {
-            break;
-        }
+    for lab in labs {
+        let of_lab = written.iter().filter(|exercise| exercises::number(&exercise.id).0 == lab.id);
+        failing.extend(scoring::failing_now(
+            repo,
+            lab,
+            of_lab.map(|exercise| exercise.id.clone()).collect(),
+        )?);
     }
-    for score in &mut failing {
-        score.title = exercises::display_title(repo, &score.id, &score.title);
-    }
-    failing.sort_by_key(|score| !record.has_run(&score.id));
-    Ok(failing)
+    Ok(written.iter().copied().filter(|exercise| failing.contains(&exercise.id)).collect())
 }

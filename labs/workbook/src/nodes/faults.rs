@@ -165,13 +165,7 @@ pub(super) fn heal(repo: &Repo) -> Result<()> {
 /// Applies the plan's partition to the running nodes, and saves the plan.
 fn apply(repo: &Repo, plan: &Plan) -> Result<()> {
     let nodes = reachable_nodes(repo, plan)?;
-    match &plan.partition[..] {
-        [] => action_log::record(repo, "heal", [""; 0]),
-        [sides @ .., _] => {
-            let sides = partition::named(&plan.nodes(), sides).join(" | ");
-            action_log::record(repo, "partition", [format!("{sides} from the others")]);
-        }
-    }
+    action_log::record_partition(repo, plan);
     let notes = partition::apply(&nodes, &plan.partition)?;
     plan.save(repo)?;
     println!();

@@ -104,7 +104,9 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String], is_switched: bool)
         let statement = if is_replaced { String::new() } else { credit_statement(exercise) };
         match (is_mine, is_switched) {
             (true, true) => {
-                Fallback::Optional { name: choice_name(lab.id), statement, default: body.clone() }
+                // A drill's experiments select single exercises.
+                let names = vec![choice_name(lab.id), region.id.clone()];
+                Fallback::Optional { names, statement, default: body.clone() }
             }
             (true, false) => Fallback::After(statement),
             (false, _) => Fallback::Replaced(body.clone()),

@@ -66,8 +66,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// The folder for logs, PID files and the nodes' data.
 fn nodes_folder(repo: &Repo) -> PathBuf {
-    std::env::var_os(TEST_FOLDER)
-        .map_or_else(|| repo.path("target").join("cluster"), |nodes_folder| repo.path(nodes_folder))
+    let chosen = repo.nodes_folder.clone().or_else(|| std::env::var_os(TEST_FOLDER).map(PathBuf::from));
+    chosen.map_or_else(|| repo.path("target").join("cluster"), |folder| repo.path(folder))
 }
 
 fn log_path(repo: &Repo, node: &Node) -> PathBuf {

@@ -40,7 +40,7 @@ pub(super) fn client_name(repo: &Repo) -> String {
 }
 
 /// The paths of the programs. Those that are not needed are `None`.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Programs {
     redis: Option<PathBuf>,
     reference: Option<PathBuf>,
@@ -84,6 +84,18 @@ impl Programs {
             programs.client_labs.clone_from(&node.mine);
         }
         Ok(programs)
+    }
+
+    /// The programs of the last build for `--mine` or `--without`.
+    #[cfg(test)]
+    pub(super) fn last_mine(repo: &Repo) -> Programs {
+        let path = |name| Some(mine_folder(repo).join(format!("{name}{EXE_SUFFIX}")));
+        Programs { mine: path("ha-server"), client: path("ha-cli"), ..Programs::default() }
+    }
+
+    /// The same programs, but `ha-cli` runs none of the learner's code.
+    pub(super) fn with_reference_client(&self) -> Programs {
+        Programs { client_labs: Vec::new(), ..self.clone() }
     }
 
     /// The command that starts `ha-cli`.

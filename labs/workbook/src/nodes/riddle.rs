@@ -93,7 +93,7 @@ fn latest_path(repo: &Repo, chapter: u32) -> PathBuf {
 /// The promises of a chapter that commands in a terminal can test.
 fn candidates(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
     let mut all = if repo.lab(chapter).is_ok() { without::of_chapter(repo, chapter)? } else { Vec::new() };
-    all.retain(|missing| missing.experiment.is_some());
+    all.retain(|missing| missing.recipe().is_some());
     ensure!(
         !all.is_empty(),
         "chapter {chapter} has no riddle. Chapters 1 to 9 have one: cargo workbook riddle 5"
@@ -129,8 +129,7 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool> {
         (true, false) => say!("\n  {} The missing promise is \"{name}\".", "Right.".green()),
         (false, _) => say!("\n  {} These nodes keep the promise \"{name}\".", "Not quite.".yellow()),
     }
-    if named.experiment.as_ref().is_some_and(|experiment| experiment.spoiled_by.contains(&answer.promise.id))
-    {
+    if named.recipe().is_some_and(|recipe| recipe.spoiled_by.contains(&answer.promise.id)) {
         say!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
     } else {
         say!("  This experiment shows it on fresh nodes:\n\n      {}", riddle.command_at(port));
@@ -206,7 +205,7 @@ fn guessed<'a>(guess: &str, candidates: &'a [Missing]) -> Result<&'a Missing> {
 }
 
 /// Strips emphasis and link targets from a sentence of Markdown.
-fn plain(markdown: &str) -> String {
+pub(super) fn plain(markdown: &str) -> String {
     let mut parts = markdown.split("](");
     let first = parts.next().unwrap_or_default();
     let rest: String = parts.map(|part| part.split_once(')').map_or(part, |(_, text)| text)).collect();
@@ -224,7 +223,8 @@ mod tests {
         let repo = Repo::find().expect("the repository");
         for chapter in 1..=9 {
             let count = candidates(&repo, chapter).expect("a riddle").len();
-            assert_eq!(lessons::terminal_experiments::load(&repo.root, chapter).unwrap().len(), count);
+            // The number of candidates decides the answers to numbered riddles, which teachers hand out.
+            assert_eq!(count, [4, 4, 5, 5, 4, 3, 4, 4, 3][chapter as usize - 1]);
             let riddles = || (100..150).map(|number| Riddle { chapter, number });
             assert_eq!(
                 riddles().map(|riddle| riddle.answer_index(count)).collect::<BTreeSet<_>>().len(),

@@ -5,12 +5,12 @@ use std::fs;
 
 use anyhow::{Context, Result, bail};
 use lessons::promises::{self, Promise};
-use lessons::terminal_experiments::TerminalExperiment;
+use lessons::terminal_experiments::{self, Recipe, TerminalExperiment};
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
 use super::riddle::Riddle;
-use super::shape::Shape;
+use super::shape::{Plan, Shape};
 use super::{nodes_folder, programs, shell};
 use crate::exercises;
 use crate::repo::Repo;
@@ -21,6 +21,11 @@ const OUTSIDE: [(&[&str], &str); 3] = [
     (&["8.6"], "clients"),
     (&["8.7", "8.8", "8.9", "8.10"], "the tool that moves slots"),
 ];
+
+/// Where an exercise's code runs, if not in a node.
+pub(super) fn runs_outside(exercise: &str) -> Option<&'static str> {
+    OUTSIDE.iter().find(|(exercises, _)| exercises.contains(&exercise)).map(|(_, keeper)| *keeper)
+}
 
 /// The removed promise, as stored while the nodes run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -64,19 +69,24 @@ impl Without {
 pub(super) struct Missing {
     pub(super) chapter: u32,
     pub(super) promise: Promise,
-    pub(super) experiment: Option<TerminalExperiment>,
+    /// The promise's experiment that has a recipe.
+    experiment: Option<TerminalExperiment>,
 }
 
 impl Missing {
+    pub(super) fn recipe(&self) -> Option<&Recipe> {
+        self.experiment.as_ref()?.recipe.as_ref()
+    }
+
     /// The known mistakes that remove the promise.
     pub(super) fn mistakes(&self) -> &[String] {
-        let own = self.experiment.as_ref().and_then(|experiment| experiment.mistakes.as_ref());
+        let own = self.recipe().and_then(|recipe| recipe.mistakes.as_ref());
         own.unwrap_or(&self.promise.mistakes)
     }
 
     /// The numbers of the nodes that break the promise by default. Empty means all nodes.
     pub(super) fn nodes(&self) -> Vec<u16> {
-        self.experiment.as_ref().and_then(|experiment| experiment.nodes.clone()).unwrap_or_default()
+        self.recipe().and_then(|recipe| recipe.nodes.clone()).unwrap_or_default()
     }
 
     /// Whether this is the promise's name or ID, ignoring case and punctuation.
@@ -114,10 +124,7 @@ impl Missing {
 
     /// Who keeps the promise, if it is not the nodes.
     fn keeper(&self) -> Option<&'static str> {
-        let keeper = |mistake: &String| {
-            let (exercise, _) = mistake.split_once('/')?;
-            OUTSIDE.iter().find(|(exercises, _)| exercises.contains(&exercise)).map(|(_, keeper)| *keeper)
-        };
+        let keeper = |mistake: &String| runs_outside(mistake.split_once('/')?.0);
         match self.mistakes() {
             [] => Some("the operator"),
             mistakes => mistakes.iter().find_map(keeper),
@@ -126,13 +133,14 @@ impl Missing {
 
     /// Prints the commands that show whether freshly started nodes keep the promise.
     pub(super) fn print_experiment(&self, repo: &Repo, port: u16) {
-        let Some(experiment) = &self.experiment else { return };
+        let Some((experiment, recipe)) = self.experiment.as_ref().zip(self.recipe()) else { return };
+        let plan = Plan { shape: Shape::of_chapter(self.chapter), port, ..Plan::default() };
         let (client, logs) = (programs::client_name(repo), shell::path(repo, &nodes_folder(repo)));
-        for command in experiment.commands(port) {
+        for command in recipe.commands(&experiment.steps, |name| Some(plan.find(name).ok()?.port)) {
             println!("      {}", command.replace("target/cluster", &logs).replace("ha-cli", &client));
         }
-        say!("\n  With the promise:  {}", experiment.with.says);
-        say!("  Without it:        {}\n", experiment.without.says);
+        say!("\n  With the promise:  {}", recipe.with.says);
+        say!("  Without it:        {}\n", recipe.without.says);
     }
 }
 
@@ -150,7 +158,8 @@ fn removed_promise(line: &str) -> Option<&str> {
 
 /// All promises of a chapter, in the order of its table.
 pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>> {
-    let experiments = lessons::terminal_experiments::load(&repo.root, chapter)?;
+    let mut experiments = terminal_experiments::load(&repo.root, chapter)?.all;
+    experiments.retain(|experiment| experiment.recipe.is_some());
     let complete = |promise: Promise| {
         let experiment = experiments.iter().find(|experiment| experiment.promise == promise.id).cloned();
         Missing { chapter, promise, experiment }
@@ -241,6 +250,17 @@ mod tests {
             for id in ids {
                 let (_, below) = page.split_once(&format!("{{#{id}}}")).unwrap();
                 assert!(below.split("\n##").next().unwrap().contains(" --without "), "{name}: {id}");
+            }
+        }
+    }
+
+    #[test]
+    fn older_programs_find_the_mistakes_of_all_recipes_when_they_update_a_handout() {
+        let repo = Repo::find().unwrap();
+        let file = fs::read_to_string(repo.path("solutions/sharding/terminal.toml")).unwrap();
+        for missing in all(&repo).unwrap() {
+            for mistake in missing.mistakes().iter().filter(|own| !missing.promise.mistakes.contains(own)) {
+                assert!(file.contains(&format!("\"{mistake}\"")), "{mistake}");
             }
         }
     }

@@ -52,10 +52,15 @@ impl Narration {
     /// Prints text that replaces the narration on the screen. It need not be a complete line.
     pub(super) fn progress(&self, text: &str) {
         if self.is_in_file() {
-            print!("{}", terminal::fit(text, terminal::columns()));
-            let _ = io::stdout().flush();
+            print_now(text);
         }
     }
+}
+
+/// Prints text that need not be a complete line.
+pub(super) fn print_now(text: &str) {
+    print!("{}", terminal::fit(text, terminal::columns()));
+    let _ = io::stdout().flush();
 }
 
 #[cfg(test)]

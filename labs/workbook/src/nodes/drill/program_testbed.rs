@@ -14,7 +14,7 @@ use terminal::say;
 
 use crate::nodes::client::{self, Reply};
 use crate::nodes::drill::driver::{LIMIT, MIN_POLLS};
-use crate::nodes::drill::{health, is_interrupted, report};
+use crate::nodes::drill::{health, is_interrupted, verdict};
 use crate::nodes::log_tail::program_log_tail;
 use crate::nodes::process::{self, Signal};
 use crate::nodes::shape::{FIRST_PORT, Node, Plan, Shape};
@@ -210,7 +210,7 @@ impl<'a> Testbed<'a> {
 
     pub(super) fn print_failure(&self, error: &Error) {
         if error.is::<DrillError>() {
-            say!("{}", report::no_verdict(self.step, &format!("{error:#}")).trim_end());
+            say!("{}", verdict::no_verdict(self.step, &format!("{error:#}")).trim_end());
             return;
         }
         say!("\n  {} in the step \"{}\": {error:#}", "Failed".red().bold(), self.step);

@@ -1,9 +1,8 @@
-//! The report at the end of a drill.
+//! The part of a drill's report about the incidents, and about whose code ran.
 
 use std::collections::BTreeSet;
 
 use colored::Colorize;
-use formats::report::Score;
 
 use super::record::{Phase, Record};
 use super::{Scope, stages};
@@ -39,15 +38,22 @@ pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
     text
 }
 
-/// The report of all stages, ending with the verdict. `authors` says who wrote each exercise of the drill.
-pub(super) fn render(records: &[Record], authors: &[(Exercise, Author)], scope: Scope) -> String {
+/// The report of all stages. `elsewhere` has the exercises that ran in the experiments, and `authors` says
+/// who wrote each exercise of the drill.
+pub(super) fn render(
+    records: &[Record],
+    elsewhere: &BTreeSet<(u32, u32)>,
+    authors: &[(Exercise, Author)],
+    scope: Scope,
+) -> String {
     let mut text = String::new();
     for record in records {
         text += &format!("\n  {}\n\n{}", format!("Report: {}", title(record)).bold(), table(record));
         text += &losses(record);
         text += &decisions(record, authors);
     }
-    text + &authorship(records, authors) + &other_drills(records, authors, scope) + &verdict(records)
+    let ran = BTreeSet::from_iter(records.iter().flat_map(|record| &record.ran).chain(elsewhere).copied());
+    text + &authorship(&ran, authors) + &other_drills(&ran, authors, scope)
 }
 
 fn table(record: &Record) -> String {
@@ -133,8 +139,8 @@ fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
 }
 
 /// For each lab: which of the learner's exercises ran, which did not, and where the reference was used.
-fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
-    let has_run = |exercise: &Exercise| records.iter().any(|record| record.has_run(&exercise.id));
+fn authorship(ran: &BTreeSet<(u32, u32)>, authors: &[(Exercise, Author)]) -> String {
+    let has_run = |exercise: &Exercise| ran.contains(&exercises::number(&exercise.id));
     let heading = format!("\n  {}\n\n", "Whose code ran".bold());
     if authors.iter().all(|(_, author)| *author == Author::Reference) {
         return heading + "    You have written nothing yet for this drill. The reference was used.\n";
@@ -158,10 +164,9 @@ fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
 }
 
 /// Names the drills that run those of the learner's exercises that did not run in this one.
-fn other_drills(records: &[Record], authors: &[(Exercise, Author)], scope: Scope) -> String {
+fn other_drills(ran: &BTreeSet<(u32, u32)>, authors: &[(Exercise, Author)], scope: Scope) -> String {
     let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
-    let missed = written.filter(|(exercise, _)| !records.iter().any(|record| record.has_run(&exercise.id)));
-    let ids = missed.map(|(exercise, _)| exercises::number(&exercise.id));
+    let ids = written.map(|(exercise, _)| exercises::number(&exercise.id)).filter(|id| !ran.contains(id));
     let elsewhere: Vec<_> =
         ids.filter_map(|id| Some((stages::drill_for(id).filter(|drill| *drill != scope)?, id))).collect();
     let line = |group: &[(Scope, (u32, u32))]| {
@@ -172,74 +177,7 @@ fn other_drills(records: &[Record], authors: &[(Exercise, Author)], scope: Scope
     elsewhere.chunk_by(|one, next| one.0 == next.0).map(line).collect()
 }
 
-fn verdict(records: &[Record]) -> String {
-    if records.iter().all(Record::passes) {
-        let sum = |count: fn(&Record) -> usize| records.iter().map(count).sum::<usize>();
-        let acknowledged = writes(sum(|record| record.acknowledged(0..record.writes.len())));
-        let lost = match sum(|record| record.lost(0..record.writes.len()).count()) {
-            0 => "none lost".to_string(),
-            lost => format!("{lost} lost, within the promises"),
-        };
-        return format!("\n  {} {acknowledged} acknowledged, {lost}.\n", "Recovered.".green().bold());
-    }
-    records.iter().filter(|record| !record.passes()).map(failure).collect()
-}
-
-fn failure(record: &Record) -> String {
-    let shape = record.shape.label();
-    if let Some(problem) = &record.problem {
-        let phase = record.phases.last().map_or("", |phase| &phase.title);
-        if record.is_inconclusive() {
-            return no_verdict(phase, &problem.to_string());
-        }
-        return format!(
-            "\n  {} The {shape} failed at \"{phase}\".\n  {problem}\n",
-            "Not recovered.".red().bold()
-        );
-    }
-    let account = record.account.clone().unwrap_or_default();
-    let faults = [
-        (record.forbidden_losses(), "acknowledged and lost, although no failover explains it"),
-        (account.unexpected, "refused or never sent, but stored"),
-        (account.misordered, "stored twice, or out of order"),
-    ];
-    let line = |(count, what): &(usize, &str)| format!("    {} {what}\n", writes(*count));
-    let lines: String = faults.iter().filter(|(count, _)| *count > 0).map(line).collect();
-    format!(
-        "\n  {} The {shape} serves again, but its data is wrong:\n{lines}",
-        "Broken promise.".red().bold()
-    )
-}
-
-/// Takes the place of the verdict if the drill itself has failed in this step.
-pub(super) fn no_verdict(step: &str, error: &str) -> String {
-    format!(
-        "\n  {} The drill itself failed at \"{step}\":\n  {}\n\n  This says nothing about your code.\n",
-        "No verdict.".yellow().bold(),
-        error.trim_end()
-    )
-}
-
-/// After a failed stage, lists the exercises that fail their tests as likely causes.
-pub(super) fn suspects(failing: &[Score], record: &Record) -> String {
-    let Some(first) = failing.first() else {
-        let advice = if record.ran.is_empty() {
-            "None of your exercises fails its test, and no node reports that it ran your code. If the machine was very busy, try again."
-        } else {
-            "Your exercises pass their tests. If the machine was very busy, try again. Otherwise your code may have a \
-             bug that the tests miss: the logs show its decisions."
-        };
-        return format!("\n{}", paragraph(advice, 2));
-    };
-    let mut text = String::new();
-    for score in failing {
-        let ran = if record.has_run(&score.id) { ", and it ran in these nodes" } else { "" };
-        text += &format!("\n  Exercise {} ({}) fails its test{ran}.\n", score.id.bold(), score.title);
-    }
-    text + &format!("\n  See why: cargo workbook score {}", first.id)
-}
-
-fn paragraph(text: &str, indent: usize) -> String {
+pub(super) fn paragraph(text: &str, indent: usize) -> String {
     terminal::wrap(text, 78 - indent).iter().map(|line| format!("{:indent$}{line}\n", "")).collect()
 }
 
@@ -247,13 +185,12 @@ fn seconds(millis: u64) -> String {
     format!("{:.1} s", millis as f64 / 1000.0)
 }
 
-fn writes(count: usize) -> String {
+pub(super) fn writes(count: usize) -> String {
     format!("{count} {}", if count == 1 { "write" } else { "writes" })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::health::Problem;
     use super::*;
 
     fn exercise(id: &str, title: &str) -> Exercise {
@@ -272,24 +209,12 @@ mod tests {
         ];
         record.phases[1].credits.extend(log.iter().filter_map(|line| Credit::parse("sentinel-1", line)));
         record.ran.insert((5, 1));
-        terminal::plain(&render(&[record], &authors, Scope::Lab(5)))
+        terminal::plain(&render(&[record], &BTreeSet::new(), &authors, Scope::Lab(5)))
     }
 
     #[test]
     fn the_report_lists_incidents_losses_and_the_learners_code() {
         assert_eq!(text(Record::example(&[2, 3])), include_str!("expected/report.txt"));
-    }
-
-    #[test]
-    fn a_failed_drill_reports_the_cause() {
-        let lost = text(Record::example(&[1]));
-        assert!(lost.contains("Broken promise.") && lost.contains("1 write acknowledged and lost"), "{lost}");
-        let stuck =
-            text(Record { problem: Some(Problem::NoSuccessor), account: None, ..Record::example(&[]) });
-        assert!(
-            stuck.ends_with("failed at \"master crashes\".\n  No replica has replaced the master.\n"),
-            "{stuck}"
-        );
     }
 
     #[test]
@@ -328,7 +253,12 @@ mod tests {
             (exercise("11.3", ""), Author::Reference),
         ];
         let advice = |scope| {
-            let report = render(&[Record { ran: [(11, 1)].into(), ..Record::example(&[]) }], &authors, scope);
+            let report = render(
+                &[Record { ran: [(11, 1)].into(), ..Record::example(&[]) }],
+                &BTreeSet::new(),
+                &authors,
+                scope,
+            );
             report.lines().filter(|line| line.contains("To run")).collect::<String>()
         };
         assert_eq!(advice(Scope::All), "    To run 11.2: cargo workbook drill 11");

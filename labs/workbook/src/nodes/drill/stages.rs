@@ -123,12 +123,7 @@ pub(super) fn capstone(labs: &[u32]) -> Vec<Stage> {
 
 /// The drill whose incidents run an exercise that the other drills may miss.
 pub(super) fn drill_for(exercise: (u32, u32)) -> Option<Scope> {
-    match exercise {
-        // Lab 3's drill has no promotion.
-        (3, 6) => Some(Scope::All),
-        (11, _) => Some(Scope::Lab(11)),
-        _ => None,
-    }
+    (exercise.0 == 11).then_some(Scope::Lab(11))
 }
 
 /// The name and version of the `redis-server` in PATH, if it can take part.

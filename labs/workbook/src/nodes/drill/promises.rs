@@ -1,0 +1,263 @@
+//! Puts the promises of the learner's code at risk, with the experiments of `solutions/*/experiments.toml`.
+//!
+//! Each experiment has its own nodes on free ports, so several run side by side. Those nodes run the
+//! learner's code only for the exercises under test, so a broken promise points to these exercises.
+//!
+//! A busy machine can make correct nodes miss a timeout. So an experiment that does not end with the promise
+//! kept is repeated on fresh nodes, and the promise counts as broken only if it breaks both times.
+
+mod output;
+pub(super) mod report;
+mod run;
+mod testbed;
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+use anyhow::Result;
+use lessons::promises::{self, Promise};
+use lessons::terminal_experiments::{self, Action, TerminalExperiment};
+use run::Finding;
+use supervisor::Ports;
+use testbed::Setup;
+
+use super::is_interrupted;
+use super::narration::print_now;
+use crate::exercises;
+use crate::nodes::programs::Programs;
+use crate::nodes::shape::{Plan, Shape};
+use crate::nodes::{nodes_folder, now, without};
+use crate::repo::Repo;
+
+/// How many experiments run at a time. Their nodes mostly wait for timers, so this exceeds the cores.
+const WORKERS: usize = 8;
+
+/// No experiment starts later than this. It bounds a drill in which nothing works and every wait times out.
+const LAST_START: Duration = Duration::from_secs(270);
+
+/// The experiments' client ports. They and their bus ports are below the ephemeral range.
+const PORTS: Range<u16> = 12_000..22_000;
+
+/// A promise, and its experiments for the learner's code.
+pub(super) struct Target {
+    promise: Promise,
+    trials: Vec<Trial>,
+    /// Why there is no trial.
+    untested: Option<Untested>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Untested {
+    Unwritten,
+    /// No experiment can test the promise, for this reason.
+    Impossible(String),
+}
+
+/// One experiment, with the learner's code.
+struct Trial {
+    chapter: u32,
+    experiment: TerminalExperiment,
+    /// The exercises under test that the learner has written. Tests put known mistakes here.
+    choices: Vec<String>,
+    /// The folder of the nodes' logs.
+    folder: PathBuf,
+    finding: Finding,
+    /// The learner's exercises that ran in the nodes.
+    calls: Vec<(u32, u32)>,
+}
+
+/// The promises of these chapters, and those of other chapters that a `written` exercise can break.
+pub(super) fn targets(repo: &Repo, chapters: &[u32], written: &[String]) -> Result<Vec<Target>> {
+    let mut targets = Vec::new();
+    for chapter in repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id) {
+        let experiments = terminal_experiments::load(&repo.root, chapter)?;
+        if experiments.all.is_empty() {
+            continue;
+        }
+        for promise in promises::load(&repo.root, chapter)? {
+            let own = experiments.all.iter().filter(|experiment| experiment.promise == promise.id);
+            let mut trials = Vec::from_iter(own.zip(1..).map(|(experiment, number)| {
+                let choices =
+                    experiment.exercises.iter().filter(|id| written.contains(id)).cloned().collect();
+                Trial::new(repo, chapter, number, experiment.clone(), choices)
+            }));
+            trials.retain(|trial| !trial.choices.is_empty());
+
+            let exercise = promise.exercise.clone().unwrap_or_default();
+            let untested = if !cfg!(unix) && trials.extract_if(.., |trial| trial.freezes()).count() > 0 {
+                Untested::Impossible("Windows cannot freeze a process".into())
+            } else if let Some(place) = without::runs_outside(&exercise) {
+                Untested::Impossible(format!("{exercise} runs in {place}, not in a node"))
+            } else {
+                experiments
+                    .untested
+                    .get(&promise.id)
+                    .cloned()
+                    .map_or(Untested::Unwritten, Untested::Impossible)
+            };
+            let untested = if written.contains(&exercise) { untested } else { Untested::Unwritten };
+
+            if chapters.contains(&chapter) || !trials.is_empty() {
+                targets.push(Target { promise, untested: trials.is_empty().then_some(untested), trials });
+            }
+        }
+    }
+    Ok(targets)
+}
+
+/// Runs the experiments of all targets while `meanwhile` runs. Then shows their progress until all are done.
+pub(super) fn attack<T>(
+    repo: &Repo,
+    programs: &Programs,
+    targets: &mut [Target],
+    meanwhile: impl FnOnce() -> T,
+) -> T {
+    let _ = fs::remove_dir_all(experiments_folder(repo));
+    let programs = &programs.with_reference_client();
+    let mut trials = Vec::from_iter(targets.iter_mut().flat_map(|target| &mut target.trials));
+    let (next, last_start) = (AtomicUsize::new(0), now() + LAST_START);
+    let (sender, results) = mpsc::channel();
+
+    let (value, results) = thread::scope(|scope| {
+        for sender in vec![sender; WORKERS] {
+            let (trials, next) = (&trials, &next);
+            scope.spawn(move || {
+                while now() < last_start && !is_interrupted() {
+                    let index = next.fetch_add(1, Ordering::SeqCst);
+                    let Some(trial) = trials.get(index) else { break };
+                    let _ = sender.send((index, trial.decide(repo, programs)));
+                }
+            });
+        }
+        (meanwhile(), collect_with_progress(results, trials.len()))
+    });
+
+    for (index, (finding, calls)) in results {
+        (trials[index].finding, trials[index].calls) = (finding, calls);
+    }
+    value
+}
+
+/// Receives all results, and prints a dot for each.
+fn collect_with_progress<T>(results: mpsc::Receiver<T>, total: usize) -> Vec<T> {
+    if total == 0 || is_interrupted() {
+        return results.iter().collect();
+    }
+    let plural = if total == 1 { "" } else { "s" };
+    print_now(&format!(
+        "\n  Attacking your code's promises, in {total} experiment{plural} on other nodes:\n    "
+    ));
+    let results = results.iter().inspect(|_| print_now(".")).collect();
+    print_now("\n");
+    results
+}
+
+/// Repeats the experiment of the first broken promise on nodes that keep running, in the usual folder and
+/// from `port` on.
+pub(super) fn keep_broken(repo: &Repo, programs: &Programs, targets: &mut [Target], port: u16) {
+    let Some(target) = report::first_broken(targets).map(|index| &mut targets[index]) else { return };
+    let Some(trial) = target.trials.iter_mut().find(|trial| trial.is_broken()) else { return };
+    let name = &target.promise.name;
+    print_now(&format!("\n  Repeating the experiment for \"{name}\" on nodes that stay up …\n"));
+
+    let programs = &programs.with_reference_client();
+    let setup = Setup { is_kept: true, ..trial.setup(repo.clone(), programs, port) };
+    match run::run(setup, &trial.experiment, true) {
+        (finding @ Finding::Broken(_), _) => (trial.finding, trial.folder) = (finding, nodes_folder(repo)),
+        _ => print_now("  This time the promise did not break, so the report describes the earlier run.\n"),
+    }
+}
+
+/// The learner's exercises that ran in any experiment.
+pub(super) fn calls(targets: &[Target]) -> BTreeSet<(u32, u32)> {
+    targets.iter().flat_map(|target| &target.trials).flat_map(|trial| trial.calls.clone()).collect()
+}
+
+fn experiments_folder(repo: &Repo) -> PathBuf {
+    nodes_folder(repo).join("experiments")
+}
+
+impl Target {
+    pub(super) fn is_broken(&self) -> bool {
+        self.trials.iter().any(Trial::is_broken)
+    }
+}
+
+impl Trial {
+    /// `number` counts the experiments of one promise.
+    fn new(
+        repo: &Repo,
+        chapter: u32,
+        number: usize,
+        experiment: TerminalExperiment,
+        choices: Vec<String>,
+    ) -> Trial {
+        let folder = experiments_folder(repo).join(format!("{chapter}-{}-{number}", experiment.promise));
+        let finding = Finding::Inconclusive("the drill ran out of time".into());
+        Trial { chapter, experiment, choices, folder, finding, calls: Vec::new() }
+    }
+
+    fn is_broken(&self) -> bool {
+        matches!(self.finding, Finding::Broken(_))
+    }
+
+    fn freezes(&self) -> bool {
+        self.experiment.steps.iter().any(|step| matches!(step.action, Action::Freeze(_)))
+    }
+
+    fn setup<'a>(&'a self, repo: Repo, programs: &'a Programs, port: u16) -> Setup<'a> {
+        let labs = BTreeSet::from_iter(self.choices.iter().map(|choice| exercises::number(choice).0));
+        let plan = Plan {
+            shape: Shape::of_chapter(self.chapter),
+            mine: Vec::from_iter(labs),
+            port,
+            ..Plan::default()
+        };
+        Setup { repo, programs, plan, choices: &self.choices, is_kept: false }
+    }
+
+    /// Runs the experiment, and again unless the promise is kept. Only the logs of a kept promise are deleted.
+    fn decide(&self, repo: &Repo, programs: &Programs) -> (Finding, Vec<(u32, u32)>) {
+        let (first, mut calls) = self.attempt(repo, programs, false);
+        let mut finding = first.clone();
+        if first != Finding::Kept && !is_interrupted() {
+            let (second, more) = self.attempt(repo, programs, true);
+            calls.extend(more);
+            finding = combine(&first, second);
+        }
+        if finding == Finding::Kept {
+            let _ = fs::remove_dir_all(&self.folder);
+        }
+        (finding, calls)
+    }
+
+    fn attempt(&self, repo: &Repo, programs: &Programs, shows_damage: bool) -> (Finding, Vec<(u32, u32)>) {
+        let mut reservation = Ports::with_bus_ports(PORTS);
+        let count = Plan { shape: Shape::of_chapter(self.chapter), ..Plan::default() }.nodes().len();
+        let Some(port) = reservation.take_consecutive(count as u16) else {
+            return (Finding::Inconclusive("no ports are free".into()), Vec::new());
+        };
+        let repo = Repo { nodes_folder: Some(self.folder.clone()), ..repo.clone() };
+        run::run(self.setup(repo, programs, port), &self.experiment, shows_damage)
+    }
+}
+
+/// The result of two attempts. A promise that broke only once is neither broken nor kept.
+fn combine(first: &Finding, second: Finding) -> Finding {
+    match (first, &second) {
+        (Finding::Broken(_), Finding::Broken(_)) => second,
+        (Finding::Broken(story), _) | (_, Finding::Broken(story)) => {
+            Finding::Inconclusive(format!("it broke in only one of two runs. {}", story.join(" ")))
+        }
+        _ => second,
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,162 @@
+//! The nodes of one experiment, and the faults that its steps inject.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::process::{Child, Stdio};
+
+use anyhow::{Context, Result, ensure};
+use regions::copy::CHOSEN;
+
+use crate::nodes::process::{self, Signal};
+use crate::nodes::programs::Programs;
+use crate::nodes::shape::{Node, Plan};
+use crate::nodes::{
+    EXIT_WITH_PARENT, action_log, cluster, cluster_members, command, exercise_calls, log_path, partition,
+    storage, wait_until_ready,
+};
+use crate::repo::Repo;
+
+/// The exit code of a node that has panicked.
+const PANIC_CODE: i32 = 101;
+
+/// What an experiment's nodes are started with.
+pub(super) struct Setup<'a> {
+    pub(super) repo: Repo,
+    pub(super) programs: &'a Programs,
+    pub(super) plan: Plan,
+    /// The exercises for which the nodes run the learner's code, or the names of known mistakes.
+    pub(super) choices: &'a [String],
+    /// Whether the nodes outlive this process.
+    pub(super) is_kept: bool,
+}
+
+pub(super) struct Testbed<'a> {
+    setup: Setup<'a>,
+    /// The processes of the nodes that should be running, by the node's number.
+    children: BTreeMap<u16, Child>,
+}
+
+impl<'a> Testbed<'a> {
+    pub(super) fn new(setup: Setup<'a>) -> Testbed<'a> {
+        Testbed { setup, children: BTreeMap::new() }
+    }
+
+    /// Starts all nodes without data. If `masters` is given, only that many of them form a cluster.
+    pub(super) fn start(&mut self, masters: Option<usize>) -> Result<()> {
+        let nodes = self.setup.plan.nodes();
+        cluster::forget_logs(&self.setup.repo, &nodes);
+        self.setup.plan.save(&self.setup.repo)?;
+        for node in &nodes {
+            storage::delete(&self.setup.repo, node);
+            self.spawn(node)?;
+        }
+
+        let Setup { repo, programs, .. } = &self.setup;
+        match masters {
+            Some(masters) => cluster_members::make_cluster(repo, programs, &nodes[..masters], 0),
+            None => cluster::wait_for_discovery(repo, programs, &nodes),
+        }
+    }
+
+    fn spawn(&mut self, node: &Node) -> Result<()> {
+        let Setup { repo, programs, choices, is_kept, .. } = &self.setup;
+        let mut command = command(repo, programs.of(node)?, node)?;
+        command.env(CHOSEN, choices.join(",")).stdin(Stdio::null());
+        if !is_kept {
+            // The system closes this pipe even if the drill is killed.
+            command.env(EXIT_WITH_PARENT, "1").stdin(Stdio::piped());
+        }
+
+        let child = process::detach(&mut command).spawn().context("cannot start a node")?;
+        let child = self.children.entry(node.number).insert_entry(child).into_mut();
+        cluster::write_pid_file(repo, node, child.id())?;
+        wait_until_ready(repo, node, child)
+    }
+
+    /// The nodes in a list of names that are separated by commas.
+    pub(super) fn find(&self, names: &str) -> Result<Vec<Node>> {
+        names.split(',').map(|name| self.setup.plan.find(name)).collect()
+    }
+
+    pub(super) fn running(&self) -> Vec<Node> {
+        let nodes = self.setup.plan.nodes().into_iter();
+        nodes.filter(|node| self.children.contains_key(&node.number)).collect()
+    }
+
+    pub(super) fn log(&self, node: &Node) -> String {
+        String::from_utf8_lossy(&fs::read(log_path(&self.setup.repo, node)).unwrap_or_default()).into_owned()
+    }
+
+    pub(super) fn kill(&mut self, name: &str) -> Result<()> {
+        let node = self.setup.plan.find(name)?;
+        let mut child = self.children.remove(&node.number).with_context(|| cluster::not_running(&node))?;
+        action_log::record(&self.setup.repo, "kill", [name]);
+        child.kill().and_then(|()| child.wait()).map(drop).with_context(|| format!("cannot kill {name}"))
+    }
+
+    pub(super) fn restart(&mut self, name: &str) -> Result<()> {
+        action_log::record(&self.setup.repo, "up", [name]);
+        self.spawn(&self.setup.plan.find(name)?)?;
+        partition::apply(&self.running(), &self.setup.plan.partition).map(drop)
+    }
+
+    /// Suspends a node while `meanwhile` runs.
+    pub(super) fn freeze(&mut self, name: &str, meanwhile: impl FnOnce()) -> Result<()> {
+        let node = self.setup.plan.find(name)?;
+        let pid = self.children.get(&node.number).with_context(|| cluster::not_running(&node))?.id();
+        process::signal(pid, Signal::Stop)?;
+        meanwhile();
+        process::signal(pid, Signal::Continue)
+    }
+
+    /// Replaces the partition with one between these groups, or heals it if there is none.
+    pub(super) fn partition(&mut self, groups: &str) -> Result<()> {
+        let (nodes, Setup { repo, plan, .. }) = (self.running(), &mut self.setup);
+        let groups = Vec::from_iter(groups.split_whitespace().map(str::to_owned));
+        plan.partition = match groups.is_empty() {
+            true => Vec::new(),
+            false => partition::sides(plan, &groups, |name| plan.find(name))?,
+        };
+        action_log::record_partition(repo, plan);
+        partition::apply(&nodes, &plan.partition)?;
+        plan.save(repo)
+    }
+
+    /// Fails if a node has exited that no step has killed.
+    pub(super) fn require_running(&mut self) -> Result<()> {
+        for node in self.running() {
+            let status = self.children.get_mut(&node.number).and_then(|child| child.try_wait().ok()?);
+            ensure!(status.is_none(), "{} has exited", node.name);
+        }
+        Ok(())
+    }
+
+    /// Describes the first node that has panicked. Any other exit is no evidence against the node's code.
+    pub(super) fn panic(&mut self) -> Option<String> {
+        self.running().into_iter().find_map(|node| {
+            let status = self.children.get_mut(&node.number)?.try_wait().ok()??;
+            let log = (status.code() == Some(PANIC_CODE)).then(|| self.log(&node))?;
+            let (_, panic) = log.rsplit_once(" panicked at ")?;
+            let location_and_message = Vec::from_iter(panic.lines().take(2)).join(" ");
+            Some(format!("{} panicked at {}", node.name, terminal::plain(&location_and_message)))
+        })
+    }
+
+    /// The learner's exercises that have run in the nodes that still answer.
+    pub(super) fn calls(&self) -> Vec<(u32, u32)> {
+        self.running().iter().flat_map(exercise_calls::calls).map(|(exercise, _)| exercise).collect()
+    }
+}
+
+impl Drop for Testbed<'_> {
+    fn drop(&mut self) {
+        if self.setup.is_kept {
+            return;
+        }
+        action_log::record(&self.setup.repo, "down", [""; 0]);
+        // All are killed before the first wait, so that no node has time to log the others' end.
+        self.children.values_mut().for_each(|child| drop(child.kill()));
+        self.children.values_mut().for_each(|child| drop(child.wait()));
+        self.setup.plan.nodes().iter().for_each(|node| storage::delete(&self.setup.repo, node));
+    }
+}

@@ -1,0 +1,188 @@
+use std::env;
+use std::sync::Mutex;
+
+use lessons::terminal_experiments::{Step, fill};
+
+use super::*;
+
+/// The promises' own mistakes that no experiment shows. With the first, no cluster can be created, so the
+/// drill fails at its incidents. The second runs in no node.
+const OUT_OF_REACH: [&str; 2] = ["6.6/most-significant-first", "8.7/hands-over-too-early"];
+
+fn chapters(repo: &Repo) -> Vec<u32> {
+    repo.labs.iter().filter(|lab| lab.layer).map(|lab| lab.id).collect()
+}
+
+fn all_exercises(repo: &Repo) -> Vec<exercises::Exercise> {
+    chapters(repo).into_iter().flat_map(|id| exercises::load(repo, repo.lab(id).unwrap()).unwrap()).collect()
+}
+
+/// The targets of a learner who has written everything.
+fn all_targets(repo: &Repo) -> Vec<Target> {
+    let written = Vec::from_iter(all_exercises(repo).into_iter().map(|exercise| exercise.id));
+    targets(repo, &chapters(repo), &written).unwrap()
+}
+
+#[test]
+#[cfg(unix)]
+fn each_promise_has_an_experiment_or_a_reason_for_having_none() {
+    let repo = Repo::find().unwrap();
+    for chapter in (0..=9).map(|chapter| promises::load(&repo.root, chapter).unwrap()).enumerate() {
+        let (number, promises) = (chapter.0 as u32, chapter.1);
+        for Promise { id, exercise, .. } in promises {
+            let targets = targets(&repo, &[number], &[exercise.unwrap()]).unwrap();
+            let target = targets.iter().find(|target| target.promise.id == id).unwrap();
+            assert_ne!(target.untested, Some(Untested::Unwritten), "{id}");
+        }
+    }
+}
+
+#[test]
+fn each_step_is_well_formed() {
+    let repo = Repo::find().unwrap();
+    for Trial { chapter, experiment, choices, .. } in
+        all_targets(&repo).iter().flat_map(|target| &target.trials)
+    {
+        assert_eq!(choices, &experiment.exercises, "{}: an unknown exercise", experiment.promise);
+        assert!(
+            experiment.steps.iter().any(|step| step.broken.is_some()),
+            "{} cannot fail",
+            experiment.promise
+        );
+        let plan = Plan { shape: Shape::of_chapter(*chapter), ..Plan::default() };
+        let mut names = vec!["seen".to_owned(), "padding".to_owned()];
+        names.extend(plan.nodes().into_iter().flat_map(|node| [format!("{}.id", node.name), node.name]));
+
+        for step in experiment.steps.iter().chain(&experiment.damage) {
+            let Step { unknown, expect, until, never, seconds, broken, .. } = step;
+            let text = format!("{step:?}");
+            assert!(unknown.is_empty(), "{text}");
+            assert!(
+                !fill(&text, |name| names.contains(&name.to_owned()).then(String::new)).contains('<'),
+                "{text}"
+            );
+            assert!(broken.is_none() || expect.is_some() || until.is_some() || never.is_some(), "{text}");
+            assert!(expect.is_none() || until.is_none() && never.is_none(), "{text}");
+            assert!(never.is_none() || until.is_some() != seconds.is_some(), "{text}");
+            assert!(step.on.is_empty() || step.on.split(',').all(|name| plan.find(name).is_ok()), "{text}");
+            names.extend(step.store.clone());
+        }
+    }
+}
+
+#[test]
+fn an_exercise_puts_the_promises_of_other_chapters_at_risk_too() {
+    let repo = Repo::find().unwrap();
+    let targets = targets(&repo, &[2], &["2.3".into()]).unwrap();
+    let tried =
+        targets.iter().filter(|target| target.untested.is_none()).map(|target| target.promise.id.as_str());
+    assert_eq!(
+        Vec::from_iter(tried),
+        ["same-position-same-data", "no-gap-no-repeat", "the-old-id-stays-valid"]
+    );
+    assert!(targets.iter().flat_map(|target| &target.trials).all(|trial| trial.choices == ["2.3"]));
+}
+
+#[test]
+fn a_promise_is_broken_only_if_it_breaks_twice() {
+    let (broken, unclear) =
+        (Finding::Broken(vec!["It led.".into()]), Finding::Inconclusive("no vote".into()));
+    assert_eq!(combine(&broken, broken.clone()), broken);
+    assert_eq!(combine(&unclear, Finding::Kept), Finding::Kept);
+    for (first, second) in [(&broken, &Finding::Kept), (&broken, &unclear), (&unclear, &broken)] {
+        let expected = Finding::Inconclusive("it broke in only one of two runs. It led.".into());
+        assert_eq!(combine(first, second.clone()), expected);
+    }
+}
+
+/// Runs each job on a few threads, and returns the lines of those that report something.
+fn in_parallel<T: Send>(jobs: Vec<T>, run: impl Fn(T) -> Option<String> + Sync) -> Vec<String> {
+    let (jobs, lines) = (Mutex::new(jobs.into_iter()), Mutex::new(Vec::new()));
+    let next = || jobs.lock().unwrap().next();
+    thread::scope(|scope| {
+        for _ in 0..WORKERS {
+            scope.spawn(|| {
+                while let Some(job) = next() {
+                    let line = run(job);
+                    lines.lock().unwrap().extend(line);
+                }
+            });
+        }
+    });
+    lines.into_inner().unwrap()
+}
+
+/// The targets of the chapters in `CHAPTERS`, or else of all, and nodes that can run every known mistake.
+fn targets_and_programs() -> (Repo, tempfile::TempDir, Vec<Target>, Programs) {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = Repo { nodes_folder: Some(folder.path().into()), ..Repo::find().unwrap() };
+    let is_chosen =
+        |chapter: u32| env::var("CHAPTERS").map_or(true, |list| list.contains(&chapter.to_string()));
+    let mut targets = all_targets(&repo);
+    targets.retain(|target| target.trials.first().is_some_and(|trial| is_chosen(trial.chapter)));
+
+    // That build calls the running program as its compiler, which a test program cannot be.
+    let mut reservation = Ports::with_bus_ports(PORTS);
+    let port = reservation.take_consecutive(2).unwrap().to_string();
+    for arguments in [&["up", "--without", "one direction", "--port", &port][..], &["down"]] {
+        let mut command = crate::scoring::cargo();
+        command.args(["workbook", "cluster"]).args(arguments).env(crate::nodes::TEST_FOLDER, folder.path());
+        assert!(command.output().unwrap().status.success(), "{arguments:?}");
+    }
+    let programs = Programs::last_mine(&repo);
+    (repo, folder, targets, programs)
+}
+
+/// The reference's findings get no second attempt here, so that an unreliable experiment shows.
+#[test]
+#[ignore = "builds nodes, and waits for real timeouts"]
+fn the_reference_keeps_each_promise() {
+    let (repo, _folder, targets, programs) = targets_and_programs();
+    let trials = Vec::from_iter(targets.into_iter().flat_map(|target| target.trials));
+    let failures = in_parallel(trials, |mut trial| {
+        // A name that no mistake has selects the reference, whatever the labs hold.
+        trial.choices.iter_mut().for_each(|exercise| *exercise += "/reference");
+        let (began, (finding, _)) = (now(), trial.attempt(&repo, &programs, false));
+        println!("{:5.1} s  {}", (now() - began).as_secs_f64(), trial.folder.display());
+        (finding != Finding::Kept).then(|| format!("{}: {finding:?}", trial.folder.display()))
+    });
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+/// With `ALL_MISTAKES=1`, this also tries the mistakes under `also-broken-by`.
+#[test]
+#[ignore = "builds nodes, and waits for real timeouts"]
+fn each_promise_is_broken_by_its_own_mistake() {
+    let (repo, _folder, targets, programs) = targets_and_programs();
+    let mut jobs = Vec::new();
+    for target in &targets {
+        let Promise { mistakes, also_broken_by, .. } = &target.promise;
+        let recipe =
+            target.trials.iter().find_map(|trial| trial.experiment.recipe.as_ref()?.mistakes.clone());
+        jobs.extend([mistakes.clone()].into_iter().chain(recipe).map(|mistakes| (target, mistakes)));
+        if env::var("ALL_MISTAKES").is_ok() {
+            jobs.extend(also_broken_by.iter().map(|mistake| (target, vec![mistake.clone()])));
+        }
+    }
+    jobs.retain(|(_, mistakes)| {
+        mistakes.first().is_some_and(|first| !OUT_OF_REACH.contains(&first.as_str()))
+    });
+    jobs.sort_by_key(|(target, mistakes)| (&target.promise.id, mistakes.clone()));
+    jobs.dedup_by_key(|(target, mistakes)| (&target.promise.id, mistakes.clone()));
+
+    let survivors = in_parallel(jobs, |(target, mistakes)| {
+        let exercise = mistakes[0].split('/').next().unwrap().to_owned();
+        let mut findings = Vec::new();
+        for trial in target.trials.iter().filter(|trial| trial.choices.contains(&exercise)) {
+            let mut own = Trial::new(&repo, trial.chapter, 0, trial.experiment.clone(), mistakes.clone());
+            own.folder.push(&mistakes[0]);
+            findings.push(own.attempt(&repo, &programs, true).0);
+            if let Some(Finding::Broken(story)) = findings.last() {
+                println!("{} ({}): {}", target.promise.id, mistakes[0], story.join(" "));
+                return None;
+            }
+        }
+        Some(format!("{} survives {mistakes:?}: {findings:?}", target.promise.id))
+    });
+    assert!(survivors.is_empty(), "{survivors:#?}");
+}

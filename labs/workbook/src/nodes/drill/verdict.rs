@@ -1,0 +1,141 @@
+//! The end of a drill's report. Its last line claims no more than was tried.
+
+use std::path::Path;
+
+use colored::Colorize;
+
+use super::promises::{self, Target};
+use super::record::Record;
+use super::report::{paragraph, writes};
+use crate::exercises::{self, Exercise};
+
+/// `failing` has the learner's exercises that fail their tests, and `logs` is the folder of the stages' logs.
+pub(super) fn render(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
+    let tally = promises::report::tally(targets);
+    let failed = Vec::from_iter(records.iter().filter(|record| !record.passes()));
+    if !failed.is_empty() {
+        let mut text: String = failed.iter().map(|record| failure(record)).collect();
+        let decisive = failed.iter().find(|record| !record.is_inconclusive());
+        text += &decisive.map_or(String::new(), |record| suspects(failing, record));
+        return format!("{text}\n  Logs: {}\n\n  The drill has failed. {tally}.", logs.display());
+    }
+
+    if targets.iter().any(Target::is_broken) {
+        return format!("\n  {} {tally}.{}", "Broken promise.".red().bold(), failing_tests("Also,", failing));
+    }
+    let sum = |count: fn(&Record) -> usize| records.iter().map(count).sum::<usize>();
+    let acknowledged = writes(sum(|record| record.acknowledged(0..record.writes.len())));
+    let lost = match sum(|record| record.lost(0..record.writes.len()).count()) {
+        0 => "none lost".to_string(),
+        lost => format!("{lost} lost in failovers"),
+    };
+    let label = "Recovered.".green().bold();
+    format!("\n  {label} {acknowledged} acknowledged, {lost}. {tally}.{}", failing_tests("But", failing))
+}
+
+/// A sentence about the exercises that fail their tests, if there are any.
+fn failing_tests(conjunction: &str, failing: &[&Exercise]) -> String {
+    let ids = Vec::from_iter(failing.iter().map(|exercise| exercise.id.as_str()));
+    match ids[..] {
+        [] => String::new(),
+        [id] => format!(" {conjunction} {id} still fails its test: cargo workbook score {id}"),
+        _ => format!(
+            " {conjunction} {} still fail their tests: cargo workbook score {}",
+            ids.join(", "),
+            ids.join(" ")
+        ),
+    }
+}
+
+fn failure(record: &Record) -> String {
+    let shape = record.shape.label();
+    if let Some(problem) = &record.problem {
+        let phase = record.phases.last().map_or("", |phase| &phase.title);
+        if record.is_inconclusive() {
+            return no_verdict(phase, &problem.to_string());
+        }
+        return format!(
+            "\n  {} The {shape} failed at \"{phase}\".\n  {problem}\n",
+            "Not recovered.".red().bold()
+        );
+    }
+    let account = record.account.clone().unwrap_or_default();
+    let faults = [
+        (record.forbidden_losses(), "acknowledged and lost, although no failover explains it"),
+        (account.unexpected, "refused or never sent, but stored"),
+        (account.misordered, "stored twice, or out of order"),
+    ];
+    let line = |(count, what): &(usize, &str)| format!("    {} {what}\n", writes(*count));
+    let lines: String = faults.iter().filter(|(count, _)| *count > 0).map(line).collect();
+    format!(
+        "\n  {} The {shape} serves again, but its data is wrong:\n{lines}",
+        "Broken promise.".red().bold()
+    )
+}
+
+/// Takes the place of the verdict if the drill itself has failed in this step.
+pub(super) fn no_verdict(step: &str, error: &str) -> String {
+    format!(
+        "\n  {} The drill itself failed at \"{step}\":\n  {}\n\n  This says nothing about your code.\n",
+        "No verdict.".yellow().bold(),
+        error.trim_end()
+    )
+}
+
+/// After a failed stage, lists the exercises that fail their tests as likely causes. Those that ran in its
+/// nodes come first, and among them those of the highest lab.
+fn suspects(failing: &[&Exercise], record: &Record) -> String {
+    let mut failing = Vec::from_iter(
+        failing.iter().rev().filter(|exercise| record.shape.runs(exercises::number(&exercise.id).0)),
+    );
+    failing.sort_by_key(|exercise| !record.has_run(&exercise.id));
+    let Some(first) = failing.first() else {
+        let advice = if record.ran.is_empty() {
+            "None of your exercises fails its test, and no node reports that it ran your code. If the machine was very busy, try again."
+        } else {
+            "Your exercises pass their tests. If the machine was very busy, try again. Otherwise your code may have a \
+             bug that the tests miss: the logs show its decisions."
+        };
+        return format!("\n{}", paragraph(advice, 2));
+    };
+
+    let mut text = String::new();
+    for Exercise { id, display_title, .. } in &failing {
+        let ran = if record.has_run(id) { ", and it ran in these nodes" } else { "" };
+        text += &format!("\n  Exercise {} ({display_title}) fails its test{ran}.\n", id.bold());
+    }
+    text + &format!("\n  See why: cargo workbook score {}", first.id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::health::Problem;
+    use super::*;
+
+    fn text(record: Record, failing: &[&Exercise]) -> String {
+        terminal::plain(&render(&[record], &[], failing, Path::new("logs")))
+    }
+
+    #[test]
+    fn a_failed_drill_reports_the_cause() {
+        let lost = text(Record::example(&[1]), &[]);
+        assert!(lost.contains("Broken promise.") && lost.contains("1 write acknowledged and lost"), "{lost}");
+        let stuck = Record { problem: Some(Problem::NoSuccessor), account: None, ..Record::example(&[]) };
+        let stuck = text(stuck, &[]);
+        assert!(
+            stuck.contains("failed at \"master crashes\".\n  No replica has replaced the master.\n"),
+            "{stuck}"
+        );
+    }
+
+    #[test]
+    fn the_last_line_names_an_exercise_that_fails_although_the_nodes_survived() {
+        let expected = "\n  Recovered. 8 writes acknowledged, 2 lost in failovers. 0 promises kept.";
+        assert_eq!(text(Record::example(&[2, 3]), &[]), expected);
+        let exercise = Exercise { id: "5.3".into(), ..Exercise::default() };
+        assert_eq!(
+            text(Record::example(&[2, 3]), &[&exercise]),
+            format!("{expected} But 5.3 still fails its test: cargo workbook score 5.3")
+        );
+    }
+}
