@@ -24,9 +24,11 @@ fn two_stars() -> Report {
     Report::new(2, Vec::new(), Some(design))
 }
 
-fn write(copy: &TempDir, id: &str, body: &str) {
+pub(super) fn write(copy: &TempDir, id: &str, body: &str) {
     let name = if id == "2.10" { "task".into() } else { format!("exercise_{}", id.replace('.', "_")) };
-    let src = copy.path().join("labs/lab-2-offsets/src");
+    let labs = lessons::labs::load(copy.path()).unwrap();
+    let lab = labs.iter().find(|lab| lab.id == lessons::exercises::number(id).0).unwrap();
+    let src = copy.path().join(&lab.lab).join("src");
     fs::write(src.join(format!("{name}.rs")), format!("// <exercise {id}>\n{body}\n// </exercise>\n"))
         .unwrap();
     // Only a file that is compiled belongs to the lab.
