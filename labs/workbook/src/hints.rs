@@ -6,6 +6,7 @@ use formats::report::{Diagnosis, Report, Score};
 use lessons::hints::{self, Topic};
 use terminal::say;
 
+use crate::evening::{self, Evening};
 use crate::exercises::{self, Exercise};
 use crate::lab_name::LabName;
 use crate::progress::{self, Progress, history};
@@ -19,13 +20,21 @@ const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third questi
 /// Shows one more hint, or `all` of them. For a lab, shows those of its next exercise.
 pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> {
     // The scores decide which exercise is next.
-    if name.is_none_or(|name| name.exercise.is_none()) {
+    let evening = if name.is_none() { scored_evening(repo)? } else { None };
+    if evening.is_none() && name.is_none_or(|name| name.exercise.is_none()) {
         scoring::score_unscored(repo, name)?;
     }
-    let (lab, exercise) = match name {
-        Some(name) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?,
-        Some(name) => next_in(repo, repo.lab(name.lab)?.clone())?,
-        None => current_exercise(repo)?,
+    let (lab, exercise) = match (name, &evening) {
+        (Some(name), _) if name.exercise.is_some() => exercises::find(repo, &name.to_string())?,
+        (Some(name), _) => next_in(repo, repo.lab(name.lab)?.clone())?,
+        (None, None) => current_exercise(repo)?,
+        (None, Some(Evening { next: Some(next), .. })) => next.clone(),
+        (None, Some(finished)) => {
+            say!("\n  All exercises of the evening passed their last score.\n");
+            evening::offer_drill();
+            finished.offer_main_path();
+            return Ok(());
+        }
     };
     let id = &exercise.id;
     let topic = current_topic(repo, &lab, &exercise)?;
@@ -47,7 +56,8 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
         _ => one_more(read),
     };
     Progress::edit(repo, |progress| progress.exercise(id).hints = shown.max(read))?;
-    say!("\n  {}\n", format!("{} {}", exercise.id, exercise.display_title).bold());
+    let route = if evening.is_some() { " (In one evening)" } else { "" };
+    say!("\n  {}{route}\n", format!("{} {}", exercise.id, exercise.display_title).bold());
     if topic.is_some() && progress.failed(id) && history::stale(repo, &lab, &progress)?.contains(id) {
         say!("  These hints are about your last score. The code has changed since then.\n");
     } else if topic.is_none() && progress.unscored(repo, &lab)?.contains(id) {
@@ -68,7 +78,23 @@ pub(crate) fn hint(repo: &Repo, name: Option<LabName>, all: bool) -> Result<()> 
     } else {
         say!("  That was the last hint. The book explains the rest: {}\n", exercise.chapter);
     }
+    // A learner who has not begun this exercise may have wanted a hint for another one.
+    if let Some(evening) = evening.filter(|_| !progress::is_written(repo, &lab, &exercise)) {
+        evening.offer_main_path();
+    }
     Ok(())
+}
+
+/// The learner's position in the evening, if `hint` follows it. Each step is in another lab, so the code that
+/// has no score yet is usually not in the current one.
+fn scored_evening(repo: &Repo) -> Result<Option<Evening>> {
+    if Evening::for_defaults(repo)?.is_none() {
+        return Ok(None);
+    }
+    for lab in evening::labs(repo) {
+        scoring::score_unscored(repo, Some(LabName { lab: lab.id, exercise: None }))?;
+    }
+    Evening::for_defaults(repo)
 }
 
 /// The exercise that was scored last. If it passes, or if a whole lab was scored, the next one to work on.

@@ -8,6 +8,7 @@ mod author;
 mod backup;
 mod checkpoint;
 mod design_hints;
+mod evening;
 mod exercises;
 #[cfg(test)]
 mod fixture;

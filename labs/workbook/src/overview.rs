@@ -6,6 +6,7 @@ use formats::report::{Cost, Report, Star};
 use lessons::questions;
 use terminal::say;
 
+use crate::evening::{self, Evening};
 use crate::exercises::{self, Exercise};
 use crate::progress::{self, Progress, history};
 use crate::repo::{self, Lab, Repo};
@@ -23,8 +24,10 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     stale.retain(|id| !unscored.contains(id));
     labs(repo, &progress, &stale, &unscored)?;
     println!();
-    footnote("* Changed since the last score:", &stale);
-    footnote("? Written, but no score is stored:", &unscored);
+    let evening = Evening::find(repo, &progress)?;
+    let follows_evening = evening.as_ref().is_some_and(|evening| evening.is_default);
+    footnote("* Changed since the last score:", &stale, follows_evening);
+    footnote("? Written, but no score is stored:", &unscored, follows_evening);
     let current =
         current_with(repo, &progress, |lab| unscored.iter().any(|id| exercises::number(id).0 == lab.id));
     let here = &repo.labs[current.unwrap_or(0)];
@@ -35,12 +38,19 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
         finished(repo, here, &progress)?;
     }
     let next = next_from(repo, &progress, current)?;
-    let watch = format!("cargo workbook watch {}", next.as_ref().map_or(1, |(lab, _)| lab.id));
-    match next {
-        Some((_, exercise)) if unscored.contains(&exercise.id) => {
-            say!("  {}  Score your code with the command above, to see what is left.\n", "Next".bold());
-        }
-        Some((lab, exercise)) => {
+    let watched = match evening.as_ref().filter(|_| follows_evening) {
+        Some(Evening { next: Some((_, exercise)), .. }) => exercise.id.clone(),
+        Some(Evening { main_path, .. }) => main_path.as_ref().map_or(1, |(lab, _)| lab.id).to_string(),
+        None => next.as_ref().map_or(1, |(lab, _)| lab.id).to_string(),
+    };
+    let watch = format!("cargo workbook watch {watched}");
+    // At the start of chapter 5, both ways lead to the same exercise.
+    let id = |step: &Option<(Lab, Exercise)>| step.as_ref().map(|(_, exercise)| exercise.id.clone());
+    let evening = evening.filter(|evening| id(&evening.next) != id(&evening.main_path));
+    match (evening, next) {
+        (Some(evening), _) => next_in_evening(repo, &evening, &unscored),
+        (None, Some((_, exercise))) if unscored.contains(&exercise.id) => score_first(),
+        (None, Some((lab, exercise))) => {
             let name = format!("{} {}", exercise.id, exercise.display_title);
             let name = if lab.has_programs() { format!("{name} (optional)") } else { name };
             if is_finished && lab.id != here.id && exercise.core {
@@ -49,13 +59,10 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
             } else {
                 say!("  {}  {name}", "Next".bold());
             }
-            say!("        read the book, {}", exercise.chapter);
-            say!("        write    {}", repo::here().show(crate::source::file_of(repo, &lab, &exercise)));
-            say!("        score    cargo test -p {}", lab.package());
-            say!("        stuck?   cargo workbook hint {}\n", exercise.id);
+            instructions(repo, &lab, &exercise, "");
         }
-        None if stale.is_empty() => say!("  All exercises pass.\n"),
-        None => say!("  All exercises passed when they were last scored.\n"),
+        (None, None) if stale.is_empty() => say!("  All exercises pass.\n"),
+        (None, None) => say!("  All exercises passed when they were last scored.\n"),
     }
     say!("  Commands");
     for (label, command, what) in [
@@ -70,15 +77,41 @@ pub(crate) fn overview(repo: &Repo) -> Result<()> {
     Ok(())
 }
 
-/// Explains a mark in the table, and says how to score the exercises that have it.
-fn footnote(label: &str, ids: &[String]) {
+/// Names the next step of the evening, and then that of the main path.
+pub(crate) fn next_in_evening(repo: &Repo, evening: &Evening, unscored: &[String]) {
+    match &evening.next {
+        Some((_, exercise)) if unscored.contains(&exercise.id) => score_first(),
+        Some((lab, exercise)) => {
+            say!("  {}  {} {} (In one evening)", "Next".bold(), exercise.id, exercise.display_title);
+            instructions(repo, lab, exercise, &format!(" -- {}", evening::ids_in(lab).join(" ")));
+        }
+        None => evening::offer_drill(),
+    }
+    evening.offer_main_path();
+}
+
+fn score_first() {
+    say!("  {}  Score your code with the command above, to see what is left.\n", "Next".bold());
+}
+
+/// Says how to work on an exercise. The `filter` is appended to the command that scores its lab.
+fn instructions(repo: &Repo, lab: &Lab, exercise: &Exercise, filter: &str) {
+    say!("        read the book, {}", exercise.chapter);
+    say!("        write    {}", repo::here().show(crate::source::file_of(repo, lab, exercise)));
+    say!("        score    cargo test -p {}{filter}", lab.package());
+    say!("        stuck?   cargo workbook hint {}\n", exercise.id);
+}
+
+/// Explains a mark in the table, and says how to score the exercises that have it. The evening scores them
+/// by name, because the score of a whole lab leads on to that lab's other exercises.
+fn footnote(label: &str, ids: &[String], follows_evening: bool) {
     if ids.is_empty() {
         return;
     }
     let mut labs: Vec<_> = ids.iter().map(|id| exercises::number(id).0.to_string()).collect();
     labs.dedup();
     say!("  {} {}", label.yellow().bold(), ids.join(", "));
-    say!("        score    cargo workbook score {}\n", labs.join(" "));
+    say!("        score    cargo workbook score {}\n", if follows_evening { ids } else { &labs }.join(" "));
 }
 
 /// How many core exercises pass, and how many there are.

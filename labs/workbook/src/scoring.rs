@@ -13,12 +13,13 @@ use serde_json::Value;
 use tempfile::{NamedTempFile, TempPath};
 use terminal::say;
 
+use crate::evening::{self, Evening};
 use crate::exercises::{self, Exercise};
 use crate::lab_name::LabName;
 use crate::progress::Progress;
 use crate::progress::history::{self, Digests};
-use crate::rebuild;
 use crate::repo::{self, Lab, Repo};
+use crate::{overview, rebuild};
 
 /// The cargo that started this program, so that a toolchain override also applies to child processes.
 pub(crate) fn cargo() -> Command {
@@ -54,7 +55,16 @@ pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>>
     Ok(failing.min_by_key(|exercise| !selection.contains(&exercise.id)))
 }
 
-/// The default lab of `score` and `watch`: the current one until its core and design are done, then the next.
+/// What `score` and `watch` take without an argument: one step of the evening, or else the default lab. The
+/// list is never empty, and all its names are in one lab.
+pub(crate) fn default_names(repo: &Repo) -> Result<Vec<LabName>> {
+    match Evening::for_defaults(repo)? {
+        Some(evening) => evening::ids_in(evening.lab_to_score(repo)?).into_iter().map(str::parse).collect(),
+        None => Ok(vec![LabName { lab: default_lab(repo)?.id, exercise: None }]),
+    }
+}
+
+/// The current lab until its core and design are done, then the next.
 pub(crate) fn default_lab(repo: &Repo) -> Result<Lab> {
     let progress = Progress::load(repo)?;
     if let Some(lab) = current(repo, &progress).map(|index| &repo.labs[index]) {
@@ -108,17 +118,13 @@ pub(crate) fn next_from(
 /// `all`, exercises that are not started do not count as failures.
 pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -> Result<bool> {
     names.iter().try_for_each(|name| require(repo, *name))?;
-    let labs = match names {
-        [_, ..] => {
-            repo.labs.iter().filter(|lab| names.iter().any(|name| name.lab == lab.id)).cloned().collect()
-        }
-        [] if all => repo.labs.clone(),
-        [] => vec![default_lab(repo)?],
-    };
+    let is_default = names.is_empty() && !all;
+    let names = &if is_default { default_names(repo)? } else { names.to_vec() };
+    let labs = repo.labs.iter().filter(|lab| all || names.iter().any(|name| name.lab == lab.id));
     let mut reports = Vec::new();
     let mut passed = true;
     for lab in labs {
-        let mut report = score(repo, &lab, names, all, !json)?;
+        let mut report = score(repo, lab, names, all, !json)?;
         if json {
             add_understanding(&mut report, &Progress::load(repo)?, &questions::load(&repo.root, lab.id)?);
         }
@@ -137,6 +143,11 @@ pub(crate) fn score_all(repo: &Repo, names: &[LabName], all: bool, json: bool) -
     if json {
         let one = if reports.len() == 1 { reports.remove(0) } else { Value::Array(reports) };
         println!("{one:#}");
+    } else if is_default && passed {
+        // The screen of a few named exercises has no next step once they pass.
+        if let Some(evening) = Evening::for_defaults(repo)? {
+            overview::next_in_evening(repo, &evening, &[]);
+        }
     }
     Ok(passed)
 }
@@ -222,11 +233,17 @@ fn score(repo: &Repo, lab: &Lab, names: &[LabName], all: bool, show: bool) -> Re
     Ok(report)
 }
 
-/// Scores a lab or exercise and saves the result, without printing. The screen is limited to `rows`.
-pub(crate) fn score_for_watch(repo: &Repo, lab: &Lab, name: LabName, rows: Option<usize>) -> Result<Output> {
+/// Scores a lab or its named exercises and saves the result, without printing. The screen is limited to
+/// `rows`.
+pub(crate) fn score_for_watch(
+    repo: &Repo,
+    lab: &Lab,
+    names: &[LabName],
+    rows: Option<usize>,
+) -> Result<Output> {
     let mut command = suite_for_reader(repo, &lab.package());
     command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
-    let (only, digests) = (named_exercises(&[name], lab.id), history::digests(repo, lab)?);
+    let (only, digests) = (named_exercises(names, lab.id), history::digests(repo, lab)?);
     warn_of_long_build(repo, lab);
     let output = capture(repo, &lab.package(), command, &only)?;
     output.report.iter().try_for_each(|report| remember(repo, lab, report, &digests, Some(&only)))?;

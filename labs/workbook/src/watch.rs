@@ -33,12 +33,13 @@ enum Event {
     Interrupted,
 }
 
-/// Watches the named lab or exercise, or by default the learner's current lab.
+/// Watches the named lab or exercise, or by default the learner's current lab or step of the evening.
 pub(crate) fn watch(repo: &Repo, name: Option<LabName>) -> Result<()> {
-    let name = match name {
-        Some(name) => name,
-        None => LabName { lab: scoring::default_lab(repo)?.id, exercise: None },
+    let names = match name {
+        Some(name) => vec![name],
+        None => scoring::default_names(repo)?,
     };
+    let name = names[0];
     scoring::require(repo, name)?;
     let lab = repo.lab(name.lab)?;
     let (sender, events) = mpsc::channel();
@@ -50,7 +51,7 @@ pub(crate) fn watch(repo: &Repo, name: Option<LabName>) -> Result<()> {
     loop {
         match event {
             Event::Saved | Event::Key(b'r') => {
-                if let Some(exercise) = score(repo, lab, name)? {
+                if let Some(exercise) = score(repo, lab, &names)? {
                     hint_for = exercise;
                 }
                 poller.ignore_touch();
@@ -86,13 +87,13 @@ fn next_event(events: &Receiver<Event>, poller: &mut Poller) -> Event {
 }
 
 /// Scores and draws the screen. Returns the exercise for which the screen offers a hint.
-fn score(repo: &Repo, lab: &Lab, name: LabName) -> Result<Option<LabName>> {
+fn score(repo: &Repo, lab: &Lab, names: &[LabName]) -> Result<Option<LabName>> {
     let can_clear = io::stdout().is_terminal() && !terminal::is_dumb();
     let rows = terminal::rows().filter(|_| can_clear).map(|rows| rows.saturating_sub(FOOTER_ROWS));
     if can_clear {
         say!("  {}", "Scoring …".dimmed());
     }
-    let Output { report, compiler, screen } = scoring::score_for_watch(repo, lab, name, rows)?;
+    let Output { report, compiler, screen } = scoring::score_for_watch(repo, lab, names, rows)?;
     let mut text = String::from(if can_clear { CLEAR } else { "" });
     match rows {
         Some(rows) if report.is_none() => text += &first_error(&format!("{compiler}{screen}"), rows),

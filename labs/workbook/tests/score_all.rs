@@ -4,6 +4,8 @@
 //! untouched lab really reports "not started" for every exercise.
 #![cfg(unix)]
 
+#[path = "score_all/evening.rs"]
+mod evening;
 #[cfg(target_os = "linux")]
 #[path = "score_all/polling.rs"]
 mod polling;

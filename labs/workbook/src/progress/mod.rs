@@ -15,6 +15,7 @@ use lessons::questions::{self, Question};
 use lessons::review::{Record, missing_answers};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::unscored::is_written;
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, exercises};
 

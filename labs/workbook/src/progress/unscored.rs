@@ -36,7 +36,7 @@ impl Progress {
 }
 
 /// Whether the exercise differs from its starter in more than comments and layout.
-fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
+pub(crate) fn is_written(repo: &Repo, lab: &Lab, exercise: &Exercise) -> bool {
     let folder = repo.path(&lab.lab);
     if Program::of(&exercise.id).is_some_and(|program| matches!(program.command(&folder), Ok(Some(_)))) {
         return true;
