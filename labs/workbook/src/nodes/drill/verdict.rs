@@ -39,11 +39,10 @@ fn failing_tests(conjunction: &str, failing: &[&Exercise]) -> String {
     match ids[..] {
         [] => String::new(),
         [id] => format!(" {conjunction} {id} still fails its test: cargo workbook score {id}"),
-        _ => format!(
-            " {conjunction} {} still fail their tests: cargo workbook score {}",
-            ids.join(", "),
-            ids.join(" ")
-        ),
+        _ => {
+            let (count, ids) = (ids.len(), ids.join(" "));
+            format!(" {conjunction} {count} exercises still fail their tests: cargo workbook score {ids}")
+        }
     }
 }
 

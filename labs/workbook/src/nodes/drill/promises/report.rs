@@ -96,8 +96,7 @@ fn entry(repo: &Repo, target: &Target, all: &[Target], exercises: &[&Exercise]) 
         ),
         Verdict::Broken(trial, story) => {
             let heading = item(&"✗".red().bold().to_string(), &format!("{name}: broken."));
-            let lines = story.iter().cloned().chain([deciders(trial, exercises)]);
-            let lines: String = lines.map(|line| paragraph(&line, 8)).collect();
+            let lines = paragraph(&story.join(" "), 8) + &paragraph(&deciders(trial, exercises), 8);
             format!("{heading}{lines}        Logs: {}\n", shell::path(repo, &trial.folder))
         }
     }
