@@ -106,7 +106,7 @@ impl Evening {
 
 /// Names the route's last step.
 pub(crate) fn offer_drill() {
-    say!("  {}  Run your five answers in real nodes (In one evening)", "Next".bold());
+    say!("  {}  Run your five answers in running nodes (In one evening)", "Next".bold());
     say!("        read the book, graduation.html#capstone");
     say!("        run      cargo workbook drill all\n");
 }

@@ -8,7 +8,7 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Everyday commands", &["start", "watch", "hint", "drill"]),
     ("Scores and answers", &["score", "show", "quiz", "checkpoint", "undo", "reset", "solution", "diff"]),
-    ("Real nodes", &["scratch", "cluster", "riddle"]),
+    ("Running nodes", &["scratch", "cluster", "riddle"]),
     ("Your copy of the workbook", &["update", "new", "prepare"]),
     ("Other commands", &["author", "help"]),
 ];

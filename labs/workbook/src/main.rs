@@ -164,9 +164,9 @@ enum Task {
     /// Start, crash or partition background nodes: a pair, star, tree, chain, Sentinel group or cluster
     #[command(subcommand)]
     Cluster(nodes::cluster::Task),
-    /// Inject faults into real nodes that run your code, or that serve your own client (`drill client`)
+    /// Attack your code and its promises in running nodes, or test your own client (`drill client`)
     Drill(nodes::drill::Options),
-    /// Start real nodes that break one promise of a chapter, and find out which
+    /// Start nodes that break one promise of a chapter, and find out which
     Riddle(nodes::riddle::Options),
     /// Build everything that a class needs: the book, the nodes, the drills and the labs' tests
     ///

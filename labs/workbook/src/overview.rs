@@ -138,7 +138,7 @@ fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<()> {
         return Ok(());
     }
     if lab.layer {
-        say!("        run      cargo workbook drill {}    your code in real nodes", lab.id);
+        say!("        run      cargo workbook drill {}    your code in running nodes", lab.id);
     }
     if let Some(task) = exercises::task(repo, lab)?.filter(|task| !progress.done(&task.id)) {
         say!("        design   cargo test -p {} -- {}    {}", lab.package(), task.id, task.display_title);

@@ -1,5 +1,5 @@
-//! `cargo workbook drill`: runs the learner's code in real nodes under write load, injects faults, and checks
-//! the recovery. Meanwhile, experiments on other nodes put each of that code's [promises] at risk.
+//! `cargo workbook drill`: runs the learner's code in nodes under write load, injects faults, and checks the
+//! recovery. Meanwhile, experiments on other nodes put each of that code's [promises] at risk.
 //!
 //! A drill has one or two [stages](stages), each with its own nodes and a list of incidents. After each
 //! incident the [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes

@@ -1,4 +1,4 @@
-//! `cargo workbook riddle N`: real nodes that break one promise of a chapter. The user finds out which.
+//! `cargo workbook riddle N`: running nodes that break one promise of a chapter. The user finds out which.
 
 use std::fs;
 use std::hash::{BuildHasher, RandomState};

@@ -127,7 +127,7 @@ impl Screen<'_> {
         if self.has_programs {
             field(out, "Drill", &format!("cargo workbook drill {}  (among real servers)", self.lab));
         } else if self.catalog.layer && layout == Layout::Full {
-            field(out, "Drill", &format!("cargo workbook drill {}  (your code in real nodes)", self.lab));
+            field(out, "Drill", &format!("cargo workbook drill {}  (your code in running nodes)", self.lab));
         }
     }
 

@@ -11,17 +11,19 @@ use crate::exercises::{self, Exercise};
 
 /// `failing` has the learner's exercises that fail their tests, and `logs` is the folder of the stages' logs.
 pub(super) fn render(records: &[Record], targets: &[Target], failing: &[&Exercise], logs: &Path) -> String {
-    let tally = promises::report::tally(targets);
+    // Lab 11 states no promises.
+    let tally =
+        if targets.is_empty() { String::new() } else { format!(" {}.", promises::report::tally(targets)) };
     let failed = Vec::from_iter(records.iter().filter(|record| !record.passes()));
     if !failed.is_empty() {
         let mut text: String = failed.iter().map(|record| failure(record)).collect();
         let decisive = failed.iter().find(|record| !record.is_inconclusive());
         text += &decisive.map_or(String::new(), |record| suspects(failing, record));
-        return format!("{text}\n  Logs: {}\n\n  The drill has failed. {tally}.", logs.display());
+        return format!("{text}\n  Logs: {}\n\n  The drill has failed.{tally}", logs.display());
     }
 
     if targets.iter().any(Target::is_broken) {
-        return format!("\n  {} {tally}.{}", "Broken promise.".red().bold(), failing_tests("Also,", failing));
+        return format!("\n  {}{tally}{}", "Broken promise.".red().bold(), failing_tests("Also,", failing));
     }
     let sum = |count: fn(&Record) -> usize| records.iter().map(count).sum::<usize>();
     let acknowledged = writes(sum(|record| record.acknowledged(0..record.writes.len())));
@@ -30,7 +32,7 @@ pub(super) fn render(records: &[Record], targets: &[Target], failing: &[&Exercis
         lost => format!("{lost} lost in failovers"),
     };
     let label = "Recovered.".green().bold();
-    format!("\n  {label} {acknowledged} acknowledged, {lost}. {tally}.{}", failing_tests("But", failing))
+    format!("\n  {label} {acknowledged} acknowledged, {lost}.{tally}{}", failing_tests("But", failing))
 }
 
 /// A sentence about the exercises that fail their tests, if there are any.
@@ -129,7 +131,7 @@ mod tests {
 
     #[test]
     fn the_last_line_names_an_exercise_that_fails_although_the_nodes_survived() {
-        let expected = "\n  Recovered. 8 writes acknowledged, 2 lost in failovers. 0 promises kept.";
+        let expected = "\n  Recovered. 8 writes acknowledged, 2 lost in failovers.";
         assert_eq!(text(Record::example(&[2, 3]), &[]), expected);
         let exercise = Exercise { id: "5.3".into(), ..Exercise::default() };
         assert_eq!(
