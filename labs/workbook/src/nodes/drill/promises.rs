@@ -222,7 +222,7 @@ impl Trial {
         Setup { repo, programs, plan, choices: &self.choices, is_kept: false }
     }
 
-    /// Runs the experiment, and again unless the promise is kept. Only the logs of a kept promise are deleted.
+    /// Runs the experiment, and again unless the promise is kept. The logs stay unless it is.
     fn decide(&self, repo: &Repo, programs: &Programs) -> (Finding, Vec<(u32, u32)>) {
         let (first, mut calls) = self.attempt(repo, programs, false);
         let mut finding = first.clone();

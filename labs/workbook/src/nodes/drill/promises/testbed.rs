@@ -67,10 +67,11 @@ impl<'a> Testbed<'a> {
             command.env(EXIT_WITH_PARENT, "1").stdin(Stdio::piped());
         }
 
-        let child = process::detach(&mut command).spawn().context("cannot start a node")?;
-        let child = self.children.entry(node.number).insert_entry(child).into_mut();
-        cluster::write_pid_file(repo, node, child.id())?;
-        wait_until_ready(repo, node, child)
+        let mut child = process::detach(&mut command).spawn().context("cannot start a node")?;
+        let ready = cluster::write_pid_file(repo, node, child.id())
+            .and_then(|()| wait_until_ready(repo, node, &mut child));
+        self.children.insert(node.number, child);
+        ready
     }
 
     /// The nodes in a list of names that are separated by commas.
