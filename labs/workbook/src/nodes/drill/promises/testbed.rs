@@ -12,12 +12,15 @@ use crate::nodes::programs::Programs;
 use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{
     EXIT_WITH_PARENT, action_log, cluster, cluster_members, command, exercise_calls, log_path, partition,
-    storage, wait_until_ready,
+    storage, wait_until, wait_until_ready,
 };
 use crate::repo::Repo;
 
 /// The exit code of a node that has panicked.
 const PANIC_CODE: i32 = 101;
+
+/// How often such a node is polled until it has exited.
+const EXIT_PAUSES: u32 = 200;
 
 /// What an experiment's nodes are started with.
 pub(super) struct Setup<'a> {
@@ -135,9 +138,13 @@ impl<'a> Testbed<'a> {
     /// Describes the first node that has panicked. Any other exit is no evidence against the node's code.
     pub(super) fn panic(&mut self) -> Option<String> {
         self.running().into_iter().find_map(|node| {
-            let status = self.children.get_mut(&node.number)?.try_wait().ok()??;
-            let log = (status.code() == Some(PANIC_CODE)).then(|| self.log(&node))?;
+            let log = self.log(&node);
             let (_, panic) = log.rsplit_once(" panicked at ")?;
+            // A node closes its connections while it unwinds, so a step can fail before the process has ended.
+            let child = self.children.get_mut(&node.number)?;
+            wait_until(EXIT_PAUSES, || child.try_wait().is_ok_and(|status| status.is_some()));
+            child.try_wait().ok()?.filter(|status| status.code() == Some(PANIC_CODE))?;
+
             let location_and_message = Vec::from_iter(panic.lines().take(2)).join(" ");
             Some(format!("{} panicked at {}", node.name, terminal::plain(&location_and_message)))
         })
