@@ -140,7 +140,7 @@ impl<'a> Testbed<'a> {
         self.running().into_iter().find_map(|node| {
             let log = self.log(&node);
             let (_, panic) = log.rsplit_once(" panicked at ")?;
-            // A node closes its connections while it unwinds, so a step can fail before the process has ended.
+            // A node closes its connections while it unwinds, so a step can fail before the process ends.
             let child = self.children.get_mut(&node.number)?;
             wait_until(EXIT_PAUSES, || child.try_wait().is_ok_and(|status| status.is_some()));
             child.try_wait().ok()?.filter(|status| status.code() == Some(PANIC_CODE))?;
