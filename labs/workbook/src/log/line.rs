@@ -21,6 +21,7 @@ pub(super) struct Line<'a> {
     pub(super) pid: &'a str,
     pub(super) role: Role,
     pub(super) timestamp: &'a str,
+    pub(super) is_warning: bool,
     pub(super) message: &'a str,
 }
 
@@ -97,6 +98,7 @@ fn legacy_at(text: &str, colon: usize) -> Option<Line<'_>> {
                 pid: &text[pid..colon],
                 role,
                 timestamp: &text[time..space],
+                is_warning: bytes[space + 1] == b'#',
                 message,
             });
         }
@@ -110,8 +112,9 @@ fn logfmt(text: &str) -> Option<Line<'_>> {
     let (pid, rest) = rest.split_once(" role=")?;
     let (role, rest) = rest.split_once(" timestamp=")?;
     let (timestamp, rest) = rest.split_once(" level=")?;
-    let message = rest.split_once(" message=")?.1.trim_matches('"');
-    Some(Line { prefix, pid, role: Role::named(role), timestamp: timestamp.trim_matches('"'), message })
+    let (level, message) = rest.split_once(" message=")?;
+    let [timestamp, message] = [timestamp, message].map(|text| text.trim_matches('"'));
+    Some(Line { prefix, pid, role: Role::named(role), timestamp, is_warning: level == "warning", message })
 }
 
 /// Redis 3 for Windows writes `[PID]` and no role, and people cut `PID:ROLE` off before they paste a line.
@@ -123,11 +126,11 @@ fn without_role(text: &str) -> Option<Line<'_>> {
     let bracketed = head[..start].strip_suffix("] ").and_then(|rest| rest.rsplit_once('['));
     let (prefix, pid) =
         bracketed.filter(|(_, pid)| pid.parse::<u32>().is_ok()).unwrap_or((&head[..start], ""));
-    let message = &text[level + 3..];
-    Some(Line { prefix, pid, role: Role::Unknown, timestamp: &head[start..], message })
+    let (is_warning, message) = (text[level..].starts_with(" # "), &text[level + 3..]);
+    Some(Line { prefix, pid, role: Role::Unknown, timestamp: &head[start..], is_warning, message })
 }
 
-/// With `syslog-enabled yes`, the server sends only the message.
+/// With `syslog-enabled yes`, the server sends only the message, without its level.
 fn syslog(text: &str) -> Option<Line<'_>> {
     let (head, message) = text.split_once("]: ")?;
     let (prefix, pid) = head.rsplit_once('[')?;
@@ -135,7 +138,7 @@ fn syslog(text: &str) -> Option<Line<'_>> {
     let (timestamp, _host) = rest.rsplit_once(' ')?;
     let role = if program.contains("sentinel") { Role::Sentinel } else { Role::Unknown };
     let is_server = ["redis", "valkey", "sentinel"].iter().any(|name| program.contains(name));
-    is_server.then_some(Line { prefix, pid, role, timestamp, message })
+    is_server.then_some(Line { prefix, pid, role, timestamp, is_warning: false, message })
 }
 
 /// Whether a signal handler wrote this line, such as `8:signal-handler (1725428259) Received SIGTERM`. The

@@ -21,9 +21,11 @@ pub(super) fn unwrap_json(text: &str) -> Option<String> {
     Some(format!("{}{source} {}", &text[..start], find_line(&object)?))
 }
 
-/// The message of a line in Valkey's JSON, and what follows it. This is much faster than parsing the JSON.
-pub(super) fn valkey_message(text: &str) -> Option<&str> {
-    Some(text.strip_prefix("{\"pid\":")?.split_once("\",\"message\":\"")?.1)
+/// The message of a line in Valkey's JSON with what follows it, and whether it is a warning. This is much
+/// faster than parsing the JSON.
+pub(super) fn valkey_message(text: &str) -> Option<(&str, bool)> {
+    let (head, message) = text.strip_prefix("{\"pid\":")?.split_once("\",\"message\":\"")?;
+    Some((message, head.ends_with("warning")))
 }
 
 fn find_line(value: &Value) -> Option<String> {

@@ -1,280 +1,280 @@
-//! The messages that matter, and how the timeline words them.
+//! Turns a message into an [`Event`].
 //!
-//! A message that only Troubleshooting quotes needs no rule: it is shown as a [`Kind::Problem`].
+//! A message that no rule knows is a [`Event::Warning`] if the server logs it as one, or if Troubleshooting
+//! quotes it. Otherwise it is routine.
 
 use std::sync::LazyLock;
 
-use Kind::*;
-
-use super::pattern::Patterns;
+use super::event::{
+    Abort, Action, Answer, Cause, Cluster, Event, LinkFailure, Master, Monitored, Replica, Sentinel, Server,
+    Stall,
+};
+use super::pattern::{Fields, Patterns};
+use super::peer::{Address, ID_LENGTH, Id, Peer};
+use super::routine::ROUTINE;
 use super::symptoms;
 
-/// What a message reports. The comments list the captures that other modules read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
-    /// The reader has broken something.
-    Fault,
-    /// The reader has repaired something.
-    Repair,
-    /// The reader has stopped all nodes.
-    End,
+/// Builds an event from a pattern's captures. `None` if a capture is malformed.
+type Build = fn(&Fields<'_>) -> Option<Event>;
 
-    /// The node's port.
-    Port,
-    /// The node's ID.
-    Id,
-    /// A line that only tells which address belongs to an ID.
-    Introduction,
-    Start,
-    DataLoaded,
-    Ready,
-    Shutdown,
-    /// A line that is shown in the server's own words.
-    Problem,
-    /// A row from which nothing is concluded.
-    Detail,
-
-    /// The master's address.
-    Connecting,
-    ConnectFailed,
-    MasterLost,
-    /// The replica's PSYNC: its offset, if it has one.
-    Request,
-    FullSync,
-    /// The number of bytes.
-    SnapshotSize,
-    /// The number of keys.
-    KeysLoaded,
-    FullSyncDone,
-    PartialSyncDone,
-    /// Who asked for the promotion, if the line says so.
-    MasterMode,
-
-    /// A PSYNC has arrived: the replica's address.
-    Asked,
-    /// The replica will ask again, on a second connection.
-    SecondChannel,
-    /// The offset that the replica wants, and the last that the master could continue from.
-    Diverged,
-    NotInBacklog,
-    OtherHistory,
-    SnapshotWanted,
-    /// The replica's address.
-    Accepted,
-    /// The replica's address.
-    Synced,
-    Snapshot,
-    ReplicaLost,
-    /// A link was closed by a limit or a timeout, or a transfer has failed.
-    LinkProblem,
-
-    /// The failed node.
-    Failed,
-    ClusterDown,
-    ClusterUp,
-    /// An operator has requested a failover.
-    Manual,
-    /// The epoch.
-    Election,
-    /// The candidate and the epoch.
-    Vote,
-    /// A logged reason why a failover does not happen.
-    Obstacle,
-    /// The votes needed, and those received.
-    Tally,
-    Won,
-    /// The winner's epoch.
-    ConfigEpoch,
-    /// The winner's former master.
-    FormerMaster,
-    /// The new master's ID.
-    Reconfigured,
-
-    /// The master's name and address.
-    SubjectivelyDown,
-    /// The master's name and address.
-    ObjectivelyDown,
-    /// The master is up again.
-    Recovered,
-    /// A replica or a sentinel.
-    PeerDown,
-    PeerUp,
-    RetryDelay,
-    /// The epoch.
-    NewEpoch,
-    Attempt,
-    /// The candidate and the epoch.
-    LeaderVote,
-    /// The voter, the candidate and the epoch.
-    VoteReceived,
-    Elected,
-    /// The leader sends `REPLICAOF NO ONE`: the replica's address.
-    Promoting,
-    /// The replica's address, the master's name and its address.
-    Promoted,
-    /// The sentinel that announced the new master.
-    UpdateFrom,
-    /// The master's name, and the host and port of the old and of the new master.
-    Switch,
+/// Makes a table of patterns, each with the expression that builds one part of [`Event`] from the captures.
+macro_rules! rules {
+    ($part:ident, $fields:ident: $($($pattern:literal)|+ => $event:expr,)*) => {
+        &[$((&[$($pattern),+], |#[allow(unused_variables)] $fields| Some(Event::$part($event))),)*]
+    };
 }
 
-impl Kind {
-    /// Whether a node logs this again and again while nothing changes.
-    pub(super) fn repeats(self) -> bool {
-        matches!(self, Connecting | ConnectFailed | Request | Problem | Obstacle | Tally)
-    }
-}
+type Rules = &'static [(&'static [&'static str], Build)];
 
-/// A pattern, its kind, and its row in the timeline. In a row, `{0}` is a capture, `{@0}` is a capture that
-/// names a node, `{master}` is the node's master, and `{s}` ends a verb with a single subject. An empty row
-/// is not shown.
-pub(super) type Rule = (&'static str, Kind, &'static str);
+const ACTIONS: Rules = rules! { Action, f:
+    "You: kill {names}" => Action::Kill { names: f.text("names")? },
+    "You: partition {sides}" => Action::Partition { sides: f.text("sides")? },
+    "You: heal" => Action::Heal,
+    "You: up {names}" => Action::Up { names: f.text("names")? },
+    "You: down" => Action::Down,
+};
 
-/// The row that repeats the message.
-pub(super) const VERBATIM: &str = "{message}";
+const SERVER: Rules = rules! { Server, f:
+    "Running mode=…, port={port}" => Server::Port(f.number("port")?),
+    "No cluster configuration found, I'm {id}" | "Node configuration loaded, I'm {id}"
+        | "Sentinel ID is {id}" | "Sentinel runid is {id}" => Server::OwnId(f.id("id")?),
+    "IP address for this node updated to {host}" => Server::OwnHost(f.text("host")?),
+    "Server initialized" | "Server started" => Server::Start,
+    "DB loaded from " => Server::DataLoaded,
+    "Ready to accept connections" | "The server is now ready to accept connections on port {port}"
+        => Server::Ready { port: f.number("port") },
+    "User requested shutdown" => Server::Shutdown,
+    "Redis … crashed by signal" | "Valkey … crashed by signal" | "Out Of Memory allocating"
+        | "Failed listening on port" | "Fatal error" | "Cannot start: " | "Unrecoverable error"
+        | "Can't recover from AOF write error" | "Bad file format reading the append only file"
+        | "Sorry, the cluster configuration file" | "Sentinel config file … is not writable" => Server::Fatal,
+    "Asynchronous AOF fsync is taking too long" => Server::SlowDisk,
+    "Replication backlog created, my new replication IDs are '{id}'"
+        | "Setting secondary replication ID to {earlier}, … New replication ID is {id}"
+        => Server::NewHistory { id: f.text("id")?, earlier: f.text("earlier") },
+};
 
-#[rustfmt::skip]
-const RULES: &[Rule] = &[
-    ("You: kill {}", Fault, "kill {0}"),
-    ("You: partition {}", Fault, "partition: {0}"),
-    ("You: heal", Repair, "heal"),
-    ("You: up {}", Repair, "up {0}"),
-    ("You: down", End, ""),
+const REPLICA: Rules = rules! { Replica, f:
+    "Connecting to MASTER {master}" | "Reconnecting to MASTER {master}"
+        => Replica::Connecting { master: f.address("master")? },
+    "Error condition on socket for SYNC: {error}" | "Unable to connect to MASTER: {error}"
+        | "Unable to connect to Master: {error}" => Replica::ConnectFailed { error: f.text("error")? },
+    "Timeout connecting to the MASTER" => Replica::ConnectFailed { error: "timeout".into() },
+    "Error reply to PING from master: {error}" | "Unable to AUTH to MASTER: {error}"
+        | "Unexpected reply to PSYNC from master: {error}" | "MASTER aborted replication with an error: {error}"
+        | "Master is currently unable to PSYNC but should be in the future: {error}"
+        => Replica::Rejected { error: f.get("error")?.trim_matches(['\'', '-', '.']).into() },
+    "Connection with master lost" => Replica::LinkLost,
+    "MASTER timeout" => Replica::LinkFailed(LinkFailure::Timeout),
+    "Timeout receiving bulk data from MASTER" => Replica::LinkFailed(LinkFailure::SnapshotTimeout),
+    "I/O error trying to sync with MASTER" => Replica::LinkFailed(LinkFailure::Transfer),
+    "Failed trying to load the MASTER synchronization DB" => Replica::LinkFailed(LinkFailure::Load),
+    "Can't handle RDB format version" | "Opening the temp file needed for MASTER"
+        | "I/O error reading bulk count from MASTER" | "Master did not respond to command during SYNC handshake"
+        => Replica::LinkFailed(LinkFailure::Other),
+    "Trying a partial resynchronization …(request {id}:{offset})" | "Partial resynchronization not possible"
+        => Replica::Request { position: f.text("id").zip(f.number("offset")) },
+    "Full resync from master: {id}:{offset}" | "PSYNC is not possible"
+        => Replica::FullSync { position: f.text("id").zip(f.number("offset")) },
+    "MASTER <-> REPLICA sync: receiving {bytes} bytes from master"
+        => Replica::SnapshotSize { bytes: f.number("bytes")? },
+    "Done loading RDB, keys loaded: {keys}," => Replica::KeysLoaded { keys: f.number("keys")? },
+    "MASTER <-> REPLICA sync: Finished with success" => Replica::FullSyncDone,
+    "Successful partial resynchronization with master" => Replica::PartialSyncDone,
+    "Master replication ID changed to {id}" => Replica::HistoryRenamed { id: f.text("id")? },
+    "Before turning into a replica" => Replica::OffersOwnHistory,
+    "REPLICAOF … enabled (user request{client}" | "SLAVE OF … enabled (user request{client}"
+        => Replica::Told { own: f.local_address("client") },
+    "MASTER MODE enabled{why}" => Replica::MasterMode { cause: cause(f.get("why")?), own: f.local_address("why") },
+};
 
-    ("Running mode=…, port={}", Port, ""),
-    ("The server is now ready to accept connections on port {}", Ready, ""),
-    ("No cluster configuration found, I'm {}", Id, ""),
-    ("Node configuration loaded, I'm {}", Id, ""),
-    ("Sentinel ID is {}", Id, "start{s}"),
-    ("Sentinel runid is {}", Id, "start{s}"),
-    ("+sentinel sentinel ", Introduction, ""),
-    ("Server initialized", Start, "start{s}"),
-    ("Server started", Start, "start{s}"),
-    ("DB loaded from ", DataLoaded, ""),
-    ("Ready to accept connections", Ready, ""),
-    ("User requested shutdown", Shutdown, "shut{s} down"),
-    ("Redis … crashed by signal", Problem, VERBATIM),
-    ("Valkey … crashed by signal", Problem, VERBATIM),
-    ("Out Of Memory allocating", Problem, VERBATIM),
-    ("Asynchronous AOF fsync is taking too long", Problem, "log{s} that the disk is too slow for the AOF"),
-    ("Can't save in background", LinkProblem, VERBATIM),
+const MASTER: Rules = rules! { Master, f:
+    "Replica {replica} asks for synchronization" => Master::Asked { replica: f.address("replica") },
+    "Replica … is capable of … channel synchronization" => Master::SecondChannel,
+    "Partial resynchronization not accepted: Requested offset for second ID was {offset}, but I can reply up to {limit}"
+        => Master::Answered(Answer::Diverged { offset: f.number("offset")?, limit: f.number("limit")? }),
+    "Partial resynchronization not accepted: … asked for '{id}'" | "Partial resynchronization not accepted"
+        => Master::Answered(Answer::OtherHistory { id: f.text("id") }),
+    "Unable to partial resync with … request was: {offset}" | "Unable to partial resync with "
+        => Master::Answered(Answer::NotInBacklog { offset: f.number("offset") }),
+    "Full resync requested by replica" => Master::Answered(Answer::NoHistory),
+    "Partial resynchronization request from … starting from offset {offset}"
+        | "Partial resynchronization request from … accepted"
+        => Master::Answered(Answer::Continue { offset: f.number("offset") }),
+    "Starting BGSAVE for SYNC" => Master::Snapshot,
+    "Can't save in background" | "BGSAVE for replication failed" | "SYNC failed" => Master::SnapshotFailed,
+    "Synchronization with replica {replica} succeeded" => Master::Synced { replica: f.address("replica") },
+    "Connection with replica {replica} lost" => Master::LinkLost { replica: f.address("replica") },
+    "Disconnecting timedout replica…: {replica}" => Master::TimedOut { replica: f.address("replica") },
+    "Client {client} for overcoming of output buffer limits"
+        => Master::OutputLimit { is_replica: f.client_field("client", "flags")?.contains('S') },
+    "FAILOVER requested" => Master::Handover,
+};
 
-    ("Connecting to MASTER {}", Connecting, ""),
-    ("Reconnecting to MASTER {} after", Connecting, ""),
-    ("Reconnecting to MASTER {}", Connecting, ""),
-    ("Error condition on socket for SYNC: {}", ConnectFailed, "cannot connect to {master}"),
-    ("Unable to connect to MASTER: {}", ConnectFailed, "cannot connect to {master}"),
-    ("Timeout connecting to the MASTER", ConnectFailed, "cannot connect to {master}"),
-    ("Error reply to PING from master", Problem, VERBATIM),
-    ("Master is currently unable to PSYNC", Problem, VERBATIM),
-    ("MASTER aborted replication", LinkProblem, VERBATIM),
-    ("Connection with master lost", MasterLost, "lose{s} the link to {master}"),
-    ("MASTER timeout", LinkProblem, "hear{s} nothing from {master} for repl-timeout"),
-    ("Timeout receiving bulk data from MASTER", LinkProblem, "get{s} no snapshot within repl-timeout"),
-    ("I/O error trying to sync with MASTER", LinkProblem, "lose{s} the link during the snapshot's transfer"),
-    ("Failed trying to load the MASTER synchronization DB", LinkProblem, "cannot load the snapshot"),
-    ("Can't handle RDB format version", LinkProblem, VERBATIM),
-    ("Trying a partial resynchronization (request …:{})", Request, ""),
-    ("Partial resynchronization not possible", Request, ""),
-    ("Full resync from master", FullSync, ""),
-    ("PSYNC is not possible", FullSync, ""),
-    ("MASTER <-> REPLICA sync: receiving {} bytes from master", SnapshotSize, ""),
-    ("Done loading RDB, keys loaded: {},", KeysLoaded, ""),
-    ("MASTER <-> REPLICA sync: Finished with success", FullSyncDone, ""),
-    ("Successful partial resynchronization with master", PartialSyncDone, ""),
-    ("MASTER MODE enabled{}", MasterMode, "promoted to master"),
+const CLUSTER: Rules = rules! { Cluster, f:
+    "Marking node {node} as failing" | "FAIL message received from {sender} about {node}"
+        => Cluster::Failed { node: f.peer("node")?, sender: f.peer("sender") },
+    "Clear FAIL state for node {node}" => Cluster::Cleared { node: f.peer("node")? },
+    "Cluster state changed: fail" => Cluster::Down,
+    "Cluster state changed: ok" => Cluster::Up,
+    "Manual failover user request accepted" => Cluster::Manual { is_forced: false },
+    "Forced failover user request accepted" => Cluster::Manual { is_forced: true },
+    "Start of election delayed for {delay} milliseconds (rank #{rank},…offset {offset})"
+        => Cluster::Scheduled { delay: f.number("delay")?, rank: f.number("rank")?, offset: f.number("offset")? },
+    "Starting a failover election for epoch {epoch}" => Cluster::Election { epoch: f.number("epoch")? },
+    "Failover auth granted to {candidate} for epoch {epoch}"
+        => Cluster::Vote { candidate: f.peer("candidate")?, epoch: f.number("epoch")? },
+    "Failover auth denied to {candidate}: {reason}"
+        => Cluster::Denied { candidate: f.peer("candidate")?, reason: f.text("reason")? },
+    "Currently unable to failover: Waiting for votes" => Cluster::Stalled(Stall::Votes),
+    "Currently unable to failover: Failover attempt expired" => Cluster::Stalled(Stall::Expired),
+    "Currently unable to failover: {reason}" => Cluster::Stalled(Stall::Other(f.text("reason")?)),
+    "Manual failover timed out" => Cluster::Stalled(Stall::ManualTimeout),
+    "Needed quorum: {needed}. Number of votes received so far: {received}"
+        => Cluster::Tally { needed: f.number("needed")?, received: f.number("received")? },
+    "Failover election won" => Cluster::Won,
+    "Taking over the master" => Cluster::Takeover,
+    "configEpoch set to {epoch} after successful failover" => Cluster::ConfigEpoch { epoch: f.number("epoch")? },
+    "Setting myself to primary in shard … my old primary is {master}"
+        => Cluster::FormerMaster { master: f.peer("master")? },
+    "A failover occurred in shard …; node {old} to node {new} with a config epoch of {epoch}"
+        => Cluster::Succession { old: f.peer("old")?, new: f.peer("new")?, epoch: f.number("epoch")? },
+    "Configuration change detected. Reconfiguring myself as a replica of {master}"
+        => Cluster::Reconfigured { master: f.peer("master")? },
+    "Migrating to orphaned master {master}" => Cluster::Migrating { master: f.peer("master")? },
+    "Address updated for node {node}, now {address}"
+        => Cluster::Moved { node: f.id("node")?, address: f.address("address")? },
+    "NODE {node} possibly failing" => Cluster::Mention { node: f.peer("node")? },
+};
 
-    ("Replica {} asks for synchronization", Asked, ""),
-    ("Replica … is capable of … channel synchronization", SecondChannel, ""),
-    ("Partial resynchronization not accepted: Requested offset for second ID was {}, but I can reply up to {}", Diverged, ""),
-    ("Partial resynchronization not accepted", OtherHistory, ""),
-    ("Unable to partial resync with ", NotInBacklog, ""),
-    ("Full resync requested by replica", SnapshotWanted, ""),
-    ("Partial resynchronization request from {} accepted", Accepted, ""),
-    ("Starting BGSAVE for SYNC", Snapshot, ""),
-    ("Synchronization with replica {} succeeded", Synced, ""),
-    ("Connection with replica (rdbchannel)", Introduction, ""),
-    ("Connection with replica {} lost", ReplicaLost, "lose{s} the link to {@0}"),
-    ("Disconnecting timedout replica", LinkProblem, "disconnect{s} a replica after repl-timeout"),
-    ("Client … for overcoming of output buffer limits", LinkProblem, "close{s} a connection: output buffer limit"),
-    ("FAILOVER requested", Manual, "get{s} the command FAILOVER"),
+const SENTINEL: Rules = rules! { Sentinel, f:
+    "+sentinel sentinel {peer} @ " => Sentinel::Met { peer: f.peer("peer")? },
+    "+sdown master {master}" => Sentinel::Down(f.monitored("master")?),
+    "+odown master {master} #quorum …/{quorum}"
+        => Sentinel::ObjectivelyDown { master: f.monitored("master")?, quorum: f.number("quorum")? },
+    "-sdown master {master}" => Sentinel::Up(f.monitored("master")?),
+    "+reset-master master {master}" | "-monitor master {master}" => Sentinel::Reset(f.monitored("master")?),
+    "+reboot master {master}" => Sentinel::Rebooted(f.monitored("master")?),
+    "+sdown {kind} {peer} @ "
+        => Sentinel::PeerDown { peer: f.peer("peer")?, is_sentinel: f.get("kind")? == "sentinel" },
+    "-sdown … {peer} @ " => Sentinel::PeerUp { peer: f.peer("peer")? },
+    "+new-epoch {epoch}" => Sentinel::NewEpoch { epoch: f.number("epoch")? },
+    "+try-failover master {master}" => Sentinel::Attempt(f.monitored("master")?),
+    "Executing user requested FAILOVER" => Sentinel::Manual,
+    "+vote-for-leader {candidate} {epoch}"
+        => Sentinel::Vote { candidate: f.id("candidate")?, epoch: f.number("epoch")? },
+    "+elected-leader master {master}" => Sentinel::Elected(f.monitored("master")?),
+    "+failover-state-send-slaveof-noone slave … {replica} @ {master}"
+        => Sentinel::Promoting { replica: f.address("replica")?, master: f.monitored("master")? },
+    "+promoted-slave slave … {replica} @ {master}"
+        => Sentinel::Promoted { replica: f.address("replica")?, master: f.monitored("master")? },
+    "+config-update-from sentinel {sender} @ " => Sentinel::UpdateFrom { sender: f.peer("sender")? },
+    "+switch-master {master}" => {
+        let new = f.get("master")?.splitn(4, ' ').nth(3)?;
+        Sentinel::Switch { master: f.monitored("master")?, new: Address::parse(new)? }
+    },
+    "+convert-to-slave slave … {node} @ " => Sentinel::Converting { node: f.address("node")? },
+    "+fix-slave-config slave … {node} @ " => Sentinel::Repointing { node: f.address("node")? },
+    "+failover-end-for-timeout " => Sentinel::EndedEarly,
+    "-failover-abort-not-elected master {master}"
+        => Sentinel::Aborted { master: f.monitored("master")?, why: Abort::NotElected },
+    "-failover-abort-no-good-slave master {master}"
+        => Sentinel::Aborted { master: f.monitored("master")?, why: Abort::NoGoodReplica },
+    "-failover-abort-slave-timeout master {master}"
+        => Sentinel::Aborted { master: f.monitored("master")?, why: Abort::ReplicaTimeout },
+    "Next failover delay: I will not start a failover before {until}"
+        => Sentinel::RetryDelay { until: f.text("until")? },
+    "+tilt " => Sentinel::Tilt,
+    "-tilt " => Sentinel::TiltOver,
+    "WARNING: Sentinel was not able to save" => Sentinel::CannotSave,
+};
 
-    ("Marking node {} as failing", Failed, "flag{s} {@0} as FAIL (a majority agrees)"),
-    ("FAIL message received from … about {}", Failed, "flag{s} {@0} as FAIL (a majority agrees)"),
-    ("Clear FAIL state for node {}", Detail, "clear{s} the FAIL flag of {@0}"),
-    ("Cluster state changed: fail", ClusterDown, "stop{s} serving (CLUSTERDOWN)"),
-    ("Cluster state changed: ok", ClusterUp, "serve{s} clients"),
-    ("Manual failover user request accepted", Manual, "get{s} the command CLUSTER FAILOVER"),
-    ("Forced failover user request accepted", Manual, "get{s} the command CLUSTER FAILOVER FORCE"),
-    ("Taking over the master", Won, "promoted to master (TAKEOVER, without votes)"),
-    ("Start of election delayed for {} milliseconds (rank #{},…offset {})", Detail, "wait{s} {0} ms (rank {1}, offset {2})"),
-    ("Starting a failover election for epoch {}", Election, "ask{s} for votes in epoch {#0}"),
-    ("Failover auth granted to {} for epoch {}", Vote, "vote{s} for {@0} in epoch {1}"),
-    ("Failover auth denied to {}: {}", Obstacle, "refuse{s} to vote for {@0}: {1}"),
-    ("Currently unable to failover: Waiting the delay", Introduction, ""),
-    ("Currently unable to failover: Waiting for votes", Obstacle, "lack{s} a majority of votes"),
-    ("Currently unable to failover: Failover attempt expired", Obstacle, "give{s} up: the election has expired"),
-    ("Currently unable to failover: {}", Obstacle, "cannot start an election: {0}"),
-    ("Needed quorum: {}. Number of votes received so far: {}", Tally, ""),
-    ("Manual failover timed out", Obstacle, "give{s} up: the manual failover has timed out"),
-    ("Failover election won", Won, "promoted to master (election won)"),
-    ("configEpoch set to {} after successful failover", ConfigEpoch, ""),
-    ("Setting myself to primary in shard … my old primary is {}", FormerMaster, ""),
-    ("Configuration change detected. Reconfiguring myself as a replica of {}", Reconfigured, ""),
-    ("Migrating to orphaned master {}", Detail, "migrate{s} to {@0}, which has no replica"),
-
-    ("+sdown master {} {}", SubjectivelyDown, "flag{s} {@1} as down (SDOWN)"),
-    ("+odown master {} {} #quorum …/{}", ObjectivelyDown, "reach{es} the quorum of {2} (ODOWN)"),
-    ("-sdown master {} {}", Recovered, "see{s} {@1} again"),
-    ("+sdown … {} ", PeerDown, "flag{s} {@0} as down (SDOWN)"),
-    ("-sdown … {} ", PeerUp, "see{s} {@0} again"),
-    ("+reboot master {} {}", Detail, "notice{s} that {@1} has restarted"),
-    ("WARNING: Sentinel was not able to save", Problem, "cannot save the configuration file"),
-    ("+new-epoch {}", NewEpoch, ""),
-    ("+try-failover ", Attempt, "ask{s} for votes in epoch {epoch}"),
-    ("Executing user requested FAILOVER", Manual, "get{s} the command SENTINEL FAILOVER"),
-    ("+vote-for-leader {} {}", LeaderVote, "vote{s} for {@0} in epoch {1}"),
-    ("+elected-leader ", Elected, "win{s}, and lead{s} the failover"),
-    ("+failover-state-send-slaveof-noone slave {} ", Promoting, "choose{s} {@0} as the new master"),
-    ("+promoted-slave slave {} … @ {} {}", Promoted, ""),
-    ("+config-update-from sentinel {} ", UpdateFrom, ""),
-    ("+switch-master {} {} {} {} {}", Switch, "switch{es} to {new}"),
-    ("+convert-to-slave slave {} ", Detail, "tell{s} {@0} to become a replica"),
-    ("+fix-slave-config slave {} ", Detail, "point{s} {@0} at the current master"),
-    ("+failover-end-for-timeout ", Problem, "end{s} the failover before all replicas have followed"),
-    ("-failover-abort-not-elected ", Obstacle, "give{s} up: not elected"),
-    ("-failover-abort-no-good-slave ", Obstacle, "give{s} up: no replica is fit to be promoted"),
-    ("-failover-abort-slave-timeout ", Obstacle, "give{s} up: the chosen replica did not become a master"),
-    ("Next failover delay: I will not start a failover before {}", RetryDelay, "will not try again before {0}"),
-    ("+tilt ", Obstacle, "enter{s} TILT mode, and start{s} no failover"),
-    ("-tilt ", Detail, "leave{s} TILT mode"),
-];
-
-/// The only message that begins with a value.
-const VOTE_RECEIVED: Rule = ("{} voted for {} {}", VoteReceived, "");
-
-const ID_LENGTH: usize = 40;
-
-const QUOTED: Rule = ("", Problem, VERBATIM);
+/// The routine messages come first, because some of them are special cases of a rule.
+static PATTERNS: LazyLock<Patterns<Option<Build>>> = LazyLock::new(|| {
+    let rules = [ACTIONS, SERVER, REPLICA, MASTER, CLUSTER, SENTINEL].into_iter().flatten();
+    let rules = rules.flat_map(|(patterns, build)| patterns.iter().map(|pattern| (*pattern, Some(*build))));
+    Patterns::new(ROUTINE.iter().map(|pattern| (*pattern, None)).chain(rules))
+});
 
 /// Longer than any message that a server logs regularly, and shorter than those of `ha-server`'s safeguards.
 const LONG: usize = 60;
 
-static PATTERNS: LazyLock<Patterns<&Rule>> =
-    LazyLock::new(|| Patterns::new(RULES.iter().map(|rule| (rule.0, rule))));
-
-/// The rule for a message, and its captures. `None` for a routine message.
-pub(super) fn recognise(message: &str) -> Option<(&'static Rule, Vec<&str>)> {
-    if let Some(found) = PATTERNS.find(message) {
-        return Some(found);
+/// The event of a message. `None` for a routine message.
+pub(super) fn recognise(message: &str, is_warning: bool) -> Option<Event> {
+    if let Some((build, fields)) = PATTERNS.find(message) {
+        return Some(build?(&fields).unwrap_or(Event::Warning));
     }
+    // This is the only message that begins with a value.
     if message.as_bytes().get(ID_LENGTH + 1) == Some(&b'v')
-        && let [voter, "voted", "for", candidate, epoch, ..] = message.split(' ').collect::<Vec<_>>()[..]
+        && let Some(event) = vote_received(message)
     {
-        return Some((&VOTE_RECEIVED, vec![voter, candidate, epoch]));
+        return Some(Event::Sentinel(event));
     }
     let is_safeguard = message.len() > LONG && message.contains(". Redis would ");
-    (is_safeguard || symptoms::entry_for(message).is_some()).then(|| (&QUOTED, Vec::new()))
+    (is_warning || is_safeguard || symptoms::entry_for(message).is_some()).then_some(Event::Warning)
+}
+
+fn vote_received(message: &str) -> Option<Sentinel> {
+    let (candidate, epoch) = message.split_once(" voted for ")?.1.split_once(' ')?;
+    Some(Sentinel::VoteReceived {
+        voter: Id::parse(message)?,
+        candidate: Id::parse(candidate)?,
+        epoch: number(epoch)?,
+    })
+}
+
+/// Reads what follows `MASTER MODE enabled`. Only `ha-server` logs that line in a cluster.
+fn cause(why: &str) -> Cause {
+    match why.trim_start_matches([' ', '(']) {
+        why if why.starts_with("failover request") => Cause::Handover,
+        why if why.starts_with("failover") => Cause::Election,
+        why if why.starts_with("CLUSTER RESET") => Cause::Reset,
+        why if why.contains(" name=sentinel-") => Cause::Sentinel,
+        _ => Cause::Command,
+    }
+}
+
+/// The number with which a text begins.
+fn number<T: std::str::FromStr>(text: &str) -> Option<T> {
+    text.split(|ch: char| !ch.is_ascii_digit()).next()?.parse().ok()
+}
+
+impl Fields<'_> {
+    fn text(&self, name: &str) -> Option<Box<str>> {
+        self.get(name).map(Box::from)
+    }
+
+    fn number<T: std::str::FromStr>(&self, name: &str) -> Option<T> {
+        number(self.get(name)?)
+    }
+
+    fn id(&self, name: &str) -> Option<Id> {
+        Id::parse(self.get(name)?)
+    }
+
+    fn address(&self, name: &str) -> Option<Address> {
+        Address::parse(self.get(name)?)
+    }
+
+    fn peer(&self, name: &str) -> Option<Peer> {
+        Peer::parse(self.get(name)?)
+    }
+
+    /// Reads `NAME HOST PORT`.
+    fn monitored(&self, name: &str) -> Option<Monitored> {
+        let (name, address) = self.get(name)?.split_once(' ')?;
+        Some(Monitored { name: name.into(), address: Address::parse(address)? })
+    }
+
+    /// A field of a client's description, which has the form of a line of `CLIENT LIST`.
+    fn client_field(&self, name: &str, field: &str) -> Option<&str> {
+        self.get(name)?.split(' ').find_map(|word| word.strip_prefix(field)?.strip_prefix('='))
+    }
+
+    /// The node's own end of a client's connection.
+    fn local_address(&self, name: &str) -> Option<Address> {
+        Address::parse(self.client_field(name, "laddr")?)
+    }
 }
 
 /// The message without its final full stop, and without the credit that a node gives to the learner's code.

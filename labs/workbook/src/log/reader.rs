@@ -3,20 +3,18 @@
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read};
 
+use super::event::Event;
 use super::line::{self, Line, Role};
-use super::messages::{self, Kind, Rule};
+use super::repeats::Repeats;
 use super::timestamp::{self, Timestamp};
-use super::{Timeline, line_prefixes};
+use super::{Timeline, line_prefixes, messages};
 
 /// The rest of a longer line is skipped. Redis logs at most 1 KB in a line, and a collector adds its fields.
 const MAX_LINE: u64 = 64 * 1024;
 
 /// The number of lines, and of their bytes, at which the older half is dropped.
 const MAX_ENTRIES: usize = 60_000;
-const MAX_BYTES: usize = 16 << 20;
-
-/// A repeated line is counted instead of stored if it follows within this many milliseconds.
-const REPEAT_WINDOW: i64 = 90_000;
+const MAX_BYTES: usize = 8 << 20;
 
 /// A server process, as far as its lines tell it from others.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,6 +24,7 @@ pub(super) struct Process {
     /// The name that a prefix or a heading gives it.
     pub(super) label: Option<String>,
     pub(super) is_sentinel: bool,
+    /// Empty for all forked children, so that each snapshot does not cost memory.
     pub(super) pid: String,
 }
 
@@ -36,11 +35,10 @@ pub(super) struct Entry {
     pub(super) process: usize,
     pub(super) timestamp: Timestamp,
     pub(super) role: Role,
-    /// `None` for a routine line.
-    pub(super) rule: Option<&'static Rule>,
+    pub(super) event: Event,
     /// The server's own text, and the index at which its message begins.
     pub(super) text: Box<str>,
-    message_start: usize,
+    pub(super) message_start: usize,
     /// How often the line was logged, and the milliseconds from the first time to the last.
     pub(super) count: u64,
     pub(super) span: i64,
@@ -49,10 +47,6 @@ pub(super) struct Entry {
 impl Entry {
     pub(super) fn message(&self) -> &str {
         messages::bare(&self.text[self.message_start..])
-    }
-
-    pub(super) fn kind(&self) -> Option<Kind> {
-        self.rule.map(|rule| rule.1)
     }
 }
 
@@ -74,8 +68,7 @@ pub struct Reader {
     pub(super) counts: Counts,
     pub(super) keeps_routine: bool,
     indices: BTreeMap<Process, usize>,
-    /// For each process, the entries that a repetition would extend.
-    runs: BTreeMap<usize, BTreeMap<Kind, usize>>,
+    repeats: Repeats,
     bytes: usize,
     /// The file that `tail` has last named.
     heading: Option<String>,
@@ -94,13 +87,14 @@ impl Reader {
     pub fn read(&mut self, path: &str, mut input: impl BufRead) -> io::Result<()> {
         self.files.push(line::printable(path));
         self.heading = None;
+        self.repeats = Repeats::default();
         let mut bytes = Vec::new();
         while input.by_ref().take(MAX_LINE).read_until(b'\n', &mut bytes)? > 0 {
             if bytes.pop_if(|last| *last == b'\n').is_none() {
                 input.skip_until(b'\n')?;
             }
             match str::from_utf8(&bytes) {
-                Ok(text) if self.is_routine(text) => self.counts.read += 1,
+                Ok(text) if self.skips(text) => self.counts.read += 1,
                 _ => self.add(&String::from_utf8_lossy(&bytes)),
             }
             bytes.clear();
@@ -113,16 +107,17 @@ impl Reader {
         Timeline::new(self)
     }
 
-    /// The fast path for nearly all lines of a large log. Colours or JSON's escapes could hide a message.
-    fn is_routine(&self, text: &str) -> bool {
-        let is_plain = |message: &str| {
-            let bytes = message.as_bytes();
-            let is_escaped = bytes.contains(&b'\\') && (message.starts_with('\\') || message.contains("\\u"));
-            !is_escaped && !bytes.contains(&0x1b)
-        };
-        let message = || line_prefixes::valkey_message(text).or_else(|| Some(line::parse(text)?.message));
-        !self.keeps_routine
-            && message().is_some_and(|message| is_plain(message) && messages::recognise(message).is_none())
+    /// The fast path for nearly all lines of a large log: those that are routine, or that repeat a recent one.
+    fn skips(&mut self, text: &str) -> bool {
+        if self.keeps_routine {
+            return false;
+        }
+        if let Some((message, is_warning)) = line_prefixes::valkey_message(text) {
+            return is_routine(message, is_warning);
+        }
+        let Some(line) = line::parse(text) else { return false };
+        (line.is_warning && self.repeats.count_recent(&line, &mut self.entries))
+            || is_routine(line.message, line.is_warning)
     }
 
     fn add(&mut self, text: &str) {
@@ -138,32 +133,33 @@ impl Reader {
             // Compose also puts its prefix before an empty line.
             None if text.is_empty() || text.ends_with('|') => {}
             None => match line_prefixes::tail_heading(&text) {
-                Some(name) => self.heading = Some(name.to_owned()),
+                Some(name) => (self.heading, self.repeats) = (Some(name.to_owned()), Repeats::default()),
                 None => self.counts.unreadable += 1,
             },
         }
     }
 
     fn keep(&mut self, text: &str, line: &Line<'_>, timestamp: Timestamp) {
-        let rule = messages::recognise(messages::bare(line.message)).map(|(rule, _)| rule);
-        let rule = rule.filter(|_| line.role != Role::Child);
-        if rule.is_none() && !self.keeps_routine {
+        let event = messages::recognise(messages::bare(line.message), line.is_warning);
+        // A child repeats some of its parent's messages, but only the child knows why it has failed.
+        let event = event.filter(|_| line.role != Role::Child || line.is_warning);
+        if event.is_none() && !self.keeps_routine {
             return;
         }
-        let process = self.process_of(line);
+        let (process, event) = (self.process_of(line), event.unwrap_or(Event::Routine));
         let own = text[line.prefix.len()..].trim_end_matches('"');
         let message_start = own.len().saturating_sub(line.message.trim_end_matches('"').len());
         let entry = Entry {
             process,
             timestamp,
             role: line.role,
-            rule,
+            event,
             text: own.into(),
             message_start,
             count: 1,
             span: 0,
         };
-        if !self.extends_run(&entry) {
+        if self.keeps_routine || !self.repeats.count(&entry, line, &mut self.entries) {
             self.bytes += entry.text.len();
             self.entries.push(entry);
         }
@@ -177,7 +173,7 @@ impl Reader {
             file: self.files.len() - 1,
             label: self.heading.as_deref().or_else(|| line_prefixes::label(line)).map(str::to_owned),
             is_sentinel: line.role == Role::Sentinel,
-            pid: line.pid.to_owned(),
+            pid: if line.role == Role::Child { String::new() } else { line.pid.to_owned() },
         };
         *self.indices.entry(process).or_insert_with_key(|process| {
             self.processes.push(process.clone());
@@ -185,53 +181,29 @@ impl Reader {
         })
     }
 
-    /// Counts a line that only repeats an earlier one, such as a failed connection once a second. Any other
-    /// message of the process ends its runs. This works in both directions of time.
-    fn extends_run(&mut self, entry: &Entry) -> bool {
-        let Some(kind) = entry.kind().filter(|_| !self.keeps_routine) else { return false };
-        let runs = self.runs.entry(entry.process).or_default();
-        if let Some(first) = runs.get(&kind).map(|index| &mut self.entries[*index]) {
-            let [start, time] = timestamp::wall_times(&[first.timestamp, entry.timestamp])[..] else {
-                return false;
-            };
-            let offset = time - start;
-            if first.message() == entry.message()
-                && (-REPEAT_WINDOW..=first.span + REPEAT_WINDOW).contains(&offset)
-            {
-                first.count += 1;
-                first.span = first.span.max(offset) - offset.min(0);
-                if offset < 0 {
-                    (first.timestamp, first.text) = (entry.timestamp, entry.text.clone());
-                    first.message_start = entry.message_start;
-                }
-                return true;
-            }
-            runs.clear();
-        }
-        if kind.repeats() {
-            runs.insert(kind, self.entries.len());
-        } else {
-            runs.clear();
-        }
-        false
-    }
-
-    /// Drops the routine lines, or if there are none, the older half of the others.
+    /// Drops the routine lines, or if there are none, the older half of the others. If most lines are
+    /// warnings, it drops only those, because they must not displace a failover.
     fn make_room(&mut self) {
         if std::mem::take(&mut self.keeps_routine) {
-            self.entries.retain(|entry| entry.rule.is_some());
+            self.entries.retain(|entry| entry.event != Event::Routine);
         } else {
+            let is_warning = |entry: &Entry| entry.event == Event::Warning;
+            let warnings = self.entries.iter().filter(|entry| is_warning(entry)).count();
+            let is_flood = warnings > self.entries.len() / 2;
             let times =
                 timestamp::wall_times(&Vec::from_iter(self.entries.iter().map(|entry| entry.timestamp)));
+
             let mut order = Vec::from_iter(times.iter().copied().zip(0..));
-            let middle: (i64, usize) = *order.select_nth_unstable(times.len() / 2).1;
+            order.retain(|(_, index): &(i64, usize)| !is_flood || is_warning(&self.entries[*index]));
+            let half = order.len() / 2;
+            let middle = *order.select_nth_unstable(half).1;
             let mut keys = times.into_iter().zip(0..);
-            self.entries.retain(|_| keys.next() >= Some(middle));
-            self.counts.dropped += (order.len() - self.entries.len()) as u64;
+            self.entries.retain(|entry| keys.next() >= Some(middle) || (is_flood && !is_warning(entry)));
+            self.counts.dropped += half as u64;
         }
         self.bytes = self.entries.iter().map(|entry| entry.text.len()).sum();
-        self.runs.clear();
-        // Forget the processes of the dropped lines, because each snapshot's child is one.
+        self.repeats = Repeats::default();
+        // Forget the processes of the dropped lines, because a crash loop has many.
         let processes = std::mem::take(&mut self.processes);
         self.indices.clear();
         for entry in &mut self.entries {
@@ -242,4 +214,11 @@ impl Reader {
                 });
         }
     }
+}
+
+/// Whether a raw message needs no closer look. Colours or JSON's escapes could hide another one in it.
+fn is_routine(message: &str, is_warning: bool) -> bool {
+    let bytes = message.as_bytes();
+    let is_escaped = bytes.contains(&b'\\') && (message.starts_with('\\') || message.contains("\\u"));
+    !is_escaped && !bytes.contains(&0x1b) && messages::recognise(message, is_warning).is_none()
 }

@@ -39,6 +39,18 @@ static QUOTES: LazyLock<Patterns<&str>> = LazyLock::new(|| {
     }))
 });
 
+/// The quoted log lines without what follows their first colon.
+static BEGINNINGS: LazyLock<Patterns<&str>> = LazyLock::new(|| {
+    Patterns::new(ENTRIES.iter().flat_map(|entry| {
+        entry.redis.iter().filter_map(|quote| Some((quote.split_once(": ")?.0, entry.id.as_str())))
+    }))
+});
+
+/// The entry for a message that ends with an error's own text. No page can quote all of those.
+pub(super) fn entry_for_error(message: &str, error: &str) -> Option<&'static str> {
+    entry_for(message).or_else(|| entry_for(error)).or_else(|| BEGINNINGS.find(message).map(|(id, _)| id))
+}
+
 /// The ID of the first entry that quotes this message.
 pub(super) fn entry_for(message: &str) -> Option<&'static str> {
     QUOTES.find(message).map(|(id, _)| id)

@@ -1,219 +1,125 @@
-//! Joins the master's and the replica's lines about one `PSYNC` into one synchronisation, with one row.
+//! Joins the replica's and the master's lines about one `PSYNC` into one synchronisation.
 
 use std::collections::BTreeMap;
 
-use super::messages::Kind;
-use super::names::Names;
+use super::event::Answer;
+use super::finding::Reason;
+use super::identity::{Identities, Node, SAME_REQUEST};
+use super::psync::{Request, Response};
 use super::timeline::Step;
-use super::timestamp::duration;
 
-/// The master and the replica log a request within this many milliseconds of each other.
-const SAME_REQUEST: i64 = 2000;
+/// How many responses on each side of a request's time are compared with it. It keeps the work linear.
+const REACH: usize = 16;
 
-/// A replica's request, and what became of it.
-#[derive(Debug, Default)]
+/// A replica's request, and what became of it. At least one of the two sides has logged it.
 pub(super) struct Sync {
     /// Its first step.
     pub(super) step: usize,
-    pub(super) replica: String,
-    pub(super) master: Option<String>,
-    /// The offset from which the replica has asked to continue.
-    pub(super) offset: Option<u64>,
-    pub(super) reply: Option<Reply>,
-    /// The step that shows why it is a full synchronisation.
-    pub(super) reason_step: Option<usize>,
-    /// The step at which it has finished.
-    pub(super) done: Option<usize>,
-    /// The number of keys in the snapshot.
-    pub(super) keys: Option<u64>,
-    /// The snapshot's size, which only a transfer from a file announces.
-    pub(super) bytes: Option<u64>,
-    /// The step at which the master has begun the snapshot.
-    snapshot: Option<usize>,
-    /// Whether the master's log and the replica's have the request.
-    is_asked: bool,
-    is_requested: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Reply {
-    Partial,
-    /// The replica has this many bytes that the master never got.
-    Ahead(u64),
-    NotInBacklog,
-    OtherHistory,
-    /// The replica has asked for a snapshot.
-    NoHistory,
-    /// A full synchronisation whose reason is in the master's log.
-    Full,
+    pub(super) replica: Option<Node>,
+    pub(super) master: Option<Node>,
+    pub(super) request: Option<Request>,
+    pub(super) response: Option<Response>,
 }
 
 impl Sync {
-    pub(super) fn is_full(&self) -> bool {
-        self.reply.is_some_and(|reply| reply != Reply::Partial)
+    /// The master's answer, and its step.
+    pub(super) fn answer(&self) -> Option<(usize, &Answer)> {
+        self.response.as_ref()?.answer.as_ref().map(|(step, answer)| (*step, answer))
     }
 
-    pub(super) fn master(&self) -> &str {
-        self.master.as_deref().unwrap_or("its master")
+    /// `None` if no line shows the reply.
+    pub(super) fn is_full(&self) -> Option<bool> {
+        let own =
+            self.request.as_ref().filter(|request| request.reply.is_some()).map(|request| request.is_full);
+        own.or(self.answer().map(|(_, answer)| !matches!(answer, Answer::Continue { .. })))
     }
 
-    /// Why it is a full synchronisation.
-    pub(super) fn reason(&self) -> Option<String> {
-        match self.reply? {
-            Reply::Ahead(bytes) => Some(format!("{bytes} bytes ahead")),
-            Reply::NotInBacklog => Some("offset not in the backlog".into()),
-            Reply::OtherHistory => Some("another replication ID".into()),
-            Reply::NoHistory => Some("no position to continue from".into()),
-            Reply::Partial | Reply::Full => None,
+    /// The step at which it has finished. A master cannot know whether its acceptance has arrived.
+    pub(super) fn done(&self) -> Option<usize> {
+        let own = self.request.as_ref().and_then(|request| request.done);
+        own.or(self.response.as_ref().and_then(|response| response.done))
+    }
+
+    /// Why it is a full synchronisation, if a line shows that.
+    pub(super) fn reason(&self) -> Option<Reason> {
+        let has_no_position = |request: &Request| request.is_logged && request.position.is_none();
+        match self.answer().map(|(_, answer)| answer) {
+            Some(Answer::Diverged { offset, limit }) => Some(Reason::Ahead(offset.saturating_sub(*limit))),
+            Some(Answer::NotInBacklog { .. }) => Some(Reason::NotInBacklog),
+            Some(Answer::OtherHistory { .. }) => Some(Reason::OtherHistory),
+            Some(Answer::NoHistory) => Some(Reason::NoHistory),
+            Some(Answer::Continue { .. }) => None,
+            None => self.request.as_ref().is_some_and(has_no_position).then_some(Reason::NoHistory),
         }
     }
 
-    fn row(&self) -> String {
-        let (master, reason) = (self.master(), self.reason().map(|reason| format!(" ({reason})")));
-        match (self.reply, self.offset) {
-            (Some(Reply::Partial), _) => format!("continue{{s}} from {master} (partial resync)"),
-            (Some(_), _) => format!("need{{s}} a full sync from {master}{}", reason.unwrap_or_default()),
-            (None, Some(offset)) => {
-                format!("ask{{s}} {master} to continue at offset {offset}; no reply is logged")
-            }
-            (None, None) => format!("ask{{s}} {master} for a synchronisation; no reply is logged"),
-        }
+    /// The lines that say why this connection has failed.
+    pub(super) fn failures(&self) -> impl Iterator<Item = usize> {
+        let own = self.request.iter().flat_map(|request| &request.failures);
+        self.response.iter().flat_map(|response| &response.failures).chain(own).copied()
+    }
+
+    /// Its first line, the reply and its end.
+    pub(super) fn lines(&self) -> Vec<usize> {
+        [Some(self.step), self.answer().map(|(step, _)| step), self.done()].into_iter().flatten().collect()
     }
 }
 
-/// Finds the synchronisations, and gives the first step of each its row.
-pub(super) fn find(steps: &mut [Step], names: &Names) -> Vec<Sync> {
-    let mut syncs: Vec<Sync> = Vec::new();
-    // The latest synchronisation of each replica, as it logs it and as a master does, and of each master.
-    let (mut requested, mut asked, mut served) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-    let mut second_channels = BTreeMap::new();
-    for (index, step) in steps.iter().enumerate() {
-        let (Some(kind), node) = (step.kind(), &step.subject) else { continue };
-        let mut begin = |replica: &str, other_side: Option<usize>, is_taken: fn(&Sync) -> bool| {
-            let is_same = |at: &usize| {
-                !is_taken(&syncs[*at]) && step.time - steps[syncs[*at].step].time <= SAME_REQUEST
+/// Returns the synchronisations in the order of their steps.
+pub(super) fn join(
+    steps: &[Step],
+    identities: &Identities,
+    requests: Vec<Request>,
+    responses: Vec<Response>,
+) -> Vec<Sync> {
+    let mut syncs = Vec::from_iter(responses.into_iter().map(|response| {
+        let step = &steps[response.step];
+        let replica = response.replica.as_ref().map(|address| identities.running_at(address, step));
+        let master = Some(identities.of_log(step.log));
+        Sync { step: response.step, replica, master, request: None, response: Some(response) }
+    }));
+    let mut served = BTreeMap::<usize, Vec<(i64, usize)>>::new();
+    for (index, sync) in syncs.iter().enumerate() {
+        if let Some(replica) = sync.replica.as_ref().and_then(Node::log) {
+            served.entry(replica).or_default().push((steps[sync.step].time, index));
+        }
+    }
+
+    for request in requests {
+        let step = &steps[request.step];
+        let master = step.context.master.as_ref().and_then(|master| identities.of_peer(master, step));
+        let is_same = |&&(time, index): &&(i64, usize)| {
+            let Sync { request: None, response: Some(response), master: Some(other), .. } = &syncs[index]
+            else {
+                return false;
             };
-            other_side.filter(is_same).unwrap_or_else(|| {
-                syncs.push(Sync { step: index, replica: replica.to_owned(), ..Sync::default() });
-                syncs.len() - 1
-            })
+            // With the same offset or ID, it is the same request whatever the clocks say.
+            let is_telling = request.reply.is_some() && request.keys().any(|key| Some(key) == response.key());
+            let is_same_master = master.as_ref().is_none_or(|master| identities.may_be(master, other));
+            (is_telling || (time - step.time).abs() <= SAME_REQUEST)
+                && is_same_master
+                && request.fits(response)
         };
-        match kind {
-            Kind::Request => {
-                let at = begin(node, asked.get(node).copied(), |sync| sync.is_requested);
-                requested.insert(node.clone(), at);
-                let sync = &mut syncs[at];
-                (sync.is_requested, sync.offset) = (true, step.number(0));
-                sync.master = sync.master.take().or(step.master.clone());
+        let own = served.get(&step.log).map_or(&[][..], Vec::as_slice);
+        let middle = own.partition_point(|(time, _)| *time < step.time);
+        let near = own[middle.saturating_sub(REACH)..].iter().take(2 * REACH);
+        match near.filter(is_same).min_by_key(|(time, _)| (time - step.time).abs()) {
+            Some(&(_, index)) => {
+                syncs[index].step = syncs[index].step.min(request.step);
+                syncs[index].request = Some(request);
             }
-            Kind::Asked => {
-                let replica = names.of(&step.values[0]);
-                let at = second_channels.remove(&replica);
-                let at = at.unwrap_or_else(|| {
-                    begin(&replica, requested.get(&replica).copied(), |sync| sync.is_asked)
+            None => {
+                let replica = Some(identities.of_log(step.log));
+                syncs.push(Sync {
+                    step: request.step,
+                    replica,
+                    master,
+                    request: Some(request),
+                    response: None,
                 });
-                (syncs[at].is_asked, syncs[at].master) = (true, Some(node.clone()));
-                asked.insert(replica, at);
-                served.insert(node, at);
             }
-            Kind::SecondChannel => {
-                second_channels.extend(served.get(node).map(|at| (syncs[*at].replica.clone(), *at)));
-            }
-            Kind::Diverged
-            | Kind::NotInBacklog
-            | Kind::OtherHistory
-            | Kind::SnapshotWanted
-            | Kind::Accepted => {
-                // An excerpt may begin after the request.
-                let is_recent = |at: &usize| {
-                    kind == Kind::SnapshotWanted || step.time - steps[syncs[*at].step].time <= SAME_REQUEST
-                };
-                let known = served.get(node).copied().filter(is_recent);
-                let at = known.unwrap_or_else(|| {
-                    syncs.push(Sync {
-                        step: index,
-                        replica: "a replica".into(),
-                        master: Some(node.clone()),
-                        ..Sync::default()
-                    });
-                    syncs.len() - 1
-                });
-                served.insert(node, at);
-                if syncs[at].reason_step.is_none() {
-                    (syncs[at].reply, syncs[at].reason_step) = (Some(masters_reply(kind, step)), Some(index));
-                }
-            }
-            Kind::Snapshot => served.get(node).into_iter().for_each(|at| syncs[*at].snapshot = Some(index)),
-            Kind::Synced => {
-                let sync = asked.get(&names.of(&step.values[0])).map(|at| &mut syncs[*at]);
-                sync.into_iter().for_each(|sync| sync.done = sync.done.or(Some(index)));
-            }
-            Kind::FullSync
-            | Kind::FullSyncDone
-            | Kind::PartialSyncDone
-            | Kind::KeysLoaded
-            | Kind::SnapshotSize => {
-                // An excerpt may lack the request, but a load at startup has none either.
-                let at = match requested.get(node).copied() {
-                    Some(at) => at,
-                    None if kind == Kind::KeysLoaded => continue,
-                    None => {
-                        syncs.push(Sync {
-                            step: index,
-                            replica: node.clone(),
-                            master: step.master.clone(),
-                            ..Sync::default()
-                        });
-                        syncs.len() - 1
-                    }
-                };
-                requested.insert(node.clone(), at);
-                note_replicas_line(&mut syncs[at], kind, step, index);
-                if matches!(kind, Kind::FullSyncDone | Kind::PartialSyncDone) {
-                    requested.remove(node);
-                }
-            }
-            Kind::Start => drop(requested.remove(node)),
-            _ => {}
         }
     }
-    for sync in &syncs {
-        let start = steps[sync.step].time;
-        (steps[sync.step].subject, steps[sync.step].row) = (sync.replica.clone(), sync.row());
-        // A quick synchronisation needs only that row.
-        if !sync.is_full() || sync.done.is_some_and(|done| steps[done].time - start < 1000) {
-            continue;
-        }
-        if let Some(snapshot) = sync.snapshot {
-            steps[snapshot].row = "begin{s} a snapshot".into();
-        }
-        if let Some(done) = sync.done.map(|done| &mut steps[done]) {
-            done.row = format!("complete{{s}} the full sync after {}", duration(done.time - start));
-            done.subject.clone_from(&sync.replica);
-        }
-    }
+    syncs.sort_by_key(|sync| sync.step);
     syncs
-}
-
-fn masters_reply(kind: Kind, step: &Step) -> Reply {
-    match kind {
-        Kind::Diverged => {
-            Reply::Ahead(step.number(0).unwrap_or(0).saturating_sub(step.number(1).unwrap_or(0)))
-        }
-        Kind::NotInBacklog => Reply::NotInBacklog,
-        Kind::OtherHistory => Reply::OtherHistory,
-        Kind::Accepted => Reply::Partial,
-        _ => Reply::NoHistory,
-    }
-}
-
-fn note_replicas_line(sync: &mut Sync, kind: Kind, step: &Step, index: usize) {
-    let full = if sync.is_requested && sync.offset.is_none() { Reply::NoHistory } else { Reply::Full };
-    sync.reply = sync.reply.or(Some(if kind == Kind::PartialSyncDone { Reply::Partial } else { full }));
-    match kind {
-        Kind::SnapshotSize => sync.bytes = step.number(0),
-        Kind::KeysLoaded => sync.keys = step.number(0),
-        Kind::FullSyncDone | Kind::PartialSyncDone => sync.done = sync.done.or(Some(index)),
-        _ => {}
-    }
 }

@@ -4,7 +4,7 @@ use chrono::TimeDelta;
 use core_types::Rng;
 
 use super::timestamp::{Timestamp, date};
-use super::{FORMAT, Layout, Reader, Timeline, line, outcome, symptoms};
+use super::{FORMAT, Layout, Reader, Timeline, line, symptoms, wording};
 
 /// node-0 was frozen after a `SET` of 53 bytes that its replica node-4 had not received.
 const PARTITION: [(&str, &str); 3] = [
@@ -247,9 +247,7 @@ fn a_line_that_troubleshooting_quotes_needs_no_rule() {
         text.contains("(3 times in 2.0 s)") && text.contains("troubleshooting.html#masterauth"),
         "{text}"
     );
-    for id in
-        [outcome::EMPTY_MASTER, outcome::NO_CLUSTER_FAILOVER, outcome::SPLIT_BRAIN, outcome::CLUSTER_LOSS]
-    {
+    for id in wording::ENTRIES {
         assert!(symptoms::has_entry(id), "{id}");
     }
 }

@@ -7,6 +7,8 @@ use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, NaiveTime, TimeZone};
 /// Redis's format, for `chrono`.
 pub const FORMAT: &str = "%d %b %Y %H:%M:%S%.3f";
 
+pub(super) const HOUR: i64 = 3_600_000;
+
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 

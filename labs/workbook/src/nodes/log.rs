@@ -21,8 +21,8 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// The options of `cluster log`.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Options {
-    /// Logs of Redis, Valkey or ha-server, or - for standard input (default: those of the current or last
-    /// nodes)
+    /// Logs of Redis, Valkey or ha-server, folders with them, or - for standard input (default: those of the
+    /// current or last nodes)
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Show every incident, with all its rows
@@ -46,8 +46,9 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         );
         read_own(&repo, &logs, &mut reader)?;
     }
-    for file in &options.files {
-        read_file(&mut reader, &file.to_string_lossy(), file)?;
+    for path in &options.files {
+        let files = if path.is_dir() { logs_in(path)? } else { vec![path.clone()] };
+        files.iter().try_for_each(|file| read_file(&mut reader, &file.to_string_lossy(), file))?;
     }
     let timeline = reader.finish();
     ensure!(
@@ -60,6 +61,30 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     let layout = Layout { all: options.all, columns: terminal::columns(), rows: terminal::rows() };
     print!("{}", if options.lines { timeline.lines(options.all) } else { timeline.report(layout) });
     Ok(())
+}
+
+/// The files in and below a folder that are named like logs. Its other files may be a node's data.
+fn logs_in(folder: &Path) -> Result<Vec<PathBuf>> {
+    let (mut folders, mut logs) = (vec![folder.to_owned()], Vec::new());
+    while let Some(folder) = folders.pop() {
+        for path in repo::sorted_entries(&folder)? {
+            let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+            let is_log =
+                name.split(['.', '-']).skip(1).any(|part| ["log", "txt", "json", "out"].contains(&part));
+            if path.is_dir() && !path.is_symlink() && !name.starts_with('.') {
+                folders.push(path);
+            } else if is_log && path.is_file() {
+                logs.push(path);
+            }
+        }
+    }
+    ensure!(
+        !logs.is_empty(),
+        "{} has no file with .log, .txt, .json or .out in its name. Name the files instead.",
+        folder.to_string_lossy().escape_debug()
+    );
+    logs.sort();
+    Ok(logs)
 }
 
 fn read_file(reader: &mut Reader, name: &str, path: &Path) -> Result<()> {
