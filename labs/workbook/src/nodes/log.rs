@@ -181,3 +181,22 @@ impl Follower {
             .collect()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_stands_for_the_logs_below_it_and_not_for_a_nodes_data() {
+        let folder = tempfile::tempdir().unwrap();
+        assert!(logs_in(folder.path()).unwrap_err().to_string().contains("Name the files instead"));
+
+        let logs = ["a/redis.log", "a/redis.log.1.gz", "b/redis.log-20270103", "pod.txt"];
+        for name in logs.into_iter().chain(["a/dump.rdb", "a/nodes.conf", ".git/x.log"]) {
+            let path = folder.path().join(name);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            File::create(path).unwrap();
+        }
+        assert_eq!(logs_in(folder.path()).unwrap(), logs.map(|name| folder.path().join(name)));
+    }
+}

@@ -26,6 +26,29 @@ fn the_log_has_the_readers_actions_and_survives_down_but_not_new_nodes() {
 
 #[test]
 #[ignore = "uses the book's ports"]
+fn a_replica_that_is_reset_has_not_replaced_its_master() {
+    let script = r#"
+        cargo workbook cluster up --shape cluster > /dev/null
+        ha-cli -p 7004 CLUSTER RESET; cargo workbook cluster log"#;
+    let screen = Workbook::new().expect(script, &["node-4 stopped following node-0"]);
+    assert!(!screen.contains("replaced"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
+fn a_master_that_loads_an_older_snapshot_had_got_the_writes_that_it_lost() {
+    let script = r#"
+        cargo workbook cluster up --shape pair > /dev/null
+        ha-cli -p 7000 SET kept 1; ha-cli -p 7000 SAVE; ha-cli -p 7000 SET lost 1; await 1 ha-cli -p 7001 GET lost
+        cargo workbook cluster kill master > /dev/null; cargo workbook cluster up > /dev/null
+        await discarded cargo workbook cluster log; cargo workbook cluster log"#;
+    let screen =
+        Workbook::new().expect(script, &["that master lacked after it had restarted from older files"]);
+    assert!(!screen.contains("never got"), "{screen}");
+}
+
+#[test]
+#[ignore = "uses the book's ports"]
 fn a_section_has_a_log_without_the_earlier_nodes() {
     let script = r#"
         cargo workbook cluster up --shape pair > /dev/null; cargo workbook cluster kill master > /dev/null

@@ -1,0 +1,163 @@
+//! Lines that invite a conclusion which they do not support, and ordinary forms of input.
+
+use super::{PARTITION, account, log, read, shifted};
+use crate::log::Layout;
+
+#[track_caller]
+fn assert_has(text: &str, wanted: &[&str], unwanted: &[&str]) {
+    wanted.iter().for_each(|part| assert!(text.contains(part), "no `{part}` in\n{text}"));
+    unwanted.iter().for_each(|part| assert!(!text.contains(part), "`{part}` in\n{text}"));
+}
+
+const DOWN: &str = "+sdown master shop 10.0.0.1 6379";
+
+#[test]
+fn a_master_that_recovers_and_fails_again_is_still_down() {
+    let lines = [(1, DOWN), (2, "-sdown master shop 10.0.0.1 6379"), (9, DOWN)];
+    let text = account(&[("s1", log('X', &lines))]);
+    assert_has(
+        &text,
+        &["10.0.0.1:6379 is still flagged as down by s1", "No line shows a quorum"],
+        &["answered"],
+    );
+    assert_has(&account(&[("s1", log('X', &lines[..2]))]), &["answered again"], &["still"]);
+}
+
+#[test]
+fn what_is_still_broken_precedes_a_later_failover_of_another_master() {
+    let lines = [
+        (1, DOWN),
+        (600, "+sdown master cache 10.0.0.5 6379"),
+        (602, "+switch-master cache 10.0.0.5 6379 10.0.0.6 6379"),
+    ];
+    let text = read(&[("s1", log('X', &lines))]).report(Layout::default());
+    assert!(text.starts_with("  Unresolved since 02 Jan 10:00: 10.0.0.1:6379 is still flagged"), "{text}");
+    assert_has(&text, &["Failover of cache: 10.0.0.6:6379 replaced 10.0.0.5:6379"], &[]);
+}
+
+#[test]
+fn a_harmless_reconnect_does_not_hide_the_failover_before_it() {
+    let lines =
+        [(0, "Connecting to MASTER h:1"), (1, "Connection with master lost."), (5, "MASTER MODE enabled")];
+    let blip =
+        [(900, "Connection with master lost."), (901, "Successful partial resynchronization with master.")];
+    let text = read(&[("a", log('S', &lines)), ("b", log('S', &blip))]).report(Layout::default());
+    assert_has(&text, &["a replaced h:1", "Later: 1 incident"], &[]);
+}
+
+#[test]
+fn a_partial_resynchronisation_after_a_restart_does_not_show_that_nothing_was_lost() {
+    let old = [
+        (0, "Replica 10.0.0.2:6379 asks for synchronization"),
+        (30, "Server initialized"),
+        (30, "DB loaded from disk: 0.001 seconds"),
+        (30, "Before turning into a replica, using my own master parameters"),
+        (30, "Ready to accept connections"),
+        (30, "Connecting to MASTER 10.0.0.2:6379"),
+        (30, "Trying a partial resynchronization (request ab:500)."),
+        (30, "Successful partial resynchronization with master."),
+    ];
+    let text = account(&[("old", log('M', &old[..1]) + &log('S', &old[1..]))]);
+    assert_has(&text, &["do not show whether it had writes"], &["nothing"]);
+
+    let told = (30, "REPLICAOF 10.0.0.2:6379 enabled (user request from 'id=5')");
+    let running = [old[3], old[5], told, old[6], old[7]];
+    assert_has(&account(&[("old", log('S', &running))]), &["so it discarded nothing"], &[]);
+}
+
+#[test]
+fn a_connections_error_is_kept_and_leads_to_its_entry() {
+    for (message, error, entry) in [
+        ("Error condition on socket for SYNC: No route to host", "No route to host", "#masterdown"),
+        ("Unable to AUTH to MASTER: -ERR invalid password", "ERR invalid password", "#masterauth"),
+        ("Unexpected reply to PSYNC from master: -NOAUTH Authentication required.", "NOAUTH", "#masterauth"),
+    ] {
+        let text = account(&[("a", log('S', &[(0, "Connecting to MASTER h:1"), (0, message)]))]);
+        assert_has(&text, &[&format!("The last error: {error}"), entry], &["no reply"]);
+    }
+}
+
+#[test]
+fn only_a_replicas_own_connection_explains_its_full_syncs() {
+    let master = |flags: &str, closed: &str| {
+        let limit = format!(
+            "Client id=5 flags={flags} scheduled to be closed ASAP for overcoming of output buffer limits."
+        );
+        let lost = format!("Connection with replica {closed} lost.");
+        let round = |second| {
+            [
+                (second, "Replica h:1 asks for synchronization"),
+                (
+                    second,
+                    "Unable to partial resync with replica h:1 for lack of backlog (Replica request was: 9).",
+                ),
+                (second + 1, &limit),
+                (second + 1, &lost),
+            ]
+        };
+        account(&[("a", log('M', &[round(0), round(5), round(10)].concat()))])
+    };
+    assert_has(&master("S", "h:1"), &["h:1 needed 3 full syncs", "because a closes a connection"], &[]);
+    assert_has(&master("P", "h:1"), &["h:1 needed 3 full syncs"], &["because"]);
+    assert_has(&master("S", "h:2"), &["h:1 needed 3 full syncs"], &["because"]);
+}
+
+#[test]
+fn an_unknown_warning_is_shown_word_for_word_and_once() {
+    let lines = Vec::from_iter((0..50).map(|second| (second, "Module x: the index is {damaged}")));
+    let text = account(&[("a", log('M', &lines).replace(" * ", " # "))]);
+    assert_has(&text, &["Module x: the index is {damaged} (50 times in 49.0 s)"], &["no failure"]);
+}
+
+#[test]
+fn rotated_files_can_overlap_and_come_in_any_order() {
+    let expected = account(&PARTITION);
+    let [(_, old), second, third] = PARTITION;
+    let lines = Vec::from_iter(old.split_inclusive('\n'));
+    let (head, tail) = (lines[..lines.len() - 8].concat(), lines[lines.len() - 12..].concat());
+    assert_eq!(account(&[("node-0.log", &*tail), ("node-0.log.1", &head), second, third]), expected);
+    assert_eq!(account(&[("node-0", old), second, third, ("copy", third.1)]), expected);
+}
+
+#[test]
+fn a_reused_address_belongs_to_the_node_that_had_it_at_the_time() {
+    let promoted = |start, second| {
+        let promotion =
+            "MASTER MODE enabled (user request from 'id=5 laddr=10.0.0.2:6379 name=sentinel-1-cmd')";
+        log('S', &[(start, "Server initialized"), (second, promotion)])
+    };
+    let switches = [
+        (10, "+switch-master a 10.0.0.1 6379 10.0.0.2 6379"),
+        (510, "+switch-master b 10.0.0.3 6379 10.0.0.2 6379"),
+    ];
+    let text =
+        account(&[("first", promoted(0, 9)), ("second", promoted(500, 509)), ("s", log('X', &switches))]);
+    assert_has(&text, &["first replaced 10.0.0.1:6379", "second replaced 10.0.0.3:6379"], &["Promotion by"]);
+}
+
+#[test]
+fn time_zones_and_midnight_leave_one_incident() {
+    let start = super::time_of(PARTITION[2].1.lines().find(|line| line.contains("election won")).unwrap());
+    let to_midnight = 86_400_000 - start.and_utc().timestamp_millis() % 86_400_000;
+    let logs = PARTITION.map(|(name, log)| {
+        (name, shifted(log, to_midnight + if name == "node-0" { -19_800_000 } else { 0 }))
+    });
+    let text = account(&logs);
+    assert_has(&text, &["5.5 h", "Jan 23:59:", "Jan 00:00:", "discarded 53 bytes"], &[]);
+    assert_eq!(text.matches("Failover in epoch 7").count(), 1, "{text}");
+}
+
+#[test]
+fn a_vote_before_its_request_shows_that_the_clocks_may_disagree() {
+    let [old, (_, voter), new] = PARTITION;
+    let text = account(&[old, ("node-1", &shifted(voter, -700)), new]);
+    assert_has(&text, &["The clocks may disagree", "node-4 replaced node-0"], &[]);
+    assert_has(&account(&PARTITION), &[], &["clocks"]);
+}
+
+#[test]
+fn a_clock_that_is_set_back_does_not_reverse_a_log() {
+    let up = "-sdown master shop 10.0.0.1 6379";
+    let text = account(&[("s1", log('X', &[(1, DOWN), (2, up), (3000, DOWN), (3001, up), (20, DOWN)]))]);
+    assert_has(&text, &["is still flagged as down", "may have been set back in s1 (60 min)"], &[]);
+}
