@@ -13,7 +13,7 @@ use super::{Timeline, line_prefixes, messages};
 const MAX_LINE: u64 = 64 * 1024;
 
 /// The number of lines, and of their bytes, at which the older half is dropped.
-const MAX_ENTRIES: usize = 60_000;
+const MAX_ENTRIES: usize = 40_000;
 const MAX_BYTES: usize = 8 << 20;
 
 /// A server process, as far as its lines tell it from others.

@@ -85,9 +85,11 @@ impl Repeats {
     pub(super) fn count_recent(&self, line: &Line<'_>, entries: &mut [Entry]) -> bool {
         let Some((minute, millis)) = split_seconds(line.timestamp) else { return false };
         for Recent { source: (prefix, pid), message, minute: (own, start), entry } in &self.recent {
-            let is_same =
-                message == line.message && own == minute && pid == line.pid && prefix == line.prefix;
-            if is_same && start + millis >= 0 {
+            let is_same_source =
+                own == minute && pid == line.pid && prefix == line.prefix && start + millis >= 0;
+            let is_same_warning =
+                || entries[*entry].event == Event::Warning && match_without_digits(message, line.message);
+            if is_same_source && (message == line.message || is_same_warning()) {
                 let entry = &mut entries[*entry];
                 (entry.count, entry.span) = (entry.count + 1, entry.span.max(start + millis));
                 return true;
@@ -110,9 +112,21 @@ fn split_seconds(timestamp: &str) -> Option<(&str, i64)> {
 
 /// Warnings count as the same if only their numbers differ, such as a client's port.
 fn is_same(one: &Entry, other: &Entry) -> bool {
-    let letters =
-        |entry: &Entry| Vec::from_iter(entry.message().bytes().filter(|byte| !byte.is_ascii_digit()));
-    one.event == other.event && (one.event != Event::Warning || letters(one) == letters(other))
+    one.event == other.event
+        && (one.event != Event::Warning || match_without_digits(one.message(), other.message()))
+}
+
+/// Whether two texts are the same without their digits. This is a plain loop, like those in `line`.
+fn match_without_digits(one: &str, other: &str) -> bool {
+    let (mut one, mut other) = (one.as_bytes(), other.as_bytes());
+    loop {
+        match (one, other) {
+            ([first, rest @ ..], [second, others @ ..]) if *first == *second => (one, other) = (rest, others),
+            ([b'0'..=b'9', rest @ ..], _) => one = rest,
+            (_, [b'0'..=b'9', others @ ..]) => other = others,
+            _ => return one.is_empty() && other.is_empty(),
+        }
+    }
 }
 
 /// Adds a repetition to the `first` entry if it is close enough, and returns its distance from that entry.

@@ -22,6 +22,9 @@ const ROWS: usize = 24;
 /// An incident keeps this many rows, however long its outcome is.
 const MIN_ROWS: usize = 8;
 
+/// Without `--all`, an outcome has at most this many sentences.
+const MAX_SENTENCES: usize = 12;
+
 /// How many other incidents an account mentions, and the form of their dates.
 const MAX_OTHERS: usize = 3;
 const BRIEF: &str = "%d %b %H:%M";
@@ -181,7 +184,13 @@ impl Report<'_> {
             .flatten()
             .map(|one| sentences::of(timeline, one))
             .filter(|one| seen.insert(one.clone()));
-        let mut end = Vec::from_iter(sentences.flat_map(|sentence| self.paragraph(&sentence)));
+        let mut sentences = Vec::from_iter(sentences);
+        if !layout.all && sentences.len() > MAX_SENTENCES {
+            let more = sentences.len() - MAX_SENTENCES + 1;
+            sentences
+                .splice(MAX_SENTENCES - 1.., [format!("({more} more conclusions; to see them, add --all)")]);
+        }
+        let mut end = Vec::from_iter(sentences.iter().flat_map(|sentence| self.paragraph(sentence)));
         let entries = titles::entries(timeline, incident).into_iter().take(2);
         end.extend(entries.map(|entry| format!("Read  the book, troubleshooting.html#{entry}")));
 
