@@ -22,7 +22,7 @@ const TOLERANCE: i64 = 1500;
 const BURST: i64 = 200;
 /// Time zones differ by multiples of the first, up to the second.
 const ZONE: i64 = 15 * 60_000;
-const MAX_ZONES: i64 = 26 * HOUR;
+pub(super) const MAX_ZONES: i64 = 26 * HOUR;
 /// How many nodes are compared in one event. It keeps the work linear.
 const MAX_PEERS: usize = 20;
 
@@ -100,7 +100,7 @@ pub(super) fn align(steps: &mut [Step], logs: usize) -> Vec<Skew> {
 /// The evidence for each pair of logs, of which the first has the lower index.
 fn compare(steps: &[Step]) -> BTreeMap<(usize, usize), Evidence> {
     let mut pairs = BTreeMap::<_, Evidence>::new();
-    for mut group in sightings::find(steps) {
+    for (mut group, is_unique) in sightings::find(steps) {
         group.sort_by_key(|sighting| sighting.part);
         group.truncate(MAX_PEERS);
         // Nodes can learn a value at any later time, so their delays mean nothing.
@@ -110,9 +110,10 @@ fn compare(steps: &[Step]) -> BTreeMap<(usize, usize), Evidence> {
             let evidence = pairs.entry((one.step.log, two.step.log)).or_default();
             let gap = two.step.time - one.step.time;
             let slack = slack(one.step).max(slack(two.step));
-            if one.part.precedes(two.part) {
+            // Lines about an event that can recur may be from different occasions.
+            if is_unique && one.part.precedes(two.part) {
                 evidence.at_most = Some(evidence.at_most.unwrap_or(i64::MAX).min(gap + slack));
-            } else if two.part.precedes(one.part) {
+            } else if is_unique && two.part.precedes(one.part) {
                 evidence.at_least = evidence.at_least.max(Some(gap - slack));
             }
             if is_prompt {

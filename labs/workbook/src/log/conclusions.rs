@@ -10,6 +10,7 @@ mod links;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use super::context::RoleChange;
 use super::event::{Cause, Cluster, Event, Sentinel, Server};
 use super::failovers::Failover;
 use super::finding::{Conclusion, Finding};
@@ -31,8 +32,12 @@ struct Index<'t> {
     /// The failovers in which it is the old or the new master, and its syncs as a replica that got a reply.
     failovers: BTreeMap<&'t Node, Vec<&'t Failover>>,
     syncs: BTreeMap<&'t Node, Vec<&'t Sync>>,
-    /// For each log: its last life, its last line about the cluster's state, and how its link has ended.
+    /// The failovers of each master that sentinels monitor.
+    by_name: BTreeMap<&'t str, Vec<&'t Failover>>,
+    /// For each log: its last life, its last promotion, its last line about the cluster's state, and how its
+    /// link has ended.
     last_life: BTreeMap<usize, usize>,
+    last_promotion: BTreeMap<usize, usize>,
     cluster_state: BTreeMap<usize, usize>,
     broken_links: BTreeMap<usize, Vec<usize>>,
 }
@@ -83,7 +88,9 @@ pub(super) fn draw(timeline: &Timeline, incidents: Vec<Range<usize>>) -> Vec<Inc
 impl<'t> Index<'t> {
     fn new(timeline: &'t Timeline) -> Index<'t> {
         let (mut failovers, mut syncs) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut by_name = BTreeMap::<_, Vec<_>>::new();
         for failover in &timeline.failovers {
+            failover.name().into_iter().for_each(|name| by_name.entry(name).or_default().push(failover));
             failover
                 .old
                 .iter()
@@ -93,19 +100,17 @@ impl<'t> Index<'t> {
         for sync in timeline.syncs.iter().filter(|sync| sync.is_full().is_some()) {
             sync.replica.iter().for_each(|node| syncs.entry(node).or_default().push(sync));
         }
-        let is_state =
-            |(step, _): &(&Step, usize)| matches!(step.event(), Event::Cluster(Cluster::Down | Cluster::Up));
+        let last = |is_wanted: fn(&Step) -> bool| {
+            let wanted = timeline.steps.iter().zip(0..).filter(|(step, _)| is_wanted(step));
+            wanted.map(|(step, at)| (step.log, at)).collect()
+        };
         Index {
             failovers,
             syncs,
             last_life: timeline.lives.iter().zip(0..).map(|(life, index)| (life.log, index)).collect(),
-            cluster_state: timeline
-                .steps
-                .iter()
-                .zip(0..)
-                .filter(is_state)
-                .map(|(step, at)| (step.log, at))
-                .collect(),
+            by_name,
+            last_promotion: last(|step| matches!(step.context.change, Some(RoleChange::Promoted(_)))),
+            cluster_state: last(|step| matches!(step.event(), Event::Cluster(Cluster::Down | Cluster::Up))),
             broken_links: links::broken(&timeline.steps),
         }
     }
@@ -180,11 +185,14 @@ impl<'t> Analysis<'t> {
             let first = self.index.syncs_of(replica, failover.step).first();
             first.is_some_and(|sync| sync.master.as_ref() == Some(master))
         };
-        let was_cut_off = failover.promotion.is_some_and(|step| self.timeline.steps[step].context.is_cut_off);
+        let context = failover.promotion.map(|step| &self.timeline.steps[step].context);
+        let was_cut_off = context.is_some_and(|context| context.is_cut_off);
         match failover.cause {
             _ if failover.is_agreed() => true,
             Cause::Handover => true,
             Cause::Reset => false,
+            // It has taken its demotion back, as after an aborted `FAILOVER`. The other may never have been a master.
+            _ if context.is_some_and(|context| context.is_stepping_down) => false,
             _ => follows(old, &failover.new) || (was_cut_off && !follows(&failover.new, old)),
         }
     }
@@ -234,9 +242,10 @@ impl<'t> Analysis<'t> {
         nodes.extend(promoted.chain(synced).map(|(node, step)| (node.clone(), (step, false))));
         nodes.retain(|node, _| node.log().is_none());
 
-        // A log does not mention its own node.
+        // A server's log does not mention its own node, but a sentinel logs the votes for itself.
         let may_be = |&log: &usize| {
-            let mut nodes = nodes.iter().take(REACH).filter(|(_, (step, _))| steps[*step].log != log);
+            let is_other = |step: usize| steps[step].log != log || logs[log].is_sentinel;
+            let mut nodes = nodes.iter().take(REACH).filter(|(_, (step, _))| is_other(*step));
             nodes.any(|(node, (_, is_sentinel))| {
                 logs[log].is_sentinel == *is_sentinel && identities.may_be(&identities.of_log(log), node)
             })

@@ -21,6 +21,8 @@ pub(super) struct Context {
     pub(super) master: Option<Peer>,
     /// Whether its link to that master has failed, and has not been restored.
     pub(super) is_cut_off: bool,
+    /// Whether it has been demoted, and has not synchronised since.
+    pub(super) is_stepping_down: bool,
     pub(super) epoch: Option<u64>,
     pub(super) change: Option<RoleChange>,
 }
@@ -60,6 +62,7 @@ struct State {
     preamble: Vec<Discriminant<Server>>,
     master: Option<Peer>,
     is_cut_off: bool,
+    is_stepping_down: bool,
     epoch: Option<u64>,
     has_data: bool,
     /// Whether it has acted as a master. The role in a line does not show that, because a cluster replica
@@ -104,9 +107,11 @@ pub(super) fn follow(steps: &mut [Step], logs: usize) -> Vec<Life> {
         life.last = index;
         state.follow_process(life, step, index);
         state.follow_cluster(step);
-        let (master, is_cut_off) = (state.master.clone(), state.is_cut_off);
+        let (master, is_cut_off, is_stepping_down) =
+            (state.master.clone(), state.is_cut_off, state.is_stepping_down);
         let change = state.follow_role(life, steps, index);
-        steps[index].context = Context { life: state.life, master, is_cut_off, epoch: state.epoch, change };
+        steps[index].context =
+            Context { life: state.life, master, is_cut_off, is_stepping_down, epoch: state.epoch, change };
         states[log] = Some(state);
     }
     lives
@@ -129,7 +134,8 @@ impl State {
                 self.preamble.push(discriminant(event));
                 self.knows_all_flags = life.previous.is_none();
                 life.start = life.start.or(Some(index));
-                life.is_in_cluster |= matches!(event, Server::OwnId(_)) && step.entry.role != Role::Sentinel;
+                life.is_in_cluster |=
+                    matches!(event, Server::OwnId { .. }) && step.entry.role != Role::Sentinel;
             }
             Event::Server(Server::DataLoaded) => self.has_data = true,
             Event::Server(Server::Ready { .. }) => {
@@ -161,8 +167,8 @@ impl State {
             // The cluster was complete until now, so no earlier line has flagged a master.
             Event::Cluster(Cluster::Down) => self.knows_all_flags = true,
             Event::Cluster(Cluster::Manual { .. }) => self.is_manual = true,
-            // A replica plans an election only when its own master has failed.
-            Event::Cluster(Cluster::Scheduled { .. })
+            // A replica plans an election only when its own master has failed. A manual one has no delay.
+            Event::Cluster(Cluster::Scheduled { delay: 1.., .. })
                 if self.knows_all_flags && self.flagged.len() == 1 && !self.is_manual =>
             {
                 let master = self.master.get_or_insert(Peer { id: None, address: None });
@@ -195,6 +201,7 @@ impl State {
                     Some(Offer::Made) => self.has_served = true,
                     Some(Offer::Connecting(at)) => {
                         steps[at].context.change = self.master.clone().map(RoleChange::Demoted);
+                        self.is_stepping_down = true;
                     }
                     None => {}
                 }
@@ -219,6 +226,7 @@ impl State {
     fn turn_to(&mut self, master: Peer) -> Option<RoleChange> {
         let had_master = self.master.replace(master.clone()).is_some();
         (self.is_cut_off, self.is_manual, self.unexplained) = (false, false, None);
+        self.is_stepping_down |= self.has_served;
         match std::mem::take(&mut self.has_served) {
             true => Some(RoleChange::Demoted(master)),
             false => had_master.then_some(RoleChange::Redirected(master)),
@@ -230,6 +238,8 @@ impl State {
         let has_master_role = step.entry.role == Role::Master;
         let cause = match step.event() {
             Event::Cluster(Cluster::Won) => Cause::Election,
+            // The log may begin after the victory.
+            Event::Cluster(Cluster::ConfigEpoch { .. }) if !self.has_served => Cause::Election,
             Event::Cluster(Cluster::Takeover) => Cause::Takeover,
             Event::Replica(Replica::MasterMode { cause, .. }) if !self.has_served => *cause,
             Event::Replica(Replica::MasterMode { cause, .. }) => {
@@ -238,9 +248,12 @@ impl State {
                 return None;
             }
             // After `CLUSTER RESET`, Redis logs nothing else. After a command, the next line names the client.
-            Event::Server(Server::NewHistory { earlier: Some(_), .. }) if !self.has_served => {
+            // If the log begins here, the line before may have had the cause.
+            Event::Server(Server::NewHistory { earlier: Some(_), .. })
+                if !self.has_served && life.first != index =>
+            {
                 self.unexplained = Some(index);
-                if life.is_in_cluster { Cause::Reset } else { Cause::Command }
+                if life.is_in_cluster { Cause::Reset } else { Cause::Unknown }
             }
             event => {
                 self.follow_link(event, has_master_role);
@@ -259,7 +272,9 @@ impl State {
             | Event::Cluster(Cluster::Vote { .. }) => {
                 self.has_served |= has_master_role && self.master.is_none();
             }
-            Event::Replica(Replica::FullSyncDone | Replica::PartialSyncDone) => self.is_cut_off = false,
+            Event::Replica(Replica::FullSyncDone | Replica::PartialSyncDone) => {
+                (self.is_cut_off, self.is_stepping_down) = (false, false)
+            }
             // A replica that is promoted closes the link itself.
             event => self.is_cut_off |= event.is_link_failure() && !has_master_role && !self.has_served,
         }

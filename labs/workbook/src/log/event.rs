@@ -33,7 +33,11 @@ pub(super) enum Action {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Server {
     Port(u16),
-    OwnId(Id),
+    OwnId {
+        id: Id,
+        /// Whether the line says that an earlier process cannot have had this ID.
+        is_new: bool,
+    },
     OwnHost(Box<str>),
     Start,
     DataLoaded,
@@ -111,7 +115,9 @@ pub(super) enum LinkFailure {
 /// Why a replica has become a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// `REPLICAOF NO ONE`, from a client that the line does not show to be a sentinel.
+    /// No line shows why, or who has sent `REPLICAOF NO ONE`.
+    Unknown,
+    /// `REPLICAOF NO ONE` from a client that does not have a sentinel's name.
     Command,
     /// `REPLICAOF NO ONE` from a sentinel.
     Sentinel,
@@ -352,7 +358,7 @@ impl Event {
 
     /// Whether this is one of the lines with which a process begins.
     pub(super) fn is_preamble(&self) -> bool {
-        matches!(self, Event::Server(Server::Port(_) | Server::OwnId(_) | Server::Start))
+        matches!(self, Event::Server(Server::Port(_) | Server::OwnId { .. } | Server::Start))
     }
 
     /// Whether the line reports a problem from which nothing is concluded.

@@ -71,7 +71,8 @@ pub enum Finding {
     EmptyMaster { replica: Node, master: Option<Node>, evidence: Emptiness },
     /// `replica` replaced its data with that of `master`, which has another replication ID.
     OtherHistory { replica: Node, master: Node },
-    /// `replica` asked `master` for `count` full syncs within `span` milliseconds, and neither restarted.
+    /// `replica` asked `master` for `count` full syncs within `span` milliseconds, and no line shows that
+    /// one of them has restarted in between.
     RepeatedSyncs { replica: Node, master: Option<Node>, count: usize, span: i64, reasons: Vec<Reason> },
     /// The lines say why connections of `replica` to its master were closed.
     LinkBreaks { replica: Node },

@@ -5,6 +5,7 @@
 
 mod addresses;
 mod evidence;
+mod exchanges;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -16,7 +17,8 @@ use super::psync::{Request, Response};
 use super::sources::Log;
 use super::timeline::Step;
 use addresses::{Addresses, Owner};
-pub(super) use evidence::{SAME_REQUEST, authors};
+pub(super) use evidence::authors;
+pub(super) use exchanges::SAME_REQUEST;
 
 /// A server or a sentinel, by the best name that the logs have for it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,6 +73,8 @@ pub(super) struct Identities {
     ids: BTreeMap<Id, Option<usize>>,
     /// The logs that have an ID.
     identified: BTreeSet<usize>,
+    /// The logs that begin with an unknown ID, and get a new one later.
+    renamed: BTreeSet<usize>,
     addresses: Addresses,
 }
 
@@ -81,6 +85,7 @@ impl Identities {
             logs: lines.logs.iter().enumerate().map(node).collect(),
             ids: BTreeMap::new(),
             identified: BTreeSet::new(),
+            renamed: evidence::renamed(lines),
             addresses: Addresses::new(lines, evidence::own_addresses(lines)),
         };
         evidence::own_ids(lines).into_iter().for_each(|(id, log)| identities.add(id, log));
@@ -88,6 +93,7 @@ impl Identities {
         // The remaining evidence is indirect, so it cannot overrule an ID or add a second one to a log.
         let introductions = evidence::introductions(lines);
         let mut indirect = evidence::former_masters(lines);
+        indirect.extend(evidence::candidates(lines));
         indirect.extend(identities.ids_by_address(lines, &introductions));
         indirect.retain(|(id, log)| !identities.ids.contains_key(id) && !identities.identified.contains(log));
         let mut ids_of = BTreeMap::<_, BTreeSet<_>>::new();
@@ -168,11 +174,12 @@ impl Identities {
     pub(super) fn may_be(&self, one: &Node, other: &Node) -> bool {
         match (one.min(other), one.max(other)) {
             (Node::Log { index, .. }, Node::Id { id, .. }) => {
-                !self.identified.contains(index) || self.ids.contains_key(id)
+                !self.identified.contains(index) || self.renamed.contains(index) || self.ids.contains_key(id)
             }
             (Node::Log { index, .. }, Node::Address(address)) => self.addresses.may_have(*index, address),
+            // A node can move to another host.
             (Node::Id { address: known, .. }, Node::Address(address)) => {
-                known.as_ref().is_none_or(|known| known == address)
+                known.as_ref().is_none_or(|known| known.port == address.port)
             }
             _ => one == other,
         }

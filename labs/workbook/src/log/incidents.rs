@@ -35,7 +35,8 @@ pub(super) fn find(timeline: &Timeline) -> Vec<Range<usize>> {
         let is_repair = matches!(step.event(), Event::Action(Action::Heal | Action::Up { .. }));
         let is_new = match step.event() {
             event if event.is_fault() => !is_broken || has_failover,
-            event if event.is_manual_failover() && (has_failover || is_repaired) => true,
+            // An operator's failovers in a row are one rolling restart, but a reader's are experiments.
+            event if event.is_manual_failover() && timeline.is_local && (has_failover || is_repaired) => true,
             // What the reader repairs belongs to the fault, and so does all that happens until then.
             _ => {
                 failures[index]
@@ -93,6 +94,14 @@ fn failures(timeline: &Timeline) -> Vec<bool> {
         lives.iter().filter(|life| life.previous.is_some_and(|previous| lives[previous].exit.is_none()))
     {
         failures[life.first] = true;
+    }
+    // However early a node has stopped serving, that matters if it never resumes.
+    let is_state =
+        |(_, step): &(usize, &Step)| matches!(step.event(), Event::Cluster(Cluster::Down | Cluster::Up));
+    let last_states =
+        BTreeMap::from_iter(steps.iter().enumerate().filter(is_state).map(|(at, step)| (step.log, at)));
+    for at in last_states.into_values() {
+        failures[at] |= *steps[at].event() == Event::Cluster(Cluster::Down);
     }
     timeline.failovers.iter().for_each(|failover| failures[failover.step] = true);
     timeline.outages.iter().for_each(|outage| failures[outage.first] = true);

@@ -36,8 +36,9 @@ const ACTIONS: Rules = rules! { Action, f:
 
 const SERVER: Rules = rules! { Server, f:
     "Running mode=…, port={port}" => Server::Port(f.number("port")?),
-    "No cluster configuration found, I'm {id}" | "Node configuration loaded, I'm {id}"
-        | "Sentinel ID is {id}" | "Sentinel runid is {id}" => Server::OwnId(f.id("id")?),
+    "No cluster configuration found, I'm {id}" => Server::OwnId { id: f.id("id")?, is_new: true },
+    "Node configuration loaded, I'm {id}" | "Sentinel ID is {id}" | "Sentinel runid is {id}"
+        => Server::OwnId { id: f.id("id")?, is_new: false },
     "IP address for this node updated to {host}" => Server::OwnHost(f.text("host")?),
     "Server initialized" | "Server started" => Server::Start,
     "DB loaded from " => Server::DataLoaded,
@@ -148,7 +149,7 @@ const CLUSTER: Rules = rules! { Cluster, f:
 };
 
 const SENTINEL: Rules = rules! { Sentinel, f:
-    "+sentinel sentinel {peer} @ " => Sentinel::Met { peer: f.peer("peer")? },
+    "+sentinel sentinel {peer} @ " | "+sentinel-address-switch … for {peer}" => Sentinel::Met { peer: f.peer("peer")? },
     "+sdown master {master}" => Sentinel::Down(f.monitored("master")?),
     "+odown master {master} #quorum …/{quorum}"
         => Sentinel::ObjectivelyDown { master: f.monitored("master")?, quorum: f.number("quorum")? },
@@ -223,14 +224,14 @@ fn vote_received(message: &str) -> Option<Sentinel> {
     })
 }
 
-/// Reads what follows `MASTER MODE enabled`. Only `ha-server` logs that line in a cluster.
+/// Reads what follows `MASTER MODE enabled`.
 fn cause(why: &str) -> Cause {
     match why.trim_start_matches([' ', '(']) {
         why if why.starts_with("failover request") => Cause::Handover,
-        why if why.starts_with("failover") => Cause::Election,
         why if why.starts_with("CLUSTER RESET") => Cause::Reset,
         why if why.contains(" name=sentinel-") => Cause::Sentinel,
-        _ => Cause::Command,
+        why if why.contains(" name=") => Cause::Command,
+        _ => Cause::Unknown,
     }
 }
 

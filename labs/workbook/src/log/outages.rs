@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::context::RoleChange;
 use super::event::{Abort, Cluster, Event, Monitored, Sentinel, Stall};
 use super::identity::{Identities, Node};
+use super::line::Role;
 use super::peer::Id;
 use super::timeline::Step;
 
@@ -54,7 +55,7 @@ pub(super) enum End {
     Recovered(usize),
     /// Another node is the master.
     Replaced(usize),
-    /// The sentinel has restarted or was reset.
+    /// The observer has restarted or was reset.
     Forgotten,
 }
 
@@ -95,10 +96,13 @@ pub(super) fn find(steps: &[Step], identities: &Identities, has_several_masters:
     let mut states = BTreeMap::<_, State<'_>>::new();
     for (index, step) in steps.iter().enumerate() {
         let state = states.entry(step.log).or_default();
-        // A cluster node keeps its flags in `nodes.conf`.
         if std::mem::replace(&mut state.life, step.context.life) != step.context.life {
             state.absent.clear();
-            follower.close(state, End::Forgotten, |subject| matches!(subject, Subject::Monitored(_)));
+            // A cluster node may have saved its flags, and may still log that it clears one.
+            state.open.retain(|subject, at| {
+                follower.outages[*at].end = End::Forgotten;
+                matches!(subject, Subject::Member(_))
+            });
         }
         match step.event() {
             Event::Sentinel(event) => follower.read_sentinel(state, event, step, index),
@@ -122,6 +126,9 @@ pub(super) fn find(steps: &[Step], identities: &Identities, has_several_masters:
 
 impl<'a> Follower<'a> {
     fn open(&mut self, state: &mut State<'_>, subject: Subject, step: &Step, index: usize) -> &mut Outage {
+        if state.open.get(&subject).is_some_and(|at| self.outages[*at].end == End::Forgotten) {
+            state.open.remove(&subject);
+        }
         let at = *state.open.entry(subject).or_insert_with_key(|subject| {
             let (attempts, obstacles, absent) = Default::default();
             let (subject, log, first) = (subject.clone(), step.log, index);
@@ -145,15 +152,6 @@ impl<'a> Follower<'a> {
         state.open.remove(subject).into_iter().for_each(|at| self.outages[at].end = end);
     }
 
-    fn close(&mut self, state: &mut State<'_>, end: End, is_over: impl Fn(&Subject) -> bool) {
-        state.open.retain(|subject, at| {
-            if is_over(subject) {
-                self.outages[*at].end = end;
-            }
-            !is_over(subject)
-        });
-    }
-
     fn master_of(&self, step: &Step) -> Subject {
         let master = step.context.master.as_ref().and_then(|master| self.identities.of_peer(master, step));
         master.map_or(Subject::MasterOf(step.log), Subject::Member)
@@ -166,7 +164,16 @@ impl<'a> Follower<'a> {
         match event {
             Sentinel::Up(_) => return self.end(state, &subject, End::Recovered(index)),
             Sentinel::Reset(_) => return self.end(state, &subject, End::Forgotten),
-            Sentinel::Switch { .. } => return self.end(state, &subject, End::Replaced(index)),
+            // During a failover of its own, a sentinel may name the promoted replica as the old master.
+            Sentinel::Switch { .. } => {
+                let is_same =
+                    |open: &&Subject| matches!(open, Subject::Monitored(it) if it.name == master.name);
+                let open = Vec::from_iter(state.open.keys().take(MAX_ABSENT).filter(is_same).cloned());
+                return open
+                    .iter()
+                    .chain([&subject])
+                    .for_each(|open| self.end(state, open, End::Replaced(index)));
+            }
             Sentinel::Rebooted(_) | Sentinel::Promoting { .. } | Sentinel::Promoted { .. } => return,
             _ => {}
         }
@@ -245,7 +252,8 @@ impl<'a> Follower<'a> {
                 let attempt = Attempt { step: index, epoch: Some(*epoch), lost: None, votes: None };
                 self.open(state, self.master_of(step), step, index).attempts.push(attempt);
             }
-            Cluster::Stalled(stall) => {
+            // A master that has paused for a manual failover logs its timeout too.
+            Cluster::Stalled(stall) if step.entry.role != Role::Master => {
                 let outage = self.open(state, self.master_of(step), step, index);
                 outage.obstacles.push(index);
                 if let Some(attempt) = outage.attempts.last_mut().filter(|_| *stall == Stall::Expired) {

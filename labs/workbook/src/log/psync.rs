@@ -16,7 +16,7 @@ pub(super) struct Request {
     pub(super) position: Option<(ReplId, u64)>,
     pub(super) reply: Option<usize>,
     pub(super) is_full: bool,
-    /// The replication ID that the master has sent.
+    /// The replication ID of the master that has replied.
     pub(super) history: Option<ReplId>,
     pub(super) done: Option<usize>,
     pub(super) keys: Option<u64>,
@@ -26,10 +26,18 @@ pub(super) struct Request {
     pub(super) demotion: Option<usize>,
     /// Whether the process has started, and has had neither a master nor a replica since.
     pub(super) is_after_start: bool,
-    /// Whether an earlier request in this log has succeeded.
-    pub(super) has_synced: bool,
+    /// What the earlier lines of its log show, across restarts.
+    pub(super) past: Past,
     /// The lines that report why this connection has failed.
     pub(super) failures: Vec<usize>,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Past {
+    /// Whether a request has succeeded.
+    pub(super) has_synced: bool,
+    /// Whether the node has been a master since its last sync. `None` if no line shows either.
+    pub(super) was_master: Option<bool>,
 }
 
 /// A request as the master logs it.
@@ -38,6 +46,8 @@ pub(super) struct Response {
     pub(super) step: usize,
     pub(super) replica: Option<Address>,
     pub(super) answer: Option<(usize, Answer)>,
+    /// The replication ID with which it replies, if its log shows that.
+    pub(super) history: Option<ReplId>,
     pub(super) snapshot: Option<usize>,
     pub(super) done: Option<usize>,
     pub(super) origin: Origin,
@@ -64,12 +74,16 @@ impl Request {
         self.position.as_ref().map(|(_, offset)| *offset)
     }
 
-    /// Whether nothing in the two records contradicts that they are about one request.
+    /// Whether the log has the request, and nothing in the two records contradicts that this is its response.
     pub(super) fn fits(&self, response: &Response) -> bool {
+        let is_other_master =
+            self.history.is_some() && response.history.is_some() && self.history != response.history;
+        if !self.is_logged || is_other_master {
+            return false;
+        }
         let Some((_, answer)) = &response.answer else { return true };
         let is_same_reply = self.reply.is_none() || self.is_full != matches!(answer, Answer::Continue { .. });
         let is_same_request = match (&self.position, answer) {
-            _ if !self.is_logged => true,
             (Some((own, _)), Answer::OtherHistory { id: Some(id) }) => own == id,
             (Some((_, own)), _) => {
                 *answer != Answer::NoHistory && answer.offset().is_none_or(|at| at == *own)
@@ -82,7 +96,8 @@ impl Request {
     /// The values under which the master's line can be found.
     pub(super) fn keys(&self) -> impl Iterator<Item = Key<'_>> {
         let keys = self.position.as_ref().map(|(id, offset)| [Key::History(id), Key::Offset(*offset)]);
-        keys.into_iter().flatten()
+        let first = self.history.as_deref().filter(|_| self.is_logged && self.position.is_none());
+        keys.into_iter().flatten().chain(first.map(Key::FirstCopy))
     }
 }
 
@@ -90,13 +105,17 @@ impl Request {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Key<'a> {
     Offset(u64),
+    /// The ID that the replica has offered.
     History(&'a str),
+    /// The master's ID, for a replica that has offered none.
+    FirstCopy(&'a str),
 }
 
 impl Response {
     pub(super) fn key(&self) -> Option<Key<'_>> {
         match &self.answer.as_ref()?.1 {
             Answer::OtherHistory { id } => id.as_deref().map(Key::History),
+            Answer::NoHistory => self.history.as_deref().map(Key::FirstCopy),
             // Every stream begins at 1.
             answer => answer.offset().filter(|offset| *offset > 1).map(Key::Offset),
         }
@@ -110,7 +129,11 @@ struct State {
     demotion: Option<usize>,
     has_start: bool,
     has_synced: bool,
+    /// What it has started with, until it has had a link to a master, and whether it has been promoted since.
     origin: Origin,
+    has_followed: bool,
+    is_promoted: bool,
+    history: Option<ReplId>,
     latest: Option<usize>,
     /// The latest response to each replica, and the replicas that will ask again on a second connection.
     served: BTreeMap<Option<Address>, usize>,
@@ -124,33 +147,36 @@ struct State {
 
 /// Returns the requests and the responses, in the order of their steps.
 pub(super) fn collect(steps: &[Step], lives: &[Life]) -> (Vec<Request>, Vec<Response>) {
-    let (mut requests, mut responses) = (Vec::new(), Vec::new());
+    let (mut requests, mut responses) = (Vec::new(), Vec::<Response>::new());
     let mut states = Vec::from_iter(
         lives.iter().map(|life| State { has_start: life.start.is_some(), ..State::default() }),
     );
-    let mut has_synced = BTreeMap::new();
+    let mut pasts = BTreeMap::<_, Past>::new();
     for (index, step) in steps.iter().enumerate() {
         let (state, life) = (&mut states[step.context.life], &lives[step.context.life]);
+        let past = pasts.entry(step.log).or_default();
+        let is_restarted_master =
+            life.first == index && life.previous.is_some_and(|it| lives[it].is_master == Some(true));
+        if is_restarted_master || matches!(step.context.change, Some(RoleChange::Demoted(_))) {
+            past.was_master = Some(true);
+        }
+
         match step.context.change {
             Some(RoleChange::Demoted(_)) => state.demotion = Some(index),
-            Some(RoleChange::Promoted(_)) => {
-                state.origin = match state.origin {
-                    Origin::Unknown => Origin::Promotion,
-                    // It may have received more before its restart.
-                    Origin::Files => Origin::Unknown,
-                    origin => origin,
-                };
-            }
+            Some(RoleChange::Promoted(_)) => state.is_promoted = true,
             _ => {}
         }
         match step.event() {
             Event::Server(Server::Start) if life.is_empty => state.origin = Origin::Nothing(index),
             Event::Server(Server::DataLoaded) => state.origin = Origin::Files,
-            Event::Replica(event) => {
-                let has_synced = has_synced.entry(step.log).or_insert(false);
-                state.read_replica(event, index, *has_synced, &mut requests);
-                *has_synced |= state.has_synced;
+            Event::Server(Server::NewHistory { id, earlier }) => {
+                state.history = Some(id.clone());
+                // A master without a backlog takes a new ID when a replica asks, and replies with that.
+                if let Some(at) = state.latest.filter(|_| earlier.is_none()) {
+                    responses[at].history = Some(id.clone());
+                }
             }
+            Event::Replica(event) => state.read_replica(event, steps, index, past, &mut requests),
             Event::Master(event) => state.read_master(event, index, &mut responses),
             _ => {}
         }
@@ -159,8 +185,16 @@ pub(super) fn collect(steps: &[Step], lives: &[Life]) -> (Vec<Request>, Vec<Resp
 }
 
 impl State {
-    fn read_replica(&mut self, event: &Replica, index: usize, has_synced: bool, requests: &mut Vec<Request>) {
+    fn read_replica(
+        &mut self,
+        event: &Replica,
+        steps: &[Step],
+        index: usize,
+        past: &mut Past,
+        requests: &mut Vec<Request>,
+    ) {
         use Replica::*;
+        self.has_followed |= matches!(event, LinkLost | FullSyncDone | PartialSyncDone);
         let is_open = self.request.is_some_and(|at| requests[at].done.is_none());
         // An excerpt may lack the request, but the keys that a node loads at its start have none either.
         let is_reply =
@@ -171,7 +205,7 @@ impl State {
                 step: index,
                 demotion: self.demotion,
                 is_after_start: self.has_start && !self.has_synced && self.latest.is_none(),
-                has_synced,
+                past: *past,
                 ..Default::default()
             });
         }
@@ -182,18 +216,27 @@ impl State {
         }
         match event {
             Request { position } => (request.is_logged, request.position) = (true, position.clone()),
-            FullSync { position: Some((id, _)) } | HistoryRenamed { id } => {
-                request.history = Some(id.clone())
-            }
+            FullSync { position: Some((id, _)) } => request.history = Some(id.clone()),
+            HistoryRenamed { id } => (request.history, self.history) = (Some(id.clone()), Some(id.clone())),
             SnapshotSize { bytes } => request.bytes = Some(*bytes),
             KeysLoaded { keys } if is_open => request.keys = Some(*keys),
             FullSyncDone | PartialSyncDone => {
-                request.done = Some(index);
+                // After a partial resynchronisation, another line follows if the master has another ID.
+                let offered =
+                    request.position.as_ref().filter(|_| !request.is_full).map(|(id, _)| id.clone());
+                request.history = request.history.take().or(offered);
+                (request.done, self.history) = (Some(index), request.history.clone());
                 (self.has_synced, self.demotion, self.origin) = (true, None, Origin::Unknown);
+                self.is_promoted = false;
+                *past = Past { has_synced: true, was_master: Some(false) };
             }
             LinkFailed(_) => request.failures.push(index),
-            // What fails from here on is another connection.
-            Connecting { .. } => self.request = None,
+            // What fails from here on is another connection, unless the request was repeated on that one.
+            Connecting { .. }
+                if steps[request.step].end() < steps[index].time || steps[request.step].entry.count == 1 =>
+            {
+                self.request = None
+            }
             _ => {}
         }
     }
@@ -251,16 +294,22 @@ impl State {
         let is_first =
             earlier.is_none_or(|earlier| earlier.is_first && earlier.done.is_none() && !earlier.is_partial());
         self.latest = Some(responses.len());
-        let (origin, failures) = (self.origin, Vec::new());
+        let origin = match self.origin {
+            Origin::Unknown if self.is_promoted && self.has_followed => Origin::Promotion,
+            // It may have received more before a restart.
+            Origin::Files if self.is_promoted => Origin::Unknown,
+            origin => origin,
+        };
         responses.push(Response {
             step,
             replica,
             answer: None,
+            history: self.history.clone(),
             snapshot: None,
             done: None,
             origin,
             is_first,
-            failures,
+            failures: Vec::new(),
         });
     }
 }

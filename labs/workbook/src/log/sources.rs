@@ -5,6 +5,7 @@
 //! because a clock can be set back.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::event::{Event, Server};
 use super::line::Role;
@@ -15,6 +16,10 @@ use super::timestamp;
 
 /// A process's threads can write their lines this many milliseconds out of order.
 pub(super) const JITTER: i64 = 2000;
+
+/// A clock that is corrected goes back by at most this many milliseconds. Files that were concatenated in
+/// the wrong order go back further.
+const MAX_CORRECTION: i64 = 60_000;
 
 /// Two files with different names are copies of each other if they share this many lines, and differ in none.
 const MIN_COPY: usize = 8;
@@ -47,14 +52,15 @@ struct Input<'a> {
 /// Returns the logs, and their lines. Each log's lines are in the order in which they were written.
 pub(super) fn divide(entries: Vec<Entry>, processes: &[Process], files: &[String]) -> (Vec<Log>, Vec<Step>) {
     let input = Input { entries: &entries, processes, files };
-    let mut pieces = input.join_clock_steps(input.without_copies(input.pieces()));
+    let mut pieces = input.with_times(input.join_clock_steps(input.without_copies(input.pieces())));
     // A child belongs to a log of its stream, so those must exist first.
-    pieces.sort_by_key(|piece| (input.entries[piece[0].0].role == Role::Child, piece[0].1));
+    pieces.sort_by_key(|(piece, times)| (input.entries[piece[0].0].role == Role::Child, times.start));
     let (mut logs, owners) = input.assign(&pieces);
     name(&mut logs, files);
 
     let mut entries = Vec::from_iter(entries.into_iter().map(Some));
-    let lines = pieces.iter().zip(owners).flat_map(|(piece, log)| piece.iter().map(move |line| (log, line)));
+    let lines =
+        pieces.iter().zip(owners).flat_map(|((piece, _), log)| piece.iter().map(move |line| (log, line)));
     let steps = lines.filter_map(|(log, &(index, time))| Some(Step::new(entries[index].take()?, log, time)));
     (logs, steps.collect())
 }
@@ -120,7 +126,8 @@ impl<'a> Input<'a> {
     /// concatenated: they end before the previous piece begins, or they are another node's from its start.
     fn join_clock_steps(&self, mut pieces: Vec<Piece>) -> Vec<Piece> {
         pieces.dedup_by(|piece, previous| {
-            let overlaps = piece[piece.len() - 1].1 >= previous[0].1;
+            let is_correction = previous[previous.len() - 1].1 - piece[0].1 <= MAX_CORRECTION;
+            let overlaps = is_correction || piece[piece.len() - 1].1 >= previous[0].1;
             let continues =
                 self.process(piece) == self.process(previous) && overlaps && !self.begins_with_start(piece);
             if continues {
@@ -131,15 +138,37 @@ impl<'a> Input<'a> {
         pieces
     }
 
+    /// Adds the time that each piece spans. If a clock was corrected between two processes, the second seems
+    /// to begin before the first has ended, like another node. But whoever passes several files has one for
+    /// each node, so there it begins where the first has ended.
+    fn with_times(&self, pieces: Vec<Piece>) -> Vec<(Piece, Range<i64>)> {
+        let mut ends = BTreeMap::new();
+        let add_times = |piece: Piece| {
+            let [(first, mut start), (last, mut end)] = [piece[0], piece[piece.len() - 1]];
+            let Process { file, label, is_sentinel, pid } = self.process(&piece);
+            let key = (file, label, is_sentinel, pid.is_empty());
+            end += self.entries[last].span;
+            if let Some(&(line, time)) = ends.get(&key).filter(|_| self.files.len() > 1)
+                && line < first
+                && (start..=start + MAX_CORRECTION).contains(&time)
+            {
+                start = time;
+            }
+            ends.insert(key, (last, end.max(start)));
+            (piece, start..end.max(start))
+        };
+        pieces.into_iter().map(add_times).collect()
+    }
+
     /// Returns the logs, and the log of each piece. The pieces must be sorted by time.
-    fn assign(&self, pieces: &'a [Piece]) -> (Vec<Log>, Vec<usize>) {
+    fn assign(&self, pieces: &'a [(Piece, Range<i64>)]) -> (Vec<Log>, Vec<usize>) {
         let (mut logs, mut owners) = (Vec::<Log>::new(), Vec::new());
         let (mut streams, mut by_id) = (BTreeMap::<_, Vec<usize>>::new(), BTreeMap::new());
-        for piece in pieces {
+        for (piece, times) in pieces {
             let (process, has_start) = (self.process(piece), self.begins_with_start(piece));
             let port = self.events(piece).find_map(Event::port);
             let id = self.events(piece).find_map(|event| match event {
-                Event::Server(Server::OwnId(id)) => Some(id),
+                Event::Server(Server::OwnId { id, .. }) => Some(id),
                 _ => None,
             });
             let siblings = streams.entry(self.stream(piece)).or_default();
@@ -148,7 +177,7 @@ impl<'a> Input<'a> {
                 continue;
             }
 
-            let has_ended = |log: &usize| logs[*log].last_time <= piece[0].1;
+            let has_ended = |log: &usize| logs[*log].last_time <= times.start;
             let continues = |index: &usize| {
                 let log = &logs[*index];
                 let is_same_port = log.port.is_none() || port.is_none() || log.port == port;
@@ -169,8 +198,8 @@ impl<'a> Input<'a> {
                 siblings.push(index);
             }
 
-            let (log, (last, time)) = (&mut logs[index], piece[piece.len() - 1]);
-            (log.process, log.last_time) = (process.clone(), time + self.entries[last].span);
+            let log = &mut logs[index];
+            (log.process, log.last_time) = (process.clone(), times.end);
             log.port = port.or(log.port);
             by_id.extend(id.map(|id| (id, index)));
             owners.push(index);

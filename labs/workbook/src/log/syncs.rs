@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::event::Answer;
-use super::finding::Reason;
+use super::finding::{Reason, SyncResult};
 use super::identity::{Identities, Node, SAME_REQUEST};
 use super::psync::{Request, Response};
 use super::timeline::Step;
@@ -34,10 +34,27 @@ impl Sync {
         own.or(self.answer().map(|(_, answer)| !matches!(answer, Answer::Continue { .. })))
     }
 
-    /// The step at which it has finished. A master cannot know whether its acceptance has arrived.
+    /// The step at which it has finished. A master only knows that it has sent a snapshot, so its line counts
+    /// only if the replica's are missing.
     pub(super) fn done(&self) -> Option<usize> {
-        let own = self.request.as_ref().and_then(|request| request.done);
-        own.or(self.response.as_ref().and_then(|response| response.done))
+        match &self.request {
+            Some(request) => request.done,
+            None => self.response.as_ref()?.done,
+        }
+    }
+
+    /// `None` if no line shows the reply, or if the replica's log shows that an acceptance has not arrived.
+    pub(super) fn result(&self) -> Option<SyncResult> {
+        match (self.is_full()?, self.done()) {
+            (true, Some(_)) => Some(SyncResult::Full),
+            (true, None) => Some(SyncResult::Unfinished),
+            (false, None) if self.request.is_some() => None,
+            (false, _) => Some(SyncResult::Partial),
+        }
+    }
+
+    pub(super) fn has_succeeded(&self) -> bool {
+        matches!(self.result(), Some(SyncResult::Partial | SyncResult::Full))
     }
 
     /// Why it is a full synchronisation, if a line shows that.
@@ -59,9 +76,15 @@ impl Sync {
         self.response.iter().flat_map(|response| &response.failures).chain(own).copied()
     }
 
-    /// Its first line, the reply and its end.
+    /// The request on each side, the reply and its end.
     pub(super) fn lines(&self) -> Vec<usize> {
-        [Some(self.step), self.answer().map(|(step, _)| step), self.done()].into_iter().flatten().collect()
+        let asked = [self.request.as_ref().map(|it| it.step), self.response.as_ref().map(|it| it.step)];
+        let mut lines = Vec::from_iter(
+            asked.into_iter().chain([self.answer().map(|(step, _)| step), self.done()]).flatten(),
+        );
+        lines.sort_unstable();
+        lines.dedup();
+        lines
     }
 }
 
@@ -69,7 +92,7 @@ impl Sync {
 pub(super) fn join(
     steps: &[Step],
     identities: &Identities,
-    requests: Vec<Request>,
+    mut requests: Vec<Request>,
     responses: Vec<Response>,
 ) -> Vec<Sync> {
     let mut syncs = Vec::from_iter(responses.into_iter().map(|response| {
@@ -85,25 +108,37 @@ pub(super) fn join(
         }
     }
 
+    // A request that has got no reply must not take the response to a later one.
+    requests.sort_by_key(|request| request.reply.is_none());
     for request in requests {
         let step = &steps[request.step];
         let master = step.context.master.as_ref().and_then(|master| identities.of_peer(master, step));
-        let is_same = |&&(time, index): &&(i64, usize)| {
-            let Sync { request: None, response: Some(response), master: Some(other), .. } = &syncs[index]
-            else {
+        let fits = |(_, index): &&(i64, usize)| {
+            let Sync { response: Some(response), master: Some(other), .. } = &syncs[*index] else {
                 return false;
             };
-            // With the same offset or ID, it is the same request whatever the clocks say.
-            let is_telling = request.reply.is_some() && request.keys().any(|key| Some(key) == response.key());
-            let is_same_master = master.as_ref().is_none_or(|master| identities.may_be(master, other));
-            (is_telling || (time - step.time).abs() <= SAME_REQUEST)
-                && is_same_master
-                && request.fits(response)
+            // A replica that turns to another master repeats its request. So the reply must be known to come
+            // from this master: by its address, or by its replication ID.
+            let has_its_id = request.history.is_some() && request.history == response.history;
+            let is_its_master = request.reply.is_none() || master.as_ref() == Some(other);
+            let may_be_its_master = master.as_ref().is_none_or(|master| identities.may_be(master, other));
+            (has_its_id || is_its_master) && may_be_its_master && request.fits(response)
         };
+        // If the replica has repeated its request, the reply is to the last one.
         let own = served.get(&step.log).map_or(&[][..], Vec::as_slice);
-        let middle = own.partition_point(|(time, _)| *time < step.time);
-        let near = own[middle.saturating_sub(REACH)..].iter().take(2 * REACH);
-        match near.filter(is_same).min_by_key(|(time, _)| (time - step.time).abs()) {
+        let middle = own.partition_point(|(time, _)| *time < step.end());
+        let fitting = Vec::from_iter(own[middle.saturating_sub(REACH)..].iter().take(2 * REACH).filter(fits));
+        let distance = |(time, _): &&(i64, usize)| (time - step.end()).abs();
+
+        // The only response with the same offset or ID is the right one, whatever the clocks say.
+        let is_telling = |(_, index): &&(i64, usize)| {
+            let key = syncs[*index].response.as_ref().and_then(Response::key);
+            fitting.len() == 1 && request.reply.is_some() && request.keys().any(|own| Some(own) == key)
+        };
+        let is_same = |one: &&(i64, usize)| {
+            syncs[one.1].request.is_none() && (distance(one) <= SAME_REQUEST || is_telling(one))
+        };
+        match fitting.iter().copied().filter(is_same).min_by_key(distance) {
             Some(&(_, index)) => {
                 syncs[index].step = syncs[index].step.min(request.step);
                 syncs[index].request = Some(request);

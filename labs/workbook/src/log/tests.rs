@@ -1,6 +1,7 @@
 //! Tests with logs recorded from Redis 7.0 and 8.8. The system tests compare accounts with live servers.
 
 mod claims;
+mod recordings;
 
 use chrono::TimeDelta;
 use core_types::Rng;

@@ -83,7 +83,7 @@ impl Timeline {
         let lines =
             Lines { steps: &steps, logs: &logs, lives: &lives, requests: &requests, responses: &responses };
         let identities = Identities::learn(lines);
-        let failovers = failovers::find(&steps, &identities, &identity::authors(lines));
+        let failovers = failovers::find(&steps, &identities, &identity::authors(lines), is_local);
         let has_several_masters = has_several_masters(&steps);
         let outages = outages::find(&steps, &identities, has_several_masters);
         let syncs = syncs::join(&steps, &identities, requests, responses);

@@ -56,8 +56,8 @@ struct State<'a> {
     request: Option<(&'a Step, &'a str, u64)>,
 }
 
-/// Groups the lines by event. Each log's steps must be in their order.
-pub(super) fn find(steps: &[Step]) -> impl Iterator<Item = Vec<Sighting<'_>>> {
+/// Groups the lines by event, and says whether that event can happen only once. Each log's steps must be in their order.
+pub(super) fn find(steps: &[Step]) -> impl Iterator<Item = (Vec<Sighting<'_>>, bool)> {
     let (mut found, mut states) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, State<'_>>::new());
     for step in steps {
         let mut add = |key, part, step| found.entry(key).or_default().push(Sighting { step, part });
@@ -65,7 +65,8 @@ pub(super) fn find(steps: &[Step]) -> impl Iterator<Item = Vec<Sighting<'_>>> {
         state.read_replication(step, &mut add);
         state.read_failover(step, &mut |key, part| add(key, part, step));
     }
-    found.into_iter().filter(|(key, group)| is_one_event(key, group)).map(|(_, group)| group)
+    let events = found.into_iter().filter(|(key, group)| is_one_event(key, group));
+    events.map(|(key, group)| (group, matches!(key, Key::History(_) | Key::Election(..) | Key::Vote(..))))
 }
 
 /// An event that has happened twice cannot be matched.
@@ -119,7 +120,7 @@ impl<'a> State<'a> {
 
     fn read_failover(&mut self, step: &'a Step, add: &mut impl FnMut(Key<'a>, Part)) {
         match step.event() {
-            Event::Server(Server::OwnId(id)) => self.id = Some(id),
+            Event::Server(Server::OwnId { id, .. }) => self.id = Some(id),
             Event::Replica(Replica::MasterMode { cause: Cause::Sentinel, own: Some(own) }) => {
                 add(Key::Promotion(own), Part::Reply);
             }

@@ -18,6 +18,8 @@ const MAX_OBSTACLES: usize = 3;
 struct History<'t> {
     name: Option<String>,
     node: Option<Node>,
+    /// See [`Analysis::is_finally_replaced`].
+    is_replaced: Option<bool>,
     outages: Vec<&'t Outage>,
 }
 
@@ -37,13 +39,14 @@ impl<'t> Analysis<'t> {
                 Subject::Member(node) => (None, Some(node.clone())),
                 Subject::MasterOf(_) => (None, None),
             };
-            let all = History { name, node, outages };
+            let all = History { name, node, is_replaced: self.is_finally_replaced(subject), outages };
             // An earlier outage that has passed says nothing about the last one.
             let unanswered = all.outages.iter().filter(|outage| !self.is_replaced(&all, outage));
             let last = BTreeMap::from_iter(unanswered.map(|outage| (outage.log, *outage)));
             let last = History {
                 name: all.name.clone(),
                 node: all.node.clone(),
+                is_replaced: all.is_replaced,
                 outages: last.into_values().collect(),
             };
             if self.conclude_state(&last) {
@@ -53,17 +56,37 @@ impl<'t> Analysis<'t> {
         }
     }
 
-    /// Whether a failover has replaced this master, after the outage began or unknown to its log.
+    /// Whether a failover has answered this outage, also if its log does not know that.
     fn is_replaced(&self, history: &History<'_>, outage: &Outage) -> bool {
-        let Some(node) = &history.node else { return matches!(outage.end, End::Replaced(_)) };
+        let (End::Recovered(end), Some(node)) = (outage.end, &history.node) else {
+            return matches!(outage.end, End::Replaced(_)) || history.is_replaced == Some(true);
+        };
         let failovers = self.index.failovers_of(node);
-        let end = if let End::Recovered(step) = outage.end { step } else { usize::MAX };
         let from = failovers.partition_point(|failover| failover.step < outage.first).saturating_sub(1);
         let is_successor = |failover: &&Failover| {
-            let is_known = history.name.is_some() && failover.witnesses.contains(&outage.log);
+            let is_known = failover.witnesses.get(&outage.log).is_some_and(|step| *step < outage.first);
             failover.is_agreed() && failover.old.as_ref() == Some(node) && failover.step < end && !is_known
         };
-        matches!(outage.end, End::Replaced(_)) || failovers[from..].iter().take(REACH).any(is_successor)
+        failovers[from..].iter().take(REACH).any(is_successor)
+    }
+
+    /// Whether the failovers leave another node in this one's place. `None` if only the clocks show their
+    /// order.
+    fn is_finally_replaced(&self, subject: &Subject) -> Option<bool> {
+        let (failovers, is_own): (_, &dyn Fn(&Failover) -> bool) = match subject {
+            Subject::Monitored(master) => {
+                let failovers = self.index.by_name.get(&*master.name).map_or(&[][..], Vec::as_slice);
+                (failovers, &move |failover| failover.address.as_ref() == Some(&master.address))
+            }
+            Subject::Member(node) => (self.index.failovers_of(node), &move |failover| failover.new == *node),
+            Subject::MasterOf(_) => return Some(false),
+        };
+        let latest = failovers.iter().rev().take(REACH).copied().filter(|failover| failover.is_agreed());
+        let (own, others): (Vec<_>, Vec<_>) = latest.partition(|failover| is_own(failover));
+        if others.iter().all(|other| own.iter().any(|own| other.precedes(own))) {
+            return Some(false);
+        }
+        others.iter().any(|other| own.iter().all(|own| own.precedes(other))).then_some(true)
     }
 
     /// Concludes how the last outage in each log has ended. Returns whether a failover is missing.
@@ -83,7 +106,7 @@ impl<'t> Analysis<'t> {
             Some(node) if open.iter().max() > recoveries.iter().max() => {
                 let is_master =
                     if history.name.is_some() || has_tried { Some(true) } else { self.last_role(&node) };
-                let may_be_replaced = is_master != Some(false) && self.may_be_replaced(history, &node, &open);
+                let may_be_replaced = is_master != Some(false) && self.may_be_replaced(history, &node);
                 let (name, observers) = (history.name.clone(), authors(&open));
                 self.conclude(Finding::StillDown { name, node, observers, is_master, may_be_replaced }, open);
                 is_master == Some(true) && !may_be_replaced
@@ -125,17 +148,23 @@ impl<'t> Analysis<'t> {
     }
 
     /// Whether a promotion could be that of this node's successor, although no line says so.
-    fn may_be_replaced(&self, history: &History<'_>, node: &Node, flags: &[usize]) -> bool {
+    fn may_be_replaced(&self, history: &History<'_>, node: &Node) -> bool {
         let first = history.outages.iter().map(|outage| outage.first).min().unwrap_or(self.range.start);
-        let later =
-            within(&self.timeline.failovers, &(self.range.start..usize::MAX), |failover| failover.step);
-        let could_be = |failover: &Failover| match (&failover.monitored, &failover.old) {
-            (Some(master), _) if history.name.as_deref() != Some(&*master.name) => false,
-            (_, Some(old)) if old == node => !failover.is_agreed() && self.has_replaced(failover),
-            (_, old) => {
-                failover.new != *node
-                    && old.as_ref().is_none_or(|old| self.timeline.identities.may_be(old, node))
-            }
+        let failovers = &self.timeline.failovers;
+        let middle = failovers.partition_point(|failover| failover.step < first);
+        let near = failovers[middle.saturating_sub(REACH)..].iter().take(2 * REACH);
+        let is_by_address = |failover: &Failover| {
+            let master =
+                failover.promotion.and_then(|step| self.timeline.steps[step].context.master.as_ref());
+            matches!(node, Node::Id { .. }) && master.is_some_and(|master| master.id.is_none())
+        };
+        // `is_replaced` has accounted for the failovers that are known to concern this node.
+        let could_be = |failover: &Failover| match &failover.old {
+            _ if failover.monitored.is_some() || failover.new == *node => false,
+            Some(old) if old == node => !failover.is_agreed() && self.has_replaced(failover),
+            // An address can pass to a node with a new ID before the failover.
+            _ if is_by_address(failover) => true,
+            old => old.as_ref().is_none_or(|old| self.timeline.identities.may_be(old, node)),
         };
         // The winner's log may be missing.
         let is_unexplained_vote = |(_, step): (usize, &Step)| match step.event() {
@@ -146,15 +175,9 @@ impl<'t> Analysis<'t> {
             }
             _ => false,
         };
-        // A single log may have stopped before an earlier failover, if its clock is wrong.
-        let is_alone = flags.len() == 1
-            && self.index.failovers_of(node).iter().take(REACH).any(|failover| {
-                failover.old.as_ref() == Some(node)
-                    && !failover.witnesses.contains(&self.timeline.steps[flags[0]].log)
-            });
-        later.iter().take(REACH).any(could_be)
+        history.is_replaced.is_none()
+            || near.into_iter().any(could_be)
             || self.steps().skip(first - self.range.start).take(10 * REACH).any(is_unexplained_vote)
-            || is_alone
     }
 
     /// The logged reasons why no failover has followed, or else how far it has got.
@@ -249,6 +272,9 @@ impl<'t> Analysis<'t> {
             logs.iter().map(|log| self.index.cluster_state[log]).partition(is_down);
         let (stopped, later): (Vec<_>, Vec<_>) = down.into_iter().partition(|step| self.range.contains(step));
         let authors = |lines: &[usize]| Vec::from_iter(lines.iter().map(|step| self.author(*step)));
+        // A failover alone says that service has resumed.
+        let has_recovery =
+            self.conclusions.iter().any(|one| matches!(one.finding, Finding::Recovered { .. }));
 
         if !stopped.is_empty() {
             let nodes = authors(&stopped);
@@ -257,7 +283,7 @@ impl<'t> Analysis<'t> {
                 |node: &Node| self.index.failovers_of(node).last().is_some_and(|last| last.new != *node);
             let is_everywhere = up.is_empty() && !nodes.iter().all(is_replaced);
             self.conclude(Finding::Stopped { nodes, is_everywhere }, stopped);
-        } else if !up.is_empty() && later.is_empty() && self.failovers.is_empty() {
+        } else if !up.is_empty() && later.is_empty() && (self.failovers.is_empty() || has_recovery) {
             self.conclude(Finding::Resumed { nodes: authors(&up) }, up);
         }
     }

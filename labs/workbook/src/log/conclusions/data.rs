@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Analysis, REACH, within};
 use crate::log::context::RoleChange;
+use crate::log::event::Cause;
 use crate::log::failovers::Failover;
-use crate::log::finding::{Cost, Emptiness, Finding, Gap, Reason};
+use crate::log::finding::{Cost, Emptiness, Finding, Gap, Reason, SyncResult};
 use crate::log::identity::Node;
 use crate::log::psync::{Origin, Request};
 use crate::log::syncs::Sync;
+use crate::log::timeline::Timeline;
 
 /// An RDB file without keys has up to about this many bytes of metadata.
 const EMPTY_RDB_BYTES: u64 = 200;
@@ -18,12 +20,12 @@ impl<'t> Analysis<'t> {
     pub(super) fn discarded_data(&mut self) {
         let explained = self.divergences();
         for sync in self.syncs.iter().filter(|sync| !explained.contains(&sync.step)) {
-            let (Some(replica), Some(is_full)) = (sync.replica.clone(), sync.is_full()) else { continue };
+            let (Some(replica), Some(result)) = (sync.replica.clone(), sync.result()) else { continue };
             let master = sync.master.clone();
             let finding = if let Some(evidence) = self.emptiness(sync) {
                 Finding::EmptyMaster { replica, master, evidence }
             } else if self.is_rejoining(sync, &replica) {
-                Finding::Rejoined { node: replica, master, cost: cost(sync, is_full) }
+                Finding::Rejoined { node: replica, master, cost: cost(sync, result) }
             } else if let Some(master) = master.filter(|_| has_left_its_history(sync)) {
                 Finding::OtherHistory { replica, master }
             } else {
@@ -82,7 +84,9 @@ impl<'t> Analysis<'t> {
         let steps = &self.timeline.steps;
         let had_history = match (&sync.request, &sync.response) {
             // A new node offers an empty history, but so does a replica that has only a snapshot.
-            (Some(request), _) => request.offset().is_some_and(|offset| offset > 1 || request.has_synced),
+            (Some(request), _) => {
+                request.offset().is_some_and(|offset| offset > 1 || request.past.has_synced)
+            }
             _ => {
                 sync.reason() == Some(Reason::OtherHistory)
                     && !self.timeline.lives[steps[sync.step].context.life].is_in_cluster
@@ -114,64 +118,80 @@ impl<'t> Analysis<'t> {
     /// Whether this is a former master's first synchronisation, or its last attempt at one in this incident.
     fn is_rejoining(&self, sync: &Sync, replica: &Node) -> bool {
         let retry = self.index.syncs_of(replica, sync.step + 1).first();
-        if sync.done().is_none() && retry.is_some_and(|retry| self.range.contains(&retry.step)) {
+        if !sync.has_succeeded() && retry.is_some_and(|retry| self.range.contains(&retry.step)) {
             return false;
         }
         let Some(request) = &sync.request else { return self.is_first_since_replacement(sync, replica) };
-        let lives = &self.timeline.lives;
-        let previous = lives[self.timeline.steps[request.step].context.life].previous;
-        let was_master = previous.is_some_and(|previous| lives[previous].is_master == Some(true));
+        let was_master =
+            || request.past.was_master.unwrap_or_else(|| self.is_first_since_replacement(sync, replica));
         let had_data = request.offset() != Some(1) || !self.index.failovers_of(replica).is_empty();
-        (request.demotion.is_some() && had_data)
-            || (request.is_after_start && (was_master || self.is_first_since_replacement(sync, replica)))
+        (request.demotion.is_some() && had_data) || (request.is_after_start && was_master())
     }
 
+    /// Whether a failover has replaced this replica, and this is its first sync with the new master.
     fn is_first_since_replacement(&self, sync: &Sync, replica: &Node) -> bool {
         let earlier = within(self.index.failovers_of(replica), &(0..sync.step), |failover| failover.step);
-        earlier.last().is_some_and(|failover| {
-            let mut since = self.index.syncs_of(replica, failover.step).iter().take(REACH);
-            let first_success = since.find(|other| {
-                other.step == sync.step || other.done().is_some() || other.is_full() == Some(false)
-            });
-            failover.new != *replica
-                && self.has_replaced(failover)
-                && first_success.is_some_and(|other| other.step == sync.step)
+        let Some(failover) = earlier.last().filter(|failover| failover.new != *replica) else { return false };
+        let mut since = self.index.syncs_of(replica, failover.step).iter().take(REACH);
+        let first_success = since.find(|other| other.step == sync.step || other.has_succeeded());
+
+        // After a promotion by a command, the lines do not show that the former master really was one.
+        let was_master = failover.is_agreed() || failover.cause == Cause::Handover;
+        // Without the replica's log, only a sync that the new master serves after its promotion counts.
+        let is_promoted_later = |step: usize| {
+            self.index.last_promotion.get(&self.timeline.steps[step].log).is_some_and(|last| *last > step)
+        };
+        let is_with_new_master = sync.request.is_some()
+            || (sync.master.as_ref().is_some_and(|one| self.timeline.identities.may_be(one, &failover.new))
+                && !is_promoted_later(sync.step));
+        was_master
+            && is_with_new_master
+            && first_success.is_some_and(|other| other.step == sync.step)
+            && !self.is_before_promotion(sync, failover)
+            && !self.is_promoted_after(sync)
+    }
+
+    /// Whether the new master's own log has this sync before its promotion, whatever the clocks say.
+    fn is_before_promotion(&self, sync: &Sync, failover: &Failover) -> bool {
+        let steps = &self.timeline.steps;
+        let served = sync.response.as_ref().map(|response| response.step).zip(failover.promotion);
+        served.is_some_and(|(served, promotion)| {
+            steps[served].log == steps[promotion].log && served < promotion
         })
+    }
+
+    /// Whether the replica's own log has a promotion after this sync.
+    fn is_promoted_after(&self, sync: &Sync) -> bool {
+        let last_promotion = |step: usize| self.index.last_promotion.get(&self.timeline.steps[step].log);
+        sync.request.as_ref().is_some_and(|request| last_promotion(request.step) > Some(&request.step))
     }
 
     /// Says that a replaced master may still have writes of its own.
     fn missing_return(&mut self, failover: &Failover) {
         let Some(old) = failover.old.as_ref().filter(|_| self.has_replaced(failover)) else { return };
-        let is_last = self.index.failovers_of(old).last().is_some_and(|last| last.step == failover.step);
-        let may_be_old = |sync: &Sync| {
-            let is_new = sync
-                .master
-                .as_ref()
-                .is_none_or(|master| self.timeline.identities.may_be(master, &failover.new));
-            let is_sibling = sync
-                .request
-                .as_ref()
-                .is_some_and(|request| request.demotion.is_none() && !request.is_after_start);
-            let is_old =
-                sync.replica.as_ref().is_none_or(|replica| self.timeline.identities.may_be(replica, old));
-            sync.is_full().is_some() && is_new && is_old && !is_sibling
+        let Timeline { syncs, identities, .. } = self.timeline;
+        let mut others = self.index.failovers_of(old).iter().rev().take(REACH);
+        let is_last = others.all(|other| match other.new == *old {
+            true => other.precedes(failover),
+            false => other.step <= failover.step,
+        });
+
+        // The clocks may disagree, so a sync is too early only if the order within one log shows that.
+        let may_be_return = |sync: &&Sync| {
+            let is_to_new =
+                sync.master.as_ref().is_none_or(|master| identities.may_be(master, &failover.new));
+            let may_be_old = sync.replica.as_ref().is_none_or(|replica| identities.may_be(replica, old));
+            let is_with_new = may_be_old && is_to_new && !self.is_before_promotion(sync, failover);
+            let is_with_other =
+                sync.replica.as_ref() == Some(old) && !is_to_new && !self.is_promoted_after(sync);
+            sync.is_full().is_some() && (is_with_new || is_with_other)
         };
-        let later = within(&self.timeline.syncs, &(failover.step..usize::MAX), |sync| sync.step);
-        // Its own log settles the question, whatever its clock says.
-        let last_life = old.log().and_then(|log| self.index.last_life.get(&log));
-        let has_synced = |life: &usize| {
-            let last =
-                self.index.syncs_of(old, 0).iter().rev().take(REACH).find_map(|sync| sync.request.as_ref());
-            self.timeline.lives[*life].is_master == Some(false)
-                && last.is_some_and(|last| self.timeline.steps[last.step].context.life == *life)
-        };
-        let has_returned =
-            !self.index.syncs_of(old, failover.step).is_empty() || last_life.is_some_and(has_synced);
-        if is_last && !has_returned && !later.iter().take(REACH).any(may_be_old) {
-            self.conclude(
-                Finding::NotRejoined { old: old.clone(), new: failover.new.clone() },
-                [failover.step],
-            );
+        let middle = syncs.partition_point(|sync| sync.step < failover.step);
+        let near = syncs[middle.saturating_sub(REACH)..].iter().take(2 * REACH);
+        let own = self.index.syncs_of(old, 0).last().copied();
+        if is_last && !own.into_iter().chain(near).any(|sync| may_be_return(&sync)) {
+            let finding = Finding::NotRejoined { old: old.clone(), new: failover.new.clone() };
+            self.conclude(finding, failover.lines.clone());
         }
     }
 
@@ -191,10 +211,10 @@ impl<'t> Analysis<'t> {
     }
 }
 
-fn cost(sync: &Sync, is_full: bool) -> Cost {
+fn cost(sync: &Sync, result: SyncResult) -> Cost {
     match &sync.request {
-        _ if is_full && sync.done().is_some() => Cost::Copy,
-        _ if is_full => Cost::UnfinishedCopy,
+        _ if result == SyncResult::Full => Cost::Copy,
+        _ if result == SyncResult::Unfinished => Cost::UnfinishedCopy,
         Some(Request { is_after_start: true, .. }) => Cost::UnknownAfterRestart,
         Some(Request { demotion: Some(_), .. }) => Cost::Nothing,
         _ => Cost::UnknownAfterPartialSync,

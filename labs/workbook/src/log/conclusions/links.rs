@@ -4,12 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Analysis, REACH, within};
 use crate::log::event::{Event, LinkFailure, Replica, Server};
-use crate::log::finding::{Finding, Reason, SyncResult};
+use crate::log::finding::{Finding, Reason};
 use crate::log::identity::Node;
 use crate::log::line::Role;
 use crate::log::syncs::Sync;
 use crate::log::timeline::Step;
 use crate::log::timestamp::HOUR;
+
+/// The lines about one failure are at most this many milliseconds apart.
+const SAME_FAILURE: i64 = 1000;
 
 /// For each log that ends with its link down, the lines about that link's failures.
 pub(super) fn broken(steps: &[Step]) -> BTreeMap<usize, Vec<usize>> {
@@ -50,10 +53,11 @@ impl<'t> Analysis<'t> {
 
             reported.push(replica);
             let time = |sync: &Sync| match last.request.is_some() {
-                true => sync.request.as_ref().map(|request| steps[request.step].time),
+                true => sync.request.as_ref().map(|request| steps[request.step].end()),
                 false => sync.response.as_ref().map(|response| steps[response.step].time),
             };
-            let span = time(last).zip(time(repeated[0])).map_or(0, |(last, first)| last - first);
+            let times = || repeated.iter().filter_map(|sync| time(sync));
+            let span = times().max().zip(times().min()).map_or(0, |(last, first)| last - first);
             let (count, reasons) =
                 (repeated.len(), repeated.iter().filter_map(|sync| sync.reason()).collect());
             let finding = Finding::RepeatedSyncs {
@@ -92,7 +96,10 @@ impl<'t> Analysis<'t> {
                 .into_iter()
                 .zip(lives(last))
                 .all(|(one, other)| one.zip(other).is_none_or(|(one, other)| one == other));
+            // A master that restarts gets a new replication ID.
+            let is_same_history = history(sync).zip(history(last)).is_none_or(|(one, other)| one == other);
             is_same_life
+                && is_same_history
                 && sync.master == last.master
                 && steps[last.step].time - steps[sync.step].time <= HOUR
         };
@@ -118,8 +125,13 @@ impl<'t> Analysis<'t> {
         let mut groups = BTreeMap::<_, (Vec<_>, Vec<_>)>::new();
         for lines in logs.iter().filter_map(|log| self.index.broken_links.get(log)) {
             let Some(&last) = lines.last().filter(|last| self.range.contains(last)) else { continue };
-            let errors = lines.iter().filter_map(|line| Some((steps[*line].end(), error(&steps[*line])?)));
-            let error = errors.max_by_key(|(time, _)| *time).map(|(_, error)| error.to_owned());
+            // That a snapshot cannot be loaded says less than the line before it, which has the reason.
+            let rank = |step: &&Step| {
+                let is_summary = *step.event() == Event::Replica(Replica::LinkFailed(LinkFailure::Load));
+                step.end() - if is_summary { SAME_FAILURE } else { 0 }
+            };
+            let errors = lines.iter().map(|line| &steps[*line]).filter(|step| error(step).is_some());
+            let error = errors.max_by_key(rank).and_then(error).map(str::to_owned);
             let (replicas, evidence) = groups.entry((self.timeline.master_at(last), error)).or_default();
             replicas.push(self.author(last));
             evidence.extend(lines.iter().rev().take(REACH));
@@ -135,15 +147,10 @@ impl<'t> Analysis<'t> {
             return;
         }
         let last = BTreeMap::from_iter(
-            self.syncs.iter().filter_map(|sync| Some((sync.replica.as_ref()?, (sync, sync.is_full()?)))),
+            self.syncs.iter().filter_map(|sync| Some((sync.replica.as_ref()?, (sync, sync.result()?)))),
         );
         let mut groups = BTreeMap::<_, (Vec<Node>, Vec<_>)>::new();
-        for (replica, (sync, is_full)) in last {
-            let result = match (is_full, sync.done()) {
-                (false, _) => SyncResult::Partial,
-                (true, Some(_)) => SyncResult::Full,
-                (true, None) => SyncResult::Unfinished,
-            };
+        for (replica, (sync, result)) in last {
             let (replicas, lines) = groups.entry(result).or_default();
             if !replicas.iter().take(REACH).any(|other| self.timeline.identities.may_be(other, replica)) {
                 replicas.push(replica.clone());
@@ -159,8 +166,18 @@ impl<'t> Analysis<'t> {
 /// Whether a replica has taken on another stream, as after a failover. Only a full sync can do that.
 fn changes_history(sync: &Sync) -> bool {
     let is_demotion = sync.request.as_ref().is_some_and(|request| request.demotion.is_some());
-    sync.done().is_some()
-        && (is_demotion || matches!(sync.reason(), Some(Reason::Ahead(_) | Reason::OtherHistory)))
+    let offered = sync.request.as_ref().and_then(|request| request.position.as_ref());
+    // Only the master logs the reason, but the replica logs both IDs.
+    let is_other = match sync.reason() {
+        Some(reason) => matches!(reason, Reason::Ahead(_) | Reason::OtherHistory),
+        None => offered.zip(history(sync)).is_some_and(|((own, _), sent)| **own != *sent),
+    };
+    sync.done().is_some() && (is_demotion || is_other)
+}
+
+/// The replication ID that the master has sent.
+fn history(sync: &Sync) -> Option<&str> {
+    sync.request.as_ref()?.history.as_deref()
 }
 
 /// The error that the system or the master has given, or the line itself if it says more than "lost".

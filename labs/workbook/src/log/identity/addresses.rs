@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Lines;
+use crate::log::event::{Event, Replica};
 use crate::log::peer::{Address, Id};
 
 /// How many claims on each side of a time are considered. It keeps the work linear.
@@ -25,6 +26,8 @@ struct Span {
     /// The addresses that the lines show for it. Every process has a loopback address, so those do not count.
     addresses: BTreeSet<Address>,
     port: Option<u16>,
+    /// The addresses that it has connected to as a replica.
+    masters: BTreeSet<Address>,
 }
 
 impl Span {
@@ -33,10 +36,11 @@ impl Span {
     }
 
     fn is_elsewhere(&self, address: &Address) -> bool {
-        match address.is_loopback() {
+        let has_other = match address.is_loopback() {
             true => self.port.is_some_and(|port| port != address.port),
             false => !self.addresses.is_empty() && !self.addresses.contains(address),
-        }
+        };
+        has_other || (self.masters.contains(address) && !self.addresses.contains(address))
     }
 }
 
@@ -69,7 +73,13 @@ impl Addresses {
             }
             let end = if life.exit.is_some() { last_line + 1 } else { i64::MAX };
             logs[life.log].push(spans.len());
-            spans.push(Span { log: life.log, start, last_line, end, addresses: BTreeSet::new(), port: None });
+            let (addresses, port, masters) = Default::default();
+            spans.push(Span { log: life.log, start, last_line, end, addresses, port, masters });
+        }
+        for step in steps {
+            if let Event::Replica(Replica::Connecting { master }) = step.event() {
+                spans[step.context.life].masters.insert(master.clone());
+            }
         }
 
         let (mut claims, mut seen) = (BTreeMap::<_, Vec<_>>::new(), BTreeSet::new());

@@ -5,24 +5,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Lines;
+use super::{Lines, exchanges};
 use crate::log::context::RoleChange;
 use crate::log::event::{Cause, Cluster, Event, Replica, Sentinel, Server};
 use crate::log::peer::{Address, Id};
-use crate::log::psync::{Request, Response};
 use crate::log::timeline::Step;
 
-/// Both sides log a request within this many milliseconds of each other, even if their clocks differ a little.
-pub(in crate::log) const SAME_REQUEST: i64 = 2500;
-/// The same for a request without a telling offset or replication ID.
-const SAME_MOMENT: i64 = 100;
 /// All sentinels learn of a promotion within this many milliseconds.
 const CONFIRMATION: i64 = 15_000;
-/// With more requests at one time, none is matched. It keeps the work linear.
+/// With more lines at one time, none is matched. It keeps the work linear.
 const MAX_NEAR: usize = 100;
 
 /// The one value that all items have, if there are any.
-fn only<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Option<T> {
+pub(super) fn only<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Option<T> {
     let mut items = items.into_iter();
     let first = items.next()?;
     items.all(|item| item == first).then_some(first)
@@ -35,22 +30,13 @@ fn near<T>(items: &[T], time_of: impl Fn(&T) -> i64, time: i64, reach: i64) -> &
     if near.len() > MAX_NEAR { &[] } else { near }
 }
 
-/// The IDs that nodes have logged as their own, or have used in an election.
+/// The IDs that nodes have logged as their own, or with which they have won a cluster's election.
 pub(super) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, usize)> {
     let (mut ids, mut winners) = (Vec::new(), Vec::new());
     let (mut votes, mut successors) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
-    let (mut attempts, mut heard) = (BTreeMap::new(), BTreeSet::new());
     for step in steps {
         match step.event() {
-            Event::Server(Server::OwnId(id)) => ids.push((id, step.log)),
-            Event::Sentinel(Sentinel::Attempt(_)) => _ = attempts.insert(step.log, step.context.epoch),
-            Event::Sentinel(Sentinel::VoteReceived { epoch, .. }) => _ = heard.insert((step.log, *epoch)),
-            // A candidate votes at once, and for itself unless it has heard of a vote in that epoch.
-            Event::Sentinel(Sentinel::Vote { candidate, epoch }) => {
-                if attempts.remove(&step.log) == Some(Some(*epoch)) && !heard.contains(&(step.log, *epoch)) {
-                    ids.push((candidate, step.log));
-                }
-            }
+            Event::Server(Server::OwnId { id, .. }) => ids.push((id, step.log)),
             Event::Cluster(Cluster::Vote { candidate, epoch }) => {
                 votes.entry(*epoch).or_default().push(&candidate.id)
             }
@@ -65,6 +51,52 @@ pub(super) fn own_ids(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, usize)> {
         ids.extend(successors.get(&epoch).or(elected).and_then(|id| id.as_ref()).map(|id| (id, log)));
     }
     ids
+}
+
+/// The logs in which a node loses its configuration before any line has shown its ID.
+pub(super) fn renamed(Lines { steps, lives, .. }: Lines<'_>) -> BTreeSet<usize> {
+    let mut first_ids = BTreeMap::new();
+    for step in steps {
+        if let Event::Server(Server::OwnId { is_new, .. }) = step.event() {
+            first_ids.entry(step.log).or_insert(*is_new && lives[step.context.life].previous.is_some());
+        }
+    }
+    first_ids.into_iter().filter_map(|(log, is_renamed)| is_renamed.then_some(log)).collect()
+}
+
+/// The IDs for which sentinels have voted as candidates. A candidate votes at once, and for itself unless it
+/// has heard of a vote in that epoch. It hears of votes only after it has flagged the master, so the log must
+/// have that line or an earlier attempt. Otherwise, only a victory shows whom it has voted for.
+pub(super) fn candidates(Lines { steps, .. }: Lines<'_>) -> Vec<(&Id, usize)> {
+    let (mut found, mut heard, mut listening) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+    // For each log: the attempt before its vote, and then the vote.
+    let (mut attempts, mut votes, mut forced) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+    for step in steps {
+        let Event::Sentinel(event) = step.event() else { continue };
+        match event {
+            Sentinel::Manual => _ = forced.insert(step.log),
+            Sentinel::Down(master) => _ = listening.insert((step.log, master)),
+            Sentinel::VoteReceived { epoch, .. } => _ = heard.insert((step.log, *epoch)),
+            Sentinel::Attempt(master) => {
+                // After `SENTINEL FAILOVER`, a rival may ask for the vote first.
+                let (has_listened, is_forced) =
+                    (!listening.insert((step.log, master)), forced.remove(&step.log));
+                attempts.insert(step.log, (master, step.context.epoch.filter(|_| !is_forced), has_listened));
+                votes.remove(&(step.log, master));
+            }
+            Sentinel::Vote { candidate, epoch } => match attempts.remove(&step.log) {
+                Some((_, own, _)) if own != Some(*epoch) || heard.contains(&(step.log, *epoch)) => {}
+                Some((_, _, true)) => found.push((candidate, step.log)),
+                Some((master, ..)) => _ = votes.insert((step.log, master), candidate),
+                None => {}
+            },
+            Sentinel::Elected(master) => {
+                found.extend(votes.remove(&(step.log, master)).map(|id| (id, step.log)))
+            }
+            _ => {}
+        }
+    }
+    found
 }
 
 /// The IDs that a line mentions together with an address.
@@ -138,7 +170,7 @@ pub(super) fn own_addresses(lines: Lines<'_>) -> Vec<(Address, usize)> {
         }
     }
     found.extend(promotions(lines.steps));
-    found.extend(exchanges(lines));
+    found.extend(exchanges::addresses(lines));
     found
 }
 
@@ -146,9 +178,11 @@ pub(super) fn own_addresses(lines: Lines<'_>) -> Vec<(Address, usize)> {
 /// same former master.
 fn promotions(steps: &[Step]) -> Vec<(Address, usize)> {
     let orders = Vec::from_iter(steps.iter().filter_map(|step| match step.event() {
-        Event::Sentinel(Sentinel::Promoting { replica: new, master } | Sentinel::Switch { master, new }) => {
-            Some((step.time, &master.address, new))
-        }
+        Event::Sentinel(
+            Sentinel::Promoting { replica: new, master }
+            | Sentinel::Promoted { replica: new, master }
+            | Sentinel::Switch { master, new },
+        ) => Some((step.time, master, new)),
         _ => None,
     }));
     let is_promotion =
@@ -156,12 +190,16 @@ fn promotions(steps: &[Step]) -> Vec<(Address, usize)> {
     let promoted = Vec::from_iter(steps.iter().enumerate().filter(is_promotion));
     let address = |&(index, step): &(usize, &Step)| {
         let former = |step: &'_ Step| step.context.master.as_ref().and_then(|master| master.address.clone());
-        let old = former(step);
-        let is_same = |other: Option<&Address>| old.is_none() || other.is_none() || old.as_ref() == other;
+        let old = former(step)?;
         let rivals = near(&promoted, |(_, other)| other.time, step.time, CONFIRMATION).iter();
-        only(rivals.filter(|(_, other)| is_same(former(other).as_ref())).map(|(_, other)| other.log))?;
-        let orders = near(&orders, |(time, ..)| *time, step.time, CONFIRMATION).iter();
-        let new = only(orders.filter(|(_, master, _)| is_same(Some(master))).map(|(.., new)| *new))?;
+        let rivals = rivals.filter(|(_, other)| former(other).is_none_or(|other| other == old));
+        only(rivals.map(|(_, other)| other.log))?;
+
+        // A replica that has missed one failover can be promoted in the next, so later orders count too.
+        let orders = near(&orders, |(time, ..)| *time, step.time, CONFIRMATION);
+        let from_old = orders.iter().filter(|(_, master, _)| master.address == old);
+        let name = only(from_old.map(|(_, master, _)| &master.name))?;
+        let new = only(orders.iter().filter(|(_, master, _)| master.name == *name).map(|(.., new)| *new))?;
         Some((new.clone(), index))
     };
     let lacks_address = |(index, step): &&(usize, &Step)| {
@@ -169,58 +207,4 @@ fn promotions(steps: &[Step]) -> Vec<(Address, usize)> {
         !own.any(|other| matches!(other.event(), Event::Replica(Replica::MasterMode { own: Some(_), .. })))
     };
     promoted.iter().filter(lacks_address).filter_map(address).collect()
-}
-
-/// A `PSYNC` that both sides have logged shows both addresses: the replica logs the master's, and the master
-/// the replica's.
-fn exchanges(lines: Lines<'_>) -> Vec<(Address, usize)> {
-    let Lines { steps, requests, responses, .. } = lines;
-    let authors = authors(lines);
-    let master_of = |request: &Request| steps[request.step].context.master.as_ref()?.address.clone();
-    let is_telling =
-        |request: &Request, response: &Response| request.keys().any(|key| Some(key) == response.key());
-    let fits = |request: &Request, response: &Response| {
-        let (asked, Some(reply)) = (&steps[response.step], request.reply) else { return false };
-        let reach = if is_telling(request, response) { SAME_REQUEST } else { SAME_MOMENT };
-        let is_in_time = (steps[request.step].time - reach..=steps[reply].time + reach).contains(&asked.time);
-        is_in_time && asked.log != steps[request.step].log && request.fits(response)
-    };
-
-    let (mut pairs, mut doubtful) = (Vec::new(), BTreeSet::new());
-    for request in requests.iter().filter(|request| request.is_logged && request.reply.is_some()) {
-        let time = steps[request.step].time;
-        let mut candidates =
-            Vec::from_iter(near(responses, |other| steps[other.step].time, time, SAME_REQUEST));
-        candidates.retain(|response| fits(request, response));
-        // Only the author of a stream or a relay can have sent its ID.
-        let author = request.history.as_ref().and_then(|id| authors.get(&**id));
-        if candidates.iter().any(|response| Some(&steps[response.step].log) == author) && request.is_full {
-            let is_relay = |response: &&Response| steps[response.step].context.master.is_some();
-            candidates.retain(|response| Some(&steps[response.step].log) == author || is_relay(response));
-        }
-        match candidates.first() {
-            Some(first) => pairs.push((request, is_telling(request, first), candidates)),
-            // The master's log is missing or has another clock, so a match in time would be a coincidence.
-            None => _ = doubtful.insert(master_of(request)),
-        }
-    }
-
-    let mut found = Vec::new();
-    pairs.retain(|(request, is_telling, _)| *is_telling || !doubtful.contains(&master_of(request)));
-    for (request, _, candidates) in pairs {
-        let rivals =
-            near(requests, |other| steps[other.step].time, steps[request.step].time, 2 * SAME_REQUEST);
-        let rivals = Vec::from_iter(
-            rivals.iter().filter(|other| candidates.iter().any(|response| fits(other, response))),
-        );
-        if only(candidates.iter().map(|response| steps[response.step].log)).is_some() {
-            let master = only(rivals.iter().map(|other| master_of(other))).flatten();
-            found.extend(master.map(|address| (address, candidates[0].step)));
-        }
-        if only(rivals.iter().map(|other| steps[other.step].log)).is_some() {
-            let replica = only(candidates.iter().map(|response| response.replica.clone())).flatten();
-            found.extend(replica.map(|address| (address, request.step)));
-        }
-    }
-    found
 }

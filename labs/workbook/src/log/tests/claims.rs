@@ -4,7 +4,7 @@ use super::{PARTITION, account, log, read, shifted};
 use crate::log::Layout;
 
 #[track_caller]
-fn assert_has(text: &str, wanted: &[&str], unwanted: &[&str]) {
+pub(super) fn assert_has(text: &str, wanted: &[&str], unwanted: &[&str]) {
     wanted.iter().for_each(|part| assert!(text.contains(part), "no `{part}` in\n{text}"));
     unwanted.iter().for_each(|part| assert!(!text.contains(part), "`{part}` in\n{text}"));
 }

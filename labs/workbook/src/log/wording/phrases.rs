@@ -203,7 +203,7 @@ impl Line<'_> {
         let (s, is_sentinel) = (self.endings.s, self.step.entry.role == Role::Sentinel);
         Some(match event {
             // A sentinel's start is the line with its ID, which all servers log.
-            Server::OwnId(_) if is_sentinel => format!("start{s}"),
+            Server::OwnId { .. } if is_sentinel => format!("start{s}"),
             Server::Start if is_sentinel => return None,
             Server::Start if self.timeline.lives[self.step.context.life].is_empty => {
                 format!("start{s} without data")

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{by_count, listed, master_name, phrases, replica_name, titles};
+use crate::log::event::{Event, LinkFailure, Replica};
 use crate::log::finding::{Conclusion, Cost, Emptiness, Finding, Gap, Stage, SyncResult};
 use crate::log::identity::Node;
 use crate::log::timeline::Timeline;
@@ -93,7 +94,18 @@ pub(super) fn of(timeline: &Timeline, Conclusion { finding, lines }: &Conclusion
                 reasons.unwrap_or_default()
             )
         }
-        LinkBreaks { .. } => format!("The link breaks because {}.", listed(lines.iter().filter_map(row))),
+        LinkBreaks { .. } => {
+            let cause = |line: &usize| {
+                let step = &timeline.steps[*line];
+                match step.event() {
+                    Event::Replica(Replica::LinkFailed(LinkFailure::Other)) => {
+                        Some(format!("{} logs “{}”", timeline.logs[step.log].name, step.entry.message()))
+                    }
+                    _ => row(line),
+                }
+            };
+            format!("The link breaks because {}.", listed(lines.iter().filter_map(cause)))
+        }
         LinkDown { replicas, error, .. } => {
             let error = error.as_ref().map(|error| format!(" The last error: {error}."));
             format!(

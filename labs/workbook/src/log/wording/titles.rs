@@ -23,6 +23,7 @@ pub(in crate::log) const ENTRIES: [&str; 5] =
 pub(super) enum Rank {
     MasterDown,
     ClusterDown,
+    LeftBehind,
     Promotion,
     Loss,
     Demotion,
@@ -52,6 +53,9 @@ pub(super) fn of(timeline: &Timeline, finding: &Finding) -> Option<(Rank, String
                 ),
             )
         }
+        Promotion { cause: Cause::Reset, new, old, .. } => {
+            (Rank::Demotion, format!("CLUSTER RESET: {}", succession(new, old, false)))
+        }
         Promotion { cause, new, old, has_replaced } => {
             let by = if *cause == Cause::Sentinel { "a sentinel" } else { "a command" };
             (Rank::Promotion, format!("Promotion by {by}: {}", succession(new, old, *has_replaced)))
@@ -73,6 +77,9 @@ pub(super) fn of(timeline: &Timeline, finding: &Finding) -> Option<(Rank, String
             (Rank::Stop, "Nodes stopped serving, and no failover is shown".into())
         }
         Exit { node, .. } => (Rank::Exit, format!("{node} ended with an error")),
+        Diverged { master, gap: Gap::OlderFiles, .. } => {
+            (Rank::Loss, format!("{master} restarted from older files"))
+        }
         Diverged { replica, master, .. } => {
             (Rank::Loss, format!("{} had diverged from {master}", replica_name(replica.as_ref())))
         }
@@ -111,9 +118,14 @@ pub(super) fn of_incident<'i>(
     timeline: &Timeline,
     incident: &'i Incident,
 ) -> (String, Option<&'i Conclusion>) {
-    let titles = Vec::from_iter(
-        incident.conclusions.iter().filter_map(|one| Some((of(timeline, &one.finding)?, one))),
-    );
+    let title = |one: &'i Conclusion| {
+        let (rank, title) = of(timeline, &one.finding)?;
+        // Links to a replaced master do not matter, but a replica that cannot follow the new one does.
+        let is_left_behind = matches!(&one.finding, Finding::LinkDown { master: Some(master), .. }
+            if last_promoted(incident) == Some(master));
+        Some(((if is_left_behind { Rank::LeftBehind } else { rank }, title), one))
+    };
+    let titles = Vec::from_iter(incident.conclusions.iter().filter_map(title));
     let promotions = titles.iter().filter(|((rank, _), _)| *rank == Rank::Promotion).count();
     match titles.into_iter().min_by_key(|((rank, _), _)| *rank) {
         Some(((Rank::Promotion, _), _)) if promotions > 1 => {
@@ -126,6 +138,13 @@ pub(super) fn of_incident<'i>(
         }
         None => ("No change of roles is shown".into(), None),
     }
+}
+
+fn last_promoted(incident: &Incident) -> Option<&Node> {
+    incident.conclusions.iter().rev().find_map(|one| match &one.finding {
+        Finding::Failover { new, .. } | Finding::Promotion { new, has_replaced: true, .. } => Some(new),
+        _ => None,
+    })
 }
 
 /// The IDs of an incident's entries in Troubleshooting, the most important first.
@@ -164,9 +183,10 @@ pub(super) fn entries(timeline: &Timeline, incident: &Incident) -> Vec<&'static 
                     && lines.iter().all(|line| {
                         !matches!(timeline.steps[*line].event(), Event::Replica(Replica::Rejected { .. }))
                     }) => {}
+            // The cause of a loop comes before the general entry on full synchronisations.
+            LinkBreaks { .. } => entries = lines.iter().filter_map(quoted).chain(entries).collect(),
             Obstacle { .. }
             | Exit { .. }
-            | LinkBreaks { .. }
             | LinkDown { .. }
             | Diverged { .. }
             | RepeatedSyncs { .. }
