@@ -158,6 +158,13 @@ impl NodeHost {
         self
     }
 
+    /// Undoes [`with_slow_disk`](NodeHost::with_slow_disk).
+    #[must_use]
+    pub fn with_instant_disk(mut self) -> NodeHost {
+        self.drive.pace = None;
+        self
+    }
+
     /// Gives the host a faulty disk that reports a sync at once, but performs it after `delay`.
     #[must_use]
     pub fn with_lying_disk(mut self, delay: (Millis, Millis), seed: u64) -> NodeHost {
@@ -273,7 +280,8 @@ impl NodeHost {
                 self.terminal.take_if(|terminal| *terminal == conn);
                 self.node.closed(now, conn);
             }
-            Effect::Log { level, text, .. } => {
+            Effect::Log { level, role, text } => {
+                io.log(level, role, &text);
                 if let Some(sentinel_tap) = &mut self.sentinel_tap {
                     sentinel_tap.logged(&text);
                 }

@@ -30,7 +30,7 @@ use core_types::{Broken, Millis, Rng};
 use crate::Trace;
 pub use disk::Disk;
 pub use fault::{Fault, FaultMix, FaultPlan};
-pub use host::{Boot, Conn, Host, Input, Io};
+pub use host::{Boot, Conn, Host, Input, Io, LogLine};
 use net::{Address, Event, Net};
 
 /// A host's index in the world, in the order in which hosts were added.
@@ -135,6 +135,8 @@ pub struct World<'t> {
     invariants: Vec<Invariant<'t>>,
     steps: u64,
     stepped: HostId,
+    /// The connection of the event that is being handled.
+    conn: Option<Conn>,
 }
 
 /// Limits the ticks at one instant, because a host that never advances its deadline would stop time.
@@ -144,7 +146,7 @@ impl<'t> World<'t> {
     /// Creates an empty world that `seed` fully determines. With a trace, all events are recorded.
     pub fn new(seed: u64, profile: Profile, trace: Option<&'t mut Trace>) -> World<'t> {
         let net = Net::new(Rng::new(seed), profile, trace);
-        World { net, slots: Vec::new(), invariants: Vec::new(), steps: 0, stepped: HostId(0) }
+        World { net, slots: Vec::new(), invariants: Vec::new(), steps: 0, stepped: HostId(0), conn: None }
     }
 
     /// Adds a host that listens on `ports`; [`World::start_all`] starts it. `factory` creates the process at
@@ -278,6 +280,22 @@ impl<'t> World<'t> {
     /// The host that handled the last event. Only this host has changed, so invariants can skip the others.
     pub fn last_stepped(&self) -> HostId {
         self.stepped
+    }
+
+    /// For an invariant: the connection that the event concerns, if any.
+    pub fn current_conn(&self) -> Option<Conn> {
+        self.conn
+    }
+
+    /// Keeps all lines that hosts log from now on.
+    pub fn keep_logs(&mut self) {
+        self.net.logs.get_or_insert_default();
+    }
+
+    /// The kept lines of all hosts, in order. An invariant that finds new ones knows their host from
+    /// [`last_stepped`](World::last_stepped).
+    pub fn logs(&self) -> &[LogLine] {
+        self.net.logs.as_deref().unwrap_or_default()
     }
 
     /// All hosts.

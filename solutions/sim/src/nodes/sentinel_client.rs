@@ -12,6 +12,8 @@ use crate::world::{Boot, Host, Input, Io};
 /// The client. See the module's documentation.
 pub struct SentinelClient {
     sentinels: Vec<Endpoint>,
+    /// The name of its master.
+    name: &'static str,
     rng: Rng,
     /// The shortest and the longest time between two writes.
     pace: (Millis, Millis),
@@ -53,6 +55,7 @@ impl SentinelClient {
         let asked = rng.below(sentinels.len().max(1) as u64) as usize;
         SentinelClient {
             sentinels,
+            name: NAME,
             rng,
             pace,
             asked,
@@ -63,6 +66,13 @@ impl SentinelClient {
             acknowledged: Vec::new(),
             stopped: false,
         }
+    }
+
+    /// Writes to the master of this name instead.
+    #[must_use]
+    pub fn with_master(mut self, name: &'static str) -> SentinelClient {
+        self.name = name;
+        self
     }
 
     /// The key of the write with this number. The key's value is the same number.
@@ -159,7 +169,7 @@ impl Host for SentinelClient {
         }
         match (input, &mut self.link) {
             (Input::Connected { .. }, _) if self.stage == Stage::Where => {
-                self.send(io, &["SENTINEL", "get-master-addr-by-name", NAME]);
+                self.send(io, &["SENTINEL", "get-master-addr-by-name", self.name]);
             }
             (Input::Connected { .. }, _) => self.send(io, &["ROLE"]),
             (Input::Refused { .. } | Input::Closed { .. }, _) => self.retry(io),

@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::fmt;
 
-use core_types::{Broken, Endpoint, Millis};
+use core_types::{Broken, Endpoint, LogLevel, Millis};
 
 use super::disk::Disk;
 use super::net::Net;
@@ -136,6 +136,17 @@ pub struct Boot {
     pub disk: Disk,
 }
 
+/// A line in a host's log. See [`World::keep_logs`](super::World::keep_logs).
+#[derive(Clone, Debug)]
+pub struct LogLine {
+    /// The severity.
+    pub level: LogLevel,
+    /// The letter by which Redis marks the role of the process.
+    pub role: char,
+    /// The message.
+    pub text: String,
+}
+
 /// A host's access to the world, for as long as it handles one event.
 pub struct Io<'a, 't> {
     pub(super) net: &'a mut Net<'t>,
@@ -189,6 +200,13 @@ impl Io<'_, '_> {
         let name = &self.net.addresses[self.me].name;
         if let Some(trace) = self.net.trace.as_deref_mut() {
             trace.note(at, Some(name), text);
+        }
+    }
+
+    /// Adds a line to this host's log, if the world keeps logs.
+    pub fn log(&mut self, level: LogLevel, role: char, text: &str) {
+        if let Some(logs) = &mut self.net.logs {
+            logs.push(LogLine { level, role, text: text.into() });
         }
     }
 

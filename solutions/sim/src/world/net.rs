@@ -11,6 +11,7 @@ use bytes::Bytes;
 use core_types::{Endpoint, Millis, Rng};
 
 use super::host::Conn;
+use super::host::LogLine;
 use super::link_speed::LinkSpeed;
 use super::{Fault, HostId, Profile};
 use crate::Trace;
@@ -111,6 +112,8 @@ pub(super) struct Net<'t> {
     pub(super) rng: Rng,
     pub(super) profile: Profile,
     pub(super) trace: Option<&'t mut Trace>,
+    /// `None` unless the logs are kept.
+    pub(super) logs: Option<Vec<LogLine>>,
     pub(super) addresses: Vec<Address>,
     pub(super) links: Vec<Link>,
     /// Ordered pairs of hosts between which nothing gets through.
@@ -129,6 +132,7 @@ impl<'t> Net<'t> {
             rng,
             profile,
             trace,
+            logs: None,
             addresses: Vec::new(),
             links: Vec::new(),
             blocked: BTreeSet::new(),

@@ -158,7 +158,10 @@ impl World<'_> {
     }
 
     pub(super) fn step(&mut self, id: HostId, input: Input<'_>) -> Result<(), Broken> {
-        self.enter(id, |host, io| host.handle(input, io))
+        self.conn = input.conn();
+        let outcome = self.enter(id, |host, io| host.handle(input, io));
+        self.conn = None;
+        outcome
     }
 
     /// Calls `body` on a process, updates its deadline, its connections and the trace, and checks all rules.

@@ -17,6 +17,7 @@ mod chaos;
 mod handshake;
 #[cfg(feature = "switch")]
 mod known_bad;
+mod logs;
 mod operator;
 mod parameters;
 mod play;

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
+use log_judge::Watch;
 use node::{ClusterView, MemberView};
 use sim::family::Rule;
 use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, LOST, Lineage, Roster, Shard};
@@ -40,10 +41,21 @@ pub(crate) fn play_changed(
     change: fn(&mut Parameters),
     defect: Defect,
 ) -> Result<Tally, Broken> {
+    play_watched(seed, trace, change, defect, &|_| ())
+}
+
+pub(crate) fn play_watched(
+    seed: u64,
+    trace: Option<&mut Trace>,
+    change: fn(&mut Parameters),
+    defect: Defect,
+    watch: Watch<'_>,
+) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let mut parameters = Parameters::draw(&mut rng);
     change(&mut parameters);
     let (mut world, mut run) = Run::stage(parameters, rng, trace, defect);
+    watch(&mut world);
     world.start_all()?;
     let shards = run.form(&mut world)?;
     run.audit.borrow_mut().allow_unvoted_epochs(run.parameters.kind == Kind::FaultsAndOperator);

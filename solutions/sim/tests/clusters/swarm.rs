@@ -22,6 +22,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Epoch, Millis, NodeId, Rng, Slot};
+use log_judge::Watch;
 use node::ClusterView;
 use sim::nodes::clusters::{ClusterClient, Lineage, Mover};
 use sim::nodes::rules;
@@ -49,9 +50,14 @@ fn shards_survive_faults_and_operator_commands() {
 }
 
 fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
+    play_watched(seed, trace, &|_| ())
+}
+
+pub(crate) fn play_watched(seed: u64, trace: Option<&mut Trace>, watch: Watch<'_>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let setup = Setup::draw(&mut rng);
     let mut world = World::new(rng.next_u64(), setup.profile.clone(), trace);
+    watch(&mut world);
     let mut run = setup.start(&mut world, rng)?;
     for _ in 0..run.rng.between(2, 8) {
         run.act(&mut world)?;

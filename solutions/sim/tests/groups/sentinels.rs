@@ -19,11 +19,13 @@
 mod chaos;
 #[cfg(feature = "switch")]
 pub(crate) mod known_bad;
+mod logs;
 mod operations;
 mod parameters;
 mod pause;
 mod play;
 mod scenarios;
+mod several_masters;
 mod short_timeout;
 
 use sim::family;

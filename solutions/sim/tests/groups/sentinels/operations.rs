@@ -13,6 +13,7 @@
 use std::cmp::Reverse;
 
 use core_types::{Broken, Millis, Rng, Role};
+use log_judge::Watch;
 use node::Watched;
 use node::layers::one_replica::{LinkState, Step};
 use sim::family::Rule;
@@ -22,7 +23,7 @@ use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
 
 use super::chaos::{self, BUSY};
 use super::parameters::Parameters;
-use super::play::{POLL, Run};
+use super::play::{Defect, POLL, Run};
 
 pub(crate) const SURVIVES: Rule =
     "the data survive a master that returns without them, unless an election fails";
@@ -34,6 +35,15 @@ pub(crate) const RANKS_LAST: Rule =
 const STEP: Millis = Millis(50);
 
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
+    play_watched(seed, trace, |host, _| host, &|_| ())
+}
+
+pub(crate) fn play_watched(
+    seed: u64,
+    trace: Option<&mut Trace>,
+    defect: Defect,
+    watch: Watch<'_>,
+) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let kind = rng.below(10);
     let mut parameters = Parameters::draw(&mut rng);
@@ -43,7 +53,7 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken
         parameters.nodes.iter_mut().for_each(|node| node.priority = node.priority.max(1));
         parameters.down_after = parameters.down_after.max(Millis(1000));
     }
-    let (mut world, mut run) = Run::start(parameters, rng, trace, |host, _| host)?;
+    let (mut world, mut run) = Run::start_watched(parameters, rng, trace, defect, watch)?;
     run.write_origin(&mut world)?;
     match kind {
         0..=3 => run.operate(&mut world, false)?,

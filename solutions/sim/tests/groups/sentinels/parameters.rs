@@ -21,6 +21,8 @@ pub(crate) struct Parameters {
     pub(crate) calm: bool,
     /// The sentinels' files already list all replicas and sentinels.
     pub(crate) preconfigured: bool,
+    /// Further masters that the sentinels monitor, each with its name.
+    pub(crate) other_masters: Vec<(&'static str, HostId)>,
     /// The maximum duration of a disk request.
     pub(crate) disk: Millis,
     /// The range of the delay between the client's writes.
@@ -70,6 +72,7 @@ impl Parameters {
             parallel_syncs: rng.between(1, 3),
             calm,
             preconfigured: rng.chance(80),
+            other_masters: Vec::new(),
             disk: Millis(*rng.pick(&[1, 4, 20, 60]).unwrap_or(&4)),
             pace: (Millis(50), Millis(rng.between(60, 300))),
         }
@@ -97,28 +100,30 @@ impl Parameters {
         self.nodes[1..].iter().any(|node| node.priority > 0)
     }
 
-    /// The initial configuration file of a node.
-    pub(crate) fn node_file(&self, index: usize) -> String {
+    /// The initial configuration file of a node, in a group whose first master is this host.
+    pub(crate) fn node_file(&self, index: usize, master: HostId) -> String {
         let node = &self.nodes[index];
         let mut lines = node.directives.clone();
         lines.push(format!("port {PORT}"));
         lines.push(format!("replica-priority {}", node.priority));
         if index > 0 {
-            lines.push(format!("replicaof {} {PORT}", HostId(0).ip()));
+            lines.push(format!("replicaof {} {PORT}", master.ip()));
         }
         lines.join("\n")
     }
 
     /// The initial configuration file of a sentinel.
     pub(crate) fn sentinel_file(&self, index: usize) -> String {
-        let mut lines = vec![
-            format!("port {SENTINEL_PORT}"),
-            format!("sentinel myid {}", self.sentinels[index]),
-            format!("sentinel monitor {NAME} {} {PORT} {}", HostId(0).ip(), self.quorum),
-            format!("sentinel down-after-milliseconds {NAME} {}", self.down_after.0),
-            format!("sentinel failover-timeout {NAME} {}", self.failover_timeout.0),
-            format!("sentinel parallel-syncs {NAME} {}", self.parallel_syncs),
-        ];
+        let mut lines =
+            vec![format!("port {SENTINEL_PORT}"), format!("sentinel myid {}", self.sentinels[index])];
+        for (name, master) in [(NAME, HostId(0))].iter().chain(&self.other_masters) {
+            lines.extend([
+                format!("sentinel monitor {name} {} {PORT} {}", master.ip(), self.quorum),
+                format!("sentinel down-after-milliseconds {name} {}", self.down_after.0),
+                format!("sentinel failover-timeout {name} {}", self.failover_timeout.0),
+                format!("sentinel parallel-syncs {name} {}", self.parallel_syncs),
+            ]);
+        }
         if self.preconfigured {
             let replicas = (1..self.nodes.len()).map(|index| HostId(index).ip());
             lines.extend(replicas.map(|ip| format!("sentinel known-replica {NAME} {ip} {PORT}")));

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
+use log_judge::Watch;
 use sim::family::Rule;
 use sim::nodes::sentinels::{self, Audit, NAME, Roster};
 use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, rules};
@@ -26,11 +27,20 @@ pub(crate) const EQUAL: Rule = "after all is repaired, all nodes hold the master
 pub(crate) const POLL: Millis = Millis(40);
 
 /// Changes a sentinel as it starts. The second argument is a random seed.
-type Defect = fn(NodeHost, u64) -> NodeHost;
+pub(crate) type Defect = fn(NodeHost, u64) -> NodeHost;
 
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Tally, Broken> {
+    play_watched(seed, trace, defect, &|_| ())
+}
+
+pub(crate) fn play_watched(
+    seed: u64,
+    trace: Option<&mut Trace>,
+    defect: Defect,
+    watch: Watch<'_>,
+) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
-    let (mut world, mut run) = Run::start(Parameters::draw(&mut rng), rng, trace, defect)?;
+    let (mut world, mut run) = Run::start_watched(Parameters::draw(&mut rng), rng, trace, defect, watch)?;
     let failovers = if run.parameters.calm {
         run.only_the_master_dies(&mut world)?;
         "failovers with nothing else broken"
@@ -47,12 +57,12 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Resu
 }
 
 /// Adds all hosts to the world.
-fn stage(world: &mut World<'_>, parameters: &Rc<Parameters>, defect: Defect) -> Roster {
+pub(crate) fn stage(world: &mut World<'_>, parameters: &Rc<Parameters>, defect: Defect) -> Roster {
     let nodes: Vec<HostId> = (0..parameters.nodes.len())
         .map(|index| {
             let parameters = Rc::clone(parameters);
             world.add(&format!("n{index}"), &[PORT], move |boot| {
-                let file = parameters.node_file(index);
+                let file = parameters.node_file(index, HostId(0));
                 let fresh = Boot { disk: sim::Disk::default(), ..boot.clone() };
                 let boot = if parameters.nodes[index].forgets { &fresh } else { boot };
                 NodeHost::configured(boot, CONF, &file, false)
@@ -98,12 +108,23 @@ impl Run {
     /// Starts all hosts, and waits until every sentinel knows all other sentinels and all replicas.
     pub(crate) fn start(
         parameters: Parameters,
-        mut rng: Rng,
+        rng: Rng,
         trace: Option<&mut Trace>,
         defect: Defect,
     ) -> Result<(World<'_>, Run), Broken> {
+        Run::start_watched(parameters, rng, trace, defect, &|_| ())
+    }
+
+    pub(crate) fn start_watched<'t>(
+        parameters: Parameters,
+        mut rng: Rng,
+        trace: Option<&'t mut Trace>,
+        defect: Defect,
+        watch: Watch<'_>,
+    ) -> Result<(World<'t>, Run), Broken> {
         let parameters = Rc::new(parameters);
         let mut world = World::new(rng.next_u64(), parameters.profile.clone(), trace);
+        watch(&mut world);
         let roster = stage(&mut world, &parameters, defect);
         let audit = Audit::watch(&mut world, roster.clone());
         world.start_all()?;
