@@ -7,6 +7,7 @@ use anyhow::{Context, Result, bail, ensure};
 use colored::Colorize;
 use diffy::{DiffOptions, Line};
 use lessons::programs::{COMMANDS, Program};
+use regions::scanner;
 use terminal::say;
 
 use crate::author::generate;
@@ -14,7 +15,7 @@ use crate::exercises;
 use crate::handout::{self, Handout};
 use crate::lab_name::LabName;
 use crate::progress::{self, Progress};
-use crate::region;
+use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, scoring, source};
 
@@ -131,8 +132,8 @@ pub(crate) fn solution(repo: &Repo, name: LabName, gives_up: GivesUp<'_>) -> Res
     }
     let path = lab.solution.join(&exercise.file);
     say!("\n  {} {}, {}\n", exercise.id, exercise.display_title, repo::here().show(&path));
-    for (_, body) in regions_of(repo, &path, id)? {
-        println!("{}", region::reindent(&body, "      "));
+    for function in functions_of(repo, &path, id)? {
+        println!("{}\n", region::reindent(&function, "      ").trim_end());
     }
     Ok(())
 }
@@ -203,6 +204,22 @@ pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies> {
     Ok(bodies)
 }
 
+/// The functions of an exercise in a solution's file, each with its signature. A design or a program is no
+/// function's body, and is shown as it is.
+fn functions_of(repo: &Repo, path: &Path, id: &str) -> Result<Vec<String>> {
+    let text = source::read(&repo.path(path))?;
+    let lines: Vec<&str> = text.lines().collect();
+    let regions = region::parse(path, &text)?.into_iter().filter(|region| region.id == id);
+    let whole = |(region, (_, body)): (Region, (String, String))| {
+        let first = lines[..region.open].iter().rposition(|line| scanner::function(line).is_some());
+        let Some(first) = first.filter(|_| !region.indent.is_empty()) else { return body };
+        let signature = lines[first..region.open].join("\n");
+        let body = region::reindent(&body, &region.indent);
+        format!("{signature}\n{}\n{}", body.trim_end(), lines.get(region.close + 1).unwrap_or(&"}"))
+    };
+    Ok(regions.zip(regions_of(repo, path, id)?).map(whole).collect())
+}
+
 /// A full diff: lines only in `old` are red and start with `-`, lines only in `new` are green and start with
 /// `+`.
 fn line_diff(old: &str, new: &str) -> Vec<String> {
@@ -246,6 +263,22 @@ mod tests {
         reset(&repo, name("0"), true).unwrap();
         assert!(repo::read(&file).unwrap().contains("are yours; the rest is given"));
         assert!(repo.path("progress-backup/002").is_dir());
+    }
+
+    #[test]
+    fn each_reference_answer_is_shown_as_whole_functions() {
+        let repo = Repo::find().unwrap();
+        for lab in repo.labs.iter().filter(|lab| !lab.has_programs()) {
+            for exercise in
+                exercises::load(&repo, lab).unwrap().iter().filter(|one| !one.file.ends_with("task.rs"))
+            {
+                for text in functions_of(&repo, &lab.solution.join(&exercise.file), &exercise.id).unwrap() {
+                    let code = scanner::without_comments(&text);
+                    assert!(scanner::function(&text).is_some() && text.ends_with('}'), "{text}");
+                    assert_eq!(code.matches('{').count(), code.matches('}').count(), "{text}");
+                }
+            }
+        }
     }
 
     #[test]
