@@ -3,6 +3,7 @@
 //! A world says what a figure has measured ([`Evidence`]). This module divides the figure among the kinds of
 //! message, and selects a stretch of the run. Only traced runs pay for that, so a lean design never does.
 
+pub(crate) mod congestion;
 mod excerpt;
 pub(crate) mod flood;
 #[cfg(test)]

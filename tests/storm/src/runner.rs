@@ -7,7 +7,7 @@ use std::rc::Rc;
 use core_types::Broken;
 use trace::Trace;
 
-use crate::cost::{self, Explanation, Traced, flood};
+use crate::cost::{self, Explanation, Traced, congestion, flood};
 use crate::run::{End, Run};
 use crate::search::{Search, Space};
 use crate::summary::{Facts, summary};
@@ -153,7 +153,13 @@ impl Runner<'_> {
             End::Lost(lost) if flood::is_flood(&run.end) => {
                 return flood::explain(*seed, lost.broken, run.ledger, trace);
             }
-            End::Lost(Lost { broken, about, reports, .. }) => (Some(broken), about, reports),
+            End::Lost(Lost { star, mut broken, about, reports }) => {
+                let backlog = congestion::explain(&run.ledger, &trace, run.ended_at);
+                if let Some(backlog) = backlog.filter(|_| star == Star::Live) {
+                    broken.detail += &format!("\n{backlog}");
+                }
+                (Some(broken), about, reports)
+            }
             _ => (None, Vec::new(), Vec::new()),
         };
         let earlier = reports.into_iter().filter_map(|report| run.ledger.report_event(report));

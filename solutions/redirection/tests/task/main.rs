@@ -37,6 +37,12 @@ fn each_faulty_design_fails_the_expected_criterion() {
     );
     loses::<Houses>("sent once", launch::<Wrong<SENT_ONCE>>, Live, at_last);
     loses::<Houses>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Live, at_last);
+    loses::<Houses>(
+        "retries fill the link",
+        launch::<Wrong<HASTY_RETRIES>>,
+        Live,
+        "of them repeat earlier ones",
+    );
     loses::<Houses>("all keys in one message", launch::<Wrong<ALL_AT_ONCE>>, Lean, "`Take` in transit");
 }
 

@@ -18,6 +18,7 @@ pub const COMES_BACK: u8 = 9;
 pub const ON_DEMAND: u8 = 10;
 pub const GIVES_UP: u8 = 11;
 pub const SKIPS_AHEAD: u8 = 12;
+pub const HASTY_RETRIES: u8 = 13;
 
 pub struct Process<const MISTAKE: u8> {
     slot: Slot,
@@ -176,6 +177,6 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             keys.iter().for_each(|(key, _)| self.slot.keys[*key] = KeyState::Gone);
         }
         io.send(to, Message::Take(keys));
-        io.alarm(Millis(100));
+        io.alarm(Millis(if MISTAKE == HASTY_RETRIES { 1 } else { 100 }));
     }
 }
