@@ -144,7 +144,11 @@ fn score(lab: &Lab, id: &str, job: &Job, begin: impl Fn(Option<u64>)) -> Result<
     let (subject, reference) = subject.zip(reference).ok_or_else(|| Error::NoExercise(lab.id, id.into()))?;
     let snapshots = snapshot::directory(lab.id)?;
     let needs = catalog.exercise(id).and_then(|exercise| exercise.needs.as_deref());
-    Ok(judge::judge(&Plan { subject, reference, needs, snapshots: &snapshots, only: job.seed }, begin))
+    let is_core = catalog.exercise(id).is_some_and(|exercise| exercise.core);
+    let is_recommended = catalog.recommended.as_deref() == Some(id);
+    let requires_reasons = lab.package.starts_with("solution-") && (is_core || is_recommended);
+    let plan = Plan { subject, reference, needs, snapshots: &snapshots, requires_reasons, only: job.seed };
+    Ok(judge::judge(&plan, begin))
 }
 
 fn line(mut report: &File, text: &str) {

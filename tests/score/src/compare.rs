@@ -141,18 +141,21 @@ fn leading_to(lines: &[String], index: usize, window: Window) -> Timeline {
 /// The index of the last heading before `end`. A heading is a note without a host. Some suites write all
 /// their events as such notes, and number the headings.
 fn last_heading(lines: &[String], end: usize) -> Option<usize> {
-    fn note(line: &str) -> Option<&str> {
-        split_time(line).1.strip_prefix("# ")
-    }
-    let is_numbered = |line: &String| {
-        let number = note(line).and_then(|text| text.split_once(". "));
-        number.is_some_and(|(number, _)| number.parse::<u32>().is_ok())
-    };
-    let notes = lines.iter().filter_map(|line| note(line)).count();
-    match notes * 2 > lines.len() {
-        true => lines[..end].iter().rposition(is_numbered),
-        false => lines[..end].iter().rposition(|line| note(line).is_some()),
-    }
+    let are_numbered = numbers_its_headings(lines);
+    lines[..end].iter().rposition(|line| note(line).is_some_and(|text| !are_numbered || is_numbered(text)))
+}
+
+/// Whether most lines of a run are notes without a host.
+pub(crate) fn numbers_its_headings(lines: &[String]) -> bool {
+    lines.iter().filter_map(|line| note(line)).count() * 2 > lines.len()
+}
+
+pub(crate) fn is_numbered(note: &str) -> bool {
+    note.split_once(". ").is_some_and(|(number, _)| number.parse::<u32>().is_ok())
+}
+
+fn note(line: &str) -> Option<&str> {
+    split_time(line).1.strip_prefix("# ")
 }
 
 /// Splits a line into its time, such as `10ms`, and the rest. A row of a table has no time.

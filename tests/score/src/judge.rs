@@ -8,6 +8,7 @@ use trace::Trace;
 use crate::captured_output::Case;
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::panic::{self, Panic};
+use crate::reasons::Reasons;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, difference, fingerprint, runs, snapshot, source, time_underflow, watchdog};
 
@@ -21,6 +22,8 @@ pub(crate) struct Plan<'a> {
     /// The other exercises that the reference calls, if known.
     pub(crate) needs: Option<&'a [String]>,
     pub(crate) snapshots: &'a Path,
+    /// Whether a fixed case without a reason is an error. Only authors can correct that.
+    pub(crate) requires_reasons: bool,
     /// If set, run only the scenario with this seed.
     pub(crate) only: Seed,
 }
@@ -63,6 +66,7 @@ pub(crate) fn judge(plan: &Plan<'_>, mut starting: impl FnMut(Seed)) -> Outcome 
 
 fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outcome> {
     let (expected, end) = run(plan.reference.scenario);
+    let their_reasons = Reasons::take();
     if let Some(outcome) = failure_of_reference(end, None) {
         return Some(outcome);
     }
@@ -70,11 +74,33 @@ fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outco
         let advice = "Authors write it by: INSTA_UPDATE=always cargo test -p solution-N".to_string();
         return Some(Outcome::Failed(Box::new(Verdict::workbook(error.to_string(), vec![advice]))));
     }
+    if let Some(gap) = their_reasons.first_gap(&expected).filter(|_| plan.requires_reasons) {
+        let advice = "Authors give reasons with `score::why`: see solutions/EXERCISES.md".to_string();
+        return Some(Outcome::Failed(Box::new(Verdict::workbook(gap, vec![advice]))));
+    }
+
     starting(None);
     let (yours, end) = run(plan.subject.scenario);
+    let reasons = Reasons::take();
     // If the rules allow several answers, only the suite's own checks count, even in the fixed scenario.
     let agree = plan.reference.family.as_ref().is_none_or(|family| family.agree);
-    compare_runs(plan, None, &yours, end, Some(&expected), agree)
+    let common = common_events(&yours, &expected);
+    let is_complete = matches!(end, End::Ended(Ok(())));
+    let why = match agree && (is_complete || common < yours.events.len()) {
+        true => reasons.at_divergence(&their_reasons, common),
+        false => reasons.last(),
+    };
+
+    let mut outcome = compare_runs(plan, None, &yours, end, Some(&expected), agree)?;
+    if let Outcome::Failed(verdict) = &mut outcome {
+        verdict.why = why.unwrap_or_default().to_string();
+    }
+    Some(outcome)
+}
+
+/// How many events two runs have in common before they diverge.
+fn common_events(yours: &Trace, expected: &Trace) -> usize {
+    yours.events.iter().zip(&expected.events).take_while(|(yours, theirs)| yours == theirs).count()
 }
 
 fn judge_seed(plan: &Plan<'_>, seed: u64, starting: &mut impl FnMut(Seed)) -> (Trace, Option<Outcome>) {
@@ -198,7 +224,7 @@ fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
     // The event counter may include events of a trace that the suite has since replaced.
     let discarded = counted.saturating_sub(length);
     let differs = expected.and_then(|expected| {
-        let same = yours.events.iter().zip(&expected.events).take_while(|(a, b)| a == b).count();
+        let same = common_events(yours, expected);
         (same < length).then_some(discarded + same)
     });
     match (yours.timeless, end, differs) {
@@ -225,6 +251,8 @@ fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
 
 fn run(scenario: impl FnOnce(&mut Trace) -> Result<(), Broken>) -> (Trace, End) {
     let mut trace = Trace::default();
+    // A random scenario may share code that gives reasons.
+    Reasons::take();
     let end = panic::catch(|| scenario(&mut trace)).map_or_else(End::Panicked, End::Ended);
     (trace, end)
 }
@@ -265,7 +293,14 @@ mod tests {
             let (yours, end) = run(subject.scenario);
             let (expected, _) = run(reference.scenario);
             let snapshots = Path::new("");
-            let plan = Plan { subject: &subject, reference: &reference, needs: None, snapshots, only: None };
+            let plan = Plan {
+                subject: &subject,
+                reference: &reference,
+                needs: None,
+                snapshots,
+                requires_reasons: false,
+                only: None,
+            };
             compare_runs(&plan, None, &yours, end, Some(&expected), agree)
         };
         assert_eq!(outcome(yours, false), None);

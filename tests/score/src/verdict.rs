@@ -45,6 +45,8 @@ pub(crate) struct Verdict {
     pub(crate) diverged_earlier: bool,
     /// How the first differing lines differ, as one sentence. Empty if `details` say what is wrong.
     pub(crate) difference: String,
+    /// Why the reference decides this fixed case as it does. Empty if the suite does not say.
+    pub(crate) why: String,
     /// The failing seed, or `None` for the fixed scenario.
     pub(crate) seed: Option<u64>,
     /// The lines of the run around the failure.

@@ -94,7 +94,11 @@ fn recurse(depth: u64) -> u64 {
 
 fn table<const IS_SUBJECT: bool>(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("twice");
+    score::why(trace, "Two halves of this size make the whole.");
     for number in [0, 1, 2, 3, 40] {
+        if number == 3 {
+            score::why(trace, "From three on, a square is larger than the double.");
+        }
         trace.call(format!("twice {number}"), twice(&kind(IS_SUBJECT), number).to_string());
     }
     Ok(())

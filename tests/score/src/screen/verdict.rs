@@ -132,8 +132,13 @@ impl Screen<'_> {
                 self.paragraph(out, "Promise", &broken, &broken);
                 field(out, "", address);
             }
-        } else if !verdict.difference.is_empty() {
-            self.paragraph(out, "Differs", &verdict.difference, &verdict.difference);
+        } else {
+            if !verdict.difference.is_empty() {
+                self.paragraph(out, "Differs", &verdict.difference, &verdict.difference);
+            }
+            if !verdict.why.is_empty() && !verdict.blames_workbook() {
+                self.paragraph(out, "Why", &verdict.why.yellow().to_string(), &verdict.why);
+            }
         }
         // A design without a seed was not run, so there is no run to show or to give hints about.
         let helps = !verdict.blames_workbook() && (verdict.seed.is_some() || !self.is_task(exercise));
