@@ -29,6 +29,8 @@
 //! - A replica that was refused by voters which it can reach holds another election after about a second, and
 //!   then at growing intervals. Redis waits for four node timeouts.
 
+use std::ops::ControlFlow;
+
 use core_types::{Epoch, LogLevel, Millis, NodeId};
 
 use super::{Cluster, Context, Flag, Member};
@@ -153,65 +155,78 @@ impl Context<'_> {
 
     fn stand_for_election(&mut self) {
         self.log_if_no_data();
+
         // A manual failover has no delay, so several steps can run at once.
         while let Some(view) = self.election_view() {
             let now = self.now;
-            let cluster = &mut *self.cluster;
-            let act = cluster.election.candidate.step(now, &view);
-            if let Some(Act::Schedule { .. } | Act::Postpone { .. }) = act {
-                cluster.election.delayed_until = cluster.election.candidate.at.filter(|at| *at > now);
+            let election = &mut self.cluster.election;
+            let Some(act) = election.candidate.step(now, &view) else {
+                // No election is needed any more. Reset its state, so that it cannot delay the next election.
+                election.reason = None;
+                if election.check.is_some() {
+                    election.reset();
+                }
+                return;
+            };
+
+            // The delay has its own timer, so that the election need not wait for the next cron tick.
+            if let Act::Schedule { .. } | Act::Postpone { .. } = act {
+                election.delayed_until = election.candidate.at.filter(|at| *at > now);
             }
-            if let Some(Act::Schedule { .. } | Act::Postpone { .. } | Act::Ask { .. }) = act {
+            if let Act::Schedule { .. } | Act::Postpone { .. } | Act::Ask { .. } = act {
                 self.schedule_check();
             }
-            let cluster = &mut *self.cluster;
-            match act {
-                None => {
-                    cluster.election.reason = None;
-                    // No election is needed any more. Reset its state, so that it cannot delay the next
-                    // election.
-                    if cluster.election.check.is_some() {
-                        cluster.election.reset();
-                    }
-                    return;
-                }
-                Some(Act::Schedule { at, rank }) => {
-                    let (wait, offset) = (at.since(now).0, self.ranked_offset());
-                    let text = format!(
-                        "Start of election delayed for {wait} milliseconds (rank #{rank}, offset {offset})."
-                    );
-                    self.log(LogLevel::Warning, text);
-                    self.broadcast_to_siblings();
-                    if at > now {
-                        return;
-                    }
-                }
-                Some(Act::Postpone { by, rank }) => {
-                    let text =
-                        format!("Replica rank updated to #{rank}, added {} milliseconds of delay.", by.0);
-                    self.log(LogLevel::Warning, text);
-                    return;
-                }
-                Some(Act::Ask { epoch, forced }) => {
-                    cluster.current_epoch = epoch;
-                    cluster.todo.update_health = true;
-                    cluster.must_sync();
-                    self.log(LogLevel::Warning, format!("Starting a failover election for epoch {epoch}."));
-                    self.request_votes(forced);
-                    return;
-                }
-                Some(Act::Win(epoch)) => {
-                    self.log(LogLevel::Warning, "Failover election won: I'm the new master.");
-                    return self.take_over(epoch);
-                }
-                Some(Act::Wait(reason)) => {
-                    let lacks_votes = matches!(reason, Reason::Votes | Reason::Expired);
-                    if !(lacks_votes && self.abandon_lost_election()) {
-                        return self.log_cannot_fail_over(reason);
-                    }
-                }
+
+            if self.carry_out(act).is_break() {
+                return;
             }
         }
+    }
+
+    /// Executes a decision of the candidate. Returns `Continue` if the next step is due at once.
+    fn carry_out(&mut self, act: Act) -> ControlFlow<()> {
+        match act {
+            // The siblings rank themselves by our offset, so they need it before their own delays end.
+            Act::Schedule { at, rank } => {
+                let wait = at.since(self.now).0;
+                let offset = self.ranked_offset();
+                let text = format!(
+                    "Start of election delayed for {wait} milliseconds (rank #{rank}, offset {offset})."
+                );
+                self.log(LogLevel::Warning, text);
+                self.broadcast_to_siblings();
+                if at <= self.now {
+                    return ControlFlow::Continue(());
+                }
+            }
+            Act::Postpone { by, rank } => {
+                let text = format!("Replica rank updated to #{rank}, added {} milliseconds of delay.", by.0);
+                self.log(LogLevel::Warning, text);
+            }
+
+            // The requests wait until the epoch is durable. Otherwise we could use it again after a crash.
+            Act::Ask { epoch, forced } => {
+                self.cluster.current_epoch = epoch;
+                self.cluster.todo.update_health = true;
+                self.cluster.must_sync();
+                self.log(LogLevel::Warning, format!("Starting a failover election for epoch {epoch}."));
+                self.request_votes(forced);
+            }
+            Act::Win(epoch) => {
+                self.log(LogLevel::Warning, "Failover election won: I'm the new master.");
+                self.take_over(epoch);
+            }
+
+            // If the missing votes will never come, waiting only keeps the shard without a master.
+            Act::Wait(reason) => {
+                let lacks_votes = matches!(reason, Reason::Votes | Reason::Expired);
+                if lacks_votes && self.abandon_lost_election() {
+                    return ControlFlow::Continue(());
+                }
+                self.log_cannot_fail_over(reason);
+            }
+        }
+        ControlFlow::Break(())
     }
 
     /// The inputs of the election. Returns `None` unless this node is a replica of a known master.
@@ -295,11 +310,13 @@ impl Context<'_> {
     /// at all if there are none, so the result must not depend on that.
     fn promote(&mut self, steps: Vec<Step>) {
         let promotes = |step: &Step| matches!(step, Step::BecomeMaster | Step::Claim(_));
-        let last = steps.iter().rposition(promotes);
+        let last_promotion = steps.iter().rposition(promotes);
+
         for (index, step) in steps.into_iter().enumerate() {
             if promotes(&step) && !self.cluster.myself().is_master() {
                 self.become_master("failover");
             }
+
             let cluster = &mut *self.cluster;
             match step {
                 Step::TakeEpoch(epoch) => {
@@ -316,10 +333,13 @@ impl Context<'_> {
                     self.broadcast_pong();
                 }
             }
-            if Some(index) == last {
+
+            // Which migrations continue depends on the slots that we own, so all claims must come first.
+            if Some(index) == last_promotion {
                 self.continue_migrations();
             }
         }
+
         self.cluster.election.reset();
         self.reset_manual_failover();
     }

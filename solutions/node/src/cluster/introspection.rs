@@ -26,15 +26,20 @@ impl Cluster {
 
     /// `CLUSTER INFO`
     pub(crate) fn info(&self) -> String {
-        let (mut ok, mut maybe, mut failed) = (0, 0, 0);
+        let mut ok = 0;
+        let mut pfail = 0;
+        let mut fail = 0;
         for member in self.members() {
-            let count = match () {
-                () if member.has_failed() => &mut failed,
-                () if member.may_have_failed() => &mut maybe,
-                () => &mut ok,
-            };
-            *count += member.slots().len();
+            let slots = member.slots().len();
+            if member.has_failed() {
+                fail += slots;
+            } else if member.may_have_failed() {
+                pfail += slots;
+            } else {
+                ok += slots;
+            }
         }
+
         let mut text = String::new();
         let mut line = |name: &str, value: &dyn std::fmt::Display| {
             let _ = write!(text, "{name}:{value}\r\n");
@@ -42,12 +47,14 @@ impl Cluster {
         line("cluster_state", &if self.health.ok { "ok" } else { "fail" });
         line("cluster_slots_assigned", &self.assigned());
         line("cluster_slots_ok", &ok);
-        line("cluster_slots_pfail", &maybe);
-        line("cluster_slots_fail", &failed);
+        line("cluster_slots_pfail", &pfail);
+        line("cluster_slots_fail", &fail);
         line("cluster_known_nodes", &self.known());
         line("cluster_size", &self.size);
         line("cluster_current_epoch", &self.current_epoch);
         line("cluster_my_epoch", &self.head_of(self.myself()).config_epoch);
+
+        // As in Redis, a message type is listed only once it has been counted.
         for (direction, counts) in [("sent", &self.sent), ("received", &self.received)] {
             for (name, count) in bus::Kind::ALL.iter().zip(counts).filter(|(_, count)| **count > 0) {
                 line(&format!("cluster_stats_messages_{name}_{direction}"), count);

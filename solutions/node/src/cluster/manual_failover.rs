@@ -33,8 +33,9 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
         Some(option) if option.eq_ignore_ascii_case(b"takeover") => Way::Takeover,
         Some(_) => return Err("ERR syntax error".into()),
     };
+
     context.connect_before_first_tick();
-    let (now, cluster) = (context.now, &mut *context.cluster);
+    let cluster = &*context.cluster;
     let myself = cluster.myself();
     let master = match myself.master.and_then(|id| cluster.member(&id)) {
         _ if myself.is_master() => Master::Myself,
@@ -42,40 +43,55 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
         Some(master) => Master::Known { reachable: !master.has_failed() && master.link.is_some() },
     };
     let start = begin(mode, master).map_err(|why| format!("ERR {why}"))?;
-    if start == Start::AskMaster && context.data.is_incomplete && context.data.is_link_refused {
+
+    // The master would pause its clients for a replica that can never reach its offset.
+    let cannot_catch_up = context.data.is_incomplete && context.data.is_link_refused;
+    if start == Start::AskMaster && cannot_catch_up {
         return Err(LINK_IS_DOWN.into());
     }
-    context.reset_manual_failover();
-    let election = &mut context.cluster.election;
-    election.reset();
-    match start {
-        Start::AskMaster => {
-            election.manual = Some(Manual::new(now, mode));
-            (election.needs_pause, election.waits_for_sync) = (true, true);
-            context.log(LogLevel::Warning, "Manual failover user request accepted.");
-            if context.applied_offset().is_none() {
-                let text = "The manual failover waits for this replica to synchronize. Redis would have paused \
-                            the master now, and taken over at equal offsets.";
-                context.log(LogLevel::Warning, text);
-            }
-            context.check_manual_catch_up();
-        }
-        Start::Stand => {
-            election.manual = Some(Manual::new(now, mode));
-            context.log(LogLevel::Warning, "Forced failover user request accepted.");
-            context.cluster.todo.election = true;
-        }
-        Start::TakeOver => {
-            context.log(LogLevel::Warning, "Taking over the master (user request).");
-            context.bump_config_epoch();
-            let epoch = context.cluster.myself().config_epoch;
-            context.take_over(epoch);
-        }
-    }
+
+    context.start_manual_failover(start, mode);
     Ok(())
 }
 
 impl Context<'_> {
+    /// Starts a manual failover that has passed its checks.
+    fn start_manual_failover(&mut self, start: Start, mode: Way) {
+        // An earlier attempt must not delay this one, and its votes must not count.
+        self.reset_manual_failover();
+        let election = &mut self.cluster.election;
+        election.reset();
+
+        match start {
+            Start::AskMaster => {
+                election.manual = Some(Manual::new(self.now, mode));
+                (election.needs_pause, election.waits_for_sync) = (true, true);
+                self.log(LogLevel::Warning, "Manual failover user request accepted.");
+                if self.applied_offset().is_none() {
+                    let text = "The manual failover waits for this replica to synchronize. Redis would have \
+                                paused the master now, and taken over at equal offsets.";
+                    self.log(LogLevel::Warning, text);
+                }
+                self.check_manual_catch_up();
+            }
+
+            // `FORCE` is for a master that does not answer, so there is no pause and no offset to wait for.
+            Start::Stand => {
+                election.manual = Some(Manual::new(self.now, mode));
+                self.log(LogLevel::Warning, "Forced failover user request accepted.");
+                self.cluster.todo.election = true;
+            }
+
+            // `TAKEOVER` needs no majority. The claim wins only because its epoch is the greatest.
+            Start::TakeOver => {
+                self.log(LogLevel::Warning, "Taking over the master (user request).");
+                self.bump_config_epoch();
+                let epoch = self.cluster.myself().config_epoch;
+                self.take_over(epoch);
+            }
+        }
+    }
+
     /// The offset to compare with our paused master's. `None` while the replica must synchronise first.
     fn applied_offset(&self) -> Option<Offset> {
         let data = &self.data;

@@ -82,6 +82,8 @@ pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Err
         Some(keyword) if keyword.eq_ignore_ascii_case(b"soft") => false,
         Some(_) => return Err("ERR syntax error".into()),
     };
+
+    // A master's keys may be the only copy, so it refuses. A replica's keys are a copy, and are deleted.
     if context.cluster.myself().is_master() && context.data.keys > 0 {
         return Err("ERR CLUSTER RESET can't be called with master nodes containing keys".into());
     }
@@ -89,26 +91,13 @@ pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Err
         context.become_master("CLUSTER RESET");
         context.ask(Output::DeleteAllKeys);
     }
+
     context.reset_manual_failover();
-    let cluster = &mut *context.cluster;
-    let me = cluster.me();
-    cluster.migrating.clear();
-    cluster.importing.clear();
-    cluster.replicated.clear();
-    cluster.leave_shard(me);
-    let others: Vec<NodeId> = cluster.members().map(|member| member.id).filter(|id| *id != me).collect();
-    cluster.unassign_all(&me);
-    others.into_iter().for_each(|id| context.remove_member(id));
-    let cluster = &mut *context.cluster;
+    context.leave_cluster();
     if hard {
-        cluster.current_epoch = Epoch(0);
-        cluster.last_vote_epoch = Epoch(0);
-        cluster.myself_mut().config_epoch = Epoch(0);
-        let id = NodeId::random(context.rng);
-        cluster.rename(&me, id);
-        context.log(LogLevel::Warning, "configEpoch set to 0 via CLUSTER RESET HARD");
-        context.log(LogLevel::Notice, format!("Node hard reset, now I'm {id}"));
+        context.reset_identity();
     }
+
     context.cluster.todo.update_health = true;
     context.cluster.must_sync();
     context.ask(Output::DropChannels(Slot::all().collect()));
@@ -175,6 +164,36 @@ impl Context<'_> {
         self.cluster.must_save();
     }
 
+    /// Forgets all other members, our slots and our open migrations.
+    fn leave_cluster(&mut self) {
+        let cluster = &mut *self.cluster;
+        let me = cluster.me();
+        cluster.migrating.clear();
+        cluster.importing.clear();
+        cluster.replicated.clear();
+        cluster.leave_shard(me);
+
+        let others: Vec<NodeId> = cluster.members().map(|member| member.id).filter(|id| *id != me).collect();
+        cluster.unassign_all(&me);
+        for id in others {
+            self.remove_member(id);
+        }
+    }
+
+    /// Resets the epochs and takes a new ID. Under its old ID, the node could vote twice in one epoch.
+    fn reset_identity(&mut self) {
+        let cluster = &mut *self.cluster;
+        cluster.current_epoch = Epoch(0);
+        cluster.last_vote_epoch = Epoch(0);
+        cluster.myself_mut().config_epoch = Epoch(0);
+
+        let old_id = cluster.me();
+        let id = NodeId::random(self.rng);
+        cluster.rename(&old_id, id);
+        self.log(LogLevel::Warning, "configEpoch set to 0 via CLUSTER RESET HARD");
+        self.log(LogLevel::Notice, format!("Node hard reset, now I'm {id}"));
+    }
+
     /// Takes a new configuration epoch without an election, unless ours is already the greatest known epoch.
     /// (`clusterBumpConfigEpochWithoutConsensus`)
     pub(crate) fn bump_config_epoch(&mut self) -> bool {
@@ -202,6 +221,7 @@ impl Context<'_> {
             let followed_us_at = cluster.member(&id).and_then(|successor| successor.followed_us_at);
             cluster.master_check.master_until = cluster.master_check.master_until.max(followed_us_at);
         }
+
         let myself = cluster.myself_mut();
         myself.flags.clear(Flag::Master);
         myself.flags.clear(Flag::MigrateTo);
@@ -216,6 +236,8 @@ impl Context<'_> {
         }
         cluster.todo.update_health = true;
         cluster.must_save();
+
+        // If the master's address is not known yet, `follow_master` starts the replication later.
         let at = cluster.member(&id).map(|master| Endpoint::new(master.ip.clone(), master.port));
         if let Some(at) = at.filter(|at| !at.host.is_empty()) {
             self.ask(Output::Follow(at));

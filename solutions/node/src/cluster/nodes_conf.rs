@@ -123,47 +123,51 @@ impl Cluster {
         if text.is_empty() {
             return Ok(None);
         }
-        let mut lines = Vec::new();
+
         let mut epochs = (Epoch(0), Epoch(0));
-        for line in text.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
-            let fields = split_inline(line).map_err(|_| Corrupt("unbalanced quotes"))?;
-            let fields: Result<Vec<&str>, _> = fields.as_args().iter().map(std::str::from_utf8).collect();
-            let fields = fields.map_err(|_| Corrupt("a word is no text"))?;
-            match fields.as_slice() {
-                [name, variables @ ..] if name.eq_ignore_ascii_case("vars") => {
-                    read_variables(variables, &mut epochs, skipped)?;
-                }
-                fields if fields.len() < 8 => return Err(Corrupt("a line has fewer than eight words")),
-                fields => lines.push(fields.iter().map(|field| field.to_string()).collect::<Vec<_>>()),
-            }
-        }
-        let read = lines.iter().map(|fields| read_member(fields, now)).collect::<Result<Vec<_>, _>>()?;
-        let Some(me) = read.iter().find(|line| line.flags.has(Flag::Myself)).map(|line| line.id) else {
+        let lines = read_lines(text, now, &mut epochs, skipped)?;
+        let Some(me) = lines.iter().find(|line| line.flags.has(Flag::Myself)).map(|line| line.id) else {
             return Err(Corrupt("no line is about ourselves"));
         };
+
         let mut cluster = Cluster::alone(me, now);
         (cluster.current_epoch, cluster.last_vote_epoch) = epochs;
-        for line in read {
+        for line in lines {
             cluster.take_line(line, now)?;
         }
-        let followed: BTreeSet<NodeId> = cluster.members().filter_map(|member| member.master).collect();
-        followed.into_iter().for_each(|master| cluster.note_replicas_of(Some(master)));
-        let ids: Vec<NodeId> = cluster.members().map(|member| member.id).collect();
-        // Two passes, so that a replica of a replica also joins the right shard.
-        ids.iter().chain(&ids).for_each(|id| cluster.join_shard(*id));
+        cluster.link_shards();
+
+        // A current epoch below a configuration epoch would let the next election reuse that epoch.
         let newest = cluster.members().map(|member| member.config_epoch).max().unwrap_or_default();
         cluster.current_epoch = cluster.current_epoch.max(newest);
         Ok(Some(cluster))
+    }
+
+    /// Restores what the file only implies: which masters have replicas, and each member's shard.
+    fn link_shards(&mut self) {
+        let followed: BTreeSet<NodeId> = self.members().filter_map(|member| member.master).collect();
+        for master in followed {
+            self.note_replicas_of(Some(master));
+        }
+
+        // Two passes, so that a replica of a replica also joins the right shard.
+        let ids: Vec<NodeId> = self.members().map(|member| member.id).collect();
+        for id in ids.iter().chain(&ids) {
+            self.join_shard(*id);
+        }
     }
 
     fn take_line(&mut self, line: Line, now: Millis) -> Result<(), Corrupt> {
         if line.flags.has(Flag::Myself) && line.id != self.me() {
             return Err(Corrupt("two lines are about ourselves"));
         }
+
+        // A line can name a member whose own line comes later.
         self.known_or_new(line.id, now);
         for other in line.master.iter().chain(line.moving.iter().map(|(_, _, id)| id)) {
             self.known_or_new(*other, now);
         }
+
         if let Some(member) = self.member_mut(&line.id) {
             member.flags = line.flags;
             member.master = line.master;
@@ -176,8 +180,9 @@ impl Cluster {
                 member.failed_at = now;
             }
         }
-        for (slot, out, other) in line.moving {
-            let marks = if out { &mut self.migrating } else { &mut self.importing };
+
+        for (slot, is_migrating, other) in line.moving {
+            let marks = if is_migrating { &mut self.migrating } else { &mut self.importing };
             marks.insert(slot, other);
         }
         for (first, last) in line.slots {
@@ -239,6 +244,29 @@ struct Line {
     moving: Vec<(Slot, bool, NodeId)>,
 }
 
+/// Returns the members' lines, and reads the `vars` line into `epochs`.
+fn read_lines(
+    text: &[u8],
+    now: Millis,
+    epochs: &mut (Epoch, Epoch),
+    skipped: &mut Vec<String>,
+) -> Result<Vec<Line>, Corrupt> {
+    let mut lines = Vec::new();
+    for line in text.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
+        let fields = split_inline(line).map_err(|_| Corrupt("unbalanced quotes"))?;
+        let fields: Result<Vec<&str>, _> = fields.as_args().iter().map(std::str::from_utf8).collect();
+        let fields = fields.map_err(|_| Corrupt("a word is no text"))?;
+        match fields.as_slice() {
+            [name, variables @ ..] if name.eq_ignore_ascii_case("vars") => {
+                read_variables(variables, epochs, skipped)?;
+            }
+            fields if fields.len() < 8 => return Err(Corrupt("a line has fewer than eight words")),
+            fields => lines.push(fields.iter().map(|field| field.to_string()).collect::<Vec<_>>()),
+        }
+    }
+    lines.iter().map(|fields| read_member(fields, now)).collect()
+}
+
 fn read_variables(
     fields: &[&str],
     (current, vote): &mut (Epoch, Epoch),
@@ -262,6 +290,7 @@ fn read_member(fields: &[String], now: Millis) -> Result<Line, Corrupt> {
     let (ip, ports) = address.rsplit_once(':').ok_or(Corrupt("an address without a port"))?;
     let (port, bus_port) = ports.split_once('@').map_or((ports, None), |(port, bus)| (port, Some(bus)));
     let port = leading(port) as u16;
+
     let mut line = Line {
         id: read_id(&fields[0])?,
         ip: ip.to_string(),
@@ -277,6 +306,7 @@ fn read_member(fields: &[String], now: Millis) -> Result<Line, Corrupt> {
         slots: Vec::new(),
         moving: Vec::new(),
     };
+
     for field in &fields[8..] {
         if let Some(inside) = field.strip_prefix('[') {
             line.moving.push(read_moving(inside)?);

@@ -16,8 +16,10 @@
 //!   not replicate the command while all of its replicas are disconnected. Unlike a Valkey replica, ours
 //!   forgets a Valkey master's open migrations in a restart, unless a full resynchronisation follows.
 
+use std::collections::BTreeMap;
+
 use bus::Bitmap;
-use core_types::{Epoch, LogLevel, NodeId};
+use core_types::{Epoch, LogLevel, NodeId, Slot};
 
 use super::replicated_migrations::note;
 use super::{Cluster, Context, Output};
@@ -64,20 +66,30 @@ impl Context<'_> {
             let peer = cluster.member(id).filter(|peer| peer.id != claimant);
             peer.is_some_and(|peer| replaces_peer((shard, epoch), (peer.shard, peer.config_epoch)))
         };
+
+        // A replica only updates its record, so that it continues with the right peer if it is promoted.
         if !cluster.myself().is_master() {
             let mut open = std::mem::take(&mut cluster.replicated.open);
             let peers = open.values_mut().map(|(Open::Migrating(peer) | Open::Importing(peer))| peer);
-            peers.filter(|peer| is_replaced(cluster, peer)).for_each(|peer| *peer = claimant);
+            for peer in peers {
+                if is_replaced(cluster, peer) {
+                    *peer = claimant;
+                }
+            }
             cluster.replicated.open = open;
             return;
         }
-        let [migrating, importing] = [&cluster.migrating, &cluster.importing].map(|marks| {
-            let replaced = marks.iter().filter(|(_, peer)| is_replaced(cluster, peer));
-            replaced.map(|(slot, _)| *slot).collect::<Vec<_>>()
-        });
+
+        let with_replaced_peer = |peers: &BTreeMap<Slot, NodeId>| -> Vec<Slot> {
+            peers.iter().filter(|(_, peer)| is_replaced(cluster, peer)).map(|(slot, _)| *slot).collect()
+        };
+        let migrating = with_replaced_peer(&cluster.migrating);
+        let importing = with_replaced_peer(&cluster.importing);
         if migrating.is_empty() && importing.is_empty() {
             return;
         }
+
+        // With the old peer, `ASK` would keep sending clients to a node that has failed or become a replica.
         let listed = from_wire(slots);
         cluster.migrating.extend(migrating.iter().map(|slot| (*slot, claimant)));
         for slot in &importing {
@@ -87,6 +99,7 @@ impl Context<'_> {
                 cluster.assign(*slot, claimant);
             }
         }
+
         cluster.todo.update_health = true;
         cluster.must_save();
         let count = migrating.len() + importing.len();

@@ -22,6 +22,9 @@ impl Context<'_> {
             barrier: self.config.cluster_migration_barrier as usize,
             serving: cluster.health.ok,
         };
+
+        // A master must stay orphaned for a while before a replica moves, because after a failover its own
+        // replicas need time to follow it.
         let mut shards = cluster.shards();
         for shard in &mut shards {
             let since = is_orphan(shard).then(|| shard.orphan_since.unwrap_or(now));
@@ -32,6 +35,8 @@ impl Context<'_> {
                 }
             }
         }
+
+        // Voters refuse a replica whose new master they do not know, so the move is announced at once.
         if let Some(target) = destination(now, &replica, &shards) {
             self.log(LogLevel::Warning, format!("Migrating to orphaned master {target}"));
             self.set_master(target);

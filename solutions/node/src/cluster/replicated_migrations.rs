@@ -103,33 +103,44 @@ impl Cluster {
         if !self.myself().is_master() {
             return Vec::new();
         }
+
+        // Notes count only under the replication ID that precedes them, so a new ID needs them all again.
         let change = self.change();
         let record = &mut self.replicated;
         record.history = Some(history);
-        let is_new = record.source.replace(Source::Notes(history)) != Some(Source::Notes(history));
-        let repeat = std::mem::take(&mut record.repeat) || is_new;
-        if std::mem::replace(&mut record.change, change) == change && !repeat {
+        let is_new_history = record.source.replace(Source::Notes(history)) != Some(Source::Notes(history));
+        let repeat = std::mem::take(&mut record.repeat) || is_new_history;
+        let has_changed = std::mem::replace(&mut record.change, change) != change;
+        if !has_changed && !repeat {
             return Vec::new();
         }
+
+        let open = self.migration_states();
+        let before = std::mem::replace(&mut self.replicated.open, open);
+        let after = &self.replicated.open;
+        let closed = before.keys().filter(|slot| !after.contains_key(slot)).map(|slot| note(*slot, None));
+        let changed = after.iter().filter(|(slot, open)| repeat || before.get(slot) != Some(open));
+        let mut notes: Vec<_> = closed.chain(changed.map(|(slot, open)| note(*slot, Some(*open)))).collect();
+        if !notes.is_empty() {
+            notes.insert(0, format!("history {history}"));
+        }
+        notes.iter().map(|note| ArgsBuf::from_parts(["PING", note])).collect()
+    }
+
+    /// On a master: the open migrations, as its replicas must record them.
+    fn migration_states(&self) -> BTreeMap<Slot, Open> {
         // A slot can have both flags. As in routing, `MIGRATING` counts only on the slot's owner.
         let is_imported = |slot: &Slot| self.importing.contains_key(slot) && !self.is_mine(*slot);
         let importing = self.importing.iter().map(|(slot, from)| (*slot, Open::Importing(*from)));
         let migrating = self.migrating.iter().filter(|(slot, _)| !is_imported(slot));
+
         let mut open = BTreeMap::new();
         for (slot, state) in importing.chain(migrating.map(|(slot, to)| (*slot, Open::Migrating(*to)))) {
             if let Some(state) = replicated(Some(state)) {
                 open.insert(slot, state);
             }
         }
-        let before = std::mem::replace(&mut self.replicated.open, open);
-        let now = &self.replicated.open;
-        let closed = before.keys().filter(|slot| !now.contains_key(slot)).map(|slot| note(*slot, None));
-        let changed = now.iter().filter(|(slot, open)| repeat || before.get(slot) != Some(open));
-        let mut notes: Vec<_> = closed.chain(changed.map(|(slot, open)| note(*slot, Some(*open)))).collect();
-        if !notes.is_empty() {
-            notes.insert(0, format!("history {history}"));
-        }
-        notes.iter().map(|note| ArgsBuf::from_parts(["PING", note])).collect()
+        open
     }
 
     /// The open migrations that our shard's present master, in the stream `history`, has not closed.

@@ -21,6 +21,30 @@ fn is_range(args: Args<'_>) -> bool {
 /// `CLUSTER ADDSLOTS`, `ADDSLOTSRANGE`, `DELSLOTS`, `DELSLOTSRANGE`. An error changes no slot.
 pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), ErrorReply> {
     let delete = args[1].to_ascii_lowercase().starts_with(b"del");
+    let ranges = ranges_in(args)?;
+    let cluster = &mut *context.cluster;
+    let chosen = checked_slots(cluster, &ranges, delete)?;
+
+    let me = cluster.me();
+    if delete {
+        for slot in chosen.iter() {
+            cluster.unassign(slot);
+        }
+    } else {
+        // A slot that we own is no longer being imported.
+        cluster.importing.retain(|slot, _| !chosen.contains(*slot));
+        cluster.assign_all(&chosen.iter().collect::<Vec<_>>(), me);
+    }
+    cluster.todo.update_health = true;
+    cluster.must_save();
+    if delete {
+        context.ask(Output::DropChannels(chosen));
+    }
+    Ok(())
+}
+
+/// The first and the last slot of each range in the arguments. A single slot is a range of one.
+fn ranges_in(args: Args<'_>) -> Result<Vec<(Slot, Slot)>, ErrorReply> {
     let mut ranges = Vec::new();
     if is_range(args) {
         for index in (2..args.len()).step_by(2) {
@@ -38,7 +62,11 @@ pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Er
             ranges.push((slot, slot));
         }
     }
-    let cluster = &mut *context.cluster;
+    Ok(ranges)
+}
+
+/// The slots of the ranges, if every one of them can be added, or deleted if `delete` is set.
+fn checked_slots(cluster: &Cluster, ranges: &[(Slot, Slot)], delete: bool) -> Result<SlotSet, ErrorReply> {
     let mut chosen = SlotSet::new();
     // Iterate over the ranges directly. Filtering all slots for each range would be slow.
     let named = ranges.iter().flat_map(|(first, last)| first.number()..=last.number());
@@ -52,20 +80,7 @@ pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Er
             _ => {}
         }
     }
-    let me = cluster.me();
-    if delete {
-        chosen.iter().for_each(|slot| _ = cluster.unassign(slot));
-    } else {
-        // A slot that we own is no longer being imported.
-        cluster.importing.retain(|slot, _| !chosen.contains(*slot));
-        cluster.assign_all(&chosen.iter().collect::<Vec<_>>(), me);
-    }
-    cluster.todo.update_health = true;
-    cluster.must_save();
-    if delete {
-        context.ask(Output::DropChannels(chosen));
-    }
-    Ok(())
+    Ok(chosen)
 }
 
 /// `CLUSTER FLUSHSLOTS`
@@ -89,6 +104,8 @@ pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Error
     if !cluster.myself().is_master() {
         return Err("ERR Please use SETSLOT only with masters.".into());
     }
+
+    // The command runs on a copy of the slot's state, so an error changes nothing.
     let slot = slot_at(args, 2)?;
     let keys = (context.keys_in)(slot);
     let mut state = SlotState {
@@ -101,6 +118,7 @@ pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Error
         keys,
     };
     let effects = change(cluster, args, slot, &mut state)?;
+
     let owner_before = cluster.owner(slot);
     mark(&mut cluster.migrating, slot, state.moving.to);
     mark(&mut cluster.importing, slot, state.moving.from);
@@ -109,22 +127,8 @@ pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Error
     }
     cluster.todo.update_health = true;
     cluster.must_save();
-    let left_without = effects.lost && cluster.myself().slots().is_empty();
-    if effects.lost {
-        context.ask(Output::DropChannels([slot].into_iter().collect()));
-    }
-    if let Some(owner) =
-        state.owner.filter(|_| left_without && context.config.cluster_allow_replica_migration)
-    {
-        learner::bypassed((9, 7));
-        context.follow_claimant(owner);
-    }
-    if effects.bump_epoch && context.bump_config_epoch() {
-        context.log(LogLevel::Warning, format!("configEpoch updated after importing slot {slot}"));
-    }
-    if effects.tell_all {
-        context.broadcast_pong();
-    }
+
+    context.after_set_slot(slot, state.owner, effects);
     Ok(())
 }
 
@@ -141,6 +145,7 @@ fn change(
         () if args.len() == 5 && args.is(3, "importing") => Some(SetSlot::Importing),
         () => None,
     };
+
     if let Some(command) = two_sided {
         // Redis checks the slot's state before it checks the peer.
         state.clone().set_slot(command(cluster.me())).map_err(text)?;
@@ -148,6 +153,7 @@ fn change(
             .ok_or_else(|| format!("ERR I don't know about node {}", text_at(args, 4)))?;
         return state.set_slot(command(master(cluster, other)?)).map_err(text);
     }
+
     if args.len() == 4 && args.is(3, "stable") {
         state.set_slot(SetSlot::Stable).map_err(text)
     } else if args.len() == 5 && args.is(3, "node") {
@@ -173,6 +179,30 @@ fn mark(marks: &mut BTreeMap<Slot, NodeId>, slot: Slot, other: Option<NodeId>) {
 }
 
 impl Context<'_> {
+    /// Carries out the effects of a `CLUSTER SETSLOT` that has left the slot with `owner`.
+    fn after_set_slot(&mut self, slot: Slot, owner: Option<NodeId>, effects: Effects) {
+        let lost_last_slot = effects.lost && self.cluster.myself().slots().is_empty();
+        if effects.lost {
+            self.ask(Output::DropChannels([slot].into_iter().collect()));
+        }
+
+        // The new owner's claim would have made us its replica. The result must be the same if the command
+        // arrives before that claim.
+        let follows_owner = lost_last_slot && self.config.cluster_allow_replica_migration;
+        if follows_owner && let Some(owner) = owner {
+            learner::bypassed((9, 7));
+            self.follow_claimant(owner);
+        }
+
+        // Other nodes accept our claim to an imported slot only if our epoch is greater than its old owner's.
+        if effects.bump_epoch && self.bump_config_epoch() {
+            self.log(LogLevel::Warning, format!("configEpoch updated after importing slot {slot}"));
+        }
+        if effects.tell_all {
+            self.broadcast_pong();
+        }
+    }
+
     /// After loading, a master claims each unassigned slot in which it has keys. If such a slot has another
     /// owner, it is marked as importing (`verifyClusterConfigWithData`). The startup delay begins here,
     /// because a loading master cannot learn whether it was replaced.
@@ -183,6 +213,7 @@ impl Context<'_> {
         if !cluster.myself().is_master() {
             return self.note_loaded_data();
         }
+
         let me = cluster.me();
         let mut lines = Vec::new();
         for slot in Slot::all().filter(|slot| (self.keys_in)(*slot) > 0) {
@@ -196,6 +227,7 @@ impl Context<'_> {
                     ));
                     cluster.assign(slot, me);
                 }
+                // As an open migration, the stray keys show up in `redis-cli --cluster check`.
                 Some(owner) => {
                     lines.push(format!(
                         "I have keys for slot {slot}, but the slot is assigned to another node. Setting it to \
@@ -205,10 +237,13 @@ impl Context<'_> {
                 }
             }
         }
+
         if !lines.is_empty() {
             cluster.todo.update_health = true;
             cluster.must_save();
         }
-        lines.into_iter().for_each(|line| self.log(LogLevel::Warning, line));
+        for line in lines {
+            self.log(LogLevel::Warning, line);
+        }
     }
 }

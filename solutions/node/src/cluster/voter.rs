@@ -31,6 +31,7 @@ impl Context<'_> {
         let now = self.now;
         let cluster = &*self.cluster;
         let Some(member) = cluster.member(&sender) else { return };
+
         let replaced = member.master.filter(|_| !member.is_master());
         let asker = match replaced.and_then(|id| cluster.member(&id)) {
             _ if member.is_master() => Asker::Master,
@@ -46,39 +47,53 @@ impl Context<'_> {
             last_vote_epoch: last_used(cluster.last_vote_epoch, cluster.myself().config_epoch),
             node_timeout: self.config.cluster_node_timeout,
         };
-        let answer = answer(now, &voter, asker, request, |slot| {
+
+        let owner_epoch = |slot| {
             let owner = cluster.member(&cluster.owner(slot)?)?;
             Some(owner.config_epoch)
-        });
-        let current = voter.current_epoch;
+        };
+        let answer = answer(now, &voter, asker, request, owner_epoch);
+
+        // A refusal has no reply, so only the log tells an operator why an election fails. Every node gets
+        // the request, but a node without a vote has nothing to explain.
         if let Answer::Refuse(why) = answer
             && voter.has_voice
         {
             self.log(LogLevel::Warning, format!("Failover auth denied to {sender}: {why}"));
         }
+
+        // A replica that missed its master's last epoch cannot learn it from that failed master. Without an
+        // `UPDATE`, it would be refused in every election.
         if let Answer::Refuse(Refusal::OldSlots { slot, held, asked }) = answer
             && sends_update(asked, held)
             && let Some(owner) = self.cluster.owner(slot)
         {
             self.send_update(sender, owner);
         }
-        for step in steps(current, request.epoch, answer) {
-            let cluster = &mut *self.cluster;
-            match step {
-                Step::Raise(epoch) => cluster.current_epoch = epoch,
-                Step::Note(epoch) => {
-                    cluster.last_vote_epoch = epoch;
-                    if let Some(master) = replaced.and_then(|id| cluster.member_mut(&id)) {
-                        master.last_vote = Some((now, sender));
-                    }
+
+        for step in steps(voter.current_epoch, request.epoch, answer) {
+            self.take_vote_step(step, sender, replaced);
+        }
+    }
+
+    /// Executes one step of the answer to `candidate`, which wants to replace the master `replaced`.
+    fn take_vote_step(&mut self, step: Step, candidate: NodeId, replaced: Option<NodeId>) {
+        let cluster = &mut *self.cluster;
+        match step {
+            Step::Raise(epoch) => cluster.current_epoch = epoch,
+            Step::Note(epoch) => {
+                cluster.last_vote_epoch = epoch;
+                if let Some(master) = replaced.and_then(|id| cluster.member_mut(&id)) {
+                    master.last_vote = Some((self.now, candidate));
                 }
-                // Later packets wait until the change is durable.
-                Step::Save => cluster.must_sync(),
-                Step::Send(epoch) => {
-                    self.send_vote(sender);
-                    let text = format!("Failover auth granted to {sender} for epoch {epoch}");
-                    self.log(LogLevel::Warning, text);
-                }
+            }
+            // This does not block: later packets wait until the change is durable. If the vote left earlier,
+            // we could crash, forget it, and vote again in the same epoch.
+            Step::Save => cluster.must_sync(),
+            Step::Send(epoch) => {
+                self.send_vote(candidate);
+                let text = format!("Failover auth granted to {candidate} for epoch {epoch}");
+                self.log(LogLevel::Warning, text);
             }
         }
     }

@@ -28,16 +28,18 @@ impl Context<'_> {
     }
 
     fn receive_entry(&mut self, entry: &Gossip<'_>, sender: Option<NodeId>, votes: bool) {
-        let (now, timeout) = (self.now, self.config.cluster_node_timeout);
-        let cluster = &mut *self.cluster;
-        let Some(member) = cluster.member_mut(&entry.id) else {
+        let now = self.now;
+        let timeout = self.config.cluster_node_timeout;
+        let Some(member) = self.cluster.member_mut(&entry.id) else {
             return self.add_from_gossip(entry, sender);
         };
+
         let known = known_of(member, now, timeout);
         let reported = entry_of(entry, member);
         // A node ignores reports about itself.
         let reporter = sender.filter(|_| !member.is_myself());
         let mut belief = merge(now, &reported, &known, votes);
+
         // Record the failure report first, because it can change the result of the merge.
         if let Some((sender, failing)) = reporter.zip(belief.report)
             && (failing || known.reported)
@@ -46,6 +48,7 @@ impl Context<'_> {
             let Some(member) = self.cluster.member_mut(&entry.id) else { return };
             belief = merge(now, &reported, &known_of(member, now, timeout), votes);
         }
+
         let Belief { heard, take_address, .. } = belief;
         if heard.is_none() && !take_address {
             return;
@@ -55,6 +58,9 @@ impl Context<'_> {
         if let Some(heard) = heard {
             member.pong_received = heard;
         }
+
+        // A member that we cannot reach, but the sender can, may have moved. Our link would keep trying the
+        // old address.
         if take_address {
             member.ip = entry.ip.to_string();
             (member.port, member.bus_port) = (entry.port, entry.bus_port);

@@ -5,7 +5,7 @@ use core_types::{LogLevel, Millis, NodeId};
 
 use crate::cluster::{Context, Flag, Flags, LinkId};
 use crate::layers::fix_the_bug::role::{Epochs, Known, applies};
-use crate::layers::gossip::handshake::{Expected, Greeting, Introduction, introduced, welcome};
+use crate::layers::gossip::handshake::{Expected, Greeting, Introduction, Welcome, introduced, welcome};
 
 impl Context<'_> {
     /// Returns the packet's sender, if it is a known member other than this node.
@@ -93,30 +93,16 @@ impl Context<'_> {
         sender: Option<NodeId>,
         is_current: bool,
     ) {
-        let greeting = match kind {
-            Kind::Meet => Greeting::Meet,
-            Kind::Ping => Greeting::Ping,
-            _ => Greeting::Pong,
-        };
-        let welcome = welcome(greeting, self.cluster.member(&header.sender).is_some());
-        if kind != Kind::Pong {
-            self.learn_own_address(link, kind);
-        }
-        if welcome.handshake {
-            let ip = self.address_of(link, header);
-            self.start_handshake(&ip, header.port, header.bus_port, false);
-            if welcome.listen {
-                self.receive_gossip(&beat.gossip, None);
-            }
-        }
-        if welcome.answer {
-            self.send_heartbeat(link, Kind::Pong);
-        }
+        let welcome = self.greet(link, kind, header, beat);
+
+        // Another node may have taken over the address that we connected to. Its pong must not count as a
+        // sign of life from the member that we expected.
         let inbound = self.cluster.bus.links.get(&link).is_none_or(|link| link.inbound);
         if !inbound && !self.check_identity(link, header) {
             return;
         }
         let is_answer = !inbound && kind == Kind::Pong;
+
         // As in Redis, the rest of the packet is read only if the sender was a member before this handshake.
         let Some(sender) = sender else {
             if is_answer {
@@ -124,6 +110,7 @@ impl Context<'_> {
             }
             return;
         };
+
         self.note_no_failover(sender, header);
         if kind == Kind::Ping {
             self.update_address(link, sender, header);
@@ -134,6 +121,8 @@ impl Context<'_> {
         if is_answer || kind == Kind::Ping {
             self.confirm_address(sender);
         }
+
+        // Packets on different links can overtake each other, and an old one could undo a failover.
         if is_current {
             self.receive_role(sender, header);
             self.receive_slots(sender, header);
@@ -143,11 +132,42 @@ impl Context<'_> {
                 format!("Ignoring the role and slots in a stale packet from {sender}. Redis would have applied them."),
             );
         }
+
         // A stale packet from a replica must not count as a failure report of the master that it now is.
-        if welcome.listen && (is_current || header.master.is_none()) {
+        let is_stale_replica = !is_current && header.master.is_some();
+        if welcome.listen && !is_stale_replica {
             self.receive_gossip(&beat.gossip, Some(sender));
         }
         self.receive_extensions(sender, beat);
+    }
+
+    /// Handles the part of a heartbeat that applies to unknown senders too: the handshake and the pong.
+    fn greet(&mut self, link: LinkId, kind: Kind, header: &Header<'_>, beat: &Beat<'_>) -> Welcome {
+        let greeting = match kind {
+            Kind::Meet => Greeting::Meet,
+            Kind::Ping => Greeting::Ping,
+            _ => Greeting::Pong,
+        };
+        let welcome = welcome(greeting, self.cluster.member(&header.sender).is_some());
+
+        if kind != Kind::Pong {
+            self.learn_own_address(link, kind);
+        }
+
+        // A `MEET` comes from an operator's command, so its gossip is trusted although its sender is unknown.
+        if welcome.handshake {
+            let ip = self.address_of(link, header);
+            self.start_handshake(&ip, header.port, header.bus_port, false);
+            if welcome.listen {
+                self.receive_gossip(&beat.gossip, None);
+            }
+        }
+
+        // Even an unknown node gets a pong, because its handshake needs our ID.
+        if welcome.answer {
+            self.send_heartbeat(link, Kind::Pong);
+        }
+        welcome
     }
 
     /// Learns our own IP address from the local end of a link. If the host has several addresses, the one
@@ -175,52 +195,63 @@ impl Context<'_> {
 
     /// Checks that the expected member has replied on an outbound link. If not, closes it and returns false.
     fn check_identity(&mut self, link: LinkId, header: &Header<'_>) -> bool {
-        let cluster = &mut *self.cluster;
-        let Some(member) = cluster.member_of_link(link) else { return true };
+        let Some(member) = self.cluster.member_of_link(link) else { return true };
         let id = member.id;
         let expected = match member.flags.has(Flag::Handshake) {
             true => Expected::Anybody,
             false => Expected::Member(id),
         };
-        match introduced(expected, header.sender, cluster.member(&header.sender).is_some()) {
+        let sender = header.sender;
+        let is_known = self.cluster.member(&sender).is_some();
+
+        match introduced(expected, sender, is_known) {
             Introduction::AsExpected => true,
             Introduction::Named => {
-                cluster.rename(&id, header.sender);
-                if let Some(member) = cluster.member_mut(&header.sender) {
-                    member.flags.clear(Flag::Handshake);
-                    let role = header.flags & (node_flag::MASTER | node_flag::REPLICA);
-                    let role = if role == 0 { node_flag::MASTER } else { role };
-                    member.flags = Flags::from_bits(member.flags.bits() | role);
-                }
-                cluster.must_save();
-                self.relabel_links(header.sender);
-                self.log(LogLevel::Debug, format!("Handshake with node {} completed.", header.sender));
+                self.complete_handshake(id, header);
                 true
             }
+
+            // Completing this handshake would list one node twice.
             Introduction::AlreadyKnown => {
-                let text = format!(
-                    "Handshake: we already know node {}, updating the address if needed.",
-                    header.sender
-                );
+                let text =
+                    format!("Handshake: we already know node {sender}, updating the address if needed.");
                 self.log(LogLevel::Verbose, text);
-                self.update_address(link, header.sender, header);
+                self.update_address(link, sender, header);
                 self.remove_member(id);
                 false
             }
+
+            // The member may still run elsewhere, so it stays. Only its address is dropped, because every
+            // reconnect would reach the wrong node again.
             Introduction::SomebodyElse => {
-                let text =
-                    format!("PONG contains mismatching sender ID. About node {id}, it is {}", header.sender);
-                if let Some(member) = cluster.member_mut(&id) {
+                if let Some(member) = self.cluster.member_mut(&id) {
                     member.flags.set(Flag::NoAddress);
                     member.ip.clear();
                     (member.port, member.bus_port) = (0, 0);
                 }
-                cluster.must_save();
+                self.cluster.must_save();
+                let text = format!("PONG contains mismatching sender ID. About node {id}, it is {sender}");
                 self.log(LogLevel::Debug, text);
                 self.close(link);
                 false
             }
         }
+    }
+
+    /// Gives a member in a handshake the ID and the role from its reply, in place of its random ID.
+    fn complete_handshake(&mut self, random_id: NodeId, header: &Header<'_>) {
+        let cluster = &mut *self.cluster;
+        cluster.rename(&random_id, header.sender);
+        if let Some(member) = cluster.member_mut(&header.sender) {
+            member.flags.clear(Flag::Handshake);
+            let role = header.flags & (node_flag::MASTER | node_flag::REPLICA);
+            let role = if role == 0 { node_flag::MASTER } else { role };
+            member.flags = Flags::from_bits(member.flags.bits() | role);
+        }
+        cluster.must_save();
+
+        self.relabel_links(header.sender);
+        self.log(LogLevel::Debug, format!("Handshake with node {} completed.", header.sender));
     }
 
     /// Updates a member's address if its packet comes from a different one, and reconnects.

@@ -21,35 +21,48 @@ impl Context<'_> {
         if follows_us {
             member.followed_us_at = Some(self.now);
         }
+
         let epoch_before = member.role_epoch.0;
         member.set_role_epoch(header.config_epoch.min(header.current_epoch), self.now);
         let Some(master) = header.master.filter(|master| *master != sender) else {
             // A promotion always increases the epoch. So a replica that becomes a master in its old epoch was
             // reset.
-            if !member.is_master() && header.config_epoch <= epoch_before && count(header.slots) == 0 {
+            let was_reset =
+                !member.is_master() && header.config_epoch <= epoch_before && count(header.slots) == 0;
+            if was_reset {
                 cluster.leave_shard(sender);
             }
             return cluster.set_as_master(sender);
         };
+
+        // The slots are passed on first, because the demotion would leave them without an owner.
         self.pass_slots_on(sender, master, header);
-        let cluster = &mut *self.cluster;
-        let Some(member) = cluster.member_mut(&sender) else { return };
-        if member.is_master() || !member.flags.has(Flag::Replica) {
-            member.config_epoch = member.config_epoch.max(header.config_epoch);
-            member.flags.clear(Flag::Master);
-            member.flags.clear(Flag::MigrateTo);
-            member.flags.set(Flag::Replica);
-            let lost = member.slots().clone();
-            let mine = cluster.myself().master == Some(sender) && !cluster.myself().is_master();
-            cluster.unassign_all(&sender);
-            cluster.todo.update_health = true;
-            cluster.must_save();
-            if mine {
-                self.ask(Output::DropChannels(lost));
-            }
+        let Some(member) = self.cluster.member(&sender) else { return };
+        let is_listed_as_replica = !member.is_master() && member.flags.has(Flag::Replica);
+        if !is_listed_as_replica {
+            self.set_as_replica(sender, header.config_epoch);
         }
         self.cluster.set_master_of(sender, master);
         self.cluster.join_shard(sender);
+    }
+
+    /// Records that a member has become a replica, and unassigns the slots that it still has.
+    fn set_as_replica(&mut self, id: NodeId, epoch: Epoch) {
+        let cluster = &mut *self.cluster;
+        let Some(member) = cluster.member_mut(&id) else { return };
+        member.config_epoch = member.config_epoch.max(epoch);
+        member.flags.clear(Flag::Master);
+        member.flags.clear(Flag::MigrateTo);
+        member.flags.set(Flag::Replica);
+
+        let lost = member.slots().clone();
+        let is_our_master = cluster.myself().master == Some(id) && !cluster.myself().is_master();
+        cluster.unassign_all(&id);
+        cluster.todo.update_health = true;
+        cluster.must_save();
+        if is_our_master {
+            self.ask(Output::DropChannels(lost));
+        }
     }
 
     /// Passes a demoted sender's slots to its new `master`, whose own claim has not arrived yet. Slots of
@@ -70,20 +83,25 @@ impl Context<'_> {
     pub(super) fn receive_slots(&mut self, sender: NodeId, header: &Header<'_>) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member(&sender) else { return };
-        let (is_master, head) = (member.is_master(), cluster.head_of(member).id);
+        let is_master = member.is_master();
+        let head = cluster.head_of(member).id;
         if is_master {
             cluster.note_listed(&sender, header.slots);
             self.redirect_migrations(sender, header.config_epoch, header.slots);
             self.follow_slotless_successor(sender, header.config_epoch);
         }
-        let Some(known) = self.cluster.member_mut(&head).map(|head| head.bitmap()) else { return };
+
         // The slots are almost always unchanged. Otherwise only newly claimed slots matter.
+        let Some(known) = self.cluster.member_mut(&head).map(|head| head.bitmap()) else { return };
         if *known != *header.slots {
             let fresh = if is_master { difference(header.slots, known) } else { *header.slots };
             let claimed = from_wire(&fresh);
             if is_master {
                 self.take_claim(sender, header.config_epoch, &claimed, count(header.slots));
             }
+
+            // A master that was replaced may not reach its successor. It would keep serving its old slots
+            // unless another node tells it.
             let cluster = &*self.cluster;
             if let Some(owner) = behind(&claimed, sender, header.config_epoch, |slot| cluster.held(slot)) {
                 let text = format!(
@@ -93,6 +111,8 @@ impl Context<'_> {
                 self.send_update(sender, owner);
             }
         }
+
+        // If two masters kept the same epoch, neither could win a slot that both claim.
         if is_master {
             self.resolve_collision(sender, header.config_epoch);
         }
@@ -132,25 +152,31 @@ impl Context<'_> {
     /// slots that the claimant already owns; `total` includes them. (`clusterUpdateSlotsConfigWith`)
     fn take_claim(&mut self, claimant: NodeId, epoch: Epoch, claimed: &SlotSet, total: usize) {
         let cluster = &mut *self.cluster;
-        let (me, head) = (cluster.me(), cluster.head_of(cluster.myself()).id);
+        let me = cluster.me();
+        let head = cluster.head_of(cluster.myself()).id;
+
         let importing = |slot: Slot| cluster.importing.contains_key(&slot);
         let won = won(claimed, claimant, epoch, |slot| cluster.held(slot), importing);
         if !won.is_empty() {
             cluster.todo.update_health = true;
             cluster.must_sync();
         }
-        // The slots that our shard loses.
+
+        // Find our shard's losses first, because the assignment overwrites the old owners.
         let ours = cluster.head_of(cluster.myself()).slots();
         let lost: SlotSet = won.iter().copied().filter(|slot| ours.contains(*slot)).collect();
         self.close_finished_migrations(claimant, &won);
         let cluster = &mut *self.cluster;
         cluster.assign_all(&won, claimant);
+
         let left = cluster.member(&head).map_or(0, |head| head.slots().len());
         let sub_replica_of = cluster.masters_master();
         let loss = Loss { lost: lost.len(), left, claimed: total };
         if !lost.is_empty() {
             self.ask(Output::DropChannels(lost.clone()));
         }
+
+        // A replaced master learns of the failover here, and so do its other replicas.
         if follows(&loss, self.config.cluster_allow_replica_migration) {
             self.follow_claimant(claimant);
         } else if let Some(top) = sub_replica_of {

@@ -18,6 +18,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if node.cluster.is_none() {
         return conn.encoder().error(DISABLED);
     }
+
     let begin = conn.out.len();
     match args[1].to_ascii_lowercase().as_slice() {
         b"myid" => conn.encoder().bulk(known(node).me().as_str().as_bytes()),
@@ -29,6 +30,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"keyslot" => conn.encoder().integer(key_slot(&args[2]).number().into()),
         b"countkeysinslot" => answer(conn, keys::count(&node.keyspace, args)),
         b"getkeysinslot" => keys::list(&node.keyspace, &mut conn.encoder(), args),
+
         b"addslots" | b"delslots" | b"addslotsrange" | b"delslotsrange" if !slots::paired(args) => {
             let name = String::from_utf8_lossy(&args[1]).to_ascii_lowercase();
             let text = format!("ERR wrong number of arguments for 'cluster|{name}' command");
@@ -43,6 +45,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             // Propagate slot migration changes now, so that this client's next `WAIT` covers them.
             node.replicate_migrations();
         }
+
         b"meet" if args.len() <= 5 => act(node, conn, |context| membership::meet(context, args)),
         b"replicate" => act(node, conn, |context| membership::replicate(context, args)),
         b"forget" => act(node, conn, |context| membership::forget(context, args)),
@@ -57,6 +60,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().simple("OK");
         }
         b"failover" if args.len() <= 3 => act(node, conn, |context| manual_failover::failover(context, args)),
+
         b"count-failure-reports" => {
             let count = node.in_cluster(|context| membership::count_failure_reports(context, args));
             answer(conn, count.unwrap_or(Ok(0)));
@@ -68,6 +72,8 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"help" => return help::answer(&mut conn.encoder(), "CLUSTER"),
         _ => return wrong_arguments(conn, &args[1], "CLUSTER"),
     }
+
+    // The reply waits for `nodes.conf`, so that a crash cannot undo a change that the client saw succeed.
     node.answer_when_saved(conn, begin, args);
 }
 

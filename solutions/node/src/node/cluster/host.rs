@@ -75,21 +75,11 @@ impl Node {
     /// Runs an event on the cluster state machine, and carries out its outputs. `None` outside a cluster.
     pub(crate) fn in_cluster<T>(&mut self, act: impl FnOnce(&mut Context<'_>) -> T) -> Option<T> {
         self.cluster.as_ref()?;
-        let data = Data {
-            keys: self.keyspace.len(0),
-            history: self.replication.history().id,
-            offset: self.replication.offset(),
-            is_receiving: self.replication.is_receiving(),
-            is_loading: self.persistence.is_loading(),
-            is_incomplete: self.replication.is_incomplete(),
-            has_synced: self.replication.has_synced(),
-            is_syncing: self.replication.is_syncing(),
-            is_link_refused: self.replication.is_link_refused(),
-            is_migrating: self.migrations.has_keys_in_flight(),
-            master_link: self.replication.master_link(),
-        };
-        let (conns, barrier, keyspace): (_, _, &Keyspace) =
-            (&self.cluster_host.bus.by_link, &self.barrier, &self.keyspace);
+
+        let data = self.data_for_cluster();
+        let conns = &self.cluster_host.bus.by_link;
+        let barrier = &self.barrier;
+        let keyspace: &Keyspace = &self.keyspace;
         let mut context = Context {
             cluster: self.cluster.as_mut()?,
             now: self.now,
@@ -103,59 +93,95 @@ impl Node {
             keys_in: &|slot: Slot| keyspace.db(0).count_in_slot(slot),
             is_waiting: &|link: LinkId| conns.get(&link).is_some_and(|conn| barrier.holds(*conn)),
         };
+
         let result = act(&mut context);
-        if !self.cluster_host.bus.serving {
-            self.cluster_host.bus.serving = true;
-            while let Some(output) = self.cluster.as_mut().and_then(|cluster| cluster.outputs.pop_front()) {
-                self.do_for_cluster(output);
-            }
-            self.cluster_host.bus.serving = false;
-        }
+        self.serve_cluster();
         Some(result)
+    }
+
+    /// What the cluster state machine needs to know about the data set and its replication.
+    fn data_for_cluster(&self) -> Data {
+        Data {
+            keys: self.keyspace.len(0),
+            history: self.replication.history().id,
+            offset: self.replication.offset(),
+            is_receiving: self.replication.is_receiving(),
+            is_loading: self.persistence.is_loading(),
+            is_incomplete: self.replication.is_incomplete(),
+            has_synced: self.replication.has_synced(),
+            is_syncing: self.replication.is_syncing(),
+            is_link_refused: self.replication.is_link_refused(),
+            is_migrating: self.migrations.has_keys_in_flight(),
+            master_link: self.replication.master_link(),
+        }
+    }
+
+    /// Carries out the cluster's outputs, in order.
+    fn serve_cluster(&mut self) {
+        // An output can cause another cluster event. If that event served the queue too, later outputs would
+        // run before this one has finished.
+        if self.cluster_host.bus.serving {
+            return;
+        }
+
+        self.cluster_host.bus.serving = true;
+        while let Some(output) = self.cluster.as_mut().and_then(|cluster| cluster.outputs.pop_front()) {
+            self.do_for_cluster(output);
+        }
+        self.cluster_host.bus.serving = false;
     }
 
     fn do_for_cluster(&mut self, output: Output) {
         match output {
             Output::Log { level, text } => self.log(level, text),
+
             Output::Connect { link, to } => {
                 let kind = self.cluster_host.bus.add(&self.config, Some(link));
                 let id = self.connect(to, kind);
                 self.cluster_host.bus.by_link.insert(link, id);
             }
-            Output::Send { link, packet, after } => {
-                let Some(id) = self.cluster_host.bus.by_link.get(&link).copied() else { return };
-
-                let is_member =
-                    self.cluster.as_ref().is_some_and(|cluster| cluster.member_of_link(link).is_some());
-                self.with_conn(id, |node, conn| {
-                    if !is_member && conn.out.len() > NON_MEMBER_OUTPUT_LIMIT {
-                        return node.close_taken(conn);
-                    }
-                    node.barrier.hold_from(conn, conn.queued_until(), Change(Record::NodesOnDisk, after));
-                    conn.out.extend_from_slice(&packet);
-                });
-            }
+            Output::Send { link, packet, after } => self.queue_packet(link, &packet, after),
             Output::Close { link } => {
                 if let Some(id) = self.cluster_host.bus.by_link.remove(&link) {
                     self.close(id);
                 }
             }
+
             Output::Follow(master) => {
                 _ = self.change_role(|context| context.change_role(&ReplicaOf::Of(master), "the cluster"));
             }
             Output::MasterVerified => self.master_verified(),
             Output::Lead(why) => _ = self.change_role(|context| context.change_role(&ReplicaOf::NoOne, why)),
+
             Output::DropChannels(slots) => self.drop_channels(|slot| slots.contains(slot)),
             Output::DeleteKeys(slots) => slots.iter().for_each(|slot| _ = self.delete_keys_in_slot(slot)),
             Output::DeleteAllKeys => {
                 self.keyspace.flush_all();
                 self.keyspace.libraries.clear();
             }
+
             Output::ResumeWrites => self.release_postponed(),
             Output::PauseLater { link, replica } => {
                 self.cluster_host.pause_wanted = Some((link, replica));
             }
         }
+    }
+
+    /// Adds a packet to a link's output, where it waits until change number `after` is durable.
+    fn queue_packet(&mut self, link: LinkId, packet: &[u8], after: u64) {
+        let Some(id) = self.cluster_host.bus.by_link.get(&link).copied() else { return };
+        let is_member = self.cluster.as_ref().is_some_and(|cluster| cluster.member_of_link(link).is_some());
+        self.with_conn(id, |node, conn| {
+            // Any peer gets a pong for its ping, so one that never reads could fill our memory.
+            if !is_member && conn.out.len() > NON_MEMBER_OUTPUT_LIMIT {
+                return node.close_taken(conn);
+            }
+
+            // The packet may carry a vote or an epoch. If a crash undid it after it was sent, it could be
+            // used twice.
+            node.barrier.hold_from(conn, conn.queued_until(), Change(Record::NodesOnDisk, after));
+            conn.out.extend_from_slice(packet);
+        });
     }
 
     /// Another node has connected to our bus port.
@@ -200,27 +226,19 @@ impl Node {
         if let Some(Conn { kind: Kind::Bus(bus), .. }) = self.conns.get_mut(id) {
             bus.decoder.feed(data);
         }
+
         // Handling a packet may close its connection.
         while let Some(Conn { kind: Kind::Bus(bus), closing: false, addr, .. }) = self.conns.get_mut(id) {
             let Some(link) = bus.link else { break };
             match bus.decoder.next() {
                 Ok(None) => break,
-                Ok(Some(Arrival::Packet(bytes))) => {
-                    let kind = bus::number_of_kind(&bytes);
-                    self.count_received(kind);
-                    if self.cluster_host.bus.dropped == Some(kind) {
-                        self.log(LogLevel::Warning, "Dropping packet that matches debug drop filter");
-                        continue;
-                    }
-                    match Packet::parse(&bytes) {
-                        Ok(packet) => self.receive_packet(id, link, &packet),
-                        Err(why) => self.log_bad_packet(id, &why),
-                    }
-                }
+                Ok(Some(Arrival::Packet(bytes))) => self.parse_packet(id, link, &bytes),
                 Ok(Some(Arrival::Dropped { kind, why })) => {
                     self.count_received(kind);
                     self.log_bad_packet(id, &why);
                 }
+
+                // Without a valid length, the start of the next packet cannot be found.
                 Err(_) => {
                     let text =
                         format!("Bad message length or signature received on the Cluster bus from {addr}");
@@ -229,16 +247,33 @@ impl Node {
                 }
             }
         }
+
         self.end_event();
+    }
+
+    /// Counts and parses a complete packet, and handles it if it is valid.
+    fn parse_packet(&mut self, id: ConnId, link: LinkId, bytes: &[u8]) {
+        let kind = bus::number_of_kind(bytes);
+        self.count_received(kind);
+        if self.cluster_host.bus.dropped == Some(kind) {
+            return self.log(LogLevel::Warning, "Dropping packet that matches debug drop filter");
+        }
+
+        match Packet::parse(bytes) {
+            Ok(packet) => self.receive_packet(id, link, &packet),
+            Err(why) => self.log_bad_packet(id, &why),
+        }
     }
 
     fn receive_packet(&mut self, id: ConnId, link: LinkId, packet: &Packet<'_>) {
         let sender = self.in_cluster(|context| context.sender_of(link, packet)).flatten();
+
         // A test partition applies as soon as we know the sender. Drop the packet and close the connection,
         // so that the sender does not wait for our reply forever.
         if sender.is_some() && self.is_cut(id) {
             return self.close(id);
         }
+
         self.in_cluster(|context| context.receive(link, packet, sender));
         if let (Some(_), Body::Publish { channel, message }) = (sender, packet.body) {
             let space = if packet.kind == PacketKind::PublishShard { Space::Shard } else { Space::Channel };

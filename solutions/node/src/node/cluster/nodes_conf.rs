@@ -135,8 +135,12 @@ impl Node {
                 }
                 true
             }
+
+            // A write in place is complete once it is written, but it is not on disk yet. A replacement is
+            // complete only after its rename, which follows an fsync.
             State::Writing { file: writing, change, in_place } if *writing == file => {
-                let (change, in_place) = (*change, *in_place);
+                let change = *change;
+                let in_place = *in_place;
                 let failure = match event {
                     FileEvent::Written(_) if in_place => None,
                     FileEvent::Committed => None,
@@ -147,6 +151,8 @@ impl Node {
                 self.cluster_file_reached(change, !in_place, failure);
                 true
             }
+
+            // An fsync has its own state, because the next write can begin while it runs.
             _ => match self.cluster_host.nodes_conf.syncing {
                 Some((syncing, change)) if syncing == file => {
                     self.cluster_host.nodes_conf.syncing = None;
@@ -222,6 +228,8 @@ impl Node {
 
     /// Handles the end of a write, or of an fsync if `disk` is set, that covers all changes up to `change`.
     fn cluster_file_reached(&mut self, change: u64, disk: bool, failure: Option<&str>) {
+        // A node that cannot save its votes and epochs must stop. Only a `CLUSTER SAVECONFIG` that had
+        // nothing new to save may fail.
         if let Some(why) = failure {
             self.cluster_host.nodes_conf.is_block = false;
             if change > self.cluster_host.nodes_conf.on_request {
@@ -236,6 +244,7 @@ impl Node {
             }
             self.sync_cluster();
         }
+
         if disk || failure.is_some() {
             let error = failure.map(|why| format!("ERR error saving the cluster node config: {why}"));
             self.send_held_answers(Change(Record::NodesOnDisk, change), error.as_deref());

@@ -200,32 +200,36 @@ impl Node {
             return;
         }
         let Some(router @ Router { cluster, .. }) = self.router() else { return };
+
+        // Scan the clients only if a slot was lost.
         let is_served =
             |slot| cluster.owner(slot) == Some(cluster.me()) || cluster.importing.contains_key(&slot);
-        // Scan the clients only if a slot was lost.
         let lost: SlotSet =
             self.blocking.slots.iter().filter(|slot| !cluster.health.ok || !is_served(*slot)).collect();
         if lost.is_empty() {
             return;
         }
-        let away = |conn: &Conn| {
+
+        // No write to a lost slot will arrive here, so a client without a timeout would wait forever.
+        let redirection = |conn: &Conn| {
             let mut keys = conn.blocked.as_ref()?.keys();
             let first = keys.next().filter(|_| matches!(conn.kind, Kind::Client))?;
             if !cluster.health.ok {
                 return Route::Down.error(key_slot(first), |id| router.endpoint_of(id));
             }
-            std::iter::once(first).chain(keys).map(key_slot).find_map(|slot| {
-                let decision =
-                    lost.contains(slot).then(|| cluster.owner(slot).map_or(Route::Unbound, Route::Moved))?;
-                decision.error(slot, |id| router.endpoint_of(id))
+            let slots = std::iter::once(first).chain(keys).map(key_slot);
+            slots.filter(|slot| lost.contains(*slot)).find_map(|slot| {
+                let route = cluster.owner(slot).map_or(Route::Unbound, Route::Moved);
+                route.error(slot, |id| router.endpoint_of(id))
             })
         };
-        let leave: Vec<(ConnId, String)> =
-            self.conns.iter().filter_map(|conn| Some((conn.id, away(conn)?))).collect();
+        let redirected: Vec<(ConnId, String)> =
+            self.conns.iter().filter_map(|conn| Some((conn.id, redirection(conn)?))).collect();
+
         for slot in lost.iter() {
             self.blocking.slots.remove(slot);
         }
-        for (id, text) in leave {
+        for (id, text) in redirected {
             self.abort_wait(id, Some(&text));
         }
     }
