@@ -26,11 +26,14 @@ impl Sentinel {
         self.now = now;
         let text = |index: usize| String::from_utf8_lossy(args.get(index).unwrap_or_default()).into_owned();
         let name = &text(2);
+
         match args[1].to_ascii_lowercase().as_slice() {
             b"masters" => {
                 let keys: Vec<Key> = self.masters.values().map(|master| master.key).collect();
                 self.show_all(&keys, reply);
             }
+
+            // The arms below index `masters` by this name, so an unknown one is refused first.
             b"master" | b"replicas" | b"slaves" | b"sentinels" | b"failover" | b"ckquorum" | b"remove"
                 if !self.masters.contains_key(name) =>
             {
@@ -43,35 +46,23 @@ impl Sentinel {
                 self.show_all(&announced, reply);
             }
             b"sentinels" => self.show_all(&self.masters[name].sentinels, reply),
-            b"failover" => match args.len() {
-                3 => self.manual_failover(client, name, Trigger::Forced, reply),
-                4 if args.is(3, "coordinated") => {
-                    self.manual_failover(client, name, Trigger::Coordinated, reply);
-                }
-                4 => reply.error("ERR Unknown failover option specified"),
-                _ => reply.error("ERR wrong number of arguments for 'sentinel|failover' command"),
-            },
+            b"failover" => self.failover_command(client, name, args, reply),
             b"ckquorum" => self.check_quorum(name, reply),
             b"remove" => {
-                self.event(LogLevel::Warning, "-monitor", self.masters[name].key, "");
-                self.family(name).into_iter().for_each(|key| self.remove_instance(key));
-                self.masters.remove(name);
-                self.save();
+                self.remove_master(name);
                 reply.simple("OK");
             }
+
             b"get-master-addr-by-name" => match self.master_address(name) {
                 None => reply.null_array(),
                 Some(at) => reply.list(&[at.host, at.port.to_string()]),
             },
             b"is-master-down-by-addr" => self.is_master_down_command(args, reply),
-            b"reset" => {
-                let names = self.masters.keys().filter(|name| keyspace::matches(&args[2], name.as_bytes()));
-                let wanted: Vec<String> = names.cloned().collect();
-                wanted.iter().for_each(|name| self.reset(name));
-                reply.integer(wanted.len() as i64);
-            }
+
+            b"reset" => self.reset_command(&args[2], reply),
             b"monitor" => self.monitor_command(args, reply),
             b"set" => self.set_command(args, may_run, reply),
+
             b"myid" => reply.bulk(self.id.to_string().as_bytes()),
             b"info-cache" => self.show_infos(&(2..args.len()).map(text).collect::<Vec<_>>(), reply),
             b"simulate-failure" => self.simulate(args, reply),
@@ -81,6 +72,7 @@ impl Sentinel {
                 reply.simple("OK");
             }
             b"pending-scripts" => self.show_scripts(reply),
+
             b"config" if args.len() == 4 && args.is(2, "get") => self.show_config(args, reply),
             b"config" if args.len() > 4 && args.len() % 2 == 1 && args.is(2, "set") => {
                 self.set_config(args, reply);
@@ -98,6 +90,36 @@ impl Sentinel {
         for key in keys {
             self.show(*key, reply);
         }
+    }
+
+    /// `SENTINEL FAILOVER name [COORDINATED]`
+    fn failover_command(&mut self, client: ConnId, name: &str, args: Args<'_>, reply: &mut dyn Reply) {
+        match args.len() {
+            3 => self.manual_failover(client, name, Trigger::Forced, reply),
+            4 if args.is(3, "coordinated") => self.manual_failover(client, name, Trigger::Coordinated, reply),
+            4 => reply.error("ERR Unknown failover option specified"),
+            _ => reply.error("ERR wrong number of arguments for 'sentinel|failover' command"),
+        }
+    }
+
+    /// Stops monitoring a master, and forgets its replicas and sentinels.
+    fn remove_master(&mut self, name: &str) {
+        self.event(LogLevel::Warning, "-monitor", self.masters[name].key, "");
+        for key in self.family(name) {
+            self.remove_instance(key);
+        }
+        self.masters.remove(name);
+        self.save();
+    }
+
+    /// `SENTINEL RESET pattern`
+    fn reset_command(&mut self, pattern: &[u8], reply: &mut dyn Reply) {
+        let names: Vec<String> =
+            self.masters.keys().filter(|name| keyspace::matches(pattern, name.as_bytes())).cloned().collect();
+        for name in &names {
+            self.reset(name);
+        }
+        reply.integer(names.len() as i64);
     }
 
     /// `SENTINEL is-master-down-by-addr ip port epoch runid`

@@ -16,17 +16,13 @@ impl Sentinel {
         let settings = &self.masters[&instance.master].settings;
         let has_reported = instance.contact.info_at.is_some();
         let claims_replica = (has_reported && instance.role == Role::Replica).then_some(instance.role_since);
+
+        // A master that has restarted answers `PING`, so no timeout detects that it has come back without its
+        // data. Its replicas would copy the empty data set.
         let rebooted = instance.rebooted_at.is_some_and(|at| now.since(at) > settings.reboot_down_after);
-        let survivor = (instance.kind == Kind::Master).then(|| self.survivor(&instance.master)).flatten();
-        let loss = survivor.map(|survivor| {
-            let (name, at) = (&instance.master, &survivor.at);
-            format!(
-                "Master {name} has restarted without data that its replica {at} still holds, and counts as down. \
-                 Redis would have kept this master and its new writes, and let the replicas copy it"
-            )
-        });
-        let down = rebooted
-            || loss.is_some()
+        let loss = self.data_loss_warning(instance);
+        let is_down_by_restart = rebooted || loss.is_some();
+        let down = is_down_by_restart
             || subjectively_down(
                 now,
                 instance.kind,
@@ -38,12 +34,14 @@ impl Sentinel {
         if down == instance.is_down() {
             return;
         }
-        if rebooted || loss.is_some() {
+
+        if is_down_by_restart {
             learner::bypassed((4, 5));
         }
         if let Some(text) = loss {
             self.log(LogLevel::Warning, text);
         }
+
         let instance = self.instance_mut(key);
         if down {
             instance.down_since = Some(now);
@@ -54,6 +52,19 @@ impl Sentinel {
             instance.asked_to_end_script = false;
             self.event(LogLevel::Warning, "-sdown", key, "");
         }
+    }
+
+    /// The warning to log if this is a master that has restarted without data that a replica still holds.
+    fn data_loss_warning(&self, instance: &Instance) -> Option<String> {
+        if instance.kind != Kind::Master {
+            return None;
+        }
+        let name = &instance.master;
+        let at = &self.survivor(name)?.at;
+        Some(format!(
+            "Master {name} has restarted without data that its replica {at} still holds, and counts as down. \
+             Redis would have kept this master and its new writes, and let the replicas copy it"
+        ))
     }
 
     /// Updates a master's objectively down state.

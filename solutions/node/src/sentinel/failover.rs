@@ -102,6 +102,7 @@ impl Sentinel {
             && master.replicas.iter().any(|key| self.instance(*key).commands.asked.contains(&Asked::Info))
     }
 
+    /// Collects the inputs of the failover's next step. During the election, this also casts our own vote.
     fn facts(&mut self, name: &str, failover: &Failover) -> Facts {
         let mut facts = Facts::default();
         match failover.stage {
@@ -110,37 +111,48 @@ impl Sentinel {
                 facts.election_over =
                     election_is_over(self.now, self.masters[name].attempt, &self.timing(name));
             }
-            Stage::ChooseReplica if !self.is_needless(name) => {
-                let trigger = match self.masters[name].handover {
-                    _ if failover.forced => Trigger::Forced,
-                    Some(_) => Trigger::Coordinated,
-                    None => Trigger::Automatic,
-                };
-                facts.choice = self
-                    .choose_replica(name, trigger)
-                    .and_then(|chosen| self.masters[name].replicas.iter().position(|key| *key == chosen));
-            }
+            Stage::ChooseReplica if !self.is_needless(name) => facts.choice = self.choice(name, failover),
             _ => {}
         }
-        if let Some(promoted) = self.masters[name].promoted {
-            let instance = self.instance(promoted);
-            let needs_master = self.next_handover_step(name) == Some(HandoverStep::Send);
-            facts.promoted_connected = instance.connected()
-                && instance.has_current_info()
-                && (!needs_master || self.instance(self.masters[name].key).connected());
-            // `promoted_is_master` stays false here. Only an `INFO` that arrives while we wait for the
-            // promotion counts (see `promoted`), not an earlier one or one received in TILT.
-            facts.promoted_down = instance.is_down();
-            let others = self.others(name).into_iter().map(|key| self.instance(key));
-            let state = |other: &Instance| match other.is_reconfigured() {
-                true => Reconfiguration::Done,
-                false => other.reconf,
-            };
-            let others: Vec<(Reconfiguration, bool)> =
-                others.map(|other| (state(other), other.is_down())).collect();
-            facts.rewired = rewire_is_over(&others);
-        }
+        let Some(promoted) = self.masters[name].promoted else { return facts };
+
+        // Without an `INFO` from its current process, the replica may have restarted and lost its data. A
+        // coordinated failover also needs the master, which gets the command.
+        let instance = self.instance(promoted);
+        let needs_master = self.next_handover_step(name) == Some(HandoverStep::Send);
+        facts.promoted_connected = instance.connected()
+            && instance.has_current_info()
+            && (!needs_master || self.instance(self.masters[name].key).connected());
+
+        // `promoted_is_master` stays false here. Only an `INFO` that arrives while we wait for the
+        // promotion counts (see `promoted`), not an earlier one or one received in TILT.
+        facts.promoted_down = instance.is_down();
+        facts.rewired = self.are_others_reconfigured(name);
         facts
+    }
+
+    /// The index of the replica to promote, if one qualifies.
+    fn choice(&self, name: &str, failover: &Failover) -> Option<usize> {
+        let master = &self.masters[name];
+        let trigger = match master.handover {
+            _ if failover.forced => Trigger::Forced,
+            Some(_) => Trigger::Coordinated,
+            None => Trigger::Automatic,
+        };
+        let chosen = self.choose_replica(name, trigger)?;
+        master.replicas.iter().position(|key| *key == chosen)
+    }
+
+    /// Whether the failover has no replica left to wait for. One that has timed out counts as done.
+    fn are_others_reconfigured(&self, name: &str) -> bool {
+        let state = |other: &Instance| match other.is_reconfigured() {
+            true => Reconfiguration::Done,
+            false => other.reconf,
+        };
+        let others = self.others(name).into_iter().map(|key| self.instance(key));
+        let others: Vec<(Reconfiguration, bool)> =
+            others.map(|other| (state(other), other.is_down())).collect();
+        rewire_is_over(&others)
     }
 
     /// Whether the failover began in order to save data that no replica holds any more. The master is up, so
@@ -172,6 +184,7 @@ impl Sentinel {
                 }
                 self.event(LogLevel::Warning, "+failover-state-select-slave", key, "");
             }
+
             Act::Chosen(index) => {
                 let chosen = self.masters[name].replicas[index];
                 self.master_mut(name).promoted = Some(chosen);
@@ -179,19 +192,12 @@ impl Sentinel {
                 self.event(LogLevel::Warning, "+selected-slave", chosen, "");
                 self.event(LogLevel::Notice, "+failover-state-send-slaveof-noone", chosen, "");
             }
-            Act::SendNoOne => {
-                if let Some(promoted) = self.masters[name].promoted {
-                    if self.next_handover_step(name) == Some(HandoverStep::Send) {
-                        self.send_handover(name, promoted);
-                    } else {
-                        self.cancel_handover(name);
-                        self.send_replicaof(promoted, None);
-                    }
-                    self.event(LogLevel::Notice, "+failover-state-wait-promotion", promoted, "");
-                }
-            }
+            Act::SendNoOne => self.send_promotion(name),
             // `promoted` has already handled this, when the `INFO` arrived.
             Act::Promoted => {}
+
+            // Clients may already write to the promoted replica, so from here on a timeout only makes the
+            // failover hurry. It can no longer abort.
             Act::RewireNext => self.reconfigure_next(name),
             Act::RewireAll => {
                 self.event(LogLevel::Warning, "+failover-end-for-timeout", key, "");
@@ -203,8 +209,11 @@ impl Sentinel {
                     self.end_failover(name, false);
                 }
             }
+
             Act::NotElected => self.give_up(name, "-failover-abort-not-elected"),
             Act::NoReplica => {
+                // A replica may lack only its `INFO`. Then `retry_if_informed` need not wait for the next
+                // regular attempt.
                 let is_unknown = |replica: &Instance| replica.connected() && !replica.has_current_info();
                 let lacked_info = self.replicas(name).any(is_unknown);
                 self.master_mut(name).lacked_info = lacked_info;
@@ -214,18 +223,32 @@ impl Sentinel {
         }
     }
 
+    /// Promotes the chosen replica: through its master in a coordinated failover, and otherwise directly.
+    fn send_promotion(&mut self, name: &str) {
+        let Some(promoted) = self.masters[name].promoted else { return };
+        if self.next_handover_step(name) == Some(HandoverStep::Send) {
+            self.send_handover(name, promoted);
+        } else {
+            self.cancel_handover(name);
+            self.send_replicaof(promoted, None);
+        }
+        self.event(LogLevel::Notice, "+failover-state-wait-promotion", promoted, "");
+    }
+
     /// Handles an `INFO` in which the chosen replica reports the master role.
     pub(super) fn promoted(&mut self, key: Key) {
         let name = self.instance(key).master.clone();
         let now = self.now;
         let timing = self.timing(&name);
         let had_lost_data = self.survivor(&name).is_some();
+
         let master = self.master_mut(&name);
         let Some(failover) = &mut master.failover else { return };
         let facts = Facts { promoted_connected: true, promoted_is_master: true, ..Facts::default() };
         if failover.step(now, &facts, &timing) != Some(Act::Promoted) {
             return;
         }
+
         // From here on this configuration is newer than any other.
         master.config_epoch = failover.epoch;
         let old = master.key;
@@ -234,10 +257,14 @@ impl Sentinel {
         if self.failures.after_promotion {
             return self.out.push(Output::Crash);
         }
+
+        // Until they get a hello with the new epoch, the other sentinels send clients to the old master.
         self.event(LogLevel::Warning, "+failover-state-reconf-slaves", old, "");
-        let (from, to) = (self.instance(old).at.clone(), self.instance(key).at.clone());
+        let from = self.instance(old).at.clone();
+        let to = self.instance(key).at.clone();
         self.call_reconfig_script(&name, "leader", &from, &to);
         self.send_hello_to_all(&name);
+
         // An old master that lost its data still accepts writes. Demote it now, or those are lost too.
         if had_lost_data {
             self.send_replicaof(old, Some(&to));
@@ -338,22 +365,39 @@ impl Sentinel {
     /// Switches to the master at `to`. The replicas and the old master are added again as replicas, with
     /// fresh state. A non-empty `role` is passed to the reconfiguration script.
     pub(super) fn switch_master(&mut self, name: &str, to: Endpoint, role: &str) {
+        // If this switch reverts our own promotion, the address that clients use is the promoted replica's.
         let master = &self.masters[name];
         let old = self.instance(master.key).at.clone();
-        // If this switch reverts our own promotion, the address that clients use is the promoted replica's.
         let promoted = master.promoted_master().map(|key| self.instance(key).at.clone());
-        let from = promoted.filter(|_| self.same_address(&old, &to)).unwrap_or_else(|| old.clone());
-        let (old_shown, new_shown) = (self.announced(&from), self.announced(&to));
+        let from = promoted.filter(|_| self.same_address(&old, &to)).unwrap_or(old);
+
+        let old_shown = self.announced(&from);
+        let new_shown = self.announced(&to);
         let text =
             format!("{name} {} {} {} {}", old_shown.host, old_shown.port, new_shown.host, new_shown.port);
         self.event_about(LogLevel::Warning, "+switch-master", name, text);
+
+        self.rebuild_group(name, &to);
+        self.save();
+        if !role.is_empty() {
+            self.call_reconfig_script(name, role, &from, &to);
+        }
+    }
+
+    /// Replaces the instances of a master and its replicas with new ones, whose master is at `to`.
+    fn rebuild_group(&mut self, name: &str, to: &Endpoint) {
+        // The old master is listed as a replica, so that it is reconfigured when it comes back.
         let master = &self.masters[name];
         let nodes = master.replicas.iter().chain([&master.key]).map(|key| self.instance(*key));
-        let (new, others): (Vec<&Instance>, _) = nodes.partition(|node| self.same_address(&node.at, &to));
+        let (new, others): (Vec<&Instance>, _) = nodes.partition(|node| self.same_address(&node.at, to));
+
+        // What we know about the nodes' data outlives the switch. Otherwise a restart of the new master could
+        // go unnoticed, and a replica with other data could be promoted next.
         let replicas: Vec<(Endpoint, bool)> =
             others.iter().map(|node| (node.at.clone(), node.foreign)).collect();
         let (run_id, storage) = new.first().map(|new| (new.run_id, new.storage)).unwrap_or_default();
         self.master_mut(name).run_id = run_id;
+
         for key in self.masters[name].replicas.clone() {
             self.remove_instance(key);
         }
@@ -364,10 +408,6 @@ impl Sentinel {
                 self.instance_mut(found).foreign = foreign;
                 self.event(LogLevel::Notice, "+slave", found, "");
             }
-        }
-        self.save();
-        if !role.is_empty() {
-            self.call_reconfig_script(name, role, &from, &to);
         }
     }
 

@@ -60,6 +60,7 @@ impl Sentinel {
         if !self.masters.contains_key(&name) {
             return;
         }
+
         let peers = self.other_sentinels(&name);
         let known: Vec<Peer> = peers
             .iter()
@@ -70,25 +71,16 @@ impl Sentinel {
             Sighting::Myself => return,
             Sighting::Known(index) => Some(peers[index]),
             Sighting::Moved(index) => self.peer_moved(&name, peers[index], &hello),
-            Sighting::New { replaces } => {
-                if let Some(index) = replaces {
-                    self.replaced(peers[index]);
-                }
-                let reachable = self.check_host(&hello.from.host);
-                let found =
-                    reachable.then(|| self.add_sentinel(&name, hello.from.clone(), hello.id)).flatten();
-                if let Some(key) = found {
-                    self.event(LogLevel::Notice, "+sentinel", key, "");
-                    self.save();
-                }
-                found
-            }
+            Sighting::New { replaces } => self.peer_found(&name, replaces.map(|index| peers[index]), &hello),
         };
+
+        // Our next election must use an epoch that no other sentinel has used.
         if hello.current_epoch > self.current_epoch {
             self.current_epoch = hello.current_epoch;
             self.save();
             self.new_epoch(&name);
         }
+
         // If the sender's address is unusable, only its epoch counts.
         let Some(sender) = sender else { return };
         self.compare_claims(&name, sender, &hello);
@@ -101,6 +93,23 @@ impl Sentinel {
     pub(super) fn other_sentinels(&self, name: &str) -> Vec<Key> {
         let listed = self.masters[name].sentinels.iter().copied();
         listed.filter(|key| self.instance(*key).run_id != Some(self.id)).collect()
+    }
+
+    /// Adds a sentinel with an unknown ID, in place of the one that had its address before. Returns `None` if
+    /// the address is unusable.
+    fn peer_found(&mut self, name: &str, replaces: Option<Key>, hello: &Hello) -> Option<Key> {
+        // If the old one stayed listed, it would still count as a voter, and could raise the majority.
+        if let Some(old) = replaces {
+            self.replaced(old);
+        }
+        if !self.check_host(&hello.from.host) {
+            return None;
+        }
+
+        let key = self.add_sentinel(name, hello.from.clone(), hello.id)?;
+        self.event(LogLevel::Notice, "+sentinel", key, "");
+        self.save();
+        Some(key)
     }
 
     /// Replaces a sentinel whose address has changed, and drops its old state. Returns `None` if the new
@@ -127,9 +136,11 @@ impl Sentinel {
         }
     }
 
+    /// Adopts the configuration in a hello, if it is newer than ours.
     fn compare_claims(&mut self, name: &str, sender: Key, hello: &Hello) {
         let master = &self.masters[name];
         let at = self.instance(master.key).at.clone();
+
         // The hello may use another name for the same address.
         let advertised =
             if self.same_address(&at, &hello.master) { at.clone() } else { hello.master.clone() };
@@ -138,20 +149,25 @@ impl Sentinel {
         if !newer(&ours, &theirs) {
             return;
         }
-        self.masters.get_mut(name).expect("it was there a moment ago").config_epoch = hello.config_epoch;
+        self.master_mut(name).config_epoch = hello.config_epoch;
+
         // If our own failover has promoted a replica and the hello names the old master, switch back to the
         // old master. If we did not, one epoch would name two masters.
-        let leads_elsewhere = self.masters[name].promoted_master().is_some_and(|promoted| {
-            at == advertised && !self.same_address(&self.instance(promoted).at, &advertised)
-        });
-        // Our failover must not promote a replica if its epoch is older than the hello's configuration.
         let master = &self.masters[name];
+        let is_same_master = at == advertised;
+        let promoted_another = master.promoted_master().is_some_and(|promoted| {
+            is_same_master && !self.same_address(&self.instance(promoted).at, &advertised)
+        });
+        let must_switch = !is_same_master || promoted_another;
+
+        // Our failover must not promote a replica if its epoch is older than the hello's configuration.
         let is_overtaken =
             master.failover.as_ref().is_some_and(|failover| failover.epoch < hello.config_epoch);
-        if at == advertised && is_overtaken && master.promoted_master().is_none() {
+        if is_same_master && is_overtaken && master.promoted_master().is_none() {
             self.give_up(name, "-failover-abort-not-elected");
         }
-        if (at == advertised && !leads_elsewhere) || !self.check_host(&hello.master.host) {
+
+        if !must_switch || !self.check_host(&hello.master.host) {
             return;
         }
         self.event(LogLevel::Warning, "+config-update-from", sender, "");

@@ -42,10 +42,12 @@ impl InfoReply {
         for line in text.lines() {
             let Some((name, value)) = line.split_once(':') else { continue };
             report.storage.read(name, value);
+
             match name {
                 "run_id" => report.run_id = RunId::parse(value.as_bytes()).ok(),
                 "role" if value == "master" => report.role = Some(Role::Master),
                 "role" if value == "slave" => report.role = Some(Role::Replica),
+
                 "master_host" => report.master_host = Some(value.to_string()),
                 "master_port" => report.master_port = value.parse().ok(),
                 "master_link_status" => report.link_up = Some(value == "up"),
@@ -57,14 +59,19 @@ impl InfoReply {
                 "slave_repl_offset" => report.offset = value.parse().ok().map(Offset),
                 "replica_announced" => report.announced = Some(value != "0"),
                 "slave_read_only" => report.writable = value == "0",
+
                 "master_replid" => report.id = ReplId::parse(value.as_bytes()).ok(),
                 "master_replid2" => report.second_id = ReplId::parse(value.as_bytes()).ok(),
                 "second_repl_offset" => {
+                    // `INFO` shows the first offset that no longer belongs to the secondary replication ID.
                     report.second_offset = value.parse().ok().map(|next: u64| Offset(next.saturating_sub(1)));
                 }
                 "master_repl_offset" => report.master_offset = Offset(value.parse().unwrap_or(0)),
+
                 "loading" => report.loading = value == "1",
                 "master_failover_state" => report.failing_over = Some(value != "no-failover"),
+
+                // These names contain a number: `db0`, `slave0`.
                 _ if name.starts_with("db") => report.keys = report.keys.saturating_add(key_count(value)),
                 _ => report.replicas.extend(listed_replica(name, value)),
             }
@@ -104,54 +111,33 @@ pub fn listed_replica(name: &str, value: &str) -> Option<Endpoint> {
 impl Sentinel {
     /// Handles an `INFO` reply.
     pub(super) fn process_info(&mut self, key: Key, text: String) {
-        let now = self.now;
         let report = InfoReply::read(&text);
-        let master = self.instance(key).master.clone();
-        let watches_reboots = self.masters[&master].settings.reboot_down_after > Millis::ZERO;
-        let instance = self.instance_mut(key);
-        instance.info = text;
-        instance.contact.informed(now);
-        instance.commands.informed = !report.loading;
-        instance.link_down = report.link_down;
-        instance.data = report.dataset();
-        (instance.loading, instance.failing_over) = (report.loading, report.failing_over);
-        if report.run_id != instance.run_id {
-            instance.storage = Storage::default();
-        }
-        instance.storage.update(now, &report.storage, report.keys, report.loading);
+        self.store_info(key, text, &report);
         if let Some(id) = report.run_id {
-            let before = instance.run_id.replace(id);
-            if before.is_some_and(|before| before != id) {
-                if instance.kind == Kind::Master && watches_reboots {
-                    instance.rebooted_at = Some(now);
-                }
-                self.event(LogLevel::Notice, "+reboot", key, "");
-                self.rebooted(key);
-            }
+            self.note_run_id(key, id);
         }
+
         if self.instance(key).kind == Kind::Master {
-            self.master_mut(&master).advance_handover(HandoverStage::Answered, HandoverStage::Observed);
-            for at in report.replicas.clone() {
-                if self.check_host(&at.host)
-                    && let Some(found) = self.add_replica(&master, at)
-                {
-                    self.instance_mut(found).foreign = true;
-                    self.event(LogLevel::Notice, "+slave", found, "");
-                    self.save();
-                }
-            }
+            let name = self.instance(key).master.clone();
+            self.master_mut(&name).advance_handover(HandoverStage::Answered, HandoverStage::Observed);
+            self.discover_replicas(&name, &report.replicas);
         }
+
         let Some(role) = report.role else { return };
         if role == Role::Replica {
             self.note_replica(key, &report);
         }
         self.note_role(key, role);
+
+        // A node that is still loading reports only part of its data, which would look like a loss.
         if !report.loading {
             self.note_restart(key);
             self.note_lineage(key);
         }
+
+        // In TILT our timers cannot be trusted, so we record the reply but do not act on it. A master that
+        // reports the replica role is flagged down later, by `update_sdown`.
         if self.tilt.is_on() || self.instance(key).kind != Kind::Replica {
-            // A master that reports the replica role is flagged down later, by `update_sdown`.
             return;
         }
         if role == Role::Master && self.is_awaited(key) {
@@ -159,6 +145,57 @@ impl Sentinel {
         }
         self.correct(key, role);
         self.track_reconfiguration(key, role);
+    }
+
+    /// Stores an `INFO`, and the fields that are read whatever role it reports.
+    fn store_info(&mut self, key: Key, text: String, report: &InfoReply) {
+        let now = self.now;
+        let instance = self.instance_mut(key);
+        instance.info = text;
+        instance.contact.informed(now);
+        instance.commands.informed = !report.loading;
+        instance.link_down = report.link_down;
+        instance.data = report.dataset();
+        instance.loading = report.loading;
+        instance.failing_over = report.failing_over;
+
+        // What the previous process loaded at its start says nothing about this one.
+        if report.run_id != instance.run_id {
+            instance.storage = Storage::default();
+        }
+        instance.storage.update(now, &report.storage, report.keys, report.loading);
+    }
+
+    /// Records an instance's run ID. A new one reveals a restart, even one that was too quick to miss a
+    /// `PING`.
+    fn note_run_id(&mut self, key: Key, id: RunId) {
+        let now = self.now;
+        let settings = &self.masters[&self.instance(key).master].settings;
+        let watches_reboots = settings.reboot_down_after > Millis::ZERO;
+
+        let instance = self.instance_mut(key);
+        let before = instance.run_id.replace(id);
+        if before.is_some_and(|before| before != id) {
+            if instance.kind == Kind::Master && watches_reboots {
+                instance.rebooted_at = Some(now);
+            }
+            self.event(LogLevel::Notice, "+reboot", key, "");
+            self.rebooted(key);
+        }
+    }
+
+    /// Adds the replicas that a master lists and that we do not know yet.
+    fn discover_replicas(&mut self, name: &str, listed: &[Endpoint]) {
+        for at in listed {
+            if self.check_host(&at.host)
+                && let Some(found) = self.add_replica(name, at.clone())
+            {
+                // A master lists a replica before its first synchronisation ends, so it may hold other data.
+                self.instance_mut(found).foreign = true;
+                self.event(LogLevel::Notice, "+slave", found, "");
+                self.save();
+            }
+        }
     }
 
     /// Handles a restart. A chosen replica that has not been announced yet is dropped: it may have lost its
@@ -231,6 +268,7 @@ impl Sentinel {
         let instance = self.instance(key);
         let name = instance.master.clone();
         let master = &self.masters[&name];
+
         let reported = match (role, &instance.its_master) {
             (Role::Master, _) => Reported::Master { since: instance.role_since },
             (Role::Replica, Some(its_master)) => {
@@ -246,6 +284,9 @@ impl Sentinel {
             failover_timeout: master.settings.failover_timeout,
             hello_period: self.periods.hello,
         };
+
+        // The mismatch may come from another sentinel's failover, whose hello has not reached us yet. An
+        // immediate correction would undo that failover.
         let event = match correction(now, &reported, &standing) {
             Correction::Leave => return,
             Correction::Convert => "+convert-to-slave",

@@ -3,7 +3,7 @@
 use core_types::{Millis, Reply};
 
 use super::instance::Role;
-use super::{Key, Sentinel};
+use super::{Instance, Key, Sentinel};
 use crate::layers::failover::{Reconfiguration, Stage};
 use crate::layers::watching::Kind;
 use crate::reply::ReplyExt;
@@ -20,6 +20,7 @@ impl Sentinel {
         let master = &self.masters[&instance.master];
         let contact = &instance.contact;
         let since = |at: Millis| now.since(at).0.to_string();
+
         let mut fields = vec![
             ("name", self.name_of(key)),
             ("ip", self.announced(&instance.at).host),
@@ -33,6 +34,7 @@ impl Sentinel {
         if let Some(failover) = master.failover.as_ref().filter(|_| of_master) {
             fields.push(("failover-state", stage_name(failover.stage).into()));
         }
+
         fields.extend([
             ("last-ping-sent", contact.unanswered_since.map_or("0".into(), since)),
             ("last-ok-ping-reply", since(contact.alive_at)),
@@ -45,6 +47,8 @@ impl Sentinel {
             fields.push(("o-down-time", since(at)));
         }
         fields.push(("down-after-milliseconds", master.settings.down_after.0.to_string()));
+
+        // These come from `INFO`, which is never sent to another sentinel.
         if instance.kind != Kind::Sentinel {
             let role = if instance.role == Role::Master { "master" } else { "slave" };
             fields.extend([
@@ -53,17 +57,10 @@ impl Sentinel {
                 ("role-reported-time", since(instance.role_since)),
             ]);
         }
+
         match instance.kind {
             Kind::Master => fields.extend(self.master_fields(&instance.master)),
-            Kind::Replica => fields.extend([
-                ("master-link-down-time", instance.link_down.to_string()),
-                ("master-link-status", if instance.link_up { "ok" } else { "err" }.into()),
-                ("master-host", instance.its_master.as_ref().map_or("?".into(), |at| at.host.clone())),
-                ("master-port", instance.its_master.as_ref().map_or(0, |at| at.port).to_string()),
-                ("slave-priority", instance.priority.to_string()),
-                ("slave-repl-offset", instance.offset.to_string()),
-                ("replica-announced", u8::from(instance.announced).to_string()),
-            ]),
+            Kind::Replica => fields.extend(replica_fields(instance)),
             Kind::Sentinel => fields.extend([
                 ("last-hello-message", since(instance.greeted_at)),
                 ("voted-leader", instance.vote.map_or("?".into(), |(leader, _)| leader.to_string())),
@@ -116,6 +113,18 @@ impl Sentinel {
         let set: Vec<&str> = flags.into_iter().filter(|(_, set)| *set).map(|(name, _)| name).collect();
         set.join(",")
     }
+}
+
+fn replica_fields(replica: &Instance) -> [(&'static str, String); 7] {
+    [
+        ("master-link-down-time", replica.link_down.to_string()),
+        ("master-link-status", if replica.link_up { "ok" } else { "err" }.into()),
+        ("master-host", replica.its_master.as_ref().map_or("?".into(), |at| at.host.clone())),
+        ("master-port", replica.its_master.as_ref().map_or(0, |at| at.port).to_string()),
+        ("slave-priority", replica.priority.to_string()),
+        ("slave-repl-offset", replica.offset.to_string()),
+        ("replica-announced", u8::from(replica.announced).to_string()),
+    ]
 }
 
 fn stage_name(stage: Stage) -> &'static str {

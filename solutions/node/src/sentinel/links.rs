@@ -55,10 +55,17 @@ pub(crate) struct Link {
 impl Sentinel {
     /// Closes dead links, and opens missing ones at most once a second.
     pub(super) fn keep_links(&mut self, key: Key) {
+        self.close_dead_links(key);
+        self.open_missing_links(key);
+    }
+
+    fn close_dead_links(&mut self, key: Key) {
         let now = self.now;
         let periods = self.periods;
         let instance = self.instance(key);
         let down_after = self.masters[&instance.master].settings.down_after;
+
+        // A connection can break without any error, so only its silence shows that it needs replacing.
         if instance.commands.up && command_link_is_dead(now, &instance.contact, down_after, &periods) {
             self.close_link(key, Which::Commands);
         }
@@ -66,6 +73,7 @@ impl Sentinel {
         if hellos.up && hello_link_is_dead(now, hellos.since, hellos.heard_at, &periods) {
             self.close_link(key, Which::Hellos);
         }
+
         // Restart a connection attempt that hangs. TCP's own backoff could delay the reconnect by a minute.
         for which in [Which::Commands, Which::Hellos] {
             let link = self.link_mut(key, which);
@@ -73,13 +81,18 @@ impl Sentinel {
                 self.close_link(key, which);
             }
         }
+    }
+
+    fn open_missing_links(&mut self, key: Key) {
+        let now = self.now;
         let instance = self.instance(key);
         let wants_hellos = instance.kind != Kind::Sentinel;
         let missing = instance.commands.id.is_none() || (wants_hellos && instance.hellos.id.is_none());
-        let tried_recently = instance.tried_at.is_some_and(|at| now.since(at) < periods.ping);
+        let tried_recently = instance.tried_at.is_some_and(|at| now.since(at) < self.periods.ping);
         if !missing || tried_recently || !instance.has_address() {
             return;
         }
+
         self.instance_mut(key).tried_at = Some(now);
         if self.instance(key).commands.id.is_none() {
             self.open_link(key, Which::Commands);
@@ -181,13 +194,16 @@ impl Sentinel {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
         self.link_mut(key, which).heard_at = now;
-        let asked = self.link_mut(key, which).asked.pop_front();
-        let Some(asked) = asked else {
-            // A frame without a pending command is a pub/sub message.
-            return if which == Which::Hellos {
+
+        // Replies come in the order of their commands. A frame without a pending command is a pub/sub
+        // message.
+        let Some(asked) = self.link_mut(key, which).asked.pop_front() else {
+            if which == Which::Hellos {
                 self.receive_message(frame);
-            };
+            }
+            return;
         };
+
         match asked {
             Asked::Nothing => {}
             Asked::Subscription => {

@@ -137,7 +137,7 @@ impl Sentinel {
         let tilted = self.tilt.since();
         let (running, scripts) = self.scripts.counts();
         let simulated = u8::from(self.failures.after_election) + 2 * u8::from(self.failures.after_promotion);
-        let mut fields: Vec<(String, String)> = [
+        let totals = [
             ("sentinel_masters", self.masters.len().to_string()),
             ("sentinel_tilt", u8::from(tilted.is_some()).to_string()),
             (
@@ -147,26 +147,30 @@ impl Sentinel {
             ("sentinel_running_scripts", running.to_string()),
             ("sentinel_scripts_queue_length", scripts.to_string()),
             ("sentinel_simulate_failure_flags", simulated.to_string()),
-        ]
-        .into_iter()
-        .map(|(name, value)| (name.to_string(), value))
-        .collect();
+        ];
+        let mut fields: Vec<(String, String)> =
+            totals.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
+
         for (index, (name, master)) in self.masters.iter().enumerate() {
-            let instance = self.instance(master.key);
-            let status = match (master.odown_since, instance.is_down()) {
-                (Some(_), _) => "odown",
-                (None, true) => "sdown",
-                (None, false) => "ok",
-            };
-            let text = format!(
-                "name={name},status={status},address={},slaves={},sentinels={}",
-                self.announced(&instance.at),
-                master.replicas.len(),
-                master.sentinels.len() + 1
-            );
-            fields.push((format!("master{index}"), text));
+            fields.push((format!("master{index}"), self.master_summary(name, master)));
         }
         fields
+    }
+
+    /// A master's line in `INFO sentinel`. The number of sentinels includes this one.
+    fn master_summary(&self, name: &str, master: &super::Master) -> String {
+        let instance = self.instance(master.key);
+        let status = match (master.odown_since, instance.is_down()) {
+            (Some(_), _) => "odown",
+            (None, true) => "sdown",
+            (None, false) => "ok",
+        };
+        format!(
+            "name={name},status={status},address={},slaves={},sentinels={}",
+            self.announced(&instance.at),
+            master.replicas.len(),
+            master.sentinels.len() + 1
+        )
     }
 }
 

@@ -8,6 +8,8 @@ use crate::layers::watching::Kind;
 use crate::quoting::quoted;
 use crate::reply::ReplyExt;
 
+const NO_MASTER: &str = "No such master with specified name.";
+
 impl Sentinel {
     /// Validates the lines. The error has the index of the first invalid line, and the message.
     pub(crate) fn check(lines: &[Vec<String>]) -> Result<(), (usize, &'static str)> {
@@ -54,23 +56,20 @@ impl Sentinel {
                     format!("ERR Unknown option or number of arguments for SENTINEL SET '{option}'").into()
                 );
             }
-            if self.deny_scripts_reconfig && option.ends_with("-script") {
-                return Err("ERR Reconfiguration of scripts path is denied for security reasons. Check the \
-                     deny-scripts-reconfig configuration directive in your Sentinel configuration"
-                    .into());
-            }
+
             let values: Vec<String> = (1..=count).map(|more| text(index + more)).collect();
-            if option.ends_with("-script") && !values[0].is_empty() && !may_run(&values[0]) {
-                let which =
-                    if option == "notification-script" { "Notification" } else { "Client reconfiguration" };
-                return Err(format!("ERR {which} script seems non existing or non executable").into());
+            if option.ends_with("-script") {
+                self.check_script(&option, &values[0], may_run)?;
             }
             set_option(&mut self.master_mut(name).settings, &option, &values).map_err(|wrong| {
                 format!("ERR Invalid argument '{wrong}' for SENTINEL SET '{}'", text(index))
             })?;
+
+            // The event is logged and published, so it must not contain the password.
             let key = self.masters[name].key;
             let shown = if option == "auth-pass" { "******".into() } else { values.join(" ") };
             self.event(LogLevel::Warning, "+set", key, &format!(" {option} {shown}"));
+
             if option.starts_with("auth-") {
                 // Reconnect, to authenticate with the new credentials.
                 self.close_links(key);
@@ -83,16 +82,38 @@ impl Sentinel {
         Ok(())
     }
 
+    /// Checks that a client may set a script option to `path`. An empty path removes the script.
+    fn check_script(
+        &self,
+        option: &str,
+        path: &str,
+        may_run: &dyn Fn(&str) -> bool,
+    ) -> Result<(), ErrorReply> {
+        // A client that can choose the script can run any program on this host.
+        if self.deny_scripts_reconfig {
+            return Err("ERR Reconfiguration of scripts path is denied for security reasons. Check the \
+                 deny-scripts-reconfig configuration directive in your Sentinel configuration"
+                .into());
+        }
+        if !path.is_empty() && !may_run(path) {
+            let which =
+                if option == "notification-script" { "Notification" } else { "Client reconfiguration" };
+            return Err(format!("ERR {which} script seems non existing or non executable").into());
+        }
+        Ok(())
+    }
+
     /// Applies one `sentinel …` line. `words` does not include the word `sentinel`.
     ///
     /// # Errors
     /// The message for an invalid line.
     pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), &'static str> {
         self.now = now;
-        const NO_MASTER: &str = "No such master with specified name.";
+
         // A bare `sentinel` line is ignored.
         let Some((&name, rest)) = words.split_first() else { return Ok(()) };
         let name = name.to_ascii_lowercase();
+
         match (name.as_str(), rest) {
             ("monitor", [name, host, port, quorum]) => {
                 let quorum: usize = quorum.parse().unwrap_or(0);
@@ -103,6 +124,7 @@ impl Sentinel {
                 let settings = self.default_settings(quorum);
                 self.monitor(now, name, at, settings).map_err(|()| "Duplicate master name.")?;
             }
+
             ("myid", [id]) => {
                 self.id = RunId::parse(id.as_bytes()).map_err(|_| "Malformed Sentinel id in myid option.")?;
                 self.named = true;
@@ -113,17 +135,10 @@ impl Sentinel {
             ("sentinel-user", [user]) => self.peer_user = Some(user.to_string()),
             ("sentinel-pass", [password]) => self.peer_password = Some(password.to_string()),
             ("resolve-hostnames" | "announce-hostnames" | "deny-scripts-reconfig", [value]) => {
-                let yes = match value.to_ascii_lowercase().as_str() {
-                    "yes" => true,
-                    "no" => false,
-                    _ => return Err(yes_or_no(&name)),
-                };
-                match name.as_str() {
-                    "resolve-hostnames" => self.resolve_hostnames = yes,
-                    "announce-hostnames" => self.announce_hostnames = yes,
-                    _ => self.deny_scripts_reconfig = yes,
-                }
+                self.set_switch(&name, value)?;
             }
+
+            // Without the epoch of its last vote, a restarted sentinel could vote twice in that epoch.
             ("config-epoch" | "leader-epoch", [master, epoch]) => {
                 let master = self.masters.get_mut(*master).ok_or(NO_MASTER)?;
                 let epoch = read_epoch(epoch);
@@ -135,6 +150,8 @@ impl Sentinel {
                     master.ballot.leader_epoch = epoch;
                 }
             }
+
+            // A master that is down cannot list its replicas, so a restarted sentinel needs them from here.
             ("known-slave" | "known-replica", [master, host, port]) => {
                 let at = self.endpoint(host, port)?;
                 self.masters.get(*master).ok_or(NO_MASTER)?;
@@ -142,16 +159,8 @@ impl Sentinel {
             }
             // The old form without an ID is ignored.
             ("known-sentinel", [_, _, _]) => {}
-            ("known-sentinel", [master, host, port, id]) => {
-                let at = self.endpoint(host, port)?;
-                let known = &self.masters.get(*master).ok_or(NO_MASTER)?.sentinels;
-                let id =
-                    RunId::parse(id.as_bytes()).map_err(|_| "Malformed Sentinel id in known-sentinel")?;
-                if known.iter().any(|key| self.instance(*key).run_id == Some(id)) {
-                    return Err("Duplicate runid for sentinel.");
-                }
-                self.add_sentinel(master, at, id);
-            }
+            ("known-sentinel", [master, host, port, id]) => self.load_sentinel(master, host, port, id)?,
+
             (option, [master, values @ ..]) if is_line(option) && values.len() == values_of(option) => {
                 let settings = &mut self.masters.get_mut(*master).ok_or(NO_MASTER)?.settings;
                 set_by_line(settings, option, values)?;
@@ -161,84 +170,99 @@ impl Sentinel {
         Ok(())
     }
 
+    /// Sets one of the options whose value is `yes` or `no`.
+    fn set_switch(&mut self, name: &str, value: &str) -> Result<(), &'static str> {
+        let yes = match value.to_ascii_lowercase().as_str() {
+            "yes" => true,
+            "no" => false,
+            _ => return Err(yes_or_no(name)),
+        };
+        match name {
+            "resolve-hostnames" => self.resolve_hostnames = yes,
+            "announce-hostnames" => self.announce_hostnames = yes,
+            _ => self.deny_scripts_reconfig = yes,
+        }
+        Ok(())
+    }
+
+    /// Applies a `known-sentinel` line.
+    fn load_sentinel(&mut self, master: &str, host: &str, port: &str, id: &str) -> Result<(), &'static str> {
+        let at = self.endpoint(host, port)?;
+        let known = &self.masters.get(master).ok_or(NO_MASTER)?.sentinels;
+        let id = RunId::parse(id.as_bytes()).map_err(|_| "Malformed Sentinel id in known-sentinel")?;
+        if known.iter().any(|key| self.instance(*key).run_id == Some(id)) {
+            return Err("Duplicate runid for sentinel.");
+        }
+        self.add_sentinel(master, at, id);
+        Ok(())
+    }
+
     /// The `sentinel …` lines that restore this sentinel's state.
     pub(crate) fn lines(&self) -> Vec<String> {
         let mut lines = vec![format!("sentinel myid {}", self.id)];
-        let mut globals = |name: &str, value: Option<String>| {
-            lines.extend(value.map(|value| format!("sentinel {name} {value}")));
-        };
-        let yes = |flag: bool, value: &str| flag.then(|| value.to_string());
-        globals("deny-scripts-reconfig", yes(!self.deny_scripts_reconfig, "no"));
-        globals("resolve-hostnames", yes(self.resolve_hostnames, "yes"));
-        globals("announce-hostnames", yes(self.announce_hostnames, "yes"));
-        for (name, master) in &self.masters {
-            let at = self.master_address(name).expect("a master that is watched has an address");
-            let settings = &master.settings;
-            let defaults = self.default_settings(settings.quorum);
-            let quoted_name = quoted(name);
-            let mut add =
-                |option: &str, value: String| lines.push(format!("sentinel {option} {quoted_name} {value}"));
-            add("monitor", format!("{} {} {}", at.host, at.port, settings.quorum));
-            if settings.down_after != defaults.down_after {
-                add("down-after-milliseconds", settings.down_after.0.to_string());
-            }
-            if settings.failover_timeout != defaults.failover_timeout {
-                add("failover-timeout", settings.failover_timeout.0.to_string());
-            }
-            if settings.parallel_syncs != defaults.parallel_syncs {
-                add("parallel-syncs", settings.parallel_syncs.to_string());
-            }
-            if settings.reboot_down_after != defaults.reboot_down_after {
-                add("master-reboot-down-after-period", settings.reboot_down_after.0.to_string());
-            }
-            let texts = [
-                ("notification-script", &settings.notification_script),
-                ("client-reconfig-script", &settings.reconfig_script),
-                ("auth-pass", &settings.auth_pass),
-                ("auth-user", &settings.auth_user),
-            ];
-            for (option, value) in texts {
-                if let Some(value) = value {
-                    add(option, quoted(value));
-                }
-            }
-            add("config-epoch", master.config_epoch.to_string());
-            add("leader-epoch", master.ballot.leader_epoch.to_string());
-            for (from, to) in &settings.renamed {
-                add("rename-command", format!("{} {}", quoted(from), quoted(to)));
-            }
-            for key in &master.replicas {
-                // In a failover the promoted replica is written as the master, and the master as a replica.
-                let replica = self.instance(*key).at.clone();
-                let shown = if self.same_address(&replica, &at) {
-                    self.instance(master.key).at.clone()
-                } else {
-                    replica
-                };
-                let shown = self.announced(&shown);
-                add("known-replica", format!("{} {}", shown.host, shown.port));
-            }
-            for key in &master.sentinels {
-                let peer = self.instance(*key);
-                debug_assert_eq!(peer.kind, Kind::Sentinel, "the list holds sentinels");
-                if let Some(id) = peer.run_id {
-                    let at = self.announced(&peer.at);
-                    add("known-sentinel", format!("{} {} {id}", at.host, at.port));
-                }
+        if !self.deny_scripts_reconfig {
+            lines.push("sentinel deny-scripts-reconfig no".into());
+        }
+        if self.resolve_hostnames {
+            lines.push("sentinel resolve-hostnames yes".into());
+        }
+        if self.announce_hostnames {
+            lines.push("sentinel announce-hostnames yes".into());
+        }
+
+        for name in self.masters.keys() {
+            for (option, value) in self.master_options(name) {
+                lines.push(format!("sentinel {option} {} {value}", quoted(name)));
             }
         }
+
         lines.push(format!("sentinel current-epoch {}", self.current_epoch));
-        lines.extend(
-            self.announce_ip
-                .as_ref()
-                .map(|ip| format!("sentinel announce-ip \"{}\"", show_bytes(ip.as_bytes()))),
-        );
-        lines.extend(self.announce_port.map(|port| format!("sentinel announce-port {port}")));
-        lines.extend(self.peer_user.as_ref().map(|user| format!("sentinel sentinel-user {}", quoted(user))));
-        lines.extend(
-            self.peer_password.as_ref().map(|word| format!("sentinel sentinel-pass {}", quoted(word))),
-        );
+        if let Some(ip) = &self.announce_ip {
+            lines.push(format!("sentinel announce-ip \"{}\"", show_bytes(ip.as_bytes())));
+        }
+        if let Some(port) = self.announce_port {
+            lines.push(format!("sentinel announce-port {port}"));
+        }
+        if let Some(user) = &self.peer_user {
+            lines.push(format!("sentinel sentinel-user {}", quoted(user)));
+        }
+        if let Some(password) = &self.peer_password {
+            lines.push(format!("sentinel sentinel-pass {}", quoted(password)));
+        }
         lines
+    }
+
+    /// The option and the value of each line about a master.
+    fn master_options(&self, name: &str) -> Vec<(&'static str, String)> {
+        let master = &self.masters[name];
+        let settings = &master.settings;
+        let at = self.master_address(name).expect("a master that is watched has an address");
+
+        let mut options = vec![("monitor", format!("{} {} {}", at.host, at.port, settings.quorum))];
+        options.extend(changed_options(settings, &self.default_settings(settings.quorum)));
+        options.push(("config-epoch", master.config_epoch.to_string()));
+        options.push(("leader-epoch", master.ballot.leader_epoch.to_string()));
+        for (from, to) in &settings.renamed {
+            options.push(("rename-command", format!("{} {}", quoted(from), quoted(to))));
+        }
+
+        // In a failover the promoted replica is written as the master, and the master as a replica.
+        for key in &master.replicas {
+            let replica = &self.instance(*key).at;
+            let is_promoted = self.same_address(replica, &at);
+            let shown = self.announced(if is_promoted { &self.instance(master.key).at } else { replica });
+            options.push(("known-replica", format!("{} {}", shown.host, shown.port)));
+        }
+
+        for key in &master.sentinels {
+            let peer = self.instance(*key);
+            debug_assert_eq!(peer.kind, Kind::Sentinel, "the list holds sentinels");
+            if let Some(id) = peer.run_id {
+                let at = self.announced(&peer.at);
+                options.push(("known-sentinel", format!("{} {} {id}", at.host, at.port)));
+            }
+        }
+        options
     }
 
     fn endpoint(&self, host: &str, port: &str) -> Result<Endpoint, &'static str> {
@@ -250,6 +274,36 @@ impl Sentinel {
             Err(_) => Err("Invalid port number."),
         }
     }
+}
+
+/// The options with one value that differ from their defaults, with the values as the file has them.
+fn changed_options(settings: &Settings, defaults: &Settings) -> Vec<(&'static str, String)> {
+    let mut options = Vec::new();
+    if settings.down_after != defaults.down_after {
+        options.push(("down-after-milliseconds", settings.down_after.0.to_string()));
+    }
+    if settings.failover_timeout != defaults.failover_timeout {
+        options.push(("failover-timeout", settings.failover_timeout.0.to_string()));
+    }
+    if settings.parallel_syncs != defaults.parallel_syncs {
+        options.push(("parallel-syncs", settings.parallel_syncs.to_string()));
+    }
+    if settings.reboot_down_after != defaults.reboot_down_after {
+        options.push(("master-reboot-down-after-period", settings.reboot_down_after.0.to_string()));
+    }
+
+    let texts = [
+        ("notification-script", &settings.notification_script),
+        ("client-reconfig-script", &settings.reconfig_script),
+        ("auth-pass", &settings.auth_pass),
+        ("auth-user", &settings.auth_user),
+    ];
+    for (option, value) in texts {
+        if let Some(value) = value {
+            options.push((option, quoted(value)));
+        }
+    }
+    options
 }
 
 /// Parses the leading integer of a text. Returns 0 if there is none, like C's `atoi`.
@@ -329,7 +383,8 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
     let number = value.parse::<u64>().ok();
     let positive = number.filter(|number| *number > 0);
     let text = Some(value.to_string()).filter(|value| !value.is_empty());
-    let done = match option {
+
+    let is_valid = match option {
         "down-after-milliseconds" => set(&mut settings.down_after, positive.map(Millis)),
         "failover-timeout" => set(&mut settings.failover_timeout, positive.map(Millis)),
         "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
@@ -341,20 +396,25 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
         "client-reconfig-script" => set(&mut settings.reconfig_script, Some(text)),
         "auth-pass" => set(&mut settings.auth_pass, Some(text)),
         "auth-user" => set(&mut settings.auth_user, Some(text)),
-        _ => {
-            let to = values.get(1).ok_or(value)?;
-            if let Some(empty) = values.iter().find(|value| value.is_empty()) {
-                return Err(empty);
-            }
-            settings.renamed.retain(|(from, _)| !from.eq_ignore_ascii_case(value));
-            // Renaming a command to its own name removes the mapping.
-            if !to.eq_ignore_ascii_case(value) {
-                settings.renamed.push((value.to_string(), to.clone()));
-            }
-            true
-        }
+        _ => return rename_command(settings, values),
     };
-    if done { Ok(()) } else { Err(value) }
+    if is_valid { Ok(()) } else { Err(value) }
+}
+
+/// Sets `rename-command from to`. The error is the invalid value.
+fn rename_command<'v>(settings: &mut Settings, values: &'v [String]) -> Result<(), &'v str> {
+    let command = values[0].as_str();
+    let to = values.get(1).ok_or(command)?;
+    if let Some(empty) = values.iter().find(|value| value.is_empty()) {
+        return Err(empty);
+    }
+
+    // Renaming a command to its own name removes the mapping.
+    settings.renamed.retain(|(from, _)| !from.eq_ignore_ascii_case(command));
+    if !to.eq_ignore_ascii_case(command) {
+        settings.renamed.push((command.to_string(), to.clone()));
+    }
+    Ok(())
 }
 
 fn set<T>(field: &mut T, value: Option<T>) -> bool {

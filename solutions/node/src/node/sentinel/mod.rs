@@ -175,6 +175,7 @@ impl Node {
                     self.close(conn);
                 }
             }
+
             Output::Event { level, name, text } => {
                 self.log(level, format!("{name} {text}"));
                 if level != LogLevel::Debug {
@@ -182,6 +183,8 @@ impl Node {
                 }
             }
             Output::Log { level, text } => self.log(level, text),
+
+            // The file gets the current state, so this write also covers the saves that are still queued.
             Output::Save => {
                 host.saves += 1;
                 if !self.rewrite_file(RewriteFor::Sentinel(host.machine.lines())) {
@@ -189,6 +192,7 @@ impl Node {
                 }
                 host.queue.retain(|later| *later != Output::Save);
             }
+
             Output::Answer { client, error } => self.answer_waiting(client, |reply| match error {
                 None => reply.simple("OK"),
                 Some(text) => reply.error(&text),
