@@ -33,7 +33,9 @@ impl Attempt {
     /// `rng.below(n)` returns a number below `n`.
     pub fn begins(now: Millis, rng: &mut Rng) -> Attempt {
         // <exercise 5.3 begins>
-        Attempt { at: Some(now + Millis(rng.below(MAX_DESYNC.0))) }
+        // Without the delay, candidates that have split the vote would retry together, and split it again.
+        let delay = Millis(rng.below(MAX_DESYNC.0));
+        Attempt { at: Some(now + delay) }
         // </exercise>
     }
 }
@@ -51,8 +53,10 @@ pub fn may_start(
     timing: &Timing,
 ) -> bool {
     // <exercise 5.3 may_start>
+    // The leader of the last attempt may still be working, and a new attempt could promote a second replica.
     let wait = timing.failover_timeout * 2;
-    objectively_down && !in_progress && last.at.is_none_or(|at| now >= at + wait)
+    let has_waited = last.at.is_none_or(|at| now >= at + wait);
+    objectively_down && !in_progress && has_waited
     // </exercise>
 }
 

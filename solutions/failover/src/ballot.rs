@@ -52,13 +52,25 @@ impl Ballot {
     /// `leader_epoch` still counts.
     pub fn request(&mut self, vote: Vote) -> VoteAnswer {
         // <exercise 5.1>
+        // Adopt a greater epoch, so that this sentinel's own next attempt does not reuse it.
         let new_epoch = vote.epoch > self.current;
         self.current = self.current.max(vote.epoch);
-        let voted = self.leader_epoch < vote.epoch && self.current <= vote.epoch;
+
+        // A request from an earlier epoch belongs to an attempt that is over. Redis tests `current <= epoch`
+        // here, which also means "equal", because the current epoch is now at least the request's.
+        let is_current = vote.epoch == self.current;
+
+        // Any two majorities share a voter, so a second vote in one epoch could elect a second leader. The
+        // test uses `leader_epoch`, because a restart forgets `leader`.
+        let is_vote_unused = self.leader_epoch < vote.epoch;
+
+        let voted = is_current && is_vote_unused;
         if voted {
             self.leader = Some(vote.candidate);
-            self.leader_epoch = self.current;
+            self.leader_epoch = vote.epoch;
         }
+
+        // A refusal reports the stored vote too, so that the candidate learns who is ahead.
         VoteAnswer { leader: self.leader, leader_epoch: self.leader_epoch, new_epoch, voted }
         // </exercise>
     }

@@ -56,24 +56,34 @@ pub fn choose(
     periods: &Periods,
 ) -> Option<usize> {
     // <exercise 5.4>
-    let alive_within = periods.ping * 5;
+    // While the master is up, `INFO` is sent far less often, so the short limit would exclude healthy
+    // replicas.
+    let max_reply_age = periods.ping * 5;
     let master_is_up = situation.master_down_since.is_none();
-    let info_within = if master_is_up { periods.info * 3 } else { alive_within };
+    let max_info_age = if master_is_up { periods.info * 3 } else { max_reply_age };
+
+    // Every replica loses its link when the master dies, so that time is not held against it. A replica that
+    // lost its link much earlier lacks all writes since then.
     let down_for = situation.master_down_since.map_or(Millis::ZERO, |since| now.since(since));
     let max_disconnection = down_for + situation.down_after * 10;
-    let suitable = |candidate: &Candidate| {
-        !candidate.down
-            && candidate.connected
-            && now.since(candidate.alive_at) <= alive_within
-            && candidate.priority > 0
-            && candidate.info_at.is_some_and(|at| now.since(at) <= info_within)
-            && candidate.without_master <= max_disconnection
+
+    let is_suitable = |candidate: &Candidate| {
+        let is_reachable = !candidate.down && candidate.connected;
+        let has_recent_reply = now.since(candidate.alive_at) <= max_reply_age;
+        let has_recent_info = candidate.info_at.is_some_and(|at| now.since(at) <= max_info_age);
+        let has_recent_data = candidate.without_master <= max_disconnection;
+        let may_be_promoted = candidate.priority > 0;
+        is_reachable && has_recent_reply && has_recent_info && has_recent_data && may_be_promoted
     };
+
+    // The priority is the operator's choice, so it outranks the offset, even if that loses writes. The run ID
+    // only makes all sentinels choose alike. `None` would sort first, but Redis puts a missing ID last.
     let rank = |candidate: &Candidate| {
         let lacks_id = candidate.id.is_none();
         (candidate.priority, std::cmp::Reverse(candidate.offset), lacks_id, candidate.id)
     };
-    let suitable = (0..candidates.len()).filter(|&index| suitable(&candidates[index]));
+
+    let suitable = (0..candidates.len()).filter(|&index| is_suitable(&candidates[index]));
     suitable.min_by_key(|&index| rank(&candidates[index]))
     // </exercise>
 }

@@ -19,6 +19,7 @@ pub type Claim = AdvertisedConfig;
 /// Returns whether the configuration in a hello replaces ours: only if its epoch is greater.
 pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
     // <exercise 5.7>
+    // An epoch has only one leader, so an equal epoch brings nothing new.
     theirs.epoch > ours.epoch
     // </exercise>
 }
@@ -86,18 +87,21 @@ pub struct Standing {
 pub fn correction(now: Millis, reported: &Reported, standing: &Standing) -> Correction {
     // <exercise 5.8>
     let (since, grace_period, correction) = match reported {
+        // If another sentinel has promoted the instance, its hello arrives within a few periods.
         Reported::Master { since } => (*since, standing.hello_period * 4, Correction::Convert),
+        // Another leader may be reconfiguring the replicas, which can take a whole `failover_timeout`.
         Reported::ReplicaOf { master, since } if *master != standing.master => {
             (*since, standing.failover_timeout, Correction::Fix)
         }
         Reported::ReplicaOf { .. } => return Correction::Leave,
     };
-    let lasting = now.since(since) > grace_period;
-    let steady = standing.went_down_at.is_none_or(|at| now.since(at) > grace_period);
-    if lasting && steady && standing.master_is_sane && !standing.promoted {
-        correction
-    } else {
-        Correction::Leave
-    }
+
+    // If the instance was unreachable recently, this sentinel may have been the one that was cut off, and may
+    // have missed a failover. Correcting the instance would then undo that failover.
+    let has_lasted = now.since(since) > grace_period;
+    let is_stable = standing.went_down_at.is_none_or(|at| now.since(at) > grace_period);
+    let trusts_config = has_lasted && is_stable && standing.master_is_sane;
+
+    if trusts_config && !standing.promoted { correction } else { Correction::Leave }
     // </exercise>
 }

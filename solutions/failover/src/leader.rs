@@ -9,7 +9,10 @@ use core_types::{Epoch, RunId};
 /// `known` counts all known sentinels, including this one.
 pub fn votes_needed(known: usize, quorum: usize) -> usize {
     // <exercise 5.2 votes_needed>
-    quorum.max(known / 2 + 1)
+    // Any two majorities share a voter, so only one candidate can win. Silent sentinels count too, or each
+    // side of a partition would have a majority of its own. The quorum can only raise the number.
+    let majority = known / 2 + 1;
+    majority.max(quorum)
     // </exercise>
 }
 
@@ -25,9 +28,18 @@ pub fn losses_survived(known: usize, quorum: usize) -> usize {
 /// `votes` has the last known vote (candidate and epoch) of each other sentinel.
 pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
     // <exercise 5.2 favourite>
-    let of_epoch = || votes.iter().filter(|(_, at)| *at == epoch).map(|(candidate, _)| *candidate);
-    let count = |id: RunId| of_epoch().filter(|other| *other == id).count();
-    of_epoch().max_by_key(|id| (count(*id), std::cmp::Reverse(*id))).unwrap_or(me)
+    // A vote from another epoch belongs to another election.
+    let mut tally: BTreeMap<RunId, usize> = BTreeMap::new();
+    for &(candidate, vote_epoch) in votes {
+        if vote_epoch == epoch {
+            *tally.entry(candidate).or_default() += 1;
+        }
+    }
+
+    // Support whoever is ahead, even a rival, because a split vote only delays the failover. For the same
+    // reason, all sentinels break a tie in the same way.
+    let ahead = tally.into_iter().max_by_key(|&(candidate, count)| (count, std::cmp::Reverse(candidate)));
+    ahead.map_or(me, |(candidate, _)| candidate)
     // </exercise>
 }
 
@@ -43,14 +55,18 @@ pub fn leader(
     quorum: usize,
 ) -> Option<RunId> {
     // <exercise 5.2 leader>
+    // A sentinel whose last vote is from another epoch may support a rival in this one. That holds for a
+    // later epoch too, and for our own vote.
     let mut tally: BTreeMap<RunId, usize> = BTreeMap::new();
-    for (candidate, at) in votes.iter().copied().chain(own) {
-        if at == epoch {
+    for (candidate, vote_epoch) in votes.iter().copied().chain(own) {
+        if vote_epoch == epoch {
             *tally.entry(candidate).or_default() += 1;
         }
     }
+
+    // At most one candidate can have more than half of all votes, so the first match is the only one.
     let needed = votes_needed(known, quorum);
-    // At most one candidate can have more than half of all votes.
-    tally.into_iter().find(|(_, votes)| *votes >= needed).map(|(candidate, _)| candidate)
+    let winner = tally.into_iter().find(|&(_, count)| count >= needed);
+    winner.map(|(candidate, _)| candidate)
     // </exercise>
 }

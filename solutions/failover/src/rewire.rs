@@ -39,10 +39,13 @@ pub type RewireStep = ReconfigurationStep;
 /// new master, so `follows_new` no longer matters.
 pub fn rewired(state: Reconfiguration, info: ReconfigurationStep) -> Reconfiguration {
     // <exercise 5.6 rewired>
+    // Until the replica names the new master, a link that is up is still the link to the old one.
     let mut state = state;
     if matches!(state, Reconfiguration::Sent(_)) && info.follows_new {
         state = Reconfiguration::InProgress;
     }
+
+    // No `else`: a partial resynchronisation can begin and end between two `INFO` replies.
     if state == Reconfiguration::InProgress && info.link_up {
         state = Reconfiguration::Done;
     }
@@ -66,17 +69,20 @@ pub fn next_to_rewire(
     periods: &Periods,
 ) -> Vec<usize> {
     // <exercise 5.6 next_to_rewire>
-    let waits = |state: Reconfiguration| match state {
+    // Without the timeout, a lost `REPLICAOF` would block the other replicas until the failover times out.
+    let is_waiting = |state: Reconfiguration| match state {
         Reconfiguration::Waiting => true,
         Reconfiguration::Sent(at) => now.since(at) > periods.reconf_timeout,
         Reconfiguration::InProgress | Reconfiguration::Done => false,
     };
-    let busy = replicas.iter().filter(|(state, _)| !waits(*state) && *state != Reconfiguration::Done).count();
-    let ready = (0..replicas.len()).filter(|&index| {
-        let (state, connected) = replicas[index];
-        waits(state) && connected
-    });
-    ready.take(parallel.saturating_sub(busy)).collect()
+
+    // A replica serves no reads while it loads a snapshot, so only a few may synchronise at a time.
+    let is_busy = |state: Reconfiguration| !is_waiting(state) && state != Reconfiguration::Done;
+    let busy = replicas.iter().filter(|(state, _)| is_busy(*state)).count();
+    let free = parallel.saturating_sub(busy);
+
+    let is_eligible = |(state, connected): (Reconfiguration, bool)| is_waiting(state) && connected;
+    (0..replicas.len()).filter(|&index| is_eligible(replicas[index])).take(free).collect()
     // </exercise>
 }
 

@@ -112,25 +112,38 @@ impl Failover {
     ///   that fact.
     pub fn step(&mut self, now: Millis, facts: &Facts, timing: &Timing) -> Option<Act> {
         // <exercise 5.5>
-        let late = now.since(self.since) > timing.failover_timeout;
+        // Each stage tests its condition before its timeout, so that a late success is not thrown away.
+        let timed_out = now.since(self.since) > timing.failover_timeout;
         let (act, next) = match self.stage {
+            // A forced failover needs no votes, so that an operator can act without a majority.
             Stage::WaitElection if facts.elected || self.forced => (Act::Elected, Stage::ChooseReplica),
             Stage::WaitElection if facts.election_over => return Some(Act::NotElected),
             Stage::WaitElection => return None,
+
             Stage::ChooseReplica => match facts.choice {
                 Some(replica) => (Act::Chosen(replica), Stage::SendNoOne),
                 None => return Some(Act::NoReplica),
             },
+
+            // The command may be lost, so only the replica's `INFO` confirms the promotion. Until then, no
+            // client has been sent to the replica, and the leader can still abort.
             Stage::SendNoOne if facts.promoted_connected => (Act::SendNoOne, Stage::WaitPromotion),
             Stage::WaitPromotion if facts.promoted_is_master => (Act::Promoted, Stage::Rewire),
-            Stage::SendNoOne | Stage::WaitPromotion if late => return Some(Act::ReplicaTimeout),
+            Stage::SendNoOne | Stage::WaitPromotion if timed_out => return Some(Act::ReplicaTimeout),
             Stage::SendNoOne | Stage::WaitPromotion => return None,
+
+            // Going on would send replicas and clients to a dead node.
             Stage::Rewire if facts.promoted_down => return None,
             Stage::Rewire if facts.rewired => (Act::SwitchOver, Stage::SwitchOver),
-            Stage::Rewire if late => (Act::RewireAll, Stage::SwitchOver),
+            // Clients may have written to the new master, and aborting would discard those writes. So a
+            // timeout can only make the leader hurry.
+            Stage::Rewire if timed_out => (Act::RewireAll, Stage::SwitchOver),
             Stage::Rewire => return Some(Act::RewireNext),
+
             Stage::SwitchOver => return Some(Act::SwitchOver),
         };
+
+        // Each stage gets a whole timeout, so that a slow stage does not use up the time of the next.
         self.stage = next;
         self.since = now;
         Some(act)

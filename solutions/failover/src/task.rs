@@ -69,6 +69,8 @@ impl Member for Process {
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         let (Message::Stand(epoch) | Message::Vote(epoch) | Message::Lead(epoch)) = message;
+
+        // A late vote must not count in a newer election, and a newer epoch ends any role in the old one.
         if epoch < self.disk.epoch {
             return;
         }
@@ -77,7 +79,9 @@ impl Member for Process {
             self.role = Role::Follower;
             self.leader = None;
         }
+
         match message {
+            // Any two majorities share a member, so one vote per epoch allows only one leader.
             Message::Stand(_) if self.disk.vote.is_none_or(|vote| vote == from) => {
                 self.disk.vote = Some(from);
                 // Save before sending, so that a crash in between only loses a vote. In the opposite order,
@@ -90,7 +94,11 @@ impl Member for Process {
             Message::Vote(_) => {
                 let Role::Candidate(votes) = &mut self.role else { return };
                 votes[from] = true;
-                if votes.iter().filter(|has_voted| **has_voted).count() > io.members() / 2 {
+
+                let count = votes.iter().filter(|has_voted| **has_voted).count();
+                let has_majority = count > io.members() / 2;
+                if has_majority {
+                    // The first heartbeat is sent at once, before another member starts an election.
                     self.role = Role::Leader;
                     self.follow(io.me(), io);
                     self.alarm(io);
@@ -108,9 +116,12 @@ impl Member for Process {
             io.others().for_each(|other| io.send(other, Message::Lead(self.disk.epoch)));
             return io.alarm(BEAT);
         }
+
+        // This member may have used its vote in the current epoch, so an election needs a new one.
         self.disk = Ballot { epoch: self.disk.epoch + 1, vote: Some(io.me()) };
         self.role = Role::Candidate((0..io.members()).map(|member| member == io.me()).collect());
         self.leader = None;
+
         io.save(&self.disk);
         io.others().for_each(|other| io.send(other, Message::Stand(self.disk.epoch)));
         self.wait(io);

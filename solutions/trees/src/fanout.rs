@@ -75,12 +75,16 @@ impl<K: Ord + Copy> Fanout<K> {
     pub fn take(&mut self, replica: K, log: &impl StreamLog, room: usize, out: &mut Vec<Bytes>) -> usize {
         // <exercise 3.2>
         let Some(cursor) = self.cursors.get_mut(&replica) else { return 0 };
+
         let mut left = room;
         while left > 0 {
             let mut piece = log.read(*cursor);
             if piece.is_empty() {
                 break;
             }
+
+            // A piece that does not fit is split, because this much room may never become available.
+            // Truncating a `Bytes` copies nothing, so all replicas still share the log's memory.
             piece.truncate(left);
             left -= piece.len();
             *cursor = cursor.plus(piece.len());

@@ -52,7 +52,10 @@ pub enum Past {
 /// is an unused replication ID.
 pub fn promoted(history: History, offset: Offset, new: ReplId) -> History {
     // <exercise 3.6 promoted>
-    History { id: new, earlier: Some(Position { id: history.id, offset }) }
+    // The old master may still be writing under the old ID, so that ID describes our data only up to here.
+    // It replaces any older secondary ID, because it is the one that the other replicas will send in `PSYNC`.
+    let shared = Position { id: history.id, offset };
+    History { id: new, earlier: Some(shared) }
     // </exercise>
 }
 
@@ -60,8 +63,15 @@ pub fn promoted(history: History, offset: Offset, new: ReplId) -> History {
 /// is the replication ID in that reply; old masters send none.
 pub fn continued(history: History, offset: Offset, told: Option<ReplId>) -> Option<History> {
     // <exercise 3.6 continued>
-    let id = told.filter(|told| *told != history.id)?;
-    Some(History { id, earlier: Some(Position { id: history.id, offset }) })
+    // Treating the same ID as a new one would disconnect our own replicas, and overwrite the secondary ID.
+    let id = told?;
+    if id == history.id {
+        return None;
+    }
+
+    // Our own replicas know only the old ID, and need it to continue when they reconnect.
+    let shared = Position { id: history.id, offset };
+    Some(History { id, earlier: Some(shared) })
     // </exercise>
 }
 
@@ -79,6 +89,8 @@ pub fn resynchronised(id: ReplId) -> History {
 pub fn restarted(saved: Option<Position>, new: ReplId) -> (History, Offset) {
     // <exercise 3.7 restarted>
     match saved {
+        // Under the saved ID, new writes would reuse offsets at which a replica may have other data. As the
+        // secondary ID, it still lets a replica that is exactly at the saved position continue.
         Some(saved) => (History { id: new, earlier: Some(saved) }, saved.offset),
         None => (History::new(new), Offset(0)),
     }
@@ -90,8 +102,11 @@ pub fn restarted(saved: Option<Position>, new: ReplId) -> (History, Offset) {
 pub fn offer(past: &Past) -> Option<Position> {
     // <exercise 3.7 offer>
     match *past {
+        // The secondary ID would hide the writes since the promotion, which the new master may not have.
         Past::Master { history, offset } => Some(Position { id: history.id, offset }),
+        // Bytes that were received but not applied are discarded with the link, so they must be sent again.
         Past::Replica { history, applied, .. } => Some(Position { id: history.id, offset: applied }),
+        // No position in any history describes a partly loaded snapshot.
         Past::HalfReplaced => None,
         Past::Loaded { saved } => saved,
     }

@@ -50,7 +50,13 @@ impl OutputLimit {
     #[must_use]
     pub fn for_replica(self, backlog: u64) -> OutputLimit {
         // <exercise 3.4 for_replica>
-        if self.hard == 0 { self } else { OutputLimit { hard: self.hard.max(backlog), ..self } }
+        if self.hard == 0 {
+            return self;
+        }
+
+        // A partial resynchronisation can start a whole backlog behind. With a lower limit, the master would
+        // accept the replica and then disconnect it at once.
+        OutputLimit { hard: self.hard.max(backlog), ..self }
         // </exercise>
     }
 }
@@ -67,11 +73,16 @@ impl OverLimit {
     #[inline]
     pub fn check(&mut self, now: Millis, waiting: u64, limit: &OutputLimit) -> Option<Exceeded> {
         // <exercise 3.4 check>
+        // The timer keeps its first value. If every call restarted it, it would never expire.
         let over_soft = limit.soft > 0 && waiting >= limit.soft;
         self.since = if over_soft { self.since.or(Some(now)) } else { None };
-        if limit.hard > 0 && waiting >= limit.hard {
+
+        let over_hard = limit.hard > 0 && waiting >= limit.hard;
+        if over_hard {
             return Some(Exceeded::Hard);
         }
+
+        // A burst of writes puts even a healthy reader behind, so the soft limit gives it time to catch up.
         let since = self.since?;
         (now.since(since) > limit.patience).then_some(Exceeded::Soft)
         // </exercise>

@@ -49,19 +49,23 @@ impl Relay {
     /// `open_transaction` means that these bytes belong to a transaction whose `EXEC` has not arrived.
     pub fn applied(&mut self, bytes: &[u8], open_transaction: bool, out: &mut BytesMut) {
         // <exercise 3.5 applied>
+        // A transaction is only queued until its `EXEC`. If it were forwarded now, the sub-replicas would be
+        // ahead of this node, with bytes that it discards if the link breaks.
         if open_transaction {
             self.held.extend_from_slice(bytes);
-        } else {
-            out.extend_from_slice(&self.held);
-            self.held.clear();
-            out.extend_from_slice(bytes);
+            return;
         }
+
+        out.extend_from_slice(&self.held);
+        self.held.clear();
+        out.extend_from_slice(bytes);
         // </exercise>
     }
 
     /// Called when the link to the master breaks.
     pub fn reset(&mut self) {
         // <exercise 3.5 reset>
+        // The master resumes at the applied offset, so it sends the open transaction again from its `MULTI`.
         self.held.clear();
         // </exercise>
     }
@@ -75,6 +79,8 @@ impl Relay {
 /// Returns whether a node with this role may add the command `own` to the stream.
 pub fn may_add(role: &Role, own: Own) -> bool {
     // <exercise 3.5 may_add>
+    // An offset counts the bytes of the top master's stream. If a replica added even a `PING`, the same
+    // offset would mean different data above and below it.
     match own {
         Own::Write | Own::Expired | Own::Ping | Own::GetAck => *role == Role::Master,
     }

@@ -85,16 +85,26 @@ pub fn start_snapshot<K: Copy>(
     if busy {
         return Start::Busy;
     }
-    let enough = policy.max_replicas > 0 && waiting.len() >= policy.max_replicas;
-    let worth_waiting = policy.diskless && waiting.iter().all(|waiter| waiter.eof) && !enough;
+
+    // A late replica cannot join a snapshot that is only streamed, so waiting may save a second snapshot. The
+    // delay counts from the first request, or a series of new replicas could postpone the start for ever.
+    let only_streamed = policy.diskless && waiting.iter().all(|waiter| waiter.eof);
+    let enough_replicas = policy.max_replicas > 0 && waiting.len() >= policy.max_replicas;
+    let worth_waiting = only_streamed && !enough_replicas;
     let start = first + policy.delay;
     if worth_waiting && now < start {
         return Start::At(start);
     }
-    let (mut streamed, mut whole) = (Vec::new(), Vec::new());
+
+    // A streamed snapshot's length is not known in advance, so its receiver must understand the delimiter.
+    let mut streamed = Vec::new();
+    let mut whole = Vec::new();
     for waiter in waiting {
-        let list = if policy.diskless && waiter.eof { &mut streamed } else { &mut whole };
-        list.push(waiter.replica);
+        if policy.diskless && waiter.eof {
+            streamed.push(waiter.replica);
+        } else {
+            whole.push(waiter.replica);
+        }
     }
     Start::Now { streamed, whole }
     // </exercise>

@@ -48,10 +48,15 @@ pub enum Fate {
 pub fn fate(upstream: Upstream) -> Fate {
     // <exercise 3.8 fate>
     match upstream {
+        // The node's data and replication ID are unchanged so far, so its replicas still have a valid stream.
         Upstream::Lost | Upstream::Repointed | Upstream::Resynchronising | Upstream::ContinuedSame => {
             Fate::Keep
         }
-        Upstream::ContinuedUnderNewId | Upstream::Replaced | Upstream::Promoted => Fate::Disconnect,
+        // A replica learns a replication ID only from the reply to `PSYNC`, so it has to reconnect. It can
+        // then continue, because the old ID is now the secondary one.
+        Upstream::ContinuedUnderNewId | Upstream::Promoted => Fate::Disconnect,
+        // The stream from here on applies to the new data, which the replicas do not have.
+        Upstream::Replaced => Fate::Disconnect,
     }
     // </exercise>
 }
@@ -81,7 +86,10 @@ pub fn accepts(role: &Role, link_online: bool, failing_over: bool) -> Result<(),
     if failing_over {
         return Err(NoMasterLink::FailingOver);
     }
-    if *role != Role::Master && !link_online {
+
+    // Without its master, a replica may have stale data, which a full synchronisation is about to replace.
+    let is_out_of_sync = *role != Role::Master && !link_online;
+    if is_out_of_sync {
         return Err(NoMasterLink::LinkDown);
     }
     Ok(())

@@ -65,17 +65,22 @@ impl Member for Process {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Have(count) => {
+                // The request also starts a lease, so that the sender need not ask for each new write.
                 self.asked[from] = Some(io.now());
                 let rest = self.copy.get(count..).unwrap_or_default();
                 io.send(from, Message::After(count, rest.to_vec()));
             }
             Message::After(count, writes) => {
+                // Only the parent resets the timer. Another node stops sending when its lease expires, so
+                // this node has to keep asking.
                 if from == parent(io.me()) {
                     io.alarm(SILENCE);
                 }
+
                 match self.copy.len().checked_sub(count) {
                     // Two nodes may feed this one, so skip the writes that it already has.
                     Some(known) => self.add(writes.get(known..).unwrap_or_default(), io),
+                    // Earlier writes are missing, and adding these would leave a gap in the copy.
                     None => io.send(from, Message::Have(self.copy.len())),
                 }
             }
@@ -98,9 +103,12 @@ impl Process {
         if writes.is_empty() {
             return;
         }
+
         let count = self.copy.len();
         self.copy.extend(writes);
         writes.iter().for_each(|write| io.report(*write));
+
+        // A node feeds only nodes with greater IDs, so a write never travels in a cycle.
         for node in io.me() + 1..io.members() {
             let has_lease = self.asked[node].is_some_and(|asked| io.now().since(asked) < LEASE);
             if parent(node) == io.me() || has_lease {

@@ -52,6 +52,8 @@ impl Contact {
     pub fn pinged(&mut self, now: Millis) {
         // <exercise 4.2 pinged>
         self.pinged_at = now;
+
+        // If each `PING` restarted the silence, a dead instance would never reach `down-after-milliseconds`.
         self.unanswered_since.get_or_insert(now);
         // </exercise>
     }
@@ -60,11 +62,16 @@ impl Contact {
     /// section on `PING` replies explains which are valid.
     pub fn answered(&mut self, now: Millis, reply: &Frame) {
         // <exercise 4.2 answered>
+        // Even an error shows that the connection works, so there is no need to replace it.
         self.heard_at = now;
+
+        // An instance that is loading will soon serve again, and a replica without a master may have to take
+        // over. Any other error, such as `BUSY`, may be all that its clients get.
         let is_valid = match reply {
             Frame::Simple(text) => text == "PONG",
             Frame::Error(text) => {
-                matches!(text.split(' ').next(), Some("LOADING" | "MASTERDOWN"))
+                let code = text.split(' ').next();
+                matches!(code, Some("LOADING" | "MASTERDOWN"))
             }
             _ => false,
         };

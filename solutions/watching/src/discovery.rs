@@ -35,13 +35,17 @@ pub enum Sighting {
 /// new address. A *new* sentinel replaces the first peer in the list that has its address.
 pub fn sighting(me: &RunId, known: &[Peer], id: &RunId, from: &Endpoint) -> Sighting {
     // <exercise 4.4>
+    // A sentinel receives its own hellos. If it listed itself, its opinion and its vote would count twice.
     if id == me {
         return Sighting::Myself;
     }
+
     let same_address = |peer: &Peer| peer.at == *from;
     match known.iter().position(|peer| peer.id.as_ref() == Some(id)) {
         Some(index) if same_address(&known[index]) => Sighting::Known(index),
         Some(index) => Sighting::Moved(index),
+        // A sentinel that has lost its file returns with a new run ID. If its old entry stayed, it would be
+        // listed twice, and a majority could need more votes.
         None => Sighting::New { replaces: known.iter().position(same_address) },
     }
     // </exercise>

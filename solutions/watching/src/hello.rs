@@ -83,11 +83,14 @@ impl Hello {
         let [ip, port, id, current, name, master_ip, master_port, config] = fields[..] else {
             return Err(HelloError::Fields);
         };
+
+        // Port 0 is a valid `u16`, but nobody can connect to it.
         let endpoint = |host: &str, port: &str| match port.parse() {
             Ok(0) | Err(_) => Err(HelloError::Port),
             Ok(port) => Ok(Endpoint::new(host, port)),
         };
         let epoch = |text: &str| text.parse().map(Epoch).map_err(|_| HelloError::Epoch);
+
         Ok(Hello {
             from: endpoint(ip, port)?,
             id: RunId::parse(id.as_bytes()).map_err(|_| HelloError::Id)?,

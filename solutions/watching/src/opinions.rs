@@ -33,6 +33,7 @@ impl Opinions {
     /// Stores the latest opinion of the sentinel `who`, whether it is "down" or not.
     pub fn heard(&mut self, now: Millis, who: RunId, down: bool) {
         // <exercise 4.7 heard>
+        // "Up" is stored too: it withdraws an earlier "down", and its time decides when to ask again.
         self.by.insert(who, Opinion { down, at: now });
         // </exercise>
     }
@@ -56,8 +57,10 @@ impl Opinions {
     /// maximum age (see [`OPINION_LIFE`]).
     pub fn down(&self, now: Millis, periods: &Periods) -> usize {
         // <exercise 4.7 down>
+        // Without expiry, the last "down" of a crashed sentinel could complete a quorum weeks later.
         let max_age = periods.ask * OPINION_LIFE;
-        self.by.values().filter(|opinion| opinion.down && now.since(opinion.at) <= max_age).count()
+        let is_recent = |opinion: &Opinion| now.since(opinion.at) <= max_age;
+        self.by.values().filter(|opinion| opinion.down && is_recent(opinion)).count()
         // </exercise>
     }
 }
@@ -67,7 +70,12 @@ impl Opinions {
 /// `own` is this sentinel's opinion, and `others` counts the other sentinels that say "down".
 pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> bool {
     // <exercise 4.7 objectively_down>
-    kind == Kind::Master && own && 1 + others >= quorum
+    // ODOWN allows a failover, so it exists only for masters. The others cannot outvote a sentinel that still
+    // gets replies, because their opinions may be from an outage that is over.
+    let suspects_master = kind == Kind::Master && own;
+
+    // The quorum includes this sentinel.
+    suspects_master && 1 + others >= quorum
     // </exercise>
 }
 
@@ -96,14 +104,18 @@ pub fn whom_to_ask(
     periods: &Periods,
 ) -> Vec<usize> {
     // <exercise 4.8 whom_to_ask>
+    // ODOWN needs this sentinel's own opinion, so until then the replies could change nothing.
     if !own {
         return Vec::new();
     }
-    let wanted = |other: &Question| {
-        let is_recent = other.answered_at.is_some_and(|at| now.since(at) < periods.ask);
-        other.connected && (at_once || !is_recent)
+
+    // A vote request cannot wait for the next period, because each sentinel votes for the first that asks.
+    let should_ask = |other: &Question| {
+        let answered_recently = other.answered_at.is_some_and(|at| now.since(at) < periods.ask);
+        let is_due = at_once || !answered_recently;
+        other.connected && is_due
     };
-    (0..others.len()).filter(|&index| wanted(&others[index])).collect()
+    (0..others.len()).filter(|&index| should_ask(&others[index])).collect()
     // </exercise>
 }
 
@@ -113,6 +125,9 @@ pub fn whom_to_ask(
 /// if this sentinel considers it down. The answer is yes only for a master, and never in TILT (`tilt`).
 pub fn answer(kind: Option<Kind>, own: bool, tilt: bool) -> bool {
     // <exercise 4.8 answer>
-    kind == Some(Kind::Master) && own && !tilt
+    // After a pause or a clock jump, a healthy master can look silent. Such an opinion must not count towards
+    // another sentinel's quorum.
+    let is_master_down = kind == Some(Kind::Master) && own;
+    is_master_down && !tilt
     // </exercise>
 }

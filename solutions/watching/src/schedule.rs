@@ -55,18 +55,27 @@ pub fn due(
 ) -> Vec<Probe> {
     // <exercise 4.1>
     let mut probes = Vec::new();
+
     if kind != Kind::Sentinel {
-        let hurry = in_trouble && kind == Kind::Replica;
-        let period = if hurry { INFO_PERIOD_IN_TROUBLE } else { periods.info };
+        // A failover selects a replica by its last `INFO`, and sees the promotion only in a later one.
+        let is_urgent = in_trouble && kind == Kind::Replica;
+        let info_period = if is_urgent { INFO_PERIOD_IN_TROUBLE } else { periods.info };
+
         // The period counts from the last reply, so a lost request is repeated at once.
-        if contact.info_at.is_none_or(|at| now.since(at) > period) {
+        if contact.info_at.is_none_or(|at| now.since(at) > info_period) {
             probes.push(Probe::Info);
         }
     }
-    let period = periods.ping.min(down_after);
-    if now.since(contact.heard_at) > period && now.since(contact.pinged_at) > period / 2 {
+
+    // A period longer than `down_after` would delay the detection. A silent instance's last reply stays old,
+    // so without the second condition it would get a `PING` at every tick.
+    let ping_period = periods.ping.min(down_after);
+    let is_reply_old = now.since(contact.heard_at) > ping_period;
+    let is_ping_old = now.since(contact.pinged_at) > ping_period / 2;
+    if is_reply_old && is_ping_old {
         probes.push(Probe::Ping);
     }
+
     if now.since(contact.hello_at) > periods.hello {
         probes.push(Probe::Hello);
     }

@@ -19,13 +19,22 @@ pub fn subjectively_down(
 ) -> bool {
     // <exercise 4.5>
     let silence = match (contact.unanswered_since, contact.connected_at) {
+        // A disconnect does not restart the silence, or reconnecting could keep it below the limit for ever.
         (Some(since), _) => now.since(since),
+        // No `PING` can be sent without a connection, so there may be none to count from.
         (None, None) => now.since(contact.alive_at),
+        // The instance has answered every `PING`. If its last reply is old, this sentinel has not asked
+        // since, perhaps because it was paused itself.
         (None, Some(_)) => Millis::ZERO,
     };
+
+    // A master that has become a replica answers every `PING`, but no client can write to it. The reported
+    // role may be stale during a failover, so two more `INFO` replies get the chance to correct it.
     let role_timeout = down_after + periods.info * 2;
-    let wrong_role = claims_replica_since.is_some_and(|since| now.since(since) > role_timeout);
-    silence > down_after || (kind == Kind::Master && wrong_role)
+    let is_lasting_replica = claims_replica_since.is_some_and(|since| now.since(since) > role_timeout);
+    let has_wrong_role = kind == Kind::Master && is_lasting_replica;
+
+    silence > down_after || has_wrong_role
     // </exercise>
 }
 
@@ -38,10 +47,17 @@ pub fn subjectively_down(
 /// - No reply of any kind has come for longer than half of `down_after`.
 pub fn command_link_is_dead(now: Millis, contact: &Contact, down_after: Millis, periods: &Periods) -> bool {
     // <exercise 4.6 commands>
+    // A young connection is kept, so that the sentinel does not keep reconnecting to a hung instance.
+    let is_old = contact.connected_at.is_some_and(|at| now.since(at) > periods.link_min_age);
+
+    // The other half of `down_after` is left for a `PONG` on the new connection, to prevent a false SDOWN.
     let half = down_after / 2;
-    contact.connected_at.is_some_and(|at| now.since(at) > periods.link_min_age)
-        && contact.unanswered_since.is_some_and(|since| now.since(since) > half)
-        && now.since(contact.heard_at) > half
+    let is_ping_overdue = contact.unanswered_since.is_some_and(|since| now.since(since) > half);
+
+    // Even an error shows that the connection works, and a new one would get the same error.
+    let is_silent = now.since(contact.heard_at) > half;
+
+    is_old && is_ping_overdue && is_silent
     // </exercise>
 }
 
@@ -51,6 +67,9 @@ pub fn command_link_is_dead(now: Millis, contact: &Contact, down_after: Millis, 
 /// three [`Periods::hello`].
 pub fn hello_link_is_dead(now: Millis, connected_at: Millis, heard_at: Millis, periods: &Periods) -> bool {
     // <exercise 4.6 hellos>
-    now.since(connected_at) > periods.link_min_age && now.since(heard_at) > periods.hello * 3
+    // A sentinel receives its own hellos too, so a working subscription is never silent for long.
+    let is_silent = now.since(heard_at) > periods.hello * 3;
+    let is_old = now.since(connected_at) > periods.link_min_age;
+    is_old && is_silent
     // </exercise>
 }

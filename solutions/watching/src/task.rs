@@ -83,14 +83,21 @@ impl Member for Process {
             io.others().for_each(|sentinel| io.send(sentinel, Message::Beat));
             return io.alarm(BEAT);
         }
+
+        // One sentinel may only have lost its own link, so it needs a majority. The master is not counted.
         let majority = (io.members() - 1) / 2 + 1;
         if io.now().since(self.due) > MAX_LATENESS {
             // Messages that were queued during the pause look new. As in TILT, wait until they are gone:
             // count neither this round nor the next.
             self.agree = None;
-        } else if self.agree.replace(BTreeSet::new()).is_some_and(|others| others.len() + 1 >= majority) {
-            self.report(Master::Down, io);
+        } else {
+            let last_round = self.agree.replace(BTreeSet::new());
+            let has_majority = last_round.is_some_and(|others| others.len() + 1 >= majority);
+            if has_majority {
+                self.report(Master::Down, io);
+            }
         }
+
         io.others().filter(|other| *other != MASTER).for_each(|other| io.send(other, Message::Missed));
         self.set_alarm(RESEND, io);
     }

@@ -48,11 +48,18 @@ impl Tilt {
     pub fn tick(&mut self, now: Millis, periods: &Periods) -> TiltStep {
         // <exercise 4.9>
         let last = std::mem::replace(&mut self.last_tick, now);
-        if now < last || now.since(last) > periods.tilt_trigger {
+
+        // `since` saturates at zero, so a clock that was set back needs a test of its own. A jump during TILT
+        // starts it over, because the times recorded so far are wrong again.
+        let has_jumped = now < last || now.since(last) > periods.tilt_trigger;
+        if has_jumped {
             self.since = Some(now);
             return TiltStep::Enter;
         }
-        if self.since.is_some_and(|since| now.since(since) >= periods.tilt) {
+
+        // By the end of TILT, new replies have replaced the times from before the jump.
+        let is_over = self.since.is_some_and(|since| now.since(since) >= periods.tilt);
+        if is_over {
             self.since = None;
             return TiltStep::Leave;
         }
