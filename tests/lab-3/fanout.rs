@@ -158,25 +158,63 @@ pub(super) fn pieces(trace: &mut Trace) -> Result<(), Broken> {
     let mut fanout = Fanout::new();
     fanout.attach('a', Offset(0));
     fanout.attach('b', Offset(7));
+    score::why(
+        trace,
+        "A replica gets slices of the log, not copies; `take` returns their length and moves the cursor past \
+         them, or they would be sent twice.",
+    );
     given(trace, "a log of 10, 4 and 10 bytes", "a reads from 0, b from 7");
     take(trace, &mut fanout, 'a', &log, 10)?;
+    score::why(
+        trace,
+        "One read returns only one piece, so `take` reads on from the moved cursor until the room is full or \
+         an empty piece marks the end of the log.",
+    );
     take(trace, &mut fanout, 'b', &log, 100)?;
+    score::why(
+        trace,
+        "A replica at the end of the log has been sent everything, so it gets 0 bytes and its cursor stays.",
+    );
     take(trace, &mut fanout, 'b', &log, 100)?;
+    score::why(
+        trace,
+        "All pieces share the room, so the last is cut to the room that is left, and the cursor moves only \
+         past the bytes sent, or the rest would be lost.",
+    );
     take(trace, &mut fanout, 'a', &log, 6)?;
     take(trace, &mut fanout, 'a', &log, 3)?;
+    score::why(
+        trace,
+        "A room of 0 means that the connection is full, so the bytes must stay in the shared log.",
+    );
     take(trace, &mut fanout, 'a', &log, 0)?;
+    score::why(
+        trace,
+        "Each replica continues from its own cursor when the log grows, so that it gets every byte exactly \
+         once.",
+    );
     log.grow(5);
     given(trace, "5 bytes more in the stream", "the log ends at 29");
     take(trace, &mut fanout, 'b', &log, 100)?;
     take(trace, &mut fanout, 'a', &log, 100)?;
 
     heading(trace, "a log of 80 blocks of 16384 bytes; a reads from 100");
+    score::why(
+        trace,
+        "Only the room and the end of the log limit the number of bytes, or a replica would get less than \
+         its connection can take.",
+    );
     let log = TestLog::new(0, &[16_384; 80]);
     fanout.attach('a', Offset(100));
     take(trace, &mut fanout, 'a', &log, 65_536)?;
     take(trace, &mut fanout, 'a', &log, log.len())?;
 
     heading(trace, "a log of 1100 pieces of 1 byte; a reads from 0");
+    score::why(
+        trace,
+        "The room counts bytes, and the number of pieces has no limit, or a replica would fall behind on a \
+         log of small pieces.",
+    );
     fanout.attach('a', Offset(0));
     take(trace, &mut fanout, 'a', &TestLog::new(0, &[1; 1100]), 1100)
 }

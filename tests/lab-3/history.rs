@@ -34,20 +34,66 @@ fn receive_continue(trace: &mut Trace, history: History, offset: u64, new_id: Op
 pub(super) fn promotions(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the names of a history");
     let a = History::new(named('A'));
+    score::why(
+        trace,
+        "The old master may still write under the old ID, so the node takes the new one, and keeps the old \
+         one up to exactly this offset, so that other replicas can continue.",
+    );
     promote(trace, a, 100, 'B');
+    score::why(
+        trace,
+        "A reply with no ID or the replica's own ID changes nothing, so the result is `None`; a new history \
+         would needlessly disconnect its sub-replicas.",
+    );
     receive_continue(trace, a, 80, None);
     receive_continue(trace, a, 80, Some('A'));
+    score::why(
+        trace,
+        "The replica adopts its master's new ID, and keeps its old ID up to its own offset, because its \
+         sub-replicas will send that ID in PSYNC.",
+    );
     receive_continue(trace, a, 80, Some('B'));
     receive_continue(trace, a, 100, Some('B'));
+
     let b = after('B', at('A', 100));
+    score::why(
+        trace,
+        "The ID that the node had until now replaces the older secondary ID, because it is the one that the \
+         other replicas will send in PSYNC.",
+    );
     promote(trace, b, 150, 'C');
+    score::why(
+        trace,
+        "The reply names the replica's current ID, so the result is `None`; a new history would overwrite \
+         the secondary ID that it still needs.",
+    );
     receive_continue(trace, b, 120, Some('B'));
+    score::why(
+        trace,
+        "The ID that the node had until now replaces the older secondary ID, even if nothing was written \
+         under it, because its replicas will send it in PSYNC.",
+    );
     receive_continue(trace, b, 120, Some('C'));
     promote(trace, b, 100, 'C');
+
+    score::why(
+        trace,
+        "Offset 0 is a position like any other: the old ID becomes the secondary ID, so that replicas at 0 \
+         need no snapshot.",
+    );
     promote(trace, a, 0, 'B');
     receive_continue(trace, a, 0, Some('B'));
+    score::why(
+        trace,
+        "A reply without an ID continues the same history, so the result is `None`, and the replica keeps \
+         both IDs.",
+    );
     receive_continue(trace, b, 120, None);
-    // IDs are random, so a new one may sort before the old one. Offsets outgrow 32 bits.
+    score::why(
+        trace,
+        "IDs are random, so any different ID is a new one, even if it sorts before the old one; and offsets \
+         need all 64 bits.",
+    );
     let z = after('Z', at('Y', 100));
     promote(trace, z, 5_000_000_000, 'C');
     receive_continue(trace, z, 5_000_000_000, Some('C'));
@@ -161,17 +207,53 @@ pub(super) fn offers(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a node can offer");
     let a = History::new(named('A'));
     let b = after('B', at('A', 100));
+    score::why(
+        trace,
+        "A replica offers its current ID and its applied offset, because bytes that were only received are \
+         discarded with the link, and must be sent again.",
+    );
     trace_offer(trace, &Past::Replica { history: a, applied: Offset(80), received: Offset(80) });
     trace_offer(trace, &Past::Replica { history: a, applied: Offset(80), received: Offset(95) });
+    score::why(
+        trace,
+        "A replica offers its current ID, because the secondary ID does not cover the data that it has \
+         applied since that ID changed.",
+    );
     trace_offer(trace, &Past::Replica { history: b, applied: Offset(120), received: Offset(120) });
+    score::why(
+        trace,
+        "A former master always offers its current ID and offset, as Redis does: they describe all of its \
+         data, and the new master decides whether it can continue.",
+    );
     trace_offer(trace, &Past::Master { history: a, offset: Offset(130) });
     trace_offer(trace, &Past::Master { history: b, offset: Offset(150) });
     trace_offer(trace, &Past::Master { history: b, offset: Offset(100) });
     trace_offer(trace, &Past::Master { history: a, offset: Offset(0) });
+    score::why(
+        trace,
+        "No position describes this node's data, so it offers `None`; a partial resynchronisation would \
+         apply the stream to the wrong data.",
+    );
     trace_offer(trace, &Past::HalfReplaced);
     trace_offer(trace, &Past::Loaded { saved: None });
+    score::why(
+        trace,
+        "The file records the position of its data, so the node offers that position, and a restart needs no \
+         full synchronisation.",
+    );
     trace_offer(trace, &Past::Loaded { saved: Some(at('A', 70)) });
+
+    score::why(
+        trace,
+        "Without a saved position, the data belongs to no known history, so a new one begins at offset 0, \
+         with no secondary ID.",
+    );
     restart(trace, None, 'B');
+    score::why(
+        trace,
+        "Replicas may have writes that the file lacks, so the master continues at the saved offset under the \
+         new ID, and keeps the saved position as its secondary ID.",
+    );
     restart(trace, Some(at('A', 70)), 'B');
     Ok(())
 }

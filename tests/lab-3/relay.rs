@@ -88,28 +88,80 @@ impl<'t> Middle<'t> {
     }
 }
 
+fn trace_own_commands(trace: &mut Trace, name: &str, role: &Role) {
+    for own in [Own::Write, Own::Expired, Own::Ping, Own::GetAck] {
+        let answer = if lab::may_add(role, own) { "goes into the stream" } else { "does not" };
+        trace.call(format!("{name}'s own {own:?}"), answer);
+    }
+}
+
 pub(super) fn relays(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a replica that feeds replicas".into();
     let mut middle = Middle::new(trace);
+    score::why(
+        middle.trace,
+        "Outside a transaction, every byte is appended to `out` at once, even a PING or GETACK, or the \
+         sub-replicas' offsets would differ from the master's.",
+    );
     middle.receives("[SET a 1]", false);
     middle.receives("[PING]", false);
     middle.receives("[SET b 2][GETACK]", false);
+
+    score::why(
+        middle.trace,
+        "Each part of an open transaction is added to the buffer and not forwarded, because this node has \
+         not applied it yet, and may never get the EXEC.",
+    );
     middle.receives("[MULTI]", true);
     middle.receives("[INCR a]", true);
+    score::why(
+        middle.trace,
+        "EXEC applies the transaction, so the buffer is forwarded first, then the new bytes, and the buffer \
+         is emptied so that nothing is sent twice.",
+    );
     middle.receives("[EXEC]", false);
     middle.receives("[SET c 3]", false);
+
+    score::why(
+        middle.trace,
+        "An open transaction waits in the buffer, and `reset` discards it, because after a reconnect the \
+         master sends it again from its MULTI.",
+    );
     middle.receives("[MULTI][INCR b]", true);
     middle.loses_its_link();
     middle.receives("[MULTI][INCR b]", true);
     middle.receives("[INCR b][EXEC][SET d 4]", false);
     middle.loses_its_link();
     middle.receives("[SET e 5]", false);
-    for (name, role) in [("a master", Role::Master), ("a replica", replica())] {
-        for own in [Own::Write, Own::Expired, Own::Ping, Own::GetAck] {
-            let answer = if lab::may_add(&role, own) { "goes into the stream" } else { "does not" };
-            trace.call(format!("{name}'s own {own:?}"), answer);
-        }
-    }
+
+    score::why(
+        middle.trace,
+        "A master writes the stream, so it may add any command: its replicas need its writes, expiries, \
+         PINGs and GETACKs.",
+    );
+    trace_own_commands(middle.trace, "a master", &Role::Master);
+    score::why(
+        middle.trace,
+        "A replica adds nothing to the stream, because every extra byte would make its sub-replicas' offsets \
+         differ from the master's.",
+    );
+    trace_own_commands(middle.trace, "a replica", &replica());
+
+    score::why(
+        middle.trace,
+        "Only `open_transaction` says whether to buffer, and the bytes are forwarded unchanged, because a \
+         value can be binary or look like a command.",
+    );
+    middle.receives("[SET k MULTI]", false);
+    middle.receives(b"[SET k \xff\0]", false);
+    middle.receives("[MULTI][SET k EXEC]", true);
+    score::why(
+        middle.trace,
+        "A call has no bytes if only part of a command has arrived, and the open transaction must stay in \
+         the buffer until its EXEC.",
+    );
+    middle.receives("", true);
+    middle.receives("[EXEC]", false);
     Ok(())
 }
 

@@ -54,30 +54,60 @@ pub(super) fn answers(trace: &mut Trace) -> Result<(), Broken> {
     contact.connected(Millis(100));
     let error = |text: &str| Some(Frame::Error(text.into()));
     let simple = |text: &str| Some(Frame::Simple(text.into()));
-    let steps = [
-        (100, None),
-        (101, simple("PONG")),
-        (1100, None),
-        (1600, None),
-        (2100, None),
-        (2150, error("BUSY Redis is busy running a script.")),
-        (2600, None),
-        (2601, error("LOADING Redis is loading the dataset in memory")),
-        (3600, None),
-        (3601, error("MASTERDOWN Link with MASTER is down")),
-        (4600, None),
-        (4601, error("NOAUTH Authentication required.")),
-        (5600, None),
-        (5601, error("MISCONF Errors writing to the AOF file")),
-        (6600, None),
-        (6601, error("ERR unknown command 'PING'")),
-        (6700, simple("PONG")),
-        (7700, None),
-    ];
-    for (at, answer) in steps {
-        exchange(trace, &mut contact, at, answer)?;
-    }
-    Ok(())
+    let mut run = |trace: &mut Trace, steps: &[(u64, Option<Frame>)]| {
+        steps.iter().try_for_each(|(at, answer)| exchange(trace, &mut contact, *at, answer.clone()))
+    };
+
+    score::why(
+        trace,
+        "A PING sets `pinged_at`, but keeps an earlier `unanswered_since` (a new contact has one), or a dead \
+         instance would never be silent for long enough.",
+    );
+    run(trace, &[(100, None)])?;
+    score::why(
+        trace,
+        "PONG is a reply and a valid one, so it sets both `heard_at` and `alive_at`, and clears \
+         `unanswered_since`, or a healthy instance would be flagged as down.",
+    );
+    run(trace, &[(101, simple("PONG"))])?;
+    score::why(
+        trace,
+        "The first PING after a valid reply sets `unanswered_since`, and later ones keep it, or a dead \
+         instance would never be silent for long enough.",
+    );
+    run(trace, &[(1100, None), (1600, None), (2100, None)])?;
+    score::why(
+        trace,
+        "BUSY shows that the connection works, but not that clients are served, so it sets only `heard_at`, \
+         and the silence goes on.",
+    );
+    run(trace, &[(2150, error("BUSY Redis is busy running a script.")), (2600, None)])?;
+    score::why(
+        trace,
+        "An error that begins with LOADING is as valid as PONG, whatever text follows, because the instance \
+         has restarted and will soon serve again.",
+    );
+    run(trace, &[(2601, error("LOADING Redis is loading the dataset in memory")), (3600, None)])?;
+    score::why(
+        trace,
+        "An error that begins with MASTERDOWN is as valid as PONG, because a replica that has lost its \
+         master may have to take over.",
+    );
+    run(trace, &[(3601, error("MASTERDOWN Link with MASTER is down")), (4600, None)])?;
+    score::why(
+        trace,
+        "Any error other than LOADING and MASTERDOWN sets only `heard_at`, because clients may get nothing \
+         but that error.",
+    );
+    run(trace, &[(4601, error("NOAUTH Authentication required.")), (5600, None)])?;
+    run(trace, &[(5601, error("MISCONF Errors writing to the AOF file")), (6600, None)])?;
+    run(trace, &[(6601, error("ERR unknown command 'PING'"))])?;
+    score::why(
+        trace,
+        "One valid reply clears all pending PINGs, because the instance has recovered, and the next PING \
+         starts a new silence.",
+    );
+    run(trace, &[(6700, simple("PONG")), (7700, None)])
 }
 
 /// A reply from Redis or Valkey. The node turns any other reply into an error.

@@ -51,38 +51,88 @@ pub(super) fn agreement(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "how many others say down?".into();
     let periods = Periods::default();
     let mut opinions = Opinions::new();
+    score::why(
+        trace,
+        "`down` counts only the other sentinels whose stored opinion is \"down\"; this sentinel's own \
+         opinion is added later, and must not count twice.",
+    );
     agree(trace, 0, &opinions, &periods);
-    let steps = [
-        (0, 'a', true),
-        (200, 'b', false),
-        (1000, 'a', true),
-        (1200, 'b', true),
-        (2200, 'b', false),
-        (2300, 'b', true),
-        (2400, 'b', true),
-    ];
-    for (at, who, down) in steps {
+    hear(trace, 0, &mut opinions, ('a', true), &periods)?;
+    score::why(
+        trace,
+        "An \"up\" is stored with its time, which decides when to ask again, but it does not count, or a \
+         healthy master could reach the quorum.",
+    );
+    hear(trace, 200, &mut opinions, ('b', false), &periods)?;
+    score::why(
+        trace,
+        "Each reply replaces that sentinel's earlier opinion and its time, so that no sentinel counts twice, \
+         and an \"up\" withdraws a \"down\".",
+    );
+    for (at, who, down) in
+        [(1000, 'a', true), (1200, 'b', true), (2200, 'b', false), (2300, 'b', true), (2400, 'b', true)]
+    {
         hear(trace, at, &mut opinions, (who, down), &periods)?;
     }
-    for at in [6000, 6001, 7400, 7401] {
+
+    score::why(
+        trace,
+        "An opinion counts while its age is at most `OPINION_LIFE` (5) ask periods; without expiry, a \
+         crashed sentinel's \"down\" could complete a quorum weeks later.",
+    );
+    for (at, who, age) in [(6000, 'a', 5000), (6001, 'a', 5001), (7400, 'b', 5000), (7401, 'b', 5001)] {
+        trace.note(Millis(at), None, format!("{who}'s last reply is {age}ms old"));
         agree(trace, at, &opinions, &periods);
     }
+    score::why(
+        trace,
+        "The lifetime is five times `periods.ask`, which is a setting of its own, so that opinions do not \
+         expire between two requests.",
+    );
+    trace.note(Millis(7401), None, "with another ask period: a's reply is 6401ms old, b's 5001ms");
+    agree(trace, 7401, &opinions, &Periods { ask: Millis(1200), ..periods });
+    score::why(
+        trace,
+        "An opinion from the future has age zero, as `now.since(then)` computes it, so setting the clock \
+         back does not discard it.",
+    );
     trace.note(Millis(2000), None, "the clock has been set back");
     agree(trace, 2000, &opinions, &periods);
+
+    score::why(
+        trace,
+        "This sentinel counts itself, so ODOWN needs 1 + others to reach the quorum; with fewer, one broken \
+         link could replace a healthy master.",
+    );
     trace.note(Millis(8000), None, "objectively down?");
-    for (kind, own, others, quorum) in [
-        (Kind::Master, true, 1, 2),
-        (Kind::Master, true, 0, 2),
-        (Kind::Master, true, 0, 1),
-        (Kind::Master, false, 4, 2),
-        (Kind::Master, true, 4, 5),
-        (Kind::Master, true, 3, 5),
-        (Kind::Replica, true, 4, 2),
-        (Kind::Sentinel, true, 4, 2),
-        (Kind::Master, true, 4, 2),
-    ] {
-        check_odown(trace, kind, own, others, quorum);
-    }
+    check_odown(trace, Kind::Master, true, 1, 2);
+    check_odown(trace, Kind::Master, true, 0, 2);
+    check_odown(trace, Kind::Master, true, 0, 1);
+    score::why(
+        trace,
+        "A sentinel that still gets replies never declares ODOWN, however many others say down, because \
+         their opinions may be from an outage that is over.",
+    );
+    check_odown(trace, Kind::Master, false, 4, 2);
+    score::why(
+        trace,
+        "ODOWN needs 1 + others to reach the configured quorum, even if fewer would be a majority, because \
+         the operator has chosen that number.",
+    );
+    check_odown(trace, Kind::Master, true, 4, 5);
+    check_odown(trace, Kind::Master, true, 3, 5);
+    score::why(
+        trace,
+        "Only a master can be objectively down, because ODOWN allows a failover, and only a master is \
+         replaced.",
+    );
+    check_odown(trace, Kind::Replica, true, 4, 2);
+    check_odown(trace, Kind::Sentinel, true, 4, 2);
+    score::why(
+        trace,
+        "The quorum is a minimum, or a master that all sentinels consider down would never be replaced.",
+    );
+    check_odown(trace, Kind::Master, true, 4, 2);
     Ok(())
 }
 
@@ -151,22 +201,72 @@ pub(super) fn questions(trace: &mut Trace) -> Result<(), Broken> {
     let others = [(true, None), (true, Some(999)), (true, Some(1000)), (false, Some(5000))]
         .map(|(connected, age)| Question { connected, answered_at: age.map(ago) });
     note_others(trace, NOW, &others);
+    score::why(
+        trace,
+        "A connected sentinel is asked if it has never answered, or its answer is at least one ask period \
+         (1000 ms) old, so that opinions stay fresh without a flood of requests.",
+    );
     ask(trace, NOW, true, false, &others, &periods);
+    score::why(
+        trace,
+        "A vote request goes at once to every connected sentinel, however recent its last answer, because \
+         each votes for the first candidate that asks.",
+    );
     ask(trace, NOW, true, true, &others, &periods);
+    score::why(
+        trace,
+        "While the master is up here, nobody is asked, even with `at_once`, because ODOWN needs this \
+         sentinel's own opinion.",
+    );
     ask(trace, NOW, false, false, &others, &periods);
     ask(trace, NOW, false, true, &others, &periods);
+
     note_others(trace, NOW, &[]);
+    score::why(trace, "A sentinel that knows no others has nobody to ask.");
     ask(trace, NOW, true, false, &[], &periods);
-    for (text, kind, own, tilt) in [
-        ("asked about a master that is down here", Some(Kind::Master), true, false),
-        ("asked about a master that is up here", Some(Kind::Master), false, false),
-        ("asked about a master that is down here, in TILT", Some(Kind::Master), true, true),
-        ("asked about a replica that is down here", Some(Kind::Replica), true, false),
-        ("asked about an address that is not watched here", None, false, false),
-    ] {
+
+    let answer = |trace: &mut Trace, text: &str, kind: Option<Kind>, own: bool, tilt: bool| {
         trace.call(text, if lab::answer(kind, own, tilt) { "1, down" } else { "0, not down" });
-    }
+    };
+    let master = Some(Kind::Master);
+    score::why(
+        trace,
+        "The reply is this sentinel's own opinion of the master, because the sender counts each \"down\" \
+         towards its quorum.",
+    );
+    answer(trace, "asked about a master that is down here", master, true, false);
+    answer(trace, "asked about a master that is up here", master, false, false);
+    score::why(
+        trace,
+        "In TILT the reply is always \"not down\", because after a pause or a clock jump a healthy master \
+         can look silent.",
+    );
+    answer(trace, "asked about a master that is down here, in TILT", master, true, true);
+    score::why(
+        trace,
+        "The reply is \"down\" only for a master that is watched here, or the sender could count an opinion \
+         about something else towards a failover.",
+    );
+    answer(trace, "asked about a replica that is down here", Some(Kind::Replica), true, false);
+    answer(trace, "asked about an address that is not watched here", None, false, false);
+
+    let others = [(false, None), (true, Some(200)), (true, Some(199))]
+        .map(|(connected, age)| Question { connected, answered_at: age.map(ago) });
+    note_others(trace, NOW, &others);
+    score::why(
+        trace,
+        "The period is the setting `periods.ask`, a request needs a connection, and the result has indexes \
+         into all of `others`, or the wrong sentinel would be asked.",
+    );
+    let asked = lab::whom_to_ask(NOW, true, false, &others, &Periods { ask: Millis(200), ..periods });
+    trace.call("the master is down, and the ask period is 200ms", show_asked(asked));
+
     note_clock(trace);
+    score::why(
+        trace,
+        "An answer from the future has age zero, as `now.since(then)` computes it, so it is recent, and that \
+         sentinel is not asked yet.",
+    );
     let others = [Question { connected: true, answered_at: Some(FUTURE) }];
     let asked = lab::whom_to_ask(NOW, true, false, &others, &periods);
     trace.call("the master is down, and the last answer is in the future", show_asked(asked));

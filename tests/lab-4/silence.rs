@@ -9,74 +9,139 @@ use super::support::{
     random_period, show_sdown, silent, when,
 };
 
+/// Traces one fixed case. The instance has reported the role of a replica since `claims`.
+fn check_sdown(trace: &mut Trace, text: &str, kind: Kind, mut contact: Contact, claims: Option<Millis>) {
+    contact.info_at.take_if(|_| kind == Kind::Sentinel);
+    let is_down = lab::subjectively_down(NOW, kind, &contact, claims, Millis(5000), &Periods::default());
+    trace.call(text, show_sdown(is_down));
+}
+
+/// Traces one fixed case about a master that reports the right role.
+fn check_master(trace: &mut Trace, text: &str, contact: Contact) {
+    check_sdown(trace, text, Kind::Master, contact, None);
+}
+
 pub(super) fn silences(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("subjectively down? (down-after is 5000 ms)");
-    let periods = Periods::default();
     let unanswered = |millis: u64, alive: u64| silent(Some(millis), alive);
     let cut_off = |alive: u64| Contact { connected_at: None, ..silent(None, alive) };
-    for (text, kind, mut contact, claims) in [
-        ("a master that has answered everything", Kind::Master, good(), None),
-        ("nothing unanswered, last valid reply 9000 ms ago", Kind::Master, silent(None, 9000), None),
-        ("a PING unanswered for 5000 ms", Kind::Master, unanswered(5000, 6000), None),
-        ("a PING unanswered for 5001 ms", Kind::Master, unanswered(5001, 6000), None),
-        ("the same, for a replica", Kind::Replica, unanswered(5001, 6000), None),
-        ("the same, for a sentinel", Kind::Sentinel, unanswered(5001, 6000), None),
-        (
-            "a PING unanswered for 900 ms, last valid reply 9000 ms ago",
-            Kind::Master,
-            unanswered(900, 9000),
-            None,
-        ),
-        (
-            "not connected, nothing unanswered, last valid reply 5000 ms ago",
-            Kind::Master,
-            cut_off(5000),
-            None,
-        ),
-        (
-            "not connected, nothing unanswered, last valid reply 5001 ms ago",
-            Kind::Master,
-            cut_off(5001),
-            None,
-        ),
-        (
-            "not connected, a PING unanswered for 900 ms, last valid reply 9000 ms ago",
-            Kind::Master,
-            Contact { connected_at: None, ..unanswered(900, 9000) },
-            None,
-        ),
-        ("a master that has reported the role of a replica for 25000 ms", Kind::Master, good(), Some(25_000)),
-        ("the same for 25001 ms", Kind::Master, good(), Some(25_001)),
-        ("a replica that reports the role of a replica", Kind::Replica, good(), Some(900_000)),
-        (
-            "a master in the role of a replica for 100 ms, a PING unanswered for 5001 ms",
-            Kind::Master,
-            unanswered(5001, 6000),
-            Some(100),
-        ),
-        ("a master that has reported the role of a replica for 24999 ms", Kind::Master, good(), Some(24_999)),
-        (
-            "not connected, nothing unanswered, last valid reply 9000 ms ago, an invalid one 100 ms ago",
-            Kind::Master,
-            Contact { heard_at: ago(100), ..cut_off(9000) },
-            None,
-        ),
-    ] {
-        contact.info_at.take_if(|_| kind == Kind::Sentinel);
-        let is_down = lab::subjectively_down(NOW, kind, &contact, claims.map(ago), Millis(5000), &periods);
+
+    score::why(
+        trace,
+        "While connected with no PING pending, an instance is not silent, because the sentinel has not \
+         asked; the last valid reply counts only without a connection.",
+    );
+    check_master(trace, "a connected master that has answered everything", good());
+    check_master(trace, "connected, nothing unanswered, last valid reply 9000 ms ago", silent(None, 9000));
+
+    score::why(
+        trace,
+        "The silence counts from the oldest pending PING, because no reply was due before it, and it must be \
+         strictly longer than down-after.",
+    );
+    check_master(trace, "a PING unanswered for 5000 ms", unanswered(5000, 6000));
+    check_master(trace, "a PING unanswered for 5001 ms", unanswered(5001, 6000));
+    score::why(
+        trace,
+        "Silence makes any kind of instance down, not only a master, or a dead replica could be chosen for \
+         promotion.",
+    );
+    check_sdown(trace, "the same, for a replica", Kind::Replica, unanswered(5001, 6000), None);
+    check_sdown(trace, "the same, for a sentinel", Kind::Sentinel, unanswered(5001, 6000), None);
+    score::why(
+        trace,
+        "The silence counts from the pending PING, not from the last reply, or a sentinel that was slow to \
+         ask would flag a healthy instance.",
+    );
+    check_master(trace, "a PING unanswered for 900 ms, last valid reply 9000 ms ago", unanswered(900, 9000));
+
+    score::why(
+        trace,
+        "Without a connection no PING can be sent, so if none is pending, the silence counts from the last \
+         valid reply, and must be strictly longer than down-after.",
+    );
+    check_master(trace, "not connected, nothing unanswered, last valid reply 5000 ms ago", cut_off(5000));
+    check_master(trace, "not connected, nothing unanswered, last valid reply 5001 ms ago", cut_off(5001));
+    score::why(
+        trace,
+        "A pending PING marks the start of the silence even without a connection, or a disconnect would make \
+         an instance down too early.",
+    );
+    let text = "not connected, a PING unanswered for 900 ms, last valid reply 9000 ms ago";
+    check_master(trace, text, Contact { connected_at: None, ..unanswered(900, 9000) });
+
+    score::why(
+        trace,
+        "No client can write to a master that has become a replica, so it is down after strictly more than \
+         down-after plus two INFO periods (5000 + 2 × 10000 ms).",
+    );
+    let text = "a master that has reported the role of a replica for 25000 ms";
+    check_sdown(trace, text, Kind::Master, good(), Some(ago(25_000)));
+    check_sdown(trace, "the same for 25001 ms", Kind::Master, good(), Some(ago(25_001)));
+    score::why(
+        trace,
+        "The role counts only against a `Kind::Master`, or every healthy replica would be down, and none \
+         could be promoted.",
+    );
+    let text = "a replica that reports the role of a replica";
+    check_sdown(trace, text, Kind::Replica, good(), Some(ago(900_000)));
+    score::why(
+        trace,
+        "Silence and the wrong role are separate reasons, and either is enough, or a recent change of role \
+         would hide a dead master.",
+    );
+    let text = "a master in the role of a replica for 100 ms, a PING unanswered for 5001 ms";
+    check_sdown(trace, text, Kind::Master, unanswered(5001, 6000), Some(ago(100)));
+    score::why(
+        trace,
+        "The reported role may be stale during a failover, so it counts only after down-after plus two INFO \
+         periods (5000 + 2 × 10000 ms).",
+    );
+    let text = "a master that has reported the role of a replica for 24999 ms";
+    check_sdown(trace, text, Kind::Master, good(), Some(ago(24_999)));
+
+    score::why(
+        trace,
+        "An invalid reply (`heard_at`) does not end the silence, or a master that gives every client an \
+         error would never be replaced.",
+    );
+    let text = "not connected, nothing unanswered, last valid reply 9000 ms ago, an invalid one 100 ms ago";
+    check_master(trace, text, Contact { heard_at: ago(100), ..cut_off(9000) });
+    let text = "a PING unanswered for 5001 ms, an invalid reply 100 ms ago";
+    check_master(trace, text, Contact { heard_at: ago(100), ..unanswered(5001, 6000) });
+    score::why(
+        trace,
+        "A pending PING still counts after a disconnect, or a master whose connection has closed would never \
+         be down.",
+    );
+    let text = "not connected, a PING unanswered for 5001 ms";
+    check_master(trace, text, Contact { connected_at: None, ..unanswered(5001, 6000) });
+
+    score::why(
+        trace,
+        "The INFO period is a setting, so the limit for the role is down-after plus twice `periods.info` \
+         (here 5000 + 2 × 3000 ms).",
+    );
+    let periods = Periods { info: Millis(3000), ..Periods::default() };
+    for millis in [11_000, 11_001] {
+        let claims = Some(ago(millis));
+        let is_down = lab::subjectively_down(NOW, Kind::Master, &good(), claims, Millis(5000), &periods);
+        let text = format!("INFO every 3000 ms, a master in the role of a replica for {millis} ms");
         trace.call(text, show_sdown(is_down));
     }
+
     note_clock(trace);
+    score::why(
+        trace,
+        "A time in the future has age zero, as `now.since(then)` computes it, or setting the clock back \
+         would make healthy instances look down.",
+    );
     let pinged = Contact { unanswered_since: Some(FUTURE), pinged_at: FUTURE, ..good() };
+    check_master(trace, "the oldest pending PING is in the future", pinged);
     let answered = Contact { heard_at: FUTURE, alive_at: FUTURE, ..cut_off(0) };
-    for (text, contact, claims) in [
-        ("the oldest pending PING is in the future", pinged, None),
-        ("no connection, and the last valid reply is in the future", answered, None),
-        ("a master's first report as a replica is in the future", good(), Some(FUTURE)),
-    ] {
-        let is_down = lab::subjectively_down(NOW, Kind::Master, &contact, claims, Millis(5000), &periods);
-        trace.call(text, show_sdown(is_down));
-    }
+    check_master(trace, "no connection, and the last valid reply is in the future", answered);
+    let text = "a master's first report as a replica is in the future";
+    check_sdown(trace, text, Kind::Master, good(), Some(FUTURE));
     Ok(())
 }
 

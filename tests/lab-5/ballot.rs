@@ -50,21 +50,81 @@ fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: c
 pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("votes");
     let mut ballot = Ballot { current: Epoch(3), ..Ballot::default() };
-    for (epoch, candidate) in
-        [(2, 'a'), (3, 'a'), (3, 'b'), (3, 'a'), (4, 'b'), (4, 'a'), (3, 'c'), (9, 'c'), (9, 'a'), (8, 'a')]
-    {
-        ask_for_vote(trace, &mut ballot, epoch, candidate);
-    }
+    score::why(
+        trace,
+        "The current epoch is already 3 and never decreases, so a request for epoch 2 is refused: that \
+         attempt is over.",
+    );
+    ask_for_vote(trace, &mut ballot, 2, 'a');
+    score::why(
+        trace,
+        "The first request in the current epoch gets the vote, even if that epoch is not new; the ballot \
+         stores the vote, and the answer reports it.",
+    );
+    ask_for_vote(trace, &mut ballot, 3, 'a');
+    score::why(
+        trace,
+        "The vote of this epoch is used, so the answer names the candidate that has it; a second vote could \
+         elect a second leader.",
+    );
+    ask_for_vote(trace, &mut ballot, 3, 'b');
+    score::why(
+        trace,
+        "A repeated request changes nothing, so `voted` and `new_epoch` are false, or every repetition would \
+         be logged and saved to disk again.",
+    );
+    ask_for_vote(trace, &mut ballot, 3, 'a');
+    score::why(
+        trace,
+        "A greater epoch is a new election: it becomes the current one (`new_epoch`), and its first request \
+         gets the vote, whatever the vote before.",
+    );
+    ask_for_vote(trace, &mut ballot, 4, 'b');
+    score::why(
+        trace,
+        "The sentinel has voted in epoch 4, so a request for that epoch or an earlier one changes nothing \
+         and gets the stored vote, or two leaders could win.",
+    );
+    ask_for_vote(trace, &mut ballot, 4, 'a');
+    ask_for_vote(trace, &mut ballot, 3, 'c');
+    score::why(
+        trace,
+        "A sentinel may have missed elections, so it adopts the request's epoch, however far ahead, and \
+         votes once in exactly that epoch.",
+    );
+    ask_for_vote(trace, &mut ballot, 9, 'c');
+    ask_for_vote(trace, &mut ballot, 9, 'a');
+    ask_for_vote(trace, &mut ballot, 8, 'a');
+    score::why(
+        trace,
+        "A hello raises the current epoch but uses no vote, so only `leader_epoch` says whether the vote is \
+         free, or this election could find no voters.",
+    );
     announce_epoch(trace, &mut ballot, 12);
     ask_for_vote(trace, &mut ballot, 12, 'b');
 
     trace.note(Millis::ZERO, None, "a new sentinel, and a restart between two requests");
     let mut ballot = Ballot::default();
+    score::why(
+        trace,
+        "A new sentinel has never voted, so it adopts the request's epoch, and stores its vote in that \
+         epoch.",
+    );
     ask_for_vote(trace, &mut ballot, 7, 'a');
     restart(trace, &mut ballot);
-    for epoch in [7, 6, 8] {
-        ask_for_vote(trace, &mut ballot, epoch, 'b');
-    }
+    score::why(
+        trace,
+        "A restart forgets `leader`, but `leader_epoch` still shows that the vote of epoch 7 is used; voting \
+         again could elect a second leader.",
+    );
+    ask_for_vote(trace, &mut ballot, 7, 'b');
+    ask_for_vote(trace, &mut ballot, 6, 'b');
+    score::why(
+        trace,
+        "The vote from before the restart was for epoch 7 only, so the first request in epoch 8 gets a new \
+         one.",
+    );
+    ask_for_vote(trace, &mut ballot, 8, 'b');
     Ok(())
 }
 

@@ -58,39 +58,122 @@ pub(super) fn choices(trace: &mut Trace) -> Result<(), Broken> {
     let periods = Periods::default();
     let down = Situation { master_down_since: Some(ago(5000)), down_after: Millis(1000) };
     let (a, b, c) = (good('a'), good('b'), good('c'));
-    for candidates in [
-        vec![],
-        vec![b.clone(), a.clone(), c.clone()],
-        vec![a.clone(), Candidate { offset: Offset(1001), ..b.clone() }],
-        vec![Candidate { offset: Offset(9000), ..a.clone() }, Candidate { priority: 10, ..b.clone() }],
-        vec![Candidate { priority: 0, ..a.clone() }],
-        vec![Candidate { id: None, info_at: None, ..a.clone() }, c],
-        vec![Candidate { down: true, ..a.clone() }, b.clone()],
-        vec![Candidate { connected: false, ..a.clone() }, b.clone()],
-        vec![Candidate { alive_at: ago(5001), ..a.clone() }, b.clone()],
-        vec![Candidate { alive_at: ago(5000), ..a.clone() }, b.clone()],
-        vec![Candidate { info_at: Some(ago(5001)), ..a.clone() }, b.clone()],
-        vec![Candidate { info_at: Some(ago(5000)), ..a.clone() }, b.clone()],
-        vec![Candidate { info_at: None, ..a.clone() }, b.clone()],
-        vec![Candidate { without_master: Millis(15_001), ..a.clone() }, b.clone()],
-        vec![Candidate { without_master: Millis(15_000), ..a.clone() }, b.clone()],
-    ] {
-        pick(trace, &down, &candidates, &periods);
-    }
+    let among = |trace: &mut Trace, candidates: &[Candidate]| pick(trace, &down, candidates, &periods);
+    // `a` wins this comparison whenever it is suitable.
+    let against_b = |trace: &mut Trace, a: Candidate| among(trace, &[a, b.clone()]);
+
+    score::why(
+        trace,
+        "Without a suitable replica the result is `None`, so that the leader aborts the failover.",
+    );
+    among(trace, &[]);
+    score::why(
+        trace,
+        "Among equal replicas the smallest run ID wins, whatever the order of the list, so that every \
+         sentinel makes the same choice.",
+    );
+    among(trace, &[b.clone(), a.clone(), c.clone()]);
+    score::why(
+        trace,
+        "At equal priority the greatest offset wins (a's is 1000), because the writes that the promoted \
+         replica lacks are lost.",
+    );
+    among(trace, &[a.clone(), Candidate { offset: Offset(1001), ..b.clone() }]);
+    score::why(
+        trace,
+        "The lowest priority wins (a's is 100), even against a greater offset, because the priority is the \
+         operator's choice.",
+    );
+    among(trace, &[Candidate { offset: Offset(9000), ..a.clone() }, Candidate { priority: 10, ..b.clone() }]);
+    score::why(
+        trace,
+        "Priority 0 is how an operator says \"never promote this replica\", even if it is the only one.",
+    );
+    among(trace, &[Candidate { priority: 0, ..a.clone() }]);
+    score::why(
+        trace,
+        "A replica without an INFO has no known offset, so it is left out; the result is still an index into \
+         the whole list.",
+    );
+    among(trace, &[Candidate { id: None, info_at: None, ..a.clone() }, c]);
+    score::why(
+        trace,
+        "A replica that is down or not connected is left out, because the leader could not send it REPLICAOF \
+         NO ONE.",
+    );
+    against_b(trace, Candidate { down: true, ..a.clone() });
+    against_b(trace, Candidate { connected: false, ..a.clone() });
+    score::why(
+        trace,
+        "The last valid reply may be at most five PING periods old (exactly 5000 ms is allowed), because a \
+         replica may be dead before it is flagged as down.",
+    );
+    against_b(trace, Candidate { alive_at: ago(5001), ..a.clone() });
+    against_b(trace, Candidate { alive_at: ago(5000), ..a.clone() });
+    score::why(
+        trace,
+        "While the master is down, a replica needs an INFO that is at most five PING periods old (exactly \
+         5000 ms is allowed), or its offset may be out of date.",
+    );
+    against_b(trace, Candidate { info_at: Some(ago(5001)), ..a.clone() });
+    against_b(trace, Candidate { info_at: Some(ago(5000)), ..a.clone() });
+    against_b(trace, Candidate { info_at: None, ..a.clone() });
+    score::why(
+        trace,
+        "A replica may have been without its master for at most the master's downtime plus ten times \
+         down-after (5000 + 10 × 1000 ms), or its data is too stale.",
+    );
+    against_b(trace, Candidate { without_master: Millis(15_001), ..a.clone() });
+    against_b(trace, Candidate { without_master: Millis(15_000), ..a.clone() });
+
     trace.note(Millis::ZERO, None, "an operator has asked for a failover, the master is up");
     let master_up = Situation { master_down_since: None, down_after: Millis(1000) };
-    for candidates in [
-        vec![Candidate { info_at: Some(ago(30_000)), ..a.clone() }],
-        vec![Candidate { info_at: Some(ago(30_001)), ..a.clone() }],
-        vec![Candidate { without_master: Millis(10_000), ..a.clone() }],
-        vec![Candidate { without_master: Millis(10_001), ..a.clone() }],
-    ] {
-        pick(trace, &master_up, &candidates, &periods);
-    }
+    let alone = |trace: &mut Trace, a: Candidate| pick(trace, &master_up, &[a], &periods);
+    score::why(
+        trace,
+        "While the master is up, INFO is sent only every 10000 ms, so it may be up to three INFO periods \
+         old, or healthy replicas would be left out.",
+    );
+    alone(trace, Candidate { info_at: Some(ago(30_000)), ..a.clone() });
+    alone(trace, Candidate { info_at: Some(ago(30_001)), ..a.clone() });
+    score::why(
+        trace,
+        "A master that is up has no downtime, so a replica may have been without it for at most ten times \
+         down-after (10 × 1000 ms), or its data is too stale.",
+    );
+    alone(trace, Candidate { without_master: Millis(10_000), ..a.clone() });
+    alone(trace, Candidate { without_master: Millis(10_001), ..a.clone() });
+    score::why(
+        trace,
+        "PING is sent just as often while the master is up, so the last valid reply may still be at most \
+         five PING periods (5000 ms) old.",
+    );
+    alone(trace, Candidate { alive_at: ago(5001), ..a.clone() });
+
+    trace.note(Millis::ZERO, None, "the master is up; PING every 2000 ms, INFO every 4000 ms");
+    let changed = Periods { ping: Millis(2000), info: Millis(4000), ..periods };
+    score::why(
+        trace,
+        "The periods are settings, so the limits are five times `periods.ping` for the last valid reply, and \
+         three times `periods.info` for INFO.",
+    );
+    pick(trace, &master_up, &[Candidate { alive_at: ago(10_000), ..a.clone() }], &changed);
+    pick(trace, &master_up, &[Candidate { info_at: Some(ago(12_001)), ..a.clone() }], &changed);
+
     note_clock(trace);
-    pick(trace, &down, &[Candidate { alive_at: FUTURE, ..a.clone() }], &periods);
-    pick(trace, &down, &[Candidate { info_at: Some(FUTURE), ..a.clone() }], &periods);
+    score::why(
+        trace,
+        "A time in the future has age zero, as `now.since(then)` computes it, or setting the clock back \
+         would leave no replica to promote.",
+    );
+    among(trace, &[Candidate { alive_at: FUTURE, ..a.clone() }]);
+    among(trace, &[Candidate { info_at: Some(FUTURE), ..a.clone() }]);
     trace.note(Millis::ZERO, None, "the clock has been set back to before the master went down");
+    score::why(
+        trace,
+        "A downtime that begins in the future is zero, as `now.since(then)` computes it, so a healthy \
+         replica is still suitable.",
+    );
     pick(trace, &Situation { master_down_since: Some(FUTURE), ..down }, &[a], &periods);
     Ok(())
 }

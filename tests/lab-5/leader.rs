@@ -11,29 +11,118 @@ pub(super) fn tallies(trace: &mut Trace) -> Result<(), Broken> {
     // Test four sentinels first, because each common mistake gives a different result there.
     for known in [4, 1, 2, 3, 5, 6, 7] {
         for quorum in std::collections::BTreeSet::from([1, known / 2 + 1, known]) {
+            if quorum > known / 2 + 1 {
+                score::why(
+                    trace,
+                    "A quorum above the majority raises the votes needed, because the operator wants that \
+                     many sentinels to agree.",
+                );
+            } else {
+                score::why(
+                    trace,
+                    "A leader needs strictly more than half of all known sentinels, however low the quorum \
+                     is, or both sides of a partition could elect one.",
+                );
+            }
             needed(trace, known, quorum);
         }
     }
-    for (others, own, known, quorum) in [
-        ("ab", Some('a'), 3, 2),
-        ("b", Some('a'), 3, 2),
-        ("aa", None, 3, 2),
-        ("", Some('a'), 1, 1),
-        ("a", Some('a'), 4, 2),
-        ("aa", Some('a'), 4, 2),
-        ("aabb", Some('a'), 5, 2),
-        ("aabb", Some('a'), 5, 4),
-    ] {
-        count(trace, 7, &in_epoch_7(others), own.map(|candidate| (candidate, 7)), known, quorum);
-    }
+    score::why(
+        trace,
+        "The quorum applies even if fewer sentinels are known, or a sentinel that has not discovered the \
+         others yet could fail over alone.",
+    );
+    needed(trace, 1, 2);
+
+    let own = Some(('a', 7));
+    score::why(
+        trace,
+        "This sentinel's own vote counts like any other, and a candidate leads as soon as its votes reach \
+         `votes_needed`, here 2.",
+    );
+    count(trace, 7, &in_epoch_7("ab"), own, 3, 2);
+    score::why(
+        trace,
+        "Each candidate's votes are counted separately, and must reach `votes_needed`, here 2, or two \
+         candidates could both lead.",
+    );
+    count(trace, 7, &in_epoch_7("b"), own, 3, 2);
+    score::why(
+        trace,
+        "The votes of the others can elect a leader without this sentinel's vote, so every candidate is \
+         counted, not only the one in `own`.",
+    );
+    count(trace, 7, &in_epoch_7("aa"), None, 3, 2);
+    count(trace, 7, &in_epoch_7("bb"), own, 3, 2);
+    score::why(trace, "A single sentinel is its own majority, so its own vote elects it without any reply.");
+    count(trace, 7, &[], own, 1, 1);
+    score::why(
+        trace,
+        "The majority is of all known sentinels, not of those that have replied, and the quorum cannot lower \
+         it, or both sides of a partition could elect a leader.",
+    );
+    count(trace, 7, &in_epoch_7("a"), own, 4, 2);
+    count(trace, 7, &in_epoch_7("aa"), own, 4, 2);
+    score::why(
+        trace,
+        "Three votes of five are a majority, but they must also reach the quorum, because the operator wants \
+         that many sentinels to agree.",
+    );
+    count(trace, 7, &in_epoch_7("aabb"), own, 5, 2);
+    count(trace, 7, &in_epoch_7("aabb"), own, 5, 4);
     for other_epoch in [6, 8] {
         let vote = ('a', other_epoch);
-        count(trace, 7, &[vote, vote, ('a', 7)], Some(('a', 7)), 5, 2);
+        score::why(
+            trace,
+            "Only votes of exactly this epoch count, because a sentinel that voted in an earlier or a later \
+             one may support a rival in this one.",
+        );
+        count(trace, 7, &[vote, vote, ('a', 7)], own, 5, 2);
+        score::why(
+            trace,
+            "This sentinel's own vote also counts only if it is of exactly this epoch, because any other \
+             epoch is another election.",
+        );
         count(trace, 7, &[('a', 7)], Some(vote), 3, 2);
     }
-    for others in ["", "b", "bc", "bcc", "z", "mb", "bmm"] {
-        offer(trace, 7, 'm', &in_epoch_7(others));
-    }
+
+    let offer_after = |trace: &mut Trace, others: &str| offer(trace, 7, 'm', &in_epoch_7(others));
+    score::why(
+        trace,
+        "A candidate that knows of no vote in its epoch votes for itself, or no election could begin.",
+    );
+    offer_after(trace, "");
+    score::why(
+        trace,
+        "A candidate joins the rival that already has a vote, because voting for itself would split the vote \
+         and delay the failover.",
+    );
+    offer_after(trace, "b");
+    score::why(
+        trace,
+        "On a tie the smallest run ID wins, because sentinels that broke a tie differently would split the \
+         vote.",
+    );
+    offer_after(trace, "bc");
+    score::why(
+        trace,
+        "The candidate with the most votes of the others is closest to a majority, so it gets this vote too; \
+         run IDs only break a tie.",
+    );
+    offer_after(trace, "bcc");
+    offer_after(trace, "z");
+    score::why(
+        trace,
+        "Votes for this sentinel count like any others, with no bonus: most votes first, then the smallest \
+         run ID, so that all sentinels choose alike.",
+    );
+    offer_after(trace, "mb");
+    offer_after(trace, "bmm");
+    score::why(
+        trace,
+        "Votes of an earlier or a later epoch belong to another election, so following them could waste this \
+         vote on a sentinel that is not a candidate.",
+    );
     for other_epoch in [6, 8] {
         offer(trace, 7, 'm', &[('b', other_epoch)]);
         offer(trace, 7, 'm', &[('b', other_epoch), ('c', 7)]);

@@ -105,77 +105,178 @@ pub(super) fn failovers(trace: &mut Trace) -> Result<(), Broken> {
     let chosen = Facts { choice: Some(1), ..none };
     let connected = Facts { promoted_connected: true, ..none };
     let master = Facts { promoted_is_master: true, ..connected };
+    let down = Facts { promoted_down: true, ..connected };
+    let rewired = Facts { rewired: true, ..connected };
+    let run = |trace: &mut Trace, failover: &mut FailoverRun, steps: &[(u64, Facts)]| {
+        for &(at, facts) in steps {
+            step(trace, failover, at, facts, &timing);
+        }
+    };
 
-    let mut f = begin(trace, "1. all goes well", 0, false);
-    for (at, facts) in [
-        (100, none),
-        (200, elected),
-        (300, chosen),
-        (400, none),
-        (500, connected),
-        (600, connected),
-        (700, master),
-        (800, connected),
-        (900, Facts { rewired: true, ..connected }),
-    ] {
-        step(trace, &mut f, at, facts, &timing);
-    }
-    let mut f = begin(trace, "2. nobody is elected", 10_000, false);
-    step(trace, &mut f, 12_300, none, &timing);
-    step(trace, &mut f, 12_301, Facts { election_over: true, ..none }, &timing);
-    let mut f = begin(trace, "3. there is no replica", 20_000, false);
-    step(trace, &mut f, 20_100, elected, &timing);
-    step(trace, &mut f, 20_200, none, &timing);
-    let mut f = begin(trace, "4. the chosen replica cannot be reached", 30_000, false);
-    step(trace, &mut f, 30_100, elected, &timing);
-    step(trace, &mut f, 30_200, chosen, &timing);
-    for at in [35_200, 35_201] {
-        step(trace, &mut f, at, none, &timing);
-    }
-    let mut f = begin(trace, "5. the chosen replica does not become a master", 40_000, false);
-    for (at, facts) in [
-        (40_100, elected),
-        (40_200, chosen),
-        (44_000, connected),
-        (47_000, connected),
-        (49_000, connected),
-        (49_001, connected),
-    ] {
-        step(trace, &mut f, at, facts, &timing);
-    }
-    let mut f = begin(trace, "6. the other replicas take too long", 50_000, false);
-    for (at, facts) in [
-        (50_100, elected),
-        (50_200, chosen),
-        (50_300, connected),
-        (50_400, master),
-        (55_400, connected),
-        (55_401, Facts { promoted_down: true, ..connected }),
-        (56_000, connected),
-        (56_100, connected),
-    ] {
-        step(trace, &mut f, at, facts, &timing);
-    }
-    let mut f = begin(trace, "7. an operator forces the failover", 60_000, true);
-    for (at, facts) in [(60_100, none), (60_200, chosen)] {
-        step(trace, &mut f, at, facts, &timing);
-    }
-    let mut f = begin(trace, "8. the election lasts longer than failover_timeout", 70_000, false);
-    step(trace, &mut f, 75_001, none, &timing);
-    step(trace, &mut f, 75_400, elected, &timing);
-    let mut f = begin(trace, "9. the clock is set back in each stage", 80_000, false);
-    for (at, facts) in [
-        (79_000, none),
-        (80_100, elected),
-        (79_100, chosen),
-        (78_100, none),
-        (80_300, connected),
-        (79_300, connected),
-        (80_400, master),
-        (79_400, connected),
-    ] {
-        step(trace, &mut f, at, facts, &timing);
-    }
+    let f = &mut begin(trace, "1. all goes well", 0, false);
+    score::why(
+        trace,
+        "Only a leader may act, so the failover waits until it is `elected`; then it enters ChooseReplica, \
+         and `since` restarts, as in every new stage.",
+    );
+    run(trace, f, &[(100, none), (200, elected)]);
+    score::why(
+        trace,
+        "The leader reports the chosen replica's index and enters SendNoOne; `since` restarts, because each \
+         stage has its own timeout.",
+    );
+    run(trace, f, &[(300, chosen)]);
+    score::why(
+        trace,
+        "REPLICAOF NO ONE needs a connection, so the leader waits for one, sends the command once, and \
+         enters WaitPromotion; only a new stage restarts `since`.",
+    );
+    run(trace, f, &[(400, none), (500, connected)]);
+    score::why(
+        trace,
+        "The command may be lost, so the leader waits for `promoted_is_master` before it enters Rewire; only \
+         a new stage restarts `since`.",
+    );
+    run(trace, f, &[(600, connected), (700, master)]);
+    score::why(
+        trace,
+        "Replicas do not switch by themselves, so each step returns RewireNext, and leaves `since` alone, or \
+         the stage could never time out.",
+    );
+    run(trace, f, &[(800, connected)]);
+    score::why(
+        trace,
+        "Once the other replicas follow the new master, nothing is left to wait for, so this step both \
+         returns SwitchOver and enters that stage.",
+    );
+    run(trace, f, &[(900, rewired)]);
+
+    let f = &mut begin(trace, "2. nobody is elected", 10_000, false);
+    score::why(
+        trace,
+        "A late vote still counts, so the candidate waits until `election_over`, and then aborts with \
+         NotElected, so that it can retry in a new epoch.",
+    );
+    run(trace, f, &[(12_300, none), (12_301, Facts { election_over: true, ..none })]);
+
+    let f = &mut begin(trace, "3. there is no replica", 20_000, false);
+    score::why(
+        trace,
+        "A leader without a suitable replica aborts at once with NoReplica, because it has nothing to \
+         promote and has changed nothing yet.",
+    );
+    run(trace, f, &[(20_100, elected), (20_200, none)]);
+
+    let f = &mut begin(trace, "4. the chosen replica cannot be reached", 30_000, false);
+    score::why(
+        trace,
+        "SendNoOne aborts with ReplicaTimeout after strictly more than failover_timeout in that stage, or an \
+         unreachable replica would block every later attempt.",
+    );
+    run(trace, f, &[(30_100, elected), (30_200, chosen), (35_200, none), (35_201, none)]);
+
+    let f = &mut begin(trace, "5. the chosen replica does not become a master", 40_000, false);
+    score::why(
+        trace,
+        "WaitPromotion aborts with ReplicaTimeout after strictly more than failover_timeout in that stage, \
+         which is safe because no client has been sent to the replica.",
+    );
+    run(trace, f, &[(40_100, elected), (40_200, chosen), (44_000, connected)]);
+    run(trace, f, &[(47_000, connected), (49_000, connected), (49_001, connected)]);
+
+    let f = &mut begin(trace, "6. the other replicas take too long", 50_000, false);
+    score::why(
+        trace,
+        "Rewire keeps returning RewireNext until strictly more than failover_timeout has passed in that \
+         stage, so that only a few replicas synchronise at a time.",
+    );
+    run(trace, f, &[(50_100, elected), (50_200, chosen), (50_300, connected), (50_400, master)]);
+    run(trace, f, &[(55_400, connected)]);
+    score::why(
+        trace,
+        "While the promoted replica is down, Rewire returns `None`, even after its timeout, because going on \
+         would send replicas and clients to a dead node.",
+    );
+    run(trace, f, &[(55_401, down)]);
+    score::why(
+        trace,
+        "Clients may have written to the new master, so a timeout in Rewire cannot abort: it returns \
+         RewireAll and enters the stage SwitchOver.",
+    );
+    run(trace, f, &[(56_000, connected)]);
+    score::why(
+        trace,
+        "The stage SwitchOver always returns its action, or a failover that has timed out would never \
+         replace the configuration.",
+    );
+    run(trace, f, &[(56_100, connected)]);
+
+    let f = &mut begin(trace, "7. an operator forces the failover", 60_000, true);
+    score::why(
+        trace,
+        "A `forced` failover counts as elected, so that an operator can act without a majority; its other \
+         stages are the same.",
+    );
+    run(trace, f, &[(60_100, none), (60_200, chosen)]);
+
+    let f = &mut begin(trace, "8. the election lasts longer than failover_timeout", 70_000, false);
+    score::why(
+        trace,
+        "The election has its own time limit, so only `election_over` aborts it, or a candidate could give \
+         up before its last vote arrives.",
+    );
+    run(trace, f, &[(75_001, none), (75_400, elected)]);
+
+    let f = &mut begin(trace, "9. the clock is set back in each stage", 80_000, false);
+    score::why(
+        trace,
+        "If a stage began in the future, no time has passed, as `now.since(then)` computes it, or setting \
+         the clock back would abort a failover.",
+    );
+    run(trace, f, &[(79_000, none), (80_100, elected), (79_100, chosen), (78_100, none)]);
+    run(trace, f, &[(80_300, connected), (79_300, connected), (80_400, master), (79_400, connected)]);
+
+    let f = &mut begin(trace, "10. each stage succeeds after its timeout", 100_000, false);
+    score::why(
+        trace,
+        "`elected` is tested before `election_over`, because the others have used their votes, and giving up \
+         a won election would only delay the failover.",
+    );
+    run(trace, f, &[(111_000, Facts { election_over: true, ..elected })]);
+    score::why(
+        trace,
+        "A stage tests its condition before its timeout, or the leader would abort a failover that can go \
+         on, and might leave a promoted replica behind.",
+    );
+    run(trace, f, &[(117_000, chosen), (123_000, connected), (129_000, master)]);
+    score::why(
+        trace,
+        "`rewired` is tested before the timeout, because no replica is left to reconfigure, and the log \
+         would report a timeout for a complete failover.",
+    );
+    run(trace, f, &[(135_000, rewired)]);
+
+    let f = &mut begin(trace, "11. the chosen replica is down at times", 140_000, false);
+    score::why(
+        trace,
+        "Only Rewire waits while `promoted_down` is set; the earlier stages go on or time out, or a dead \
+         replica would block every later attempt.",
+    );
+    run(trace, f, &[(140_100, elected), (140_200, chosen), (140_300, down), (140_400, master)]);
+    score::why(
+        trace,
+        "Rewire tests `promoted_down` first and returns `None`, even if the others are done, because going \
+         on would send replicas and clients to a dead node.",
+    );
+    run(trace, f, &[(140_500, down), (140_600, Facts { rewired: true, ..down })]);
+
+    let f = &mut begin(trace, "12. the chosen replica dies before its promotion", 150_000, false);
+    score::why(
+        trace,
+        "Only Rewire waits while `promoted_down` is set; the earlier stages go on or time out, or a dead \
+         replica would block every later attempt.",
+    );
+    run(trace, f, &[(150_100, elected), (150_200, chosen), (150_300, connected), (155_301, down)]);
     Ok(())
 }
 
