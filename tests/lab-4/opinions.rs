@@ -209,8 +209,8 @@ pub(super) fn questions(trace: &mut Trace) -> Result<(), Broken> {
     ask(trace, NOW, true, false, &others, &periods);
     score::why(
         trace,
-        "A vote request goes at once to every connected sentinel, however recent its last answer, because \
-         each votes for the first candidate that asks.",
+        "`at_once` ignores the age of the last answer, because each sentinel votes for the first candidate \
+         that asks; but a request still needs a connection.",
     );
     ask(trace, NOW, true, true, &others, &periods);
     score::why(

@@ -58,8 +58,8 @@ pub(super) fn votes(trace: &mut Trace) -> Result<(), Broken> {
     ask_for_vote(trace, &mut ballot, 2, 'a');
     score::why(
         trace,
-        "The first request in the current epoch gets the vote, even if that epoch is not new; the ballot \
-         stores the vote, and the answer reports it.",
+        "The first request in the current epoch gets the vote, even if the epoch is not new; the ballot \
+         stores its candidate and its epoch, so that no second request can get it.",
     );
     ask_for_vote(trace, &mut ballot, 3, 'a');
     score::why(
