@@ -63,6 +63,8 @@ impl<K: Ord + Copy> Acks<K> {
         // <exercise 2.7 heard>
         if let Some(ack) = self.replicas.get_mut(&replica) {
             ack.offset = ack.offset.max(offset);
+            // Record the time even if the offset is unchanged, or the replicas of an idle master would seem
+            // to lag, and the write gate would close.
             ack.heard = now;
         }
         // </exercise>
@@ -71,6 +73,7 @@ impl<K: Ord + Copy> Acks<K> {
     /// How many online replicas have acknowledged the stream up to `offset`.
     pub fn count(&self, offset: Offset) -> usize {
         // <exercise 2.7 count>
+        // A replica applies the stream in order, so an ACK for a later offset covers this one too.
         self.replicas.values().filter(|ack| ack.offset >= offset).count()
         // </exercise>
     }
@@ -81,6 +84,8 @@ impl<K: Ord + Copy> Acks<K> {
     /// never below 0.
     pub fn lag(&self, now: Millis, replica: K) -> Option<u64> {
         // <exercise 2.8 lag>
+        // Redis records the time of an ACK in whole seconds, so the rounding comes first. The subtraction
+        // saturates, because the clock may have been set back since the ACK.
         let heard = self.heard_at(replica)?;
         Some(now.as_secs().saturating_sub(heard.as_secs()))
         // </exercise>
@@ -89,8 +94,8 @@ impl<K: Ord + Copy> Acks<K> {
     /// How many replicas have a lag of at most `max_lag`.
     pub fn good(&self, now: Millis, max_lag: Millis) -> usize {
         // <exercise 2.8 good>
-        let good = |&replica: &K| self.lag(now, replica).is_some_and(|lag| lag <= max_lag.as_secs());
-        self.replicas.keys().filter(|replica| good(replica)).count()
+        let lags = self.replicas.keys().filter_map(|&replica| self.lag(now, replica));
+        lags.filter(|&lag| lag <= max_lag.as_secs()).count()
         // </exercise>
     }
 }
@@ -141,12 +146,22 @@ pub enum WaitStep {
 /// the actual count, and `WAIT` times out exactly at the deadline.
 pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: &Acks<K>) -> WaitStep {
     // <exercise 2.7 wait_step>
+    // A timeout is not an error, and does not undo the write. The client gets the actual count, and decides
+    // whether that is enough.
     let acked = acks.count(wait.offset);
+    let has_enough = acked >= wait.replicas;
     let timed_out = wait.deadline.is_some_and(|deadline| now >= deadline);
+    if has_enough || timed_out {
+        return WaitStep::Answer(acked);
+    }
+
     match moment {
-        _ if acked >= wait.replicas || timed_out => WaitStep::Answer(acked),
+        // A transaction is atomic, so blocking in it would block every other client too.
         Moment::Called { may_block: false } => WaitStep::Answer(acked),
+        // Without a `GETACK`, the client would wait up to a second for the replicas' next regular ACK.
         Moment::Called { may_block: true } => WaitStep::Ask,
+        // Asking once is enough. If each ACK caused another `GETACK`, the two would keep triggering each
+        // other for as long as the client waits.
         Moment::Waiting => WaitStep::Keep,
     }
     // </exercise>
@@ -184,7 +199,9 @@ impl std::error::Error for NoReplicas {}
 /// Decides whether a master accepts writes. `good` is its number of good replicas.
 pub fn may_write(gate: &WriteGate, good: usize) -> Result<(), NoReplicas> {
     // <exercise 2.8 may_write>
-    let off = gate.replicas == 0 || gate.max_lag == Millis::ZERO;
-    if off || good >= gate.replicas { Ok(()) } else { Err(NoReplicas) }
+    // A `max_lag` of 0 turns the gate off. As a limit, it would refuse writes at random, because ACKs come
+    // once a second, and so even a healthy replica often has a lag of 1.
+    let is_off = gate.replicas == 0 || gate.max_lag == Millis::ZERO;
+    if is_off || good >= gate.replicas { Ok(()) } else { Err(NoReplicas) }
     // </exercise>
 }

@@ -105,13 +105,17 @@ impl Backlog {
     /// becomes a full block, and an empty tail starts.
     pub fn append(&mut self, bytes: &[u8]) {
         // <exercise 2.1 append>
+        // One large value may fill many blocks. Each gets exactly `BLOCK` bytes, so that `read` can find the
+        // block of any offset by division.
         let mut rest = bytes;
         while self.tail.len() + rest.len() >= BLOCK {
-            let (fits, overflow) = rest.split_at(BLOCK - self.tail.len());
-            self.tail.extend_from_slice(fits);
+            let free = BLOCK - self.tail.len();
+            self.tail.extend_from_slice(&rest[..free]);
+            rest = &rest[free..];
+
+            // A frozen block never changes, so all replicas can share it without a copy.
             let full = std::mem::replace(&mut self.tail, BytesMut::with_capacity(BLOCK));
             self.full.push_back(full.freeze());
-            rest = overflow;
         }
         self.tail.extend_from_slice(rest);
         // </exercise>
@@ -123,13 +127,23 @@ impl Backlog {
     /// reader's offset. An [`Offset`] has no `+`, so write `offset.plus(bytes)`.
     pub fn trim(&mut self, needed: Option<Offset>) {
         // <exercise 2.1 trim>
-        while !self.full.is_empty() && self.len() - BLOCK >= self.size {
-            let next = self.start.plus(BLOCK);
-            if needed.is_some_and(|reader| reader < next) {
+        while !self.full.is_empty() {
+            // The operator chose `size` to cover an outage. With fewer bytes, a replica that reconnects in
+            // time could still need a full synchronisation.
+            let remaining = self.len() - BLOCK;
+            if remaining < self.size {
                 break;
             }
+
+            // Connected replicas read from these blocks too, so dropping one that a slow replica has not
+            // finished would leave a gap in its stream.
+            let block_end = self.start.plus(BLOCK);
+            if needed.is_some_and(|reader| reader < block_end) {
+                break;
+            }
+
             self.full.pop_front();
-            self.start = next;
+            self.start = block_end;
         }
         // </exercise>
     }
@@ -138,6 +152,8 @@ impl Backlog {
     /// is in the backlog, or if the reader is up to date.
     pub fn covers(&self, at: Offset) -> bool {
         // <exercise 2.2 covers>
+        // An offset counts the bytes that a reader has. So one at `start` needs the first byte that is kept,
+        // and one at `end` needs nothing.
         self.start() <= at && at <= self.end()
         // </exercise>
     }
@@ -150,11 +166,15 @@ impl Backlog {
     /// - The piece is empty if `at` is the end of the stream, or not covered.
     pub fn read(&self, at: Offset) -> Bytes {
         // <exercise 2.2 read>
+        // Returning the oldest bytes to a reader before `start` would hide a gap in its stream.
         if at < self.start || at >= self.end() {
             return Bytes::new();
         }
+
+        // Count from `start`, because the backlog may have been created at any offset of the stream.
         let distance = at.since(self.start) as usize;
-        let (block, inside) = (distance / BLOCK, distance % BLOCK);
+        let block = distance / BLOCK;
+        let inside = distance % BLOCK;
         match self.full.get(block) {
             Some(full) => full.slice(inside..),
             None => Bytes::copy_from_slice(&self.tail[inside..]),

@@ -83,17 +83,25 @@ pub fn master_beat<K: Copy>(
     out: &mut Vec<MasterBeat<K>>,
 ) {
     // <exercise 2.5>
-    if may_ping && !peers.is_empty() && now.since(*pinged_at) >= timers.ping_period {
+    // Without the `PING`, a replica could not tell an idle master from a dead one. It is part of the stream
+    // and advances the offset, so none is written while nobody would read it.
+    let is_due = now.since(*pinged_at) >= timers.ping_period;
+    let has_replicas = !peers.is_empty();
+    if is_due && has_replicas && may_ping {
         *pinged_at = now;
         out.push(MasterBeat::Ping);
     }
+
     for peer in peers {
-        let overdue = now.since(peer.heard) > timers.timeout;
+        let is_overdue = now.since(peer.heard) > timers.timeout;
         match peer.state {
+            // This replica does not get the stream yet, and would time out while a large snapshot is created.
             PeerState::Waiting => out.push(MasterBeat::Newline(peer.replica)),
-            PeerState::Sending | PeerState::Online if overdue => {
+            // The master would otherwise keep buffering writes for a dead replica.
+            PeerState::Sending | PeerState::Online if is_overdue => {
                 out.push(MasterBeat::TimedOut(peer.replica));
             }
+            // A `Mute` replica never sends anything, so its silence is no sign of a failure.
             PeerState::Sending | PeerState::Online | PeerState::Mute => {}
         }
     }
@@ -149,9 +157,10 @@ impl Keepalive {
     /// action is already due, such as the first ACK, return any time that is not in the future.
     pub fn next_deadline(&self, timers: &Timers) -> Millis {
         // <exercise 2.6 next_deadline>
-        let ack = self.acked.map_or(Millis::ZERO, |acked| acked + ACK_PERIOD);
-        let too_late = self.heard + timers.timeout + Millis(1);
-        ack.min(too_late)
+        let next_ack = self.acked.map_or(Millis::ZERO, |acked| acked + ACK_PERIOD);
+        // `beat` waits for a silence that is longer than the timeout, which takes one more millisecond.
+        let times_out_at = self.heard + timers.timeout + Millis(1);
+        next_ack.min(times_out_at)
         // </exercise>
     }
 
@@ -162,11 +171,16 @@ impl Keepalive {
     ///   it sends no ACK.
     pub fn beat(&self, now: Millis, timers: &Timers) -> Option<ReplicaBeat> {
         // <exercise 2.6 beat>
+        // Only data from the master counts. Sending an ACK succeeds even if the master is dead, because the
+        // kernel buffers it.
         if now.since(self.heard) > timers.timeout {
             return Some(ReplicaBeat::TimedOut);
         }
-        let due = self.acked.is_none_or(|acked| now.since(acked) >= ACK_PERIOD);
-        due.then_some(ReplicaBeat::Ack)
+
+        // The first ACK is due at once, because after a diskless transfer the master holds back the stream
+        // until it arrives.
+        let is_due = self.acked.is_none_or(|acked| now.since(acked) >= ACK_PERIOD);
+        is_due.then_some(ReplicaBeat::Ack)
         // </exercise>
     }
 }

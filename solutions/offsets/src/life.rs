@@ -49,13 +49,19 @@ pub fn backlog_life(
     // <exercise 2.9>
     if !holder.backlog {
         return match holder {
+            // A replica keeps its master's ID, so that the other replicas can continue if it is promoted.
             Holder { follows: true, .. } => Life::Begin(*history),
             Holder { replicas: 0, .. } => Life::AsItIs,
+            // This master has not counted its writes, so its old ID and offset no longer identify its data.
             _ => Life::Begin(History::new(fresh())),
         };
     }
-    let alone = !holder.follows && holder.replicas == 0;
-    if alone && ttl > Millis::ZERO && now.since(holder.alone_since) > ttl {
+
+    // From now on the master's data will change while its offset does not. If it kept its ID and later became
+    // a replica, its `PSYNC` could be accepted although the data differs.
+    let is_unused = !holder.follows && holder.replicas == 0;
+    let has_expired = ttl > Millis::ZERO && now.since(holder.alone_since) > ttl;
+    if is_unused && has_expired {
         return Life::Forget(History::new(fresh()));
     }
     Life::AsItIs

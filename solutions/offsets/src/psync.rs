@@ -70,24 +70,36 @@ impl Why {
 /// To calculate with an [`Offset`], take its number: `window.start.0`.
 pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) -> Verdict {
     // <exercise 2.3>
-    let is = |name: ReplId| id.eq_ignore_ascii_case(name.as_str().as_bytes());
-    let wanted = i128::from(offset);
-    let next_byte = |offset: Offset| i128::from(offset.0) + 1;
-    if id.first() == Some(&b'?') {
+    if id.starts_with(b"?") {
         return Verdict::Full(Why::Asked);
     }
-    if !is(history.id) {
-        match history.earlier {
-            Some(past) if is(past.id) && wanted <= next_byte(past.offset) => {}
-            Some(past) if is(past.id) => return Verdict::Full(Why::BeyondCommonPast),
-            _ => return Verdict::Full(Why::OtherHistory),
+
+    // The request names the first byte that the replica lacks, which is one more than its offset. No replica
+    // sends a negative number with an ID. Here it becomes byte 0, which is before every backlog.
+    let wanted = u64::try_from(offset).unwrap_or(0);
+
+    // Redis compares IDs with `strcasecmp`, so this answer ignores case too. A replica repeats the ID exactly
+    // as it received it, so `==` is also correct.
+    let is_requested = |own: ReplId| id.eq_ignore_ascii_case(own.as_str().as_bytes());
+
+    // The ID comes first, because the same offset means different data in another history.
+    if !is_requested(history.id) {
+        let Some(shared) = history.earlier.filter(|earlier| is_requested(earlier.id)) else {
+            return Verdict::Full(Why::OtherHistory);
+        };
+        // This replica got writes from the old master that this node never saw. The stream cannot undo them.
+        if wanted > shared.offset.0 + 1 {
+            return Verdict::Full(Why::BeyondCommonPast);
         }
     }
+
+    // The stream must continue without a gap, so the wanted byte must be in the backlog, or be the next one
+    // to be written.
     match window {
         None => Verdict::Full(Why::NoBacklog),
-        Some(window) if wanted < next_byte(window.start) => Verdict::Full(Why::Forgotten),
-        Some(window) if wanted > next_byte(window.end) => Verdict::Full(Why::Future),
-        Some(_) => Verdict::Continue { from: Offset(offset as u64 - 1) },
+        Some(window) if wanted <= window.start.0 => Verdict::Full(Why::Forgotten),
+        Some(window) if wanted > window.end.0 + 1 => Verdict::Full(Why::Future),
+        Some(_) => Verdict::Continue { from: Offset(wanted - 1) },
     }
     // </exercise>
 }
@@ -114,6 +126,7 @@ pub fn psync_request(held: Option<&Held>) -> ArgsBuf {
     match held {
         None => ArgsBuf::from_parts(["PSYNC", "?", "-1"]),
         Some(held) => {
+            // Continuing after `received` would skip the start of a command that was never applied.
             let first_wanted = held.applied.plus(1).to_string();
             ArgsBuf::from_parts(["PSYNC", held.id.as_str(), &first_wanted])
         }

@@ -68,20 +68,29 @@ impl Member for Process {
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
+            // Lengths alone would not do: after a promotion, two lists of the same length may differ.
             Message::Have(theirs) if self.master == io.me() && theirs != self.past => {
                 let missing = self.writes[self.past.shared(&theirs)..].to_vec();
                 io.send(from, Message::Take(self.past.clone(), missing));
             }
-            Message::Take(theirs, end) if self.master == from => {
+
+            // An old master may still be sending, and its writes belong to another history.
+            Message::Take(theirs, suffix) if self.master == from => {
                 let shared = self.past.shared(&theirs);
-                let begin = theirs.count - end.len();
-                let is_old = theirs.reigns == self.past.reigns && theirs.count <= self.past.count;
-                // Ignore a stale message, or one after a gap: the next heartbeat fetches the missing writes.
-                if is_old || begin > shared {
+                let suffix_start = theirs.count - suffix.len();
+
+                // A stale message would shorten the list, and one after a gap would skip writes. The next
+                // heartbeat fetches whatever is missing.
+                let is_stale = theirs.reigns == self.past.reigns && theirs.count <= self.past.count;
+                let leaves_gap = suffix_start > shared;
+                if is_stale || leaves_gap {
                     return;
                 }
+
+                // Writes after the shared prefix came from an old master, and the new one never had them.
+                // Dropping only those avoids a full synchronisation.
                 self.writes.truncate(shared);
-                self.writes.extend(&end[shared - begin..]);
+                self.writes.extend(&suffix[shared - suffix_start..]);
                 self.past = theirs;
                 io.save(self);
                 io.report(self.writes.clone());
@@ -99,18 +108,22 @@ impl Member for Process {
 
     fn request(&mut self, request: Request, io: &mut Io<Self>) {
         match request {
+            // The old master may still append to its list, so the writes from here on need a new ID.
             Request::Lead if self.master != io.me() => {
                 self.master = io.me();
                 self.past.reigns.push((self.past.count, io.random(0..1 << 32) as u32));
                 io.save(self);
             }
+
             Request::Follow(master) => {
                 self.master = master;
                 io.save(self);
             }
+
             Request::Write(write) if self.master == io.me() => {
                 self.writes.push(write);
                 self.past.count += 1;
+
                 // Save first, so that no other member sees a write that a crash could undo.
                 io.save(self);
                 io.report(self.writes.clone());
@@ -129,6 +142,8 @@ impl Past {
         self.end_of(same).min(other.end_of(same))
     }
 
+    /// The length of the list when the promotion with this index happened, or its current length if there was
+    /// no such promotion.
     fn end_of(&self, reign: usize) -> usize {
         self.reigns.get(reign).map_or(self.count, |(begin, _)| *begin)
     }

@@ -106,8 +106,10 @@ impl Attachment {
     pub fn written(&mut self, bytes: &Bytes, out: &mut Vec<Bytes>) {
         // <exercise 1.4 written>
         match self.phase {
-            // The snapshot will contain this write.
+            // The snapshot will contain this write. If the stream did too, an `INCR` would be applied twice.
             Phase::WaitSnapshot => {}
+            // The snapshot lacks this write, but sending it now would mix it with the snapshot's bytes, or
+            // hide the delimiter at their end.
             Phase::Snapshotting | Phase::Sending | Phase::AwaitAck => self.held.push(bytes.clone()),
             Phase::Online => out.push(bytes.clone()),
         }
@@ -126,6 +128,8 @@ impl Attachment {
             out.push(payload);
             out.push(Bytes::copy_from_slice(mark));
         } else {
+            // Unlike a bulk string, the snapshot has no CR LF after it. The replica would count those bytes
+            // as part of the stream.
             out.push(Bytes::from(format!("${}\r\n", payload.len())));
             out.push(payload);
         }
@@ -138,6 +142,8 @@ impl Attachment {
     pub fn payload_sent(&mut self, out: &mut Vec<Bytes>) {
         // <exercise 1.4 payload_sent>
         if self.eof {
+            // A Redis replica looks for the delimiter only at the end of what it has received. If a write
+            // arrived with the delimiter, it would miss the end of the snapshot.
             self.phase = Phase::AwaitAck;
         } else {
             self.phase = Phase::Online;
@@ -151,6 +157,8 @@ impl Attachment {
     pub fn ack(&mut self, offset: Offset, out: &mut Vec<Bytes>) {
         // <exercise 1.4 ack>
         self.acked = self.acked.max(offset);
+
+        // The first ACK shows that the replica has found the delimiter, so the stream can follow.
         if self.phase == Phase::AwaitAck {
             self.phase = Phase::Online;
             out.append(&mut self.held);

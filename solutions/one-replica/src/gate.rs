@@ -66,15 +66,25 @@ impl fmt::Display for Refusal {
 /// own file at startup.
 pub fn may_run(gate: &Gate, origin: Origin, command: CommandTraits) -> Result<(), Refusal> {
     // <exercise 1.7>
+    // The master has already run this command, and will not send it again.
     if origin == Origin::MasterLink {
         return Ok(());
     }
-    if gate.role_is_replica && gate.read_only && command.write {
+
+    // A client's write would exist only on this replica, and the next full synchronisation would erase it.
+    let is_read_only = gate.role_is_replica && gate.read_only;
+    if is_read_only && command.write {
         return Err(Refusal::ReadOnly);
     }
-    if gate.role_is_replica && !gate.link_up && !gate.serve_stale && !command.while_stale {
+
+    // Without a link, the data may be of any age. Commands such as `INFO` and `REPLICAOF` must still run, or
+    // nobody could inspect or promote this replica after its master has failed.
+    let refuses_stale_reads = gate.role_is_replica && !gate.link_up && !gate.serve_stale;
+    if refuses_stale_reads && !command.while_stale {
         return Err(Refusal::MasterDown);
     }
+
+    // A key that has not been loaded yet would look as if it did not exist.
     if gate.loading && !command.while_loading {
         return Err(Refusal::Loading);
     }
@@ -89,6 +99,8 @@ pub fn may_run(gate: &Gate, origin: Origin, command: CommandTraits) -> Result<()
 /// the master ran that command.
 pub fn expired_key(role: &Role, origin: Origin) -> ExpiredKey {
     // <exercise 1.8>
+    // Clocks differ, and the stream arrives late. If a replica expired keys by its own clock, the master's
+    // `INCR` or `PERSIST` could miss a key that it found on the master, and the two would diverge.
     match (role, origin) {
         (Role::Master, _) => ExpiredKey::Delete,
         (Role::Replica { .. }, Origin::Client) => ExpiredKey::Hide,

@@ -126,15 +126,24 @@ pub fn command(step: Step, config: &LinkConfig) -> ArgsBuf {
 /// function, checks the reply to `PSYNC`.
 pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
     // <exercise 1.1>
-    const HARMLESS: [&[u8]; 4] = [b"+", b"-NOAUTH", b"-NOPERM", b"-ERR operation not permitted"];
+    // A master with a password refuses `PING` before `AUTH`, so these errors still show that it works. After
+    // any other error, such as `-LOADING`, it could not serve a replica now.
+    const ACCEPTED: [&[u8]; 4] = [b"+", b"-NOAUTH", b"-NOPERM", b"-ERR operation not permitted"];
     match step {
-        Step::Ping if !HARMLESS.iter().any(|start| reply.starts_with(start)) => Next::GiveUp,
+        Step::Ping if !ACCEPTED.iter().any(|prefix| reply.starts_with(prefix)) => Next::GiveUp,
         Step::Ping if config.password.is_some() => Next::Send(Step::Auth),
+
+        // After a failed login the master would refuse `PSYNC` too, or run it as the wrong user.
         Step::Auth if reply.starts_with(b"-") => Next::GiveUp,
         Step::Ping | Step::Auth => Next::Send(Step::Port),
+
+        // `REPLCONF` may fail, because an old master does not know these options. It can still replicate
+        // without them.
         Step::Port if config.announce_ip.is_some() => Next::Send(Step::Ip),
         Step::Port | Step::Ip => Next::Send(Step::Capa),
         Step::Capa => Next::Send(Step::Psync),
+
+        // Even an error is passed on, because `parse_psync_reply` tells a temporary one from a refusal.
         Step::Psync => Next::Synchronise,
     }
     // </exercise>
@@ -152,19 +161,34 @@ pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
 /// them or refuse the line.
 pub fn parse_psync_reply(line: &[u8]) -> PsyncReply {
     // <exercise 1.2>
-    let mut words = line.split(|&byte| byte == b' ');
-    let (verb, first, second) = (words.next().unwrap_or_default(), words.next(), words.next());
-    let id = first.and_then(|word| ReplId::parse(word).ok());
-    let offset = second
-        .filter(|word| word.iter().all(u8::is_ascii_digit))
-        .and_then(|word| Some(Offset(std::str::from_utf8(word).ok()?.parse().ok()?)))
-        .filter(|offset| *offset <= Offset::MAX);
-    match (verb, id, offset) {
-        (b"", ..) if line.is_empty() => PsyncReply::KeepAlive,
-        (b"+FULLRESYNC", Some(id), Some(offset)) => PsyncReply::FullResync { id, offset },
-        (b"+CONTINUE", None, _) if first.is_none() => PsyncReply::Continue { id: None },
-        (b"+CONTINUE", Some(id), _) => PsyncReply::Continue { id: Some(id) },
-        (b"-NOMASTERLINK" | b"-LOADING", ..) => PsyncReply::TryLater,
+    // `parse` alone would accept a `+`, and numbers so large that adding to the offset could overflow.
+    let parse_offset = |word: &[u8]| {
+        if !word.iter().all(u8::is_ascii_digit) {
+            return None;
+        }
+        let offset = Offset(std::str::from_utf8(word).ok()?.parse().ok()?);
+        (offset <= Offset::MAX).then_some(offset)
+    };
+
+    let words: Vec<&[u8]> = line.split(|&byte| byte == b' ').collect();
+    match words[..] {
+        [b""] => PsyncReply::KeepAlive,
+
+        // The replica counts every later offset from this one, and resumes with this ID. If it guessed either
+        // of them, a partial resynchronisation could skip or repeat writes.
+        [b"+FULLRESYNC", id, offset, ..] => match (ReplId::parse(id), parse_offset(offset)) {
+            (Ok(id), Some(offset)) => PsyncReply::FullResync { id, offset },
+            _ => PsyncReply::Refused,
+        },
+
+        // A master older than Redis 4 sends no ID here.
+        [b"+CONTINUE"] => PsyncReply::Continue { id: None },
+        [b"+CONTINUE", id, ..] => match ReplId::parse(id) {
+            Ok(id) => PsyncReply::Continue { id: Some(id) },
+            Err(_) => PsyncReply::Refused,
+        },
+
+        [b"-NOMASTERLINK" | b"-LOADING", ..] => PsyncReply::TryLater,
         _ => PsyncReply::Refused,
     }
     // </exercise>

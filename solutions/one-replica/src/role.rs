@@ -46,27 +46,38 @@ pub enum RoleStep {
 /// replicas can stay connected (chapter 3).
 pub fn replicaof(role: &Role, request: &ReplicaOf) -> Vec<RoleStep> {
     // <exercise 1.9>
-    let mut steps = Vec::new();
+    // Host names are case-insensitive in DNS.
+    let is_same = |a: &Endpoint, b: &Endpoint| a.host.eq_ignore_ascii_case(&b.host) && a.port == b.port;
+
     match (role, request) {
-        (Role::Master, ReplicaOf::NoOne) => {}
-        (Role::Replica { of }, ReplicaOf::Of(to))
-            if of.host.eq_ignore_ascii_case(&to.host) && of.port == to.port =>
-        {
-            return vec![RoleStep::Reply("OK Already connected to specified master")];
+        // Scripts and sentinels repeat their commands, so a repeat must not break a working link, or start a
+        // new history.
+        (Role::Master, ReplicaOf::NoOne) => vec![RoleStep::Reply("OK")],
+        (Role::Replica { of }, ReplicaOf::Of(to)) if is_same(of, to) => {
+            vec![RoleStep::Reply("OK Already connected to specified master")]
         }
-        (Role::Replica { .. }, ReplicaOf::NoOne) => {
-            steps.extend([RoleStep::CloseLink, RoleStep::CloseReplicas, RoleStep::NewReplicationId]);
-            steps.push(RoleStep::Become(Role::Master));
-        }
+
+        // The old master may still accept writes. Without a new replication ID, the same ID and offset would
+        // identify different data on the two nodes.
+        (Role::Replica { .. }, ReplicaOf::NoOne) => vec![
+            RoleStep::CloseLink,
+            RoleStep::CloseReplicas,
+            RoleStep::NewReplicationId,
+            RoleStep::Become(Role::Master),
+            RoleStep::Reply("OK"),
+        ],
+
         (_, ReplicaOf::Of(to)) => {
+            // If the old link stayed open, the streams of two masters would be mixed.
+            let mut steps = Vec::new();
             if *role != Role::Master {
                 steps.push(RoleStep::CloseLink);
             }
             steps.push(RoleStep::Become(Role::Replica { of: to.clone() }));
             steps.push(RoleStep::Connect(to.clone()));
+            steps.push(RoleStep::Reply("OK"));
+            steps
         }
     }
-    steps.push(RoleStep::Reply("OK"));
-    steps
     // </exercise>
 }

@@ -47,12 +47,19 @@ impl StreamWriter {
     pub fn append(&mut self, db: Option<usize>, command: Args<'_>, out: &mut BytesMut) {
         // <exercise 1.5 append>
         let before = out.len();
-        if let Some(wanted) = db.filter(|_| db != self.db) {
+
+        // A command does not name its database. Without a `SELECT`, the replica would run it in the database
+        // of the previous one.
+        if let Some(wanted) = db
+            && self.db != Some(wanted)
+        {
             let select = ArgsBuf::from_parts(["SELECT", &wanted.to_string()]);
             write_command(out, select.as_args().iter());
-            self.db = db;
+            self.db = Some(wanted);
         }
         write_command(out, command.iter());
+
+        // The replica counts every byte that it receives, so the master must count the `SELECT` too.
         self.offset = self.offset.plus(out.len() - before);
         // </exercise>
     }
@@ -113,20 +120,25 @@ impl StreamReader {
     /// Names are case-insensitive: Redis sends `ping`. Keys and values may be binary.
     pub fn apply(&mut self, command: Args<'_>, bytes: usize) -> Apply {
         // <exercise 1.6>
+        // Count even a command that changes no data. Otherwise the offset would fall behind the master's, and
+        // after a reconnection the replica would ask for bytes that it has already applied.
         let before = self.offset;
         self.offset = before.plus(bytes);
+
         if command.is(0, "SELECT") {
             let number = command.get(1).and_then(|arg| std::str::from_utf8(arg).ok()?.parse().ok());
             self.db = number.unwrap_or(self.db);
             return Apply::Nothing;
         }
+
+        // Redis counts a command after it has run, so its ACK excludes the `GETACK`. That is enough for
+        // `WAIT`, because the writes that it waits for are earlier in the stream.
         if command.is(0, "REPLCONF") && command.is(1, "GETACK") {
             return Apply::Ack(before);
         }
-        if command.is_empty() || command.is(0, "PING") || command.is(0, "REPLCONF") {
-            return Apply::Nothing;
-        }
-        Apply::Run { db: self.db }
+
+        let changes_no_data = command.is_empty() || command.is(0, "PING") || command.is(0, "REPLCONF");
+        if changes_no_data { Apply::Nothing } else { Apply::Run { db: self.db } }
         // </exercise>
     }
 }

@@ -62,6 +62,8 @@ impl Member for Process {
             Request::Set(key, value) => (key, Some(value)),
             Request::Delete(key) => (key, None),
         };
+
+        // A deleted key keeps its entry, or a replica that missed the deletion would never learn of it.
         let before = self.last;
         self.last += 1;
         self.keys.insert(key, (self.last, value));
@@ -71,18 +73,25 @@ impl Member for Process {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Have(theirs) if theirs < self.last => io.send(from, self.since(theirs)),
-            // Ignore a stale message, or one after a gap: the next heartbeat fetches the missing changes.
-            Message::Changed(after, last, keys) if after <= self.last && self.last < last => {
-                self.last = last;
-                self.keys.extend(keys.into_iter().map(|(key, value)| (key, (last, value))));
-                io.save(self);
-                io.report(self.data());
+            Message::Have(_) => {}
+
+            Message::Changed(after, last, keys) => {
+                // Messages may be lost or reordered. A stale one would undo newer changes, and one after a
+                // gap would produce data that the master never had. The next heartbeat fills the gap.
+                let is_new = self.last < last;
+                let leaves_no_gap = after <= self.last;
+                if is_new && leaves_no_gap {
+                    self.last = last;
+                    self.keys.extend(keys.into_iter().map(|(key, value)| (key, (last, value))));
+                    io.save(self);
+                    io.report(self.data());
+                }
             }
-            _ => {}
         }
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
+        // The replica asks even if it has seen no gap, because the lost message may have been the last one.
         if io.me() == REPLICA {
             io.send(MASTER, Message::Have(self.last));
         }
@@ -91,6 +100,7 @@ impl Member for Process {
 }
 
 impl Process {
+    /// Only the latest value of each key is sent, so catching up never costs more than a snapshot would.
     fn since(&self, before: u64) -> Message {
         let changed = self.keys.iter().filter(|(_, (number, _))| *number > before);
         Message::Changed(before, self.last, changed.map(|(key, (_, value))| (*key, *value)).collect())

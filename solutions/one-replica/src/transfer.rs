@@ -128,26 +128,39 @@ impl Transfer {
                 };
                 Ok(Some(Chunk::Begin(framing)))
             }
+
+            // Report the end even if the buffer is empty, because an idle master may send nothing more for
+            // seconds.
             State::Sized { left: 0 } => {
                 self.state = State::Done;
                 Ok(Some(Chunk::Done))
             }
+
+            // Pass bytes on as they arrive, so that the buffer does not grow with the snapshot. Take no more
+            // than `left`, because the stream follows without a separator.
             State::Sized { left } => {
-                let available = buffer.len().min(usize::try_from(left).unwrap_or(usize::MAX));
-                self.state = State::Sized { left: left - available as u64 };
-                Ok(take_payload(buffer, available))
+                let wanted = usize::try_from(left).unwrap_or(usize::MAX);
+                let length = wanted.min(buffer.len());
+                self.state = State::Sized { left: left - length as u64 };
+                Ok(take_payload(buffer, length))
             }
-            State::Marked { mark } => {
-                if buffer.starts_with(&mark) {
+
+            State::Marked { mark } => match memchr::memmem::find(buffer, &mark) {
+                Some(0) => {
                     let _ = buffer.split_to(MARK_LEN);
                     self.state = State::Done;
-                    return Ok(Some(Chunk::Done));
+                    Ok(Some(Chunk::Done))
                 }
-                // The last 39 bytes may be the start of the delimiter, so they stay in the buffer.
-                let settled = memchr::memmem::find(buffer, &mark)
-                    .unwrap_or((buffer.len() + 1).saturating_sub(MARK_LEN));
-                Ok(take_payload(buffer, settled))
-            }
+                // One call returns one chunk, so the delimiter stays for the next call.
+                Some(index) => Ok(take_payload(buffer, index)),
+                // The network may split the delimiter. If its first bytes were passed on as payload, it would
+                // never be found, so the last 39 bytes stay in the buffer.
+                None => {
+                    let length = buffer.len().saturating_sub(MARK_LEN - 1);
+                    Ok(take_payload(buffer, length))
+                }
+            },
+
             State::Done => Ok(None),
         }
         // </exercise>

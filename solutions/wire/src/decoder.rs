@@ -104,10 +104,13 @@ impl CommandDecoder {
     /// too long: [`ProtocolError::TooBigMultibulkLine`].
     fn read_count(&mut self, buffer: &[u8], limits: &Limits) -> Result<Option<usize>, ProtocolError> {
         // <exercise 0.4 read_count>
+        // Without a limit, a client that never ends the line could fill the server's memory. Searching only
+        // the window also refuses a long line that arrives in one piece, so splitting makes no difference.
         let Some(line) = find_line(window(buffer, 0, limits), 0) else {
-            let overlong = buffer.len() > limits.inline;
-            return if overlong { Err(ProtocolError::TooBigMultibulkLine) } else { Ok(None) };
+            let too_long = buffer.len() > limits.inline;
+            return if too_long { Err(ProtocolError::TooBigMultibulkLine) } else { Ok(None) };
         };
+
         let count = multibulk_count(&buffer[1..line.span.end], limits)?;
         self.position = line.next;
         Ok(Some(count))
@@ -128,27 +131,36 @@ impl CommandDecoder {
     fn read_arguments(&mut self, buffer: &[u8], limits: &Limits) -> Result<bool, ProtocolError> {
         // <exercise 0.4 read_arguments>
         while let Some(missing @ 1..) = self.missing {
+            // An earlier call may have read the length already. Then `position` is at the argument's bytes,
+            // which must not be mistaken for another `$` line.
             let length = match self.bulk {
                 Some(length) => length,
                 None => {
+                    // The limit counts from the start of this line, because earlier arguments may be large.
                     let start = self.position;
                     let Some(line) = find_line(window(buffer, start, limits), start) else {
-                        let overlong = buffer.len() - start > limits.inline;
-                        return if overlong { Err(ProtocolError::TooBigBulkLine) } else { Ok(false) };
+                        let too_long = buffer.len() - start > limits.inline;
+                        return if too_long { Err(ProtocolError::TooBigBulkLine) } else { Ok(false) };
                     };
                     if buffer[start] != b'$' {
                         return Err(ProtocolError::ExpectedBulk(buffer[start]));
                     }
+
                     let length = bulk_length(&buffer[start + 1..line.span.end], limits)?;
                     self.position = line.next;
                     self.bulk = Some(length);
                     length
                 }
             };
+
+            // An argument may contain CR LF, so only its length says where it ends. Wait for the CR LF after
+            // it too, or those two bytes would be read as the start of the next line.
             let start = self.position;
-            if buffer.len() - start < length + 2 {
+            let arrived = buffer.len() - start;
+            if arrived < length + 2 {
                 return Ok(false);
             }
+
             self.spans.push(Span { start, end: start + length });
             self.position = start + length + 2;
             self.bulk = None;

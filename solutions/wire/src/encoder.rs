@@ -30,13 +30,18 @@ impl Encoder<'_> {
     /// Writes `kind`, a number and CR LF: an integer such as `:42`, or the head of a reply that has a length.
     fn head(&mut self, kind: u8, number: i64) {
         // <exercise 0.6 head>
+        // Nearly every reply has a head, so avoid the allocation that `format!` would make.
         let mut digits = itoa::Buffer::new();
         let digits = digits.format(number).as_bytes();
+        let end = 1 + digits.len();
+
+        // Each append to `out` checks its capacity, so build the line first and append once. The longest
+        // number, `i64::MIN`, has 20 characters.
         let mut line = [0; 24];
         line[0] = kind;
-        line[1..=digits.len()].copy_from_slice(digits);
-        line[digits.len() + 1..digits.len() + 3].copy_from_slice(b"\r\n");
-        self.out.put_slice(&line[..digits.len() + 3]);
+        line[1..end].copy_from_slice(digits);
+        line[end..end + 2].copy_from_slice(b"\r\n");
+        self.out.put_slice(&line[..end + 2]);
         // </exercise>
     }
 
@@ -47,6 +52,9 @@ impl Encoder<'_> {
         self.out.put_u8(kind);
         let start = self.out.len();
         self.out.put_slice(text.as_bytes());
+
+        // An error may quote a client's input. A line break in it would end the reply early, and the client
+        // would take the rest for the reply to its next command.
         for byte in &mut self.out[start..] {
             if matches!(byte, b'\r' | b'\n') {
                 *byte = b' ';
@@ -72,6 +80,7 @@ impl Reply for Encoder<'_> {
 
     fn bulk(&mut self, bytes: &[u8]) {
         // <exercise 0.6 bulk>
+        // Reserve space for the head and the CR LF too, or appending them could copy a large value again.
         self.out.reserve(bytes.len() + 26);
         self.head(b'$', bytes.len() as i64);
         self.out.put_slice(bytes);
@@ -87,6 +96,7 @@ impl Reply for Encoder<'_> {
 
     fn null_array(&mut self) {
         // <exercise 0.7 null_array>
+        // RESP2 has one null for strings and another for arrays. RESP3 replaces both with one type.
         self.out.put_slice(if self.resp3() { b"_\r\n" } else { b"*-1\r\n" });
         // </exercise>
     }
@@ -100,6 +110,7 @@ impl Reply for Encoder<'_> {
         if self.resp3() {
             self.head(b'%', pairs as i64);
         } else {
+            // RESP2 has no maps, so keys and values alternate in an array, whose length counts both.
             self.head(b'*', 2 * pairs as i64);
         }
         // </exercise>
@@ -119,6 +130,7 @@ impl Reply for Encoder<'_> {
 
     fn double(&mut self, value: f64) {
         // <exercise 0.7 double>
+        // RESP2 has only integers, so there the client gets a string, and converts it itself.
         let text = format_double(value);
         if self.resp3() {
             self.line(b',', &text);
@@ -155,6 +167,8 @@ impl Reply for Encoder<'_> {
         if !self.resp3() {
             return self.bulk(text);
         }
+
+        // The length includes the format and its colon, so a client reads this as it reads a bulk string.
         self.head(b'=', (format.len() + 1 + text.len()) as i64);
         self.out.put_slice(format.as_bytes());
         self.out.put_u8(b':');

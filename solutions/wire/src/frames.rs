@@ -65,6 +65,8 @@ impl FrameDecoder {
         // <exercise 0.8 decode>
         while let Some(piece) = self.next_piece(buffer)? {
             match piece {
+                // This loop could handle any depth, but printing or dropping a `Frame` is recursive, so a
+                // deeply nested reply would overflow the call stack later.
                 Piece::Head(_) if self.open.len() == FrameDecoder::MAX_DEPTH => {
                     return Err(FrameError::TooDeep);
                 }
@@ -88,6 +90,8 @@ impl FrameDecoder {
     /// next value.
     fn place(&mut self, value: Frame) -> Option<Frame> {
         // <exercise 0.8 place>
+        // RESP has no closing marker, so the last value of an inner collection may complete the outer ones as
+        // well. No further byte will arrive to close them.
         let mut value = value;
         while let Some(mut innermost) = self.open.pop() {
             innermost.values.push(value);
@@ -96,6 +100,8 @@ impl FrameDecoder {
                 self.open.push(innermost);
                 return None;
             }
+
+            // The `?` drops attributes, which the length of the enclosing collection does not count.
             value = close(innermost.kind, innermost.values)?;
         }
         Some(value)
@@ -154,22 +160,26 @@ impl FrameDecoder {
         buffer: &mut BytesMut,
     ) -> Result<Option<Piece>, FrameError> {
         // <exercise 0.8 take_text>
+        // Wait for the CR LF too, or its CR would be read as the type of the next value.
         if buffer.len() < length + 2 {
             return Ok(None);
         }
         self.text = None;
         let text = buffer.split_to(length).freeze();
         buffer.advance(2);
-        Ok(Some(Piece::Value(match kind {
+
+        let value = match kind {
             b'$' => Frame::Bulk(text),
             b'!' => Frame::Error(String::from_utf8_lossy(&text).into_owned()),
+            // Only `=` is left. The server chooses the length, so the text may be too short for a format.
             _ => {
-                // A verbatim string is a three-letter format, a colon, and the text.
-                let format =
-                    text.get(..4).and_then(|head| head.strip_suffix(b":")).ok_or(FrameError::BadValue)?;
-                Frame::Verbatim(utf8(format)?, text.slice(4..))
+                if text.get(3) != Some(&b':') {
+                    return Err(FrameError::BadValue);
+                }
+                Frame::Verbatim(utf8(&text[..3])?, text.slice(4..))
             }
-        })))
+        };
+        Ok(Some(Piece::Value(value)))
         // </exercise>
     }
 }

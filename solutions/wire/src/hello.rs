@@ -30,6 +30,8 @@ pub struct Hello<'a> {
 ///   Any other name is a [`HelloError::BadName`].
 pub fn parse_hello<'a>(args: Args<'a>) -> Result<Hello<'a>, HelloError> {
     // <exercise 0.9 parse_hello>
+    // An unknown version is an error, not a fallback to RESP2, because the client would then misread the
+    // replies. After the error, it can try a lower version itself.
     let mut hello = Hello::default();
     if let Some(version) = args.get(1) {
         hello.protocol = match parse_integer(version) {
@@ -39,20 +41,23 @@ pub fn parse_hello<'a>(args: Args<'a>) -> Result<Hello<'a>, HelloError> {
             Some(_) => return Err(HelloError::UnsupportedVersion),
         };
     }
-    let mut at = 2;
-    while let Some(option) = args.get(at) {
-        let values = (args.get(at + 1), args.get(at + 2));
-        match values {
-            (Some(user), Some(password)) if args.is(at, "AUTH") => {
+
+    // Step over each option's values, so that a password such as `setname` is not taken for an option.
+    let mut index = 2;
+    while let Some(option) = args.get(index) {
+        match (args.get(index + 1), args.get(index + 2)) {
+            (Some(user), Some(password)) if args.is(index, "AUTH") => {
                 hello.auth = Some((user, password));
-                at += 3;
+                index += 3;
             }
-            (Some(name), _) if args.is(at, "SETNAME") => {
+            (Some(name), _) if args.is(index, "SETNAME") => {
+                // `CLIENT LIST` separates fields with spaces and clients with line breaks, so a name that
+                // contained either would corrupt its output.
                 if !name.iter().all(u8::is_ascii_graphic) {
                     return Err(HelloError::BadName);
                 }
                 hello.name = Some(name);
-                at += 2;
+                index += 2;
             }
             _ => return Err(HelloError::Syntax(String::from_utf8_lossy(option).into_owned())),
         }

@@ -11,10 +11,15 @@ use crate::{Limits, Line, ProtocolError};
 /// [`ProtocolError::TooBigInline`].
 pub fn find_inline(buffer: &[u8], limits: &Limits) -> Result<Option<Line>, ProtocolError> {
     // <exercise 0.5 find_inline>
+    // Without a limit, a client that never ends the line could fill the server's memory. Searching only the
+    // window also refuses a long line that arrives in one piece, so splitting makes no difference.
     let window = &buffer[..buffer.len().min(limits.inline.saturating_add(1))];
     let Some(newline) = memchr::memchr(b'\n', window) else {
-        return if buffer.len() > limits.inline { Err(ProtocolError::TooBigInline) } else { Ok(None) };
+        let too_long = buffer.len() > limits.inline;
+        return if too_long { Err(ProtocolError::TooBigInline) } else { Ok(None) };
     };
+
+    // The CR is optional, because `telnet` sends CR LF, but `nc` and `echo` send only LF.
     let end = if window[..newline].ends_with(b"\r") { newline - 1 } else { newline };
     Ok(Some(Line { span: Span { start: 0, end }, next: newline + 1 }))
     // </exercise>
@@ -36,12 +41,15 @@ pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {
     let mut word = Vec::new();
     let mut rest = line;
     loop {
+        // Between words, Redis skips whatever C's `isspace` accepts, including vertical tab and form feed.
         while let [b' ' | b'\t' | b'\n' | b'\r' | 0x0b | 0x0c, tail @ ..] = rest {
             rest = tail;
         }
         if rest.is_empty() {
             return Ok(words);
         }
+
+        // Each turn takes one or more bytes from the line, and adds the one byte that they stand for.
         word.clear();
         let mut quote = None;
         loop {
@@ -53,6 +61,9 @@ pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {
                     continue;
                 }
                 (None, [byte, ..]) => (1, *byte),
+
+                // A missing quote, or text right after a closing one, is probably a typing error. Guessing
+                // what was meant could run the command with the wrong arguments.
                 (Some(_), []) => return Err(ProtocolError::UnbalancedQuotes),
                 (Some(close), [byte, tail @ ..]) if *byte == close => {
                     rest = tail;
@@ -61,6 +72,8 @@ pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {
                         Some(_) => return Err(ProtocolError::UnbalancedQuotes),
                     }
                 }
+
+                // The longest escape comes first, or `\x41` would be read as an escaped `x` and `41`.
                 (Some(b'"'), [b'\\', b'x', high, low, ..])
                     if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() =>
                 {
@@ -73,6 +86,8 @@ pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {
             word.push(byte);
             rest = &rest[taken..];
         }
+
+        // The word may be empty: `SET key ""` has three arguments.
         words.push(&word);
     }
     // </exercise>

@@ -51,14 +51,19 @@ impl Default for Limits {
 /// [`ProtocolError::UnauthenticatedMultibulkLength`].
 pub fn multibulk_count(line: &[u8], limits: &Limits) -> Result<usize, ProtocolError> {
     // <exercise 0.3 multibulk_count>
-    match parse_integer(line) {
-        None => Err(ProtocolError::InvalidMultibulkLength),
-        Some(count) if count > limits.multibulk => Err(ProtocolError::InvalidMultibulkLength),
-        Some(count) if count > Limits::STRANGER_MULTIBULK && !limits.authenticated => {
-            Err(ProtocolError::UnauthenticatedMultibulkLength)
-        }
-        Some(count) => Ok(usize::try_from(count).unwrap_or(0)),
+    let count = parse_integer(line).ok_or(ProtocolError::InvalidMultibulkLength)?;
+    if count > limits.multibulk {
+        return Err(ProtocolError::InvalidMultibulkLength);
     }
+
+    // Anyone who can reach the port can send this, so without a lower limit they could fill the server's
+    // memory without knowing the password.
+    if !limits.authenticated && count > Limits::STRANGER_MULTIBULK {
+        return Err(ProtocolError::UnauthenticatedMultibulkLength);
+    }
+
+    // Redis skips a command with a negative count, as it skips `*0`. A cast would make -1 a huge count.
+    Ok(usize::try_from(count).unwrap_or(0))
     // </exercise>
 }
 
@@ -69,13 +74,16 @@ pub fn multibulk_count(line: &[u8], limits: &Limits) -> Result<usize, ProtocolEr
 /// The errors are [`ProtocolError::InvalidBulkLength`] and [`ProtocolError::UnauthenticatedBulkLength`].
 pub fn bulk_length(line: &[u8], limits: &Limits) -> Result<usize, ProtocolError> {
     // <exercise 0.3 bulk_length>
-    match parse_integer(line) {
-        None => Err(ProtocolError::InvalidBulkLength),
-        Some(length) if length > limits.bulk => Err(ProtocolError::InvalidBulkLength),
-        Some(length) if length > Limits::STRANGER_BULK && !limits.authenticated => {
-            Err(ProtocolError::UnauthenticatedBulkLength)
-        }
-        Some(length) => usize::try_from(length).map_err(|_| ProtocolError::InvalidBulkLength),
+    // The server buffers a whole argument before it runs the command, so these limits bound its memory.
+    let length = parse_integer(line).ok_or(ProtocolError::InvalidBulkLength)?;
+    if length > limits.bulk {
+        return Err(ProtocolError::InvalidBulkLength);
     }
+    if !limits.authenticated && length > Limits::STRANGER_BULK {
+        return Err(ProtocolError::UnauthenticatedBulkLength);
+    }
+
+    // Unlike a negative count, a negative length is an error: `$-1` is a null, and no argument can be null.
+    usize::try_from(length).map_err(|_| ProtocolError::InvalidBulkLength)
     // </exercise>
 }

@@ -23,7 +23,12 @@ pub fn find_line(buffer: &[u8], from: usize) -> Option<Line> {
     // A plain loop, not memchr: nearly every such line is only two to five bytes long.
     let length = buffer.get(from..)?.iter().position(|&byte| byte == b'\r')?;
     let end = from + length;
+
+    // The network may split the CR from its LF. Without the LF, `next` would be beyond the end of the buffer.
     let next = end + 2;
-    (next <= buffer.len()).then_some(Line { span: Span { start: from, end }, next })
+    if next > buffer.len() {
+        return None;
+    }
+    Some(Line { span: Span { start: from, end }, next })
     // </exercise>
 }

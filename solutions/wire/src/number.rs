@@ -9,15 +9,20 @@
 /// `digits` comes from a client, so it need not be valid UTF-8.
 pub fn parse_integer(digits: &[u8]) -> Option<i64> {
     // <exercise 0.1 parse_integer>
-    let (negative, digits) = match digits {
-        b"0" => return Some(0),
-        [b'-', rest @ ..] => (true, rest),
-        _ => (false, digits),
-    };
+    if digits == b"0" {
+        return Some(0);
+    }
+    let is_negative = digits.starts_with(b"-");
+    let digits = digits.strip_prefix(b"-").unwrap_or(digits);
+
+    // Redis stores a value as an integer only if printing it gives the same bytes. If `007`, `+7` or `-0`
+    // were numbers, a client would read back something that it did not write.
     if !matches!(digits.first(), Some(b'1'..=b'9')) {
         return None;
     }
-    // Accumulate a negative value, because `i64::MIN` has no positive counterpart.
+
+    // Accumulate a negative value, because `i64::MIN` has no positive counterpart. The arithmetic is
+    // checked, because a huge length that wrapped around would pass for a small one.
     let mut value: i64 = 0;
     for &digit in digits {
         if !digit.is_ascii_digit() {
@@ -25,6 +30,6 @@ pub fn parse_integer(digits: &[u8]) -> Option<i64> {
         }
         value = value.checked_mul(10)?.checked_sub(i64::from(digit - b'0'))?;
     }
-    if negative { Some(value) } else { value.checked_neg() }
+    if is_negative { Some(value) } else { value.checked_neg() }
     // </exercise>
 }
