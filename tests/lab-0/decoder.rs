@@ -116,10 +116,26 @@ pub(super) fn commands(trace: &mut Trace) -> Result<(), Broken> {
     trace.host("server");
 
     let mut server = Server::new(trace, lab::Limits::DEFAULT);
+    score::why(
+        server.trace,
+        "Each line and each argument moves `position` past its CR LF, and each argument adds a span, clears \
+         `bulk` and lowers `missing`; otherwise the next one is misread.",
+    );
     server.receive(b"*2\r\n$4\r\nECHO\r\n$5\r\nhello\r\n")?;
+
+    score::why(
+        server.trace,
+        "An argument is complete only when its CR LF has arrived too; until then `bulk` keeps its length, \
+         and `position` stays at its first byte.",
+    );
     server.receive(b"*1\r\n$4\r\nPING")?;
     server.receive(b"\r\n")?;
-    // Split inside a count, inside a length, inside an argument, and before and inside its CR LF.
+
+    score::why(
+        server.trace,
+        "The network may split a command anywhere, so an incomplete part means waiting, and `missing`, \
+         `bulk` and `position` must tell the next call where to resume.",
+    );
     for piece in [
         &b"*"[..],
         b"3",
@@ -135,49 +151,115 @@ pub(super) fn commands(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         server.receive(piece)?;
     }
-    // Three commands at once, and the start of a fourth.
+
+    score::why(
+        server.trace,
+        "One read may hold several commands, so a command ends after its announced number of arguments, not \
+         at the end of the buffer.",
+    );
     server
         .receive(b"*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n*1\r\n$4\r\nPING\r\n*2\r\n$3\r\nGE")?;
     server.receive(b"T\r\n$4\r\nname\r\n")?;
-    // An argument is delimited by its length, so it may contain any bytes.
+
+    score::why(
+        server.trace,
+        "An argument may contain CR LF or look like RESP, so only its length says where it ends.",
+    );
     server.receive(b"*3\r\n$3\r\nSET\r\n$4\r\n\r\n$3\r\n$14\r\n*1\r\n$4\r\nPING\r\n\r\n")?;
-    // Split after the length, to catch a decoder that forgets it and reads the argument as a length.
+
+    score::why(
+        server.trace,
+        "The length arrives before its argument, so `bulk` must keep it; otherwise the next call reads the \
+         argument as another length.",
+    );
     server.receive(b"*2\r\n$4\r\nECHO\r\n$14\r\n")?;
     server.receive(b"*1\r\n$4\r\nPI")?;
     server.receive(b"NG\r\n\r\n")?;
+
+    score::why(
+        server.trace,
+        "An empty argument still has its CR LF and counts as an argument, or a client could not store an \
+         empty string.",
+    );
     server.receive(b"*2\r\n$0\r\n\r\n$0\r\n\r\n")?;
+
+    score::why(
+        server.trace,
+        "A command without arguments is complete after its count, so it must take no bytes of the next \
+         command.",
+    );
     server.receive(b"*0\r\n*1\r\n$4\r\nPING\r\n")?;
+
+    score::why(
+        server.trace,
+        "`limits.inline` applies only to lines, not to an argument, or no value could be larger than 64 KiB.",
+    );
     let big = [&b"*2\r\n$4\r\nECHO\r\n$70000\r\n"[..], &[b'x'; 69_000]].concat();
     server.receive_as("\"*2\\r\\n$4\\r\\nECHO\\r\\n$70000\\r\\nxxx…\" (69000 x)".into(), &big)?;
     server.receive_as("\"…xxx\\r\\n\" (1000 x)".into(), &[&[b'x'; 1000][..], b"\r\n"].concat())?;
 
+    score::why(
+        trace,
+        "These lengths are within the limits, so the decoder waits, but reserves no memory; otherwise a few \
+         bytes from a client could exhaust it.",
+    );
     let mut server =
         Server::another(trace, "lengths without the bytes that they announce", lab::Limits::DEFAULT);
     server.receive(b"*1000000\r\n")?;
     server.receive(b"$500000000\r\n")?;
     server.receive(b"x")?;
 
+    score::why(
+        trace,
+        "Every argument begins with `$`; after any other byte the decoder cannot know where the command \
+         ends, so it reports that byte.",
+    );
     let mut server = Server::another(trace, "an argument that is not a bulk string", lab::Limits::DEFAULT);
     server.receive(b"*2\r\n$4\r\nPING\r\n+x\r\n")?;
 
+    score::why(
+        trace,
+        "An error from `bulk_length` must reach the caller, because waiting for more bytes cannot fix this \
+         line.",
+    );
     let mut server = Server::another(trace, "a length that is not a number", lab::Limits::DEFAULT);
     server.receive(b"*1\r\n$long\r\n")?;
 
+    score::why(
+        trace,
+        "With exactly `limits.inline` bytes the decoder still waits; one more without a line end is an \
+         error, or a client could fill the memory with one endless line.",
+    );
     let tight = lab::Limits { inline: 16, ..lab::Limits::DEFAULT };
     let mut server =
         Server::another(trace, "a count that does not end, with lines limited to 16 bytes", tight);
     server.receive(b"*111111111111111")?;
     server.receive(b"1")?;
 
+    score::why(
+        trace,
+        "A line may have up to `limits.inline` bytes, counted from its own `$`; counting from the start of \
+         the buffer would refuse every command with a large argument.",
+    );
     let mut server =
         Server::another(trace, "a length that does not end, with lines limited to 16 bytes", tight);
     server.receive(b"*2\r\n$31\r\nlonger than a line may be, yes.\r\n$1")?;
     server.receive(b"11111111111111")?;
     server.receive(b"1")?;
 
+    score::why(
+        trace,
+        "The line ends outside the `window`, so it is too long even though its end has arrived; otherwise \
+         the result would depend on how the network splits it.",
+    );
     let mut server = Server::another(trace, "the same count with its end, in one piece", tight);
     server.receive(b"*1111111111111111\r\n")?;
 
+    score::why(
+        trace,
+        "The line ends outside the `window`, so it is too long even though its end has arrived; otherwise \
+         the result would depend on how the network splits it.",
+    );
     let mut server =
         Server::another(trace, "a long length with its end, with lines limited to 16 bytes", tight);
     server.receive(b"*1\r\n$1111111111111111\r\n")?;
@@ -221,6 +303,11 @@ fn lengths_above_limits(trace: &mut Trace) -> Result<(), Broken> {
         (unauthenticated, COUNT, "11", ProtocolError::UnauthenticatedMultibulkLength),
         (default, COUNT, "2147483648", ProtocolError::InvalidMultibulkLength),
     ] {
+        score::why(
+            trace,
+            "`multibulk_count` and `bulk_length` must get the `limits` of this connection, and their errors \
+             must reach the caller before the server buffers any more.",
+        );
         send_refused(Server::another(trace, heading, limits), field, number.as_bytes(), error)?;
     }
     Ok(())
@@ -254,6 +341,12 @@ fn malformed_command(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
     let limits = lab::Limits::DEFAULT;
+
+    score::why(
+        trace,
+        "`multibulk_count` turns a negative count into 0, so this is a complete command without arguments, \
+         which Redis skips.",
+    );
     let mut server = Server::another(trace, "a negative count", limits);
     let piece = b"*-1\r\n";
     if earlier_answer_passes(|| lab::multibulk_count(b"-1", &limits) == Ok(0)) {
@@ -263,6 +356,11 @@ fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
         server.run(piece.len())?;
     }
 
+    score::why(
+        trace,
+        "A line is incomplete until its LF has arrived, so `position` must stay at its start, where the \
+         next call searches again.",
+    );
     let mut server = Server::another(trace, "lines that are split between CR and LF", limits);
     for piece in [&b"*1\r"[..], b"\n$4\r"] {
         if earlier_answer_passes(|| lab::find_line(piece, 0).is_none()) {
@@ -273,9 +371,19 @@ fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
     }
     server.receive(b"\nPING\r\n")?;
 
+    score::why(
+        trace,
+        "This command is within the limits for unauthenticated clients, and if it were refused, nobody \
+         could log in.",
+    );
     let mut server = Server::another(trace, "a login", lab::Limits::UNAUTHENTICATED);
     server.receive(b"*2\r\n$4\r\nAUTH\r\n$12\r\nopen, sesame\r\n")?;
 
+    score::why(
+        trace,
+        "`limits.bulk` applies to each argument, not to the whole command, or a valid `MSET` of several \
+         large values would be refused.",
+    );
     let mut server = Server::another(
         trace,
         "each argument is within a limit of 1000 bytes",
@@ -284,6 +392,11 @@ fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
     let argument = [&b"$900\r\n"[..], &[b'x'; 900], b"\r\n"].concat();
     server.receive(&[&b"*2\r\n"[..], &argument, &argument].concat())?;
 
+    score::why(
+        trace,
+        "A length may need more than 32 bits; cut to 32, this one would be 3, and the rest of the value \
+         would be read as commands.",
+    );
     let unlimited = lab::Limits { bulk: i64::MAX, ..limits };
     let mut server = Server::another(trace, "a master's stream, whose lengths have no limit", unlimited);
     let piece = b"*1\r\n$4294967299\r\nabc\r\n";
@@ -293,6 +406,11 @@ fn unusual_commands(trace: &mut Trace) -> Result<(), Broken> {
         server.append(&quoted(piece), piece);
     }
 
+    score::why(
+        trace,
+        "One call must read all arguments that have arrived, because the client sends nothing more until it \
+         gets its reply.",
+    );
     let mut server = Server::another(trace, "a command with many arguments", limits);
     server.receive(b"*5000\r\n")?;
     server.receive_as(r#""$1\r\nk\r\n" 5000 times"#.into(), &b"$1\r\nk\r\n".repeat(5000))

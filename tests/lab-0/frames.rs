@@ -94,42 +94,124 @@ pub(super) fn replies(trace: &mut Trace) -> Result<(), Broken> {
     trace.host("client");
     trace.host("server");
     let mut client = Client::new(trace);
+    score::why(
+        client.trace,
+        "With no collection open, a value is a whole reply, so `place` and `decode` return it at once.",
+    );
     client.receive(b"+OK\r\n")?;
+
+    score::why(
+        client.trace,
+        "Each call returns one reply; a text is taken with its CR LF and clears `self.text`, or the next \
+         reply would be misread.",
+    );
     client.receive(b"-ERR no\r\n:-7\r\n$5\r\nhello\r\n$-1\r\n*-1\r\n*0\r\n$0\r\n\r\n")?;
-    // Split inside a length, inside a string, and before and inside its CR LF.
+
+    score::why(
+        client.trace,
+        "A text is complete only when its CR LF has arrived too; until then `take_text` takes nothing, and \
+         `self.text` must keep the length.",
+    );
     for piece in [&b"$1"[..], b"1\r\nhello", b" world", b"\r", b"\n"] {
         client.receive(piece)?;
     }
+
+    score::why(
+        client.trace,
+        "An array is one reply, so it stays in `open`, even between calls, and collects its values in order \
+         until `missing` reaches 0.",
+    );
     client.receive(b"*3\r\n$1\r\na\r\n:2\r\n")?;
     client.receive(b"$-1\r\n")?;
-    // Nested arrays, and one value that completes three of them at once.
+
+    score::why(
+        client.trace,
+        "A value belongs to the innermost open collection, and may complete several at once, because RESP \
+         sends no byte that closes them.",
+    );
     client.receive(b"*2\r\n*2\r\n:1\r\n*0\r\n*2\r\n:2\r\n*1\r\n")?;
     client.receive(b":3\r\n:4\r\n")?;
+
+    score::why(client.trace, "A bulk string may contain CR LF, so only its length says where it ends.");
     client.receive(b"$4\r\n\r\n:1\r\n")?;
+
+    score::why(
+        client.trace,
+        "`missing` already counts both keys and values, and `close` needs the `kind` of the collection, or \
+         a map or a set would come out as an array.",
+    );
     client.trace.note(client.now, None, "the client has sent HELLO 3");
     client.receive(b"%2\r\n$6\r\nserver\r\n$5\r\nredis\r\n$5\r\nproto\r\n:3\r\n")?;
     client.receive(b"~2\r\n:1\r\n:2\r\n,1.5\r\n,inf\r\n#t\r\n#f\r\n(12345678901234567890\r\n")?;
+
+    score::why(
+        client.trace,
+        "In a verbatim string, three bytes are the format and the text follows the colon; `!` is an error, \
+         which a caller must not take for data.",
+    );
     client.receive(b"=13\r\ntxt:some text\r\n!9\r\nERR wrong\r\n")?;
+
+    score::why(
+        client.trace,
+        "A push arrives between replies, so it must be returned by itself, and leave the next reply in the \
+         buffer.",
+    );
     client.receive(b">3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$2\r\nhi\r\n+OK\r\n")?;
+
+    score::why(
+        client.trace,
+        "A nested collection counts as one value of the outer one, and only when it is complete.",
+    );
     client.receive(b"%1\r\n$1\r\nk\r\n*2\r\n:1\r\n")?;
     client.receive(b":2\r\n")?;
+
+    score::why(
+        client.trace,
+        "Exactly `MAX_DEPTH` open collections, 32, are allowed; only a head that would open one more is an \
+         error.",
+    );
     let deepest = lab::FrameDecoder::MAX_DEPTH;
     let head = b"*1\r\n";
     client.receive_as(format!("\"*1\\r\\n\" {deepest} times"), &head.repeat(deepest))?;
     client.receive(b":1\r\n")?;
+
+    score::why(
+        client.trace,
+        "A head that would open more than `MAX_DEPTH` collections is an error, because printing or dropping \
+         so deep a reply would overflow the stack.",
+    );
     client.receive_as("\"*1\\r\\n\" 100000 times".into(), &head.repeat(100_000))?;
 
+    score::why(
+        trace,
+        "The decoder waits for announced values, but reserves no memory for them, or a few bytes from a \
+         server could exhaust it.",
+    );
     let mut client = Client::another(trace, "lengths without the bytes that they announce");
     client.receive(b"*2147483647\r\n")?;
     client.receive(b"$2147483647\r\n")?;
     client.receive(b"x")?;
 
+    score::why(
+        trace,
+        "An error from `next_piece` must reach the caller, because waiting for more bytes cannot fix it.",
+    );
     let mut client = Client::another(trace, "bytes that are not RESP");
     client.receive(b"HTTP/1.1 400 Bad Request\r\n")?;
 
+    score::why(
+        trace,
+        "A verbatim string needs a colon as its fourth byte; the server may send fewer bytes than that, \
+         which must be `BadValue` and not a panic.",
+    );
     let mut client = Client::another(trace, "a verbatim string without its format");
     client.receive(b"=2\r\nab\r\n")?;
 
+    score::why(
+        trace,
+        "When `close` returns `None`, the attributes are dropped and decoding continues; they are neither a \
+         reply nor a value of the enclosing collection.",
+    );
     let mut client = Client::another(trace, "attributes, which are not part of the reply");
     client.receive(b"*2\r\n|1\r\n+ttl\r\n:9\r\n+first\r\n+second\r\n")?;
     client.receive(b"|1\r\n+ttl\r\n:9\r\n+first\r\n")?;
@@ -137,25 +219,64 @@ pub(super) fn replies(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn unusual_replies(trace: &mut Trace) -> Result<(), Broken> {
+    score::why(
+        trace,
+        "A text may be longer than `MAX_LINE` and arrive in pieces, so `take_text` waits for its whole \
+         length and its CR LF.",
+    );
     let mut client = Client::another(trace, "large replies");
     client.receive(&[&b"$70000\r\n"[..], &[b'x'; 69_000]].concat())?;
     client.receive(&[&[b'x'; 1000][..], b"\r\n"].concat())?;
+
+    score::why(
+        client.trace,
+        "The depth limit counts only collections that are open at the same time, or a long array of arrays \
+         would be refused.",
+    );
     client.receive(b"*5000\r\n")?;
     client.receive_as(r#""*1\r\n:1\r\n" 5000 times"#.into(), &b"*1\r\n:1\r\n".repeat(5000))?;
 
+    score::why(
+        trace,
+        "An error of type `!` has a length so that it can contain line breaks and UTF-8, and the caller \
+         needs its text unchanged.",
+    );
     Client::another(trace, "an error with a line break").receive(b"!9\r\nERR \xc3\xa9\r\n \r\n")?;
 
     let depth = lab::FrameDecoder::MAX_DEPTH + 1;
     for head in ["*1\r\n", "%1\r\n", "|1\r\n"] {
+        score::why(
+            trace,
+            "Every kind of collection counts towards `MAX_DEPTH`, which is 32, so the 33rd head is already \
+             an error.",
+        );
         let piece = head.repeat(depth) + ":1\r\n";
         Client::another(trace, "one collection too many")
             .receive_as(format!(r#"{head:?} {depth} times, then ":1\r\n""#), piece.as_bytes())?;
     }
+
     for piece in [&b"=0\r\n\r\n"[..], b"=3\r\ntxt\r\n", b"=6\r\ntext:a\r\n", b"=5\r\nmd:ab\r\n"] {
+        score::why(
+            trace,
+            "A verbatim string needs a colon as its fourth byte; the server may send fewer bytes than that, \
+             which must be `BadValue` and not a panic.",
+        );
         Client::another(trace, "a verbatim string whose fourth byte is not a colon").receive(piece)?;
     }
+
+    score::why(
+        trace,
+        "An error from `next_piece` must reach the caller even while a collection is open, because waiting \
+         for more bytes cannot fix it.",
+    );
     Client::another(trace, "an unknown type inside an array").receive(b"*2\r\n:1\r\n?\r\n")?;
+
     for piece in [&b"!1\r\n\xff\r\n"[..], b"=5\r\n\xff\xff\xff:a\r\n", b"$2\r\nPONG"] {
+        score::why(
+            trace,
+            "A server can send invalid UTF-8, or other bytes in place of CR LF, and neither may crash the \
+             client.",
+        );
         let mut client = Client::another(trace, "a malformed text");
         client.trace.message(client.now, "server", "client", quoted(piece));
         let _ = score::with_input(quoted(piece), || client.decoder.decode(&mut piece.into()));

@@ -16,38 +16,52 @@ fn integer_row(trace: &mut Trace, text: &[u8]) {
 
 pub(super) fn integers(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("integers");
-    for text in [
-        "0",
-        "7",
-        "42",
-        "-1",
-        "1000000",
-        "9223372036854775807",
-        "-9223372036854775807",
-        "-9223372036854775808",
-        "9223372036854775808",
-        "-9223372036854775809",
-        "18446744073709551617",
-        "99999999999999999999999",
-        "-",
-        "+7",
-        "007",
-        "00",
-        "-0",
-        "-07",
-        " 7",
-        "7 ",
-        "1a",
-        "a",
-        "--1",
-        "1-",
-        "1.0",
-        "0x10",
-        "7\r\n",
-        "\u{664}",
-    ] {
-        integer_row(trace, text.as_bytes());
-    }
+    let mut group = |texts: &[&str], reason| {
+        score::why(trace, reason);
+        texts.iter().for_each(|text| integer_row(trace, text.as_bytes()));
+    };
+    group(
+        &["0"],
+        "Zero is the only number that may begin with the digit 0, and empty strings need it as their \
+         length.",
+    );
+    group(
+        &["7", "42", "-1", "1000000"],
+        "An optional `-`, then digits that do not begin with 0, is how Redis prints a number, so it must \
+         read it back as the same value.",
+    );
+    group(
+        &["9223372036854775807", "-9223372036854775807"],
+        "A counter may use the whole range of `i64`, so no step of the calculation may overflow for these \
+         values.",
+    );
+    group(
+        &["-9223372036854775808"],
+        "This is `i64::MIN`, which is valid but has no positive counterpart, so reading the digits as a \
+         positive `i64` and negating it overflows.",
+    );
+    group(
+        &["9223372036854775808", "-9223372036854775809", "18446744073709551617", "99999999999999999999999"],
+        "This is outside the range of `i64`, and any unchecked multiplication, addition or negation would \
+         panic or turn it into another number.",
+    );
+    group(&["-"], "A sign needs at least one digit after it, or `-` would be a second spelling of 0.");
+    group(
+        &["+7", "007", "00", "-0", "-07"],
+        "A `+`, a leading zero or `-0` is a second spelling of a number; if Redis stored such a value as an \
+         integer, a client would read back different text.",
+    );
+    group(
+        &[" 7", "7 ", "1a", "a", "--1", "1-", "1.0", "0x10", "7\r\n", "\u{664}"],
+        "After one optional `-`, every byte must be an ASCII digit; if others were skipped or ended the \
+         number, text would pass for a number.",
+    );
+
+    score::why(
+        trace,
+        "A client can send any bytes, or none, so anything but the one spelling of an `i64` must give \
+         `None`, and must not crash the server.",
+    );
     for text in NOT_NUMBERS {
         integer_row(trace, text);
     }

@@ -84,6 +84,26 @@ impl<'t> Master<'t> {
 
     /// Passes `bytes` in pieces of `size` bytes that share one `out`, as the node does with its backlog.
     fn write_pieces(&mut self, bytes: &[u8], size: usize) -> Result<(), Broken> {
+        let reason = match self.replica.phase() {
+            Phase::WaitSnapshot => {
+                "The snapshot has not started, so it will contain this write; if the stream did too, the \
+                 replica would apply it twice."
+            }
+            Phase::Snapshotting | Phase::Sending => {
+                "The snapshot lacks this write, but sending it now would mix it with the snapshot's bytes, \
+                 so it waits in `held`."
+            }
+            Phase::AwaitAck => {
+                "Until the first ACK, a write waits in `held`, because a Redis replica misses the delimiter \
+                 if other bytes arrive after it."
+            }
+            Phase::Online => {
+                "An online replica gets each write at once and only once, pushed after whatever `out` \
+                 already holds."
+            }
+        };
+        score::why(self.trace, reason);
+
         let calls = match bytes.len().div_ceil(size) {
             1 => String::new(),
             count => format!(" ({count} calls with the same `out`)"),
@@ -96,6 +116,11 @@ impl<'t> Master<'t> {
     }
 
     fn start_snapshot(&mut self) -> Result<(), Broken> {
+        score::why(
+            self.trace,
+            "The replica reads one line, `+FULLRESYNC id offset` with CR LF, and the phase must change now, \
+             because the snapshot will lack every later write.",
+        );
         self.note("a snapshot is started");
         self.start = self.stream.len();
         let (id, offset) = (self.id, self.base.plus(self.start));
@@ -103,17 +128,53 @@ impl<'t> Master<'t> {
     }
 
     fn complete_snapshot(&mut self, payload: impl AsRef<[u8]>) -> Result<(), Broken> {
+        let reason = match self.replica.eof() {
+            true => {
+                "`eof` is set, so `Sending` begins with `$EOF:`, the delimiter and CR LF, then the \
+                 unchanged payload and the bare delimiter; any other byte would corrupt the transfer."
+            }
+            false => {
+                "`eof` is not set, so `Sending` begins with `$`, the length and CR LF, then the unchanged \
+                 payload; the replica would take any further byte for the stream."
+            }
+        };
+        score::why(self.trace, reason);
+
         self.note("the snapshot is complete");
         let (mark, payload) = (self.mark, Bytes::copy_from_slice(payload.as_ref()));
         self.act("snapshot_ready", |replica, out| replica.snapshot_ready(&mark, payload, out))
     }
 
     fn payload_sent(&mut self) -> Result<(), Broken> {
+        let reason = match self.replica.eof() {
+            true => {
+                "After a delimiter, the master sends nothing until the first ACK, because a Redis replica \
+                 misses the delimiter if other bytes arrive after it."
+            }
+            false => {
+                "With a length, the replica is online at once, and gets exactly the writes since the \
+                 snapshot started: `written` must have kept those in `held`, in order."
+            }
+        };
+        score::why(self.trace, reason);
+
         self.note("the last byte of the snapshot has left");
         self.act("payload_sent", Attachment::payload_sent)
     }
 
     fn ack(&mut self, offset: u64) -> Result<(), Broken> {
+        let reason = match self.replica.phase() {
+            Phase::AwaitAck => {
+                "The first ACK, whatever its offset, is recorded and puts the replica online; it gets \
+                 exactly the writes since the snapshot started, which `written` must have kept in `held`."
+            }
+            _ => {
+                "Every ACK updates `acked`, but an online replica already has the buffered writes, and \
+                 would apply them twice if they were sent again."
+            }
+        };
+        score::why(self.trace, reason);
+
         let at = later(self.trace);
         self.trace.message(at, "replica", "master", format!("REPLCONF ACK {offset}"));
         self.act("ack", |replica, out| replica.ack(Offset(offset), out))?;

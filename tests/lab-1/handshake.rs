@@ -26,9 +26,10 @@ fn exchange_from(
     const LONGEST: usize = 6;
     for index in 0..LONGEST {
         let command = lab::command(step, if index == 0 { earlier } else { config });
+        let line = reply(step);
+        score::why(trace, reason(step, line, config));
         let at = later(trace);
         trace.message(at, "replica", "master", show_command(command.as_args().iter()));
-        let line = reply(step);
         let at = later(trace);
         trace.message(at, "master", "replica", line);
         let on_reply = || lab::on_reply(step, line.as_bytes(), config);
@@ -48,6 +49,59 @@ fn exchange_from(
         "The handshake has at most six steps, and takes each of them once.",
         format!("after {LONGEST} replies it still continues, with {step:?}"),
     ))
+}
+
+/// Why the reference continues as it does after `reply`.
+fn reason(step: Step, reply: &str, config: &LinkConfig) -> &'static str {
+    let is_error = reply.starts_with('-');
+    let needs_login =
+        ["-NOAUTH", "-NOPERM", "-ERR operation not permitted"].iter().any(|prefix| reply.starts_with(prefix));
+    match step {
+        Step::Ping if needs_login => {
+            "A reply that begins like this only asks for a login, so the handshake continues: with AUTH if \
+             `password` is set, and otherwise with the port."
+        }
+        Step::Ping if is_error => {
+            "Only `-NOAUTH`, `-NOPERM` and `-ERR operation not permitted` ask for a login; after any other \
+             error to PING, the master cannot serve a replica now."
+        }
+        Step::Ping if config.password.is_some() => {
+            "`password` is set, so AUTH follows even after +PONG, because the default user may be allowed \
+             to run PING but not PSYNC."
+        }
+        Step::Ping => {
+            "Any reply that begins with `+` shows a working master, and without a `password` there is \
+             nothing to log in with, so the port is next."
+        }
+        Step::Auth if is_error => {
+            "Any error to AUTH means that the login failed, so the master would refuse PSYNC too, or run it \
+             as the wrong user."
+        }
+        Step::Auth => {
+            "The login has succeeded, so the replica announces its port next, which the master needs for \
+             `INFO`."
+        }
+        Step::Port if config.announce_ip.is_some() => {
+            "`announce_ip` is set, so the address is next, whatever the reply: an old master refuses \
+             REPLCONF, but can still replicate."
+        }
+        Step::Port => {
+            "Without an `announce_ip` there is no address to send, so the capabilities are next, whatever \
+             the reply."
+        }
+        Step::Ip => {
+            "The capabilities follow the address, whatever the reply: an old master refuses REPLCONF, but \
+             can still replicate."
+        }
+        Step::Capa => {
+            "PSYNC follows the capabilities, whatever the reply: an old master refuses REPLCONF, but can \
+             still replicate."
+        }
+        Step::Psync => {
+            "Every reply to PSYNC, even an error, gives `Synchronise`, because only `parse_psync_reply` can \
+             tell a temporary error from a refusal."
+        }
+    }
 }
 
 /// The beginning of a Telnet server's greeting.

@@ -145,26 +145,65 @@ pub(super) fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
     trace.host("master");
     trace.host("replica");
     let mut reader = StreamReader::new(Offset(100));
-    for command in [
-        &["REPLCONF", "GETACK", "*"][..],
-        &["SELECT", "0"],
-        &["SET", "a", "1"],
-        &["PING"],
-        &["REPLCONF", "GETACK", "*"],
-        &["REPLCONF", "GETACK", "*"],
-        &["ping"],
-        &["SELECT", "12"],
-        &["set", "b", "2"],
-        &["DEL", "select"],
-        &["INCR", "a"],
-        &["SELECT", "0"],
-        &["INCR", "a"],
-        &["DEL", "getack"],
-        &["PING", "a message"],
-        &["SET", "a", &"x".repeat(70_000)],
-    ] {
-        apply(trace, &mut reader, command);
-    }
+    let mut group = |commands: &[&[&str]], reason| {
+        score::why(trace, reason);
+        commands.iter().for_each(|command| apply(trace, &mut reader, command));
+    };
+    let getack: &[&str] = &["REPLCONF", "GETACK", "*"];
+    let getack_reason = "The ACK reports the offset before the GETACK, as in Redis, but the GETACK's own \
+        bytes still count, or the offset would fall behind the master's.";
+    group(&[getack], getack_reason);
+    group(
+        &[&["SELECT", "0"]],
+        "SELECT only sets the database for later commands, but the master has counted its bytes, so the \
+         replica must count them too.",
+    );
+    group(
+        &[&["SET", "a", "1"]],
+        "A write runs in the selected database, and the offset grows by `bytes`, its size on the wire, as \
+         it did on the master.",
+    );
+    group(
+        &[&["PING"]],
+        "PING needs no action, but its bytes count; otherwise, after a reconnection, the replica would ask \
+         for writes that it has already applied.",
+    );
+    group(&[getack, getack], getack_reason);
+    group(&[&["ping"]], "Command names are case-insensitive, and Redis sends its heartbeat as `ping`.");
+    group(
+        &[&["SELECT", "12"], &["set", "b", "2"]],
+        "SELECT's argument is a decimal number that may have several digits, and it must be stored, or \
+         later writes would go to the wrong database.",
+    );
+    group(
+        &[&["DEL", "select"], &["INCR", "a"]],
+        "Only the first word names the command, and the database stays selected until the next SELECT, \
+         because the master does not repeat it.",
+    );
+    group(
+        &[&["SELECT", "0"], &["INCR", "a"]],
+        "Each SELECT replaces the database, even with 0, or later writes would go to the previous one.",
+    );
+    group(
+        &[&["DEL", "getack"]],
+        "Only `REPLCONF GETACK` asks for an ACK; here `getack` is a key, and skipping the write would make \
+         the replica diverge.",
+    );
+    group(
+        &[&["PING", "a message"]],
+        "A PING changes no data, whatever its arguments, but all of its bytes count.",
+    );
+    group(
+        &[&["SET", "a", &"x".repeat(70_000)]],
+        "The offset grows by `bytes`, however large the command is, or it would no longer match the \
+         master's.",
+    );
+
+    score::why(
+        trace,
+        "Keys and values may be any bytes, so a replica that expects UTF-8 would crash on a valid write, or \
+         skip it.",
+    );
     apply(trace, &mut reader, &[&b"SET"[..], b"\xff", b"\xfe\r\n"]);
     Ok(())
 }

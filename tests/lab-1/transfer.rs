@@ -80,18 +80,51 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
     Ok(())
 }
 
+const BAD_HEADER: &str = "An error from `take_line` or `read_header` must reach the caller, or the replica \
+    would wait for a snapshot that never comes.";
+
 pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "where the snapshot ends".into();
     trace.host("master");
     trace.host("replica");
+
+    score::why(
+        trace,
+        "The header may arrive in pieces, and exactly its number of bytes follow, over several calls; one \
+         byte more or fewer would corrupt the first command of the stream.",
+    );
     heading(trace, "a length, after some keepalives; the stream follows in the same packet");
     receive(trace, &[b"\n", b"\n\n$1", b"1\r\nREDIS", b"-abcdefrest"], None)?;
+
+    score::why(
+        trace,
+        "When no bytes are left, `Done` is due even with an empty buffer, because an idle master may send \
+         nothing more for seconds.",
+    );
     heading(trace, "a length of 0");
     receive(trace, &[b"$0\r\n", b"rest"], None)?;
+
+    score::why(
+        trace,
+        "The snapshot is every byte before the delimiter; all 40 bytes of the delimiter are dropped, and \
+         what follows stays in the buffer for the stream.",
+    );
     heading(trace, "an EOF delimiter; the stream follows in the same packet");
     receive(trace, &[b"$EOF:", MARK, b"\r\n", b"REDIS-abc", &[&MARK[..], b"rest"].concat()], None)?;
+
+    score::why(
+        trace,
+        "The last 39 bytes may begin the delimiter, so they must wait for the next piece; once it is \
+         complete, `Done` is due, even if nothing follows.",
+    );
     heading(trace, "the delimiter arrives in two pieces");
     receive(trace, &[&[b"$EOF:", &MARK[..], b"\r\nREDIS", &MARK[..15]].concat(), &MARK[15..]], None)?;
+
+    score::why(
+        trace,
+        "Up to 39 bytes that look like the delimiter may turn out to be data, so bytes that were held back \
+         must still be returned as payload.",
+    );
     heading(trace, "some bytes look like the beginning of the delimiter");
     receive(
         trace,
@@ -102,24 +135,62 @@ pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
         ],
         None,
     )?;
+
+    score::why(trace, BAD_HEADER);
     heading(trace, "the master could not make a snapshot");
     receive(trace, &[b"\n-ERR no fork\r\n"], None)?;
+
+    score::why(trace, BAD_HEADER);
     heading(trace, "this is not a snapshot");
     receive(trace, &[b"+OK\r\n"], None)?;
+
+    score::why(trace, BAD_HEADER);
     heading(trace, "an invalid length");
     receive(trace, &[b"$-1\r\n"], None)?;
+
+    score::why(
+        trace,
+        "With a length, every byte is returned as it arrives, but an empty buffer is not the end, or the \
+         replica would load a truncated snapshot.",
+    );
     heading(trace, "cut off in the middle");
     receive(trace, &[b"$100\r\nREDIS", b"-abc"], None)?;
+
+    score::why(
+        trace,
+        "Without the delimiter the snapshot is incomplete, and only its last 39 bytes can begin one, so all \
+         earlier bytes are returned.",
+    );
     heading(trace, "cut off before the EOF delimiter");
     receive(trace, &[&[b"$EOF:", &MARK[..], b"\r\n"].concat(), &[b'x'; 50]], None)?;
     let header = [b"$EOF:", &MARK[..], b"\r\n"].concat();
+
+    score::why(
+        trace,
+        "The first delimiter ends the snapshot; a later one is data in the stream, so searching from the \
+         end would swallow commands.",
+    );
     heading(trace, "the stream contains the delimiter, too");
     receive(trace, &[&header, &[b"REDIS", &MARK[..], b"rest", MARK].concat()], None)?;
+
+    score::why(
+        trace,
+        "A length may need more than 32 bits; cut to 32, this one would be 3, and the rest of the snapshot \
+         would be read as commands.",
+    );
     heading(trace, "a length above 4 GiB");
     receive(trace, &[b"$4294967299\r\nREDIS", b"-abc"], None)?;
+
+    score::why(trace, BAD_HEADER);
     heading(trace, "a header that does not end");
     receive(trace, &[&[b'$'; lab::transfer::MAX_HEADER]], None)?;
+
     for (header, end) in [(&b"$70004\r\n"[..], &b""[..]), (&header, MARK)] {
+        score::why(
+            trace,
+            "After the header, every byte up to the end is payload, so skipping a line break or converting \
+             to text would corrupt the snapshot.",
+        );
         heading(trace, "a large binary snapshot, whose line breaks are not keepalives");
         let last = [&[b'x'; 70_000][..], b"\xff\r\n", end, &[b'y'; 500]].concat();
         receive(trace, &[header, b"\n", &last], None)?;

@@ -12,6 +12,8 @@ struct Master<'t> {
     now: Millis,
     acks: Acks<&'static str>,
     waiting: Option<Wait>,
+    /// The reason for the current case, which applies again after the rows of an ACK.
+    reason: &'static str,
 }
 
 impl<'t> Master<'t> {
@@ -19,7 +21,12 @@ impl<'t> Master<'t> {
         trace.host("client");
         trace.host("master");
         let now = later(trace);
-        Master { trace, now, acks: Acks::new(), waiting: None }
+        Master { trace, now, acks: Acks::new(), waiting: None, reason: "" }
+    }
+
+    fn why(&mut self, reason: &'static str) {
+        self.reason = reason;
+        score::why(self.trace, reason);
     }
 
     fn attach(&mut self, replica: &'static str) {
@@ -35,6 +42,11 @@ impl<'t> Master<'t> {
     }
 
     fn ack(&mut self, replica: &'static str, offset: u64) {
+        score::why(
+            self.trace,
+            "`heard` stores the offset and the time of every ACK, even if the offset is unchanged, or the \
+             replicas of an idle master would seem to lag.",
+        );
         self.trace.message(self.now, replica, "master", format!("REPLCONF ACK {offset}"));
         let now = self.now;
         score::with_input(format_args!("ACK {offset} from {replica}, heard at {now}"), || {
@@ -45,6 +57,8 @@ impl<'t> Master<'t> {
             _ => format!("{replica} is not online"),
         };
         self.trace.state(self.now, "master", known);
+
+        self.why(self.reason);
         self.recheck();
     }
 
@@ -105,6 +119,10 @@ impl<'t> Master<'t> {
 fn counts(trace: &mut Trace) {
     trace.note(Millis::ZERO, None, "counting the replicas that have an offset");
     let mut master = Master { now: Millis::ZERO, ..Master::new(trace) };
+    master.why(
+        "A replica counts if its acknowledged offset, 0 at first, is at least the one asked for, because it \
+         applies the stream in order.",
+    );
     master.count(0);
     master.attach("alpha");
     master.attach("bravo");
@@ -114,13 +132,26 @@ fn counts(trace: &mut Trace) {
     }
 }
 
+const ASKS: &str = "Too few replicas have the offset and the deadline is ahead, so a new WAIT blocks and \
+    sends a GETACK; otherwise it would wait up to a second for regular ACKs.";
+const KEEPS: &str = "Too few replicas have the offset and no deadline has passed, so the client keeps \
+    waiting; a GETACK after each ACK would cause ACKs without end.";
+
 pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "who has what".into();
     counts(trace);
     heading(trace, "no replicas at all");
     let mut master = Master::new(trace);
+    master.why(
+        "The client asks for 0 replicas, which is already enough, so blocking it would serve no purpose.",
+    );
     master.wait(0, 0, 0, true);
+    master.why(ASKS);
     master.wait(1, 0, 100, true);
+    master.why(
+        "The deadline is at 102ms: before it the client keeps waiting without another GETACK, and exactly \
+         then it gets the actual count.",
+    );
     master.pass(99);
     master.recheck();
     master.pass(1);
@@ -128,37 +159,69 @@ pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
 
     heading(master.trace, "two replicas, and a write that ends at 500");
     let mut master = Master::new(trace);
+    master.why(
+        "This client has written nothing, so every online replica has its offset of 0, and the reply needs \
+         no ACK.",
+    );
     master.attach("alpha");
     master.attach("bravo");
     master.pass(10);
     master.wait(2, 0, 0, true);
     master.ack("alpha", 499);
+    master.why(
+        "No replica has acknowledged 500, and a timeout of 0 means no deadline, so the client blocks, and a \
+         GETACK asks the replicas for their offsets.",
+    );
     master.wait(1, 500, 0, true);
+    master.why(KEEPS);
     master.pass(1);
     master.ack("bravo", 100);
+    master.why(
+        "One replica has acknowledged 500, which is exactly what the client asked for, so it gets its reply \
+         now, without waiting for a deadline or a GETACK.",
+    );
     master.pass(1);
     master.ack("alpha", 500);
     master.pass(1);
     master.wait(1, 500, 0, true);
+    master.why(
+        "Blocking in a transaction would block every other client too, so WAIT replies at once, with the \
+         actual count.",
+    );
     master.wait(2, 500, 0, false);
+    master.why(ASKS);
     master.wait(2, 500, 50, true);
+    master.why(KEEPS);
     master.pass(10);
     master.ack("alpha", 700);
     master.pass(10);
     master.ack("alpha", 700);
+    master.why(
+        "At the deadline the client gets the actual count, 1, because any other number would misstate how \
+         many replicas have its write.",
+    );
     master.pass(30);
     master.recheck();
 
     heading(master.trace, "a replica disconnects while a client waits");
     let mut master = Master::new(trace);
+    master.why(ASKS);
     master.attach("alpha");
     master.attach("bravo");
     master.ack("alpha", 800);
     master.wait(2, 800, 40, true);
+    master.why(
+        "A replica that is gone no longer counts, but it may return, so the client waits until its deadline \
+         even if too few replicas are online.",
+    );
     master.pass(10);
     master.detach("alpha");
     master.pass(10);
     master.ack("bravo", 800);
+    master.why(
+        "A replica that reconnects may have lost its data, so it counts only after a new ACK, and at the \
+         deadline the count is 1.",
+    );
     master.pass(10);
     master.attach("alpha");
     master.pass(10);
@@ -214,10 +277,27 @@ fn try_write(trace: &mut Trace, now: Millis, heard: &[Millis], gate: &WriteGate)
     // Each function gets its own row before the next one uses its result.
     let mut lags = Vec::new();
     for (replica, &time) in REPLICAS.into_iter().zip(heard) {
+        let reason = match time > now {
+            true => {
+                "The clock has been set back since this ACK, so the lag is 0; a plain subtraction would \
+                 overflow."
+            }
+            false => {
+                "Redis keeps these times in whole seconds, so each is rounded down before the subtraction; \
+                 rounding the difference can give one second less."
+            }
+        };
+        score::why(trace, reason);
         let lag = acks.lag(now, replica).map_or("none".to_string(), |seconds| seconds.to_string());
         trace.call(format!("lag of {replica} at {}, heard {}", clock(now), clock(time)), &lag);
         lags.push(lag);
     }
+
+    score::why(
+        trace,
+        "A replica is good if its `lag` is at most `max_lag`, both in whole seconds; any other comparison \
+         would disagree with the lag that `INFO` shows.",
+    );
     let max_lag = gate.max_lag.as_secs();
     let input = format!("good replicas, with max-lag {max_lag} s");
     let good = score::with_input(&input, || acks.good(now, gate.max_lag));
@@ -227,6 +307,22 @@ fn try_write(trace: &mut Trace, now: Millis, heard: &[Millis], gate: &WriteGate)
         trace.call(input, good.to_string());
         state += &format!("; {good} good");
     }
+
+    let reason = match (gate.replicas, max_lag) {
+        (0, _) => {
+            "`gate.replicas` is 0, the default, which turns the gate off; otherwise a master without \
+             replicas could never write."
+        }
+        (_, 0) => {
+            "`gate.max_lag` is 0, which turns the gate off whatever the count, because even a healthy \
+             replica often has a lag of 1."
+        }
+        _ => {
+            "The master writes if at least `gate.replicas` replicas are good; with fewer it may be cut off, \
+             and a failover would lose its writes."
+        }
+    };
+    score::why(trace, reason);
     let answer = lab::may_write(gate, good).map_or("NOREPLICAS", |()| "writes");
     let times = list(heard.iter().copied().map(clock).collect());
     trace.call(
@@ -240,6 +336,10 @@ pub(super) fn gate(trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let mut acks = Acks::new();
     acks.attach(Millis::ZERO, "bravo");
+    score::why(
+        trace,
+        "A replica that is not online has no last ACK, and a lag of 0 would make it look healthy.",
+    );
     trace.call("lag of a replica that is not online", format!("{:?}", acks.lag(secs(1), "alpha")));
     let ten = secs(10);
     for (now, heard, replicas, max_lag) in [

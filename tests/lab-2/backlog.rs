@@ -78,41 +78,113 @@ fn trim(trace: &mut Trace, backlog: &mut Backlog, end: Offset, needed: Option<Of
     check_pieces(backlog, end)
 }
 
+const FITS: &str = "These bytes do not fill the tail, so they follow what it already holds; a block is full \
+    only at `BLOCK` bytes, 16384, because offsets are found by division.";
+const FILLS: &str = "These bytes bring the tail to exactly `BLOCK` bytes, 16384, so it becomes the newest \
+    full block, and an empty tail begins.";
+const OVERFLOWS: &str = "Each time the tail reaches `BLOCK` bytes, 16384, it becomes the newest full block, \
+    and the rest goes into a new tail; a lost byte would corrupt the stream.";
+const TOO_FEW: &str = "Without the first block of 16384 bytes, fewer than `size` bytes would remain, and a \
+    replica that reconnects in time could need a snapshot.";
+
 pub(super) fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "what the backlog keeps".into();
     trace.timeless = true;
     let mut backlog = Backlog::new(2 * BLOCK, Offset(1000));
     let mut end = Offset(1000);
+
+    score::why(trace, FITS);
     append(trace, &mut backlog, &mut end, 0)?;
     append(trace, &mut backlog, &mut end, 100)?;
+    score::why(
+        trace,
+        "There is no full block yet, and the tail is never dropped, so nothing changes; subtracting a block \
+         from so few bytes would overflow.",
+    );
     trim(trace, &mut backlog, end, None)?;
+    score::why(trace, FITS);
     append(trace, &mut backlog, &mut end, BLOCK - 101)?;
+    score::why(trace, FILLS);
     append(trace, &mut backlog, &mut end, 1)?;
+    score::why(trace, OVERFLOWS);
     append(trace, &mut backlog, &mut end, BLOCK + 50)?;
+
+    score::why(trace, TOO_FEW);
     trim(trace, &mut backlog, end, None)?;
+    score::why(trace, FITS);
     append(trace, &mut backlog, &mut end, BLOCK - 51)?;
+    score::why(trace, TOO_FEW);
     trim(trace, &mut backlog, end, None)?;
+
+    score::why(trace, FILLS);
     append(trace, &mut backlog, &mut end, 1)?;
+    score::why(
+        trace,
+        "The first block ends at 17384, and the reader has not reached that offset, so dropping the block \
+         would leave a gap in its stream.",
+    );
     trim(trace, &mut backlog, end, Some(Offset(1000)))?;
     trim(trace, &mut backlog, end, Some(Offset(1000 + BLOCK as u64 - 1)))?;
+    score::why(trace, FITS);
     append(trace, &mut backlog, &mut end, 1)?;
+    score::why(
+        trace,
+        "A reader at 17384 has all of the first block, and `size` bytes remain without it, counting the \
+         tail, so the block is dropped and `start` advances by `BLOCK`.",
+    );
     trim(trace, &mut backlog, end, Some(Offset(1000 + BLOCK as u64)))?;
-    // After this append, dropping the first block leaves exactly `size` bytes.
+
+    score::why(trace, FILLS);
     append(trace, &mut backlog, &mut end, BLOCK - 1)?;
+    score::why(
+        trace,
+        "No reader needs the first block, and exactly `size` bytes remain without it, which is enough, so \
+         keeping it would only waste memory.",
+    );
     trim(trace, &mut backlog, end, None)?;
+
+    score::why(trace, OVERFLOWS);
     append(trace, &mut backlog, &mut end, 5 * BLOCK + 7)?;
+    score::why(
+        trace,
+        "The reader has finished two blocks and is inside the third, so check it again for each block: two \
+         are dropped, and the third must stay.",
+    );
     let reader = backlog.start().plus(2 * BLOCK + 9);
     trim(trace, &mut backlog, end, Some(reader))?;
+    score::why(
+        trace,
+        "The reader is up to date, so blocks are dropped for as long as the current `size` remains; those \
+         bytes are for replicas that reconnect later.",
+    );
     trim(trace, &mut backlog, end, Some(end))?;
     backlog.set_size(BLOCK);
     trim(trace, &mut backlog, end, Some(end))?;
+
     backlog.set_size(4 * BLOCK);
+    score::why(trace, OVERFLOWS);
     append(trace, &mut backlog, &mut end, BLOCK)?;
+    score::why(
+        trace,
+        "`size` has been raised above what the backlog holds, so nothing is dropped; subtracting `size` \
+         from the length would overflow.",
+    );
     trim(trace, &mut backlog, end, None)?;
-    // One large value fills many blocks. They stay for a slow reader, and then one call must drop them.
+
+    score::why(trace, OVERFLOWS);
     append(trace, &mut backlog, &mut end, 300 * BLOCK)?;
+    score::why(
+        trace,
+        "The reader still needs every block, so the backlog grows far beyond `size`; dropping one would \
+         leave a gap in its stream.",
+    );
     let reader = backlog.start();
     trim(trace, &mut backlog, end, Some(reader))?;
+    score::why(
+        trace,
+        "The slow reader is gone, so one call must drop every block that `size` allows, or an idle master \
+         would keep that memory.",
+    );
     trim(trace, &mut backlog, end, None)
 }
 

@@ -35,6 +35,13 @@ fn show_id(asked: &str) -> String {
     if repeats { format!("{}…", &asked[..4]) } else { asked.into() }
 }
 
+const ASKED: &str = "`?` is checked first, before the IDs, the backlog or the -1; otherwise `INFO` would \
+    count every new replica as a failed partial resynchronisation.";
+const OTHER_HISTORY: &str = "This ID equals neither the current ID nor a secondary one, and in another \
+    history the same offset means different data.";
+const BEYOND_COMES_FIRST: &str = "The end of the shared history is checked before the backlog, because the \
+    log must name the real cause: this replica has writes that this master never saw.";
+
 pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "PSYNC at a master".into();
     trace.timeless = true;
@@ -42,37 +49,92 @@ pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     let plain = History::new(id('a'));
     let window = Some(Window { start: Offset(100), end: Offset(500) });
 
+    score::why(
+        trace,
+        "The ID matches and the backlog has the wanted byte; `from` is the replica's offset, one less than \
+         that byte, or the stream would skip a byte.",
+    );
     trace.call("A master aaaa…", "its backlog: the bytes 101 to 500");
-    for wanted in [301, 501, 502, 101, 100, 1] {
+    decide(trace, &plain, window, &present, 301);
+    score::why(
+        trace,
+        "`window.end` is 500, so a replica that is up to date wants byte 501 and can continue; one that \
+         wants a later byte has data that this master never wrote.",
+    );
+    decide(trace, &plain, window, &present, 501);
+    decide(trace, &plain, window, &present, 502);
+    score::why(
+        trace,
+        "`window.start` is 100, so the first byte that is kept is 101; a replica that wants an earlier one \
+         would get a stream with a gap.",
+    );
+    for wanted in [101, 100, 1] {
         decide(trace, &plain, window, &present, wanted);
     }
+    score::why(trace, OTHER_HISTORY);
     decide(trace, &plain, window, &other, 301);
+    score::why(trace, ASKED);
     decide(trace, &plain, window, "?", -1);
 
+    score::why(
+        trace,
+        "The ID matches, but without a backlog the master has not counted its writes, so it cannot know \
+         what the replica lacks.",
+    );
     trace.call("The same", "no backlog");
-    for (asked, wanted) in [(&*present, 501), (&other, 501), ("?", -1)] {
-        decide(trace, &plain, None, asked, wanted);
-    }
+    decide(trace, &plain, None, &present, 501);
+    score::why(
+        trace,
+        "The ID is checked before the backlog, because the log must name the real cause: no backlog could \
+         help a replica with another history.",
+    );
+    decide(trace, &plain, None, &other, 501);
+    score::why(trace, ASKED);
+    decide(trace, &plain, None, "?", -1);
 
+    score::why(
+        trace,
+        "`start` and `end` are both 100, so only a replica that wants byte 101 can continue; it lacks \
+         nothing, so an empty backlog is enough.",
+    );
     trace.call("The same, at 100", "a backlog that is still empty");
     let nothing = Some(Window { start: Offset(100), end: Offset(100) });
     for wanted in [100, 101, 102] {
         decide(trace, &plain, nothing, &present, wanted);
     }
 
+    score::why(
+        trace,
+        "Both IDs share the bytes up to 400, so a replica of the old master can continue if it wants at \
+         most byte 401; otherwise every failover would cost a snapshot.",
+    );
     trace.call("A master aaaa…, secondary ID eeee… up to 400", "its backlog: the bytes 101 to 500");
     let promoted = History { earlier: Some(Position { id: id('e'), offset: Offset(400) }), ..plain };
-    for (asked, wanted) in [
-        (&earlier, 301),
-        (&earlier, 401),
-        (&earlier, 402),
-        (&earlier, 100),
-        (&earlier, 600),
-        (&present, 402),
-        (&other, 301),
-    ] {
-        decide(trace, &promoted, window, asked, wanted);
-    }
+    decide(trace, &promoted, window, &earlier, 301);
+    decide(trace, &promoted, window, &earlier, 401);
+    score::why(
+        trace,
+        "This replica has byte 401 from the old master, but the shared history ends at 400, so it has a \
+         write that this master never saw.",
+    );
+    decide(trace, &promoted, window, &earlier, 402);
+    score::why(
+        trace,
+        "A matching secondary ID is not enough: the backlog must still have the wanted byte, or the stream \
+         would have a gap.",
+    );
+    decide(trace, &promoted, window, &earlier, 100);
+    score::why(trace, BEYOND_COMES_FIRST);
+    decide(trace, &promoted, window, &earlier, 600);
+    score::why(
+        trace,
+        "The limit of 400 applies only to the secondary ID; a replica with the current ID got its later \
+         bytes from this master.",
+    );
+    decide(trace, &promoted, window, &present, 402);
+    score::why(trace, OTHER_HISTORY);
+    decide(trace, &promoted, window, &other, 301);
+    score::why(trace, BEYOND_COMES_FIRST);
     decide(trace, &promoted, None, &earlier, 402);
     Ok(())
 }
