@@ -282,7 +282,13 @@ fn unusual_replies(trace: &mut Trace) -> Result<(), Broken> {
         let _ = score::with_input(quoted(piece), || client.decoder.decode(&mut piece.into()));
         client.trace.note(client.now, Some("client"), NO_PANIC);
     }
-    Ok(())
+
+    score::why(
+        trace,
+        "The server chooses the format, and the text may be empty or binary, so both are passed on exactly \
+         as they arrived.",
+    );
+    Client::another(trace, "other verbatim strings").receive(b"=4\r\nmkd:\r\n=6\r\ntxt::\xff\r\n")
 }
 
 pub(super) fn random_replies(seed: u64, trace: &mut Trace) -> Result<(), Broken> {

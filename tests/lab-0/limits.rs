@@ -117,6 +117,16 @@ pub(super) fn claims(trace: &mut Trace) -> Result<(), Broken> {
         lab::ProtocolError::InvalidBulkLength,
         length_reason,
     );
+
+    score::why(
+        trace,
+        "The caller chooses the limits, so the greatest allowed count is `limits.multibulk`, not a constant.",
+    );
+    let few = Limits { multibulk: 20, ..Limits::DEFAULT };
+    for text in ["20", "21"] {
+        let answer = lab::multibulk_count(text.as_bytes(), &few);
+        trace.call(format!("multibulk_count \"{text}\" with at most 20"), claim(answer));
+    }
     Ok(())
 }
 

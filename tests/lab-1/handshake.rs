@@ -116,7 +116,7 @@ fn with_password() -> LinkConfig {
 pub(super) fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "six steps".into();
     trace.host("replica");
-    heading(trace, "a master that agrees to everything");
+    heading(trace, "a master that agrees to everything; `password` and `announce_ip` are not set");
     exchange(trace, &LinkConfig { listening_port: 7001, ..LinkConfig::default() }, |step| match step {
         Step::Ping => "+PONG",
         Step::Psync => "+FULLRESYNC 8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb 0",
@@ -134,7 +134,7 @@ pub(super) fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
         Step::Psync => "+FULLRESYNC 8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb 0",
         _ => "+OK",
     })?;
-    heading(trace, "an old master that does not know REPLCONF");
+    heading(trace, "an old master that does not know REPLCONF; the replica has an address to announce");
     exchange(trace, &LinkConfig { announce_ip: Some("10.0.0.7".into()), ..LinkConfig::default() }, |step| {
         match step {
             Step::Ping => "+PONG",
@@ -142,7 +142,7 @@ pub(super) fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
             _ => "-ERR unknown command 'REPLCONF'",
         }
     })?;
-    heading(trace, "a user who may not run PING");
+    heading(trace, "a user who may not run PING; the replica has a password");
     exchange(trace, &with_password(), |step| match step {
         Step::Ping => "-NOPERM this user has no permissions to run the 'ping' command",
         Step::Psync => "-ERR unknown command 'PSYNC'",
@@ -158,6 +158,37 @@ pub(super) fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     for (step, reply) in [(Step::Auth, "+OK"), (Step::Auth, WRONG_PASSWORD), (Step::Ip, "+OK")] {
         heading(trace, "CONFIG SET removes the password and the address before this reply arrives");
         exchange_from(trace, step, &config, &LinkConfig::default(), |_| reply)?;
+    }
+
+    let only_user = LinkConfig { user: Some("replica".into()), ..LinkConfig::default() };
+    for (text, config, to_ping, to_auth) in [
+        (
+            "an old master asks for a login; the replica has a password",
+            with_password(),
+            "-ERR operation not permitted",
+            "+OK",
+        ),
+        (
+            "a master that needs no login; the replica has a password",
+            with_password(),
+            "+PONG",
+            "-ERR Client sent AUTH, but no password is set",
+        ),
+        (
+            "a master asks for a login; the replica has a user, but no password",
+            only_user,
+            "-NOAUTH Authentication required.",
+            "+OK",
+        ),
+        ("a master that has too many clients", with_password(), "-ERR max number of clients reached", "+OK"),
+    ] {
+        heading(trace, text);
+        exchange(trace, &config, |step| match step {
+            Step::Ping => to_ping,
+            Step::Auth => to_auth,
+            Step::Psync => "-ERR unknown command",
+            _ => "+OK",
+        })?;
     }
     Ok(())
 }

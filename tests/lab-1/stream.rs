@@ -205,6 +205,23 @@ pub(super) fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {
          skip it.",
     );
     apply(trace, &mut reader, &[&b"SET"[..], b"\xff", b"\xfe\r\n"]);
+
+    score::why(
+        trace,
+        "Every name is case-insensitive, including SELECT and both words of REPLCONF GETACK; otherwise the \
+         replica would take these commands for writes.",
+    );
+    apply(trace, &mut reader, &["select", "3"]);
+    apply(trace, &mut reader, &["replconf", "getack", "*"]);
+
+    score::why(
+        trace,
+        "Everything but SELECT, PING and REPLCONF must run, even without arguments; otherwise the replica \
+         would break up transactions, or miss a FLUSHALL.",
+    );
+    for name in ["MULTI", "FLUSHALL", "EXEC"] {
+        apply(trace, &mut reader, &[name]);
+    }
     Ok(())
 }
 

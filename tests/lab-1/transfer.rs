@@ -90,8 +90,8 @@ pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
 
     score::why(
         trace,
-        "The header may arrive in pieces, and exactly its number of bytes follow, over several calls; one \
-         byte more or fewer would corrupt the first command of the stream.",
+        "The payload arrives in pieces, so the state must count down the bytes that are `left`; one byte \
+         more or fewer would corrupt the first command of the stream.",
     );
     heading(trace, "a length, after some keepalives; the stream follows in the same packet");
     receive(trace, &[b"\n", b"\n\n$1", b"1\r\nREDIS", b"-abcdefrest"], None)?;
@@ -194,6 +194,16 @@ pub(super) fn transfers(trace: &mut Trace) -> Result<(), Broken> {
         heading(trace, "a large binary snapshot, whose line breaks are not keepalives");
         let last = [&[b'x'; 70_000][..], b"\xff\r\n", end, &[b'y'; 500]].concat();
         receive(trace, &[header, b"\n", &last], None)?;
+    }
+
+    for transfer in [b"$5\r\nREDIS".to_vec(), [&header[..], b"REDIS", MARK].concat()] {
+        score::why(
+            trace,
+            "Unlike a bulk string, a snapshot has no CR LF after it; these bytes belong to the stream, and \
+             dropping them would make every later offset wrong.",
+        );
+        heading(trace, "the stream begins with an empty line");
+        receive(trace, &[&[&transfer[..], b"\r\nrest"].concat()], None)?;
     }
     Ok(())
 }

@@ -226,6 +226,28 @@ pub(super) fn acknowledged(trace: &mut Trace) -> Result<(), Broken> {
     master.attach("alpha");
     master.pass(10);
     master.recheck();
+
+    heading(master.trace, "more replicas than the client asks for, whose ACKs are old");
+    let mut master = Master::new(trace);
+    master.why(
+        "An ACK counts however old it is, and the reply is the actual count, even if the client asked for \
+         fewer replicas.",
+    );
+    master.attach("alpha");
+    master.attach("bravo");
+    master.ack("alpha", 900);
+    master.ack("bravo", 900);
+    master.pass(9000);
+    master.wait(1, 900, 0, true);
+
+    master.why(ASKS);
+    master.wait(3, 900, 40, true);
+    master.why(
+        "The master may check a client late, so any time after the deadline is a timeout too; otherwise the \
+         client would wait forever.",
+    );
+    master.pass(45);
+    master.recheck();
     Ok(())
 }
 
@@ -326,7 +348,7 @@ fn try_write(trace: &mut Trace, now: Millis, heard: &[Millis], gate: &WriteGate)
     let answer = lab::may_write(gate, good).map_or("NOREPLICAS", |()| "writes");
     let times = list(heard.iter().copied().map(clock).collect());
     trace.call(
-        format!("{}: heard {times}; {} within {max_lag} s", clock(now), gate.replicas),
+        format!("{}: heard {times}; needs {} within {max_lag} s", clock(now), gate.replicas),
         format!("{state}: {answer}"),
     );
 }
@@ -360,6 +382,10 @@ pub(super) fn gate(trace: &mut Trace) -> Result<(), Broken> {
     }
     heading(trace, "the clock has been set back");
     try_write(trace, secs(20), &[secs(25), secs(5)], &WriteGate { replicas: 1, max_lag: ten });
+    heading(trace, "no replica is online");
+    for replicas in [0, 1] {
+        try_write(trace, secs(20), &[], &WriteGate { replicas, max_lag: ten });
+    }
     Ok(())
 }
 

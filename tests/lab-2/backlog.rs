@@ -185,6 +185,14 @@ pub(super) fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
         "The slow reader is gone, so one call must drop every block that `size` allows, or an idle master \
          would keep that memory.",
     );
+    trim(trace, &mut backlog, end, None)?;
+
+    backlog.set_size(3 * BLOCK + 5);
+    score::why(
+        trace,
+        "The tail counts towards `size` too: three full blocks are not enough, but with the tail's 7 bytes \
+         they are, so one more block is dropped.",
+    );
     trim(trace, &mut backlog, end, None)
 }
 

@@ -29,10 +29,14 @@ fn decide(trace: &mut Trace, history: &History, window: Option<Window>, asked: &
     trace.call(format!("PSYNC {} {offset}", show_id(asked)), show_verdict(verdict));
 }
 
-/// Formats a requested ID. One that only repeats a digit is abbreviated.
+/// Formats a requested ID. One that repeats a digit, except perhaps for its last one, is abbreviated.
 fn show_id(asked: &str) -> String {
-    let repeats = asked.len() == ReplId::LEN && asked == asked[..1].repeat(ReplId::LEN);
-    if repeats { format!("{}…", &asked[..4]) } else { asked.into() }
+    match asked.split_at_checked(ReplId::LEN - 1) {
+        Some((start, last)) if start == asked[..1].repeat(start.len()) => {
+            format!("{}…{}", &asked[..4], last.trim_start_matches(&asked[..1]))
+        }
+        _ => asked.into(),
+    }
 }
 
 const ASKED: &str = "`?` is checked first, before the IDs, the backlog or the -1; otherwise `INFO` would \
@@ -135,7 +139,16 @@ pub(super) fn decisions(trace: &mut Trace) -> Result<(), Broken> {
     score::why(trace, OTHER_HISTORY);
     decide(trace, &promoted, window, &other, 301);
     score::why(trace, BEYOND_COMES_FIRST);
+    trace.call("The same", "no backlog");
     decide(trace, &promoted, None, &earlier, 402);
+
+    score::why(
+        trace,
+        "This ID differs from the master's in its last digit, so it names another history, in which the \
+         same offset means different data.",
+    );
+    trace.call("A master aaaa…, no secondary ID", "its backlog: the bytes 101 to 500");
+    decide(trace, &plain, window, &format!("{}b", &present[1..]), 301);
     Ok(())
 }
 
