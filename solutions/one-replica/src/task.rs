@@ -100,7 +100,7 @@ impl Member for Process {
 }
 
 impl Process {
-    /// Only the latest value of each key is sent, so catching up never costs more than a snapshot would.
+    /// Only the latest value of each key is sent, so a long outage costs at most one entry for each key.
     fn since(&self, before: u64) -> Message {
         let changed = self.keys.iter().filter(|(_, (number, _))| *number > before);
         Message::Changed(before, self.last, changed.map(|(key, (_, value))| (*key, *value)).collect())

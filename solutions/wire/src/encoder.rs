@@ -130,7 +130,7 @@ impl Reply for Encoder<'_> {
 
     fn double(&mut self, value: f64) {
         // <exercise 0.7 double>
-        // RESP2 has only integers, so there the client gets a string, and converts it itself.
+        // RESP2 has no floating-point type, so its clients get a string, and must convert it.
         let text = format_double(value);
         if self.resp3() {
             self.line(b',', &text);
