@@ -20,14 +20,12 @@ pub fn to_wire(slots: &SlotSet) -> [u8; WIRE_LEN] {
 pub fn from_wire(bytes: &[u8; WIRE_LEN]) -> SlotSet {
     // <exercise 6.6 from_wire>
     let mut slots = SlotSet::new();
-    let mut first = 0;
-    for &byte in bytes {
+    for (&byte, first) in bytes.iter().zip((0..Slot::COUNT).step_by(8)) {
         // Skipping empty bytes is optional, but saves time: a node often decodes a bitmap with one slot.
         if byte != 0 {
-            slots
-                .extend((0..8).filter(|bit| byte & (1 << bit) != 0).filter_map(|bit| Slot::new(first + bit)));
+            let set_bits = (0..8).filter(|bit| byte & (1 << bit) != 0);
+            slots.extend(set_bits.filter_map(|bit| Slot::new(first + bit)));
         }
-        first += 8;
     }
     slots
     // </exercise>
@@ -38,6 +36,7 @@ pub fn ranges(slots: &SlotSet) -> Vec<SlotRange> {
     // <exercise 6.6 ranges>
     let mut ranges: Vec<SlotRange> = Vec::new();
     for slot in slots.iter() {
+        // The slots come in ascending order, so a slot can only extend the last range.
         match ranges.last_mut() {
             Some(range) if range.last.number() + 1 == slot.number() => range.last = slot,
             _ => ranges.push(SlotRange { first: slot, last: slot }),

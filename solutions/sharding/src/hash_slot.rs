@@ -20,6 +20,8 @@ pub fn crc16_by_hand(bytes: &[u8]) -> u16 {
     for &byte in bytes {
         register ^= u16::from(byte) << 8;
         for _ in 0..8 {
+            // This is long division, with XOR as the subtraction. The polynomial's x¹⁶ term does not fit
+            // into the register, but it would only cancel the bit that is shifted out.
             let carry = register & 0x8000 != 0;
             register <<= 1;
             if carry {
@@ -39,12 +41,17 @@ pub const BRACES: [u8; 2] = *b"{}";
 /// `open` and `close` are [`BRACES`] in a cluster. A proxy may use other characters, even the same one twice.
 pub fn hash_tag(key: &[u8], [open, close]: [u8; 2]) -> &[u8] {
     // <exercise 6.5 hash_tag>
-    let Some(from) = key.iter().position(|&byte| byte == open) else { return key };
-    let rest = &key[from + 1..];
-    match rest.iter().position(|&byte| byte == close) {
-        None | Some(0) => key,
-        Some(to) => &rest[..to],
-    }
+    // Every client and node must find the same tag, so the rule is simple: only the first `open` counts,
+    // and braces do not nest.
+    let Some(open_at) = key.iter().position(|&byte| byte == open) else { return key };
+
+    // The search starts after `open`, because `close` may also occur before it, or be the same character.
+    let rest = &key[open_at + 1..];
+    let Some(length) = rest.iter().position(|&byte| byte == close) else { return key };
+
+    // An empty tag would put all keys with `{}` into one slot. Ignoring it also lets an application turn
+    // tags off for a binary key, by starting the key with `{}`.
+    if length == 0 { key } else { &rest[..length] }
     // </exercise>
 }
 

@@ -45,13 +45,18 @@ impl Health {
     /// for the retry timeout, and resets the count to 0.
     pub fn failed(&mut self, now: Millis, settings: &HealthSettings) -> bool {
         // <exercise 6.9 failed>
+        // Requests that were in flight at the ejection fail too. Counting them would extend the ejection.
         if !settings.auto_eject || !self.is_in() {
             return false;
         }
+
+        // An ejection moves all the server's keys, which is too costly a response to one lost connection.
         self.failures += 1;
         if self.failures < settings.failure_limit {
             return false;
         }
+
+        // The count starts again, or the first failure after readmission would eject the server at once.
         self.failures = 0;
         self.out_until = Some(now + settings.retry_timeout);
         true
@@ -70,11 +75,11 @@ impl Health {
     /// is no health check: the next command for one of the server's keys shows whether it works.
     pub fn readmit(&mut self, now: Millis) -> bool {
         // <exercise 6.9 readmit>
-        let over = self.out_until.is_some_and(|until| now >= until);
-        if over {
+        let has_expired = self.out_until.is_some_and(|until| now >= until);
+        if has_expired {
             self.out_until = None;
         }
-        over
+        has_expired
         // </exercise>
     }
 }

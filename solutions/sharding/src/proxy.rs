@@ -48,6 +48,8 @@ pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route
         Asks::Own => Route::Own,
         Asks::Not(refusal) => Route::Refuse(refusal),
         Asks::One(key) => Route::Forward(server_of(&args[key])),
+
+        // A command such as `SINTER` needs all its keys at once, and no server can read another's keys.
         Asks::Together(keys) => {
             let mut servers = keys.iter().map(|&key| server_of(&args[key]));
             match servers.next() {
@@ -55,6 +57,8 @@ pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route
                 _ => Route::Refuse(Refusal::Apart),
             }
         }
+
+        // A single part is the whole command, so its reply needs no merging.
         Asks::Each { join, step } => {
             let parts = split(args, step, server_of);
             match &parts[..] {
@@ -73,17 +77,20 @@ pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route
 pub fn split(args: Args<'_>, step: usize, mut server_of: impl FnMut(&[u8]) -> usize) -> Vec<Part> {
     // <exercise 6.8 split>
     let mut parts: Vec<Part> = Vec::new();
-    let mut part_of = BTreeMap::new();
-    for (element, first) in (1..args.len()).step_by(step).enumerate() {
-        let server = server_of(&args[first]);
-        let index = *part_of.entry(server).or_insert_with(|| {
+    let mut part_of_server = BTreeMap::new();
+    for (element, key) in (1..args.len()).step_by(step).enumerate() {
+        let server = server_of(&args[key]);
+        let index = *part_of_server.entry(server).or_insert(parts.len());
+        if index == parts.len() {
             let command = ArgsBuf::from_parts([args.name()]);
             parts.push(Part { server, command, elements: Vec::new() });
-            parts.len() - 1
-        });
-        parts[index].elements.push(element);
-        for argument in first..(first + step).min(args.len()) {
-            parts[index].command.push(&args[argument]);
+        }
+
+        // The client expects the values in the order of its keys, so `join` needs each element's position.
+        let part = &mut parts[index];
+        part.elements.push(element);
+        for argument in key..(key + step).min(args.len()) {
+            part.command.push(&args[argument]);
         }
     }
     parts
@@ -103,10 +110,13 @@ pub const MISFIT: &str = "ERR the proxy got a reply that does not fit its reques
 /// - `Status`: all replies are the same status, which is also the result.
 pub fn join(how: Join, parts: &[Part], replies: Vec<Frame>) -> Frame {
     // <exercise 6.8 join>
-    let misfit = || Frame::Error(MISFIT.to_string());
+    // A partial result would look like a complete one, so one failed part fails the whole command. The other
+    // parts may still have been executed: a split command is not atomic.
     if let Some(error) = replies.iter().find(|reply| matches!(reply, Frame::Error(_))) {
         return error.clone();
     }
+
+    let misfit = || Frame::Error(MISFIT.to_string());
     match how {
         Join::List => {
             let elements = parts.iter().map(|part| part.elements.len()).sum();
@@ -123,6 +133,7 @@ pub fn join(how: Join, parts: &[Part], replies: Vec<Frame>) -> Frame {
             }
             Frame::Array(list)
         }
+
         Join::Sum => {
             let mut sum = 0i64;
             for reply in replies {
@@ -133,9 +144,10 @@ pub fn join(how: Join, parts: &[Part], replies: Vec<Frame>) -> Frame {
             }
             Frame::Integer(sum)
         }
+
         Join::Status => {
-            let fits = replies.iter().all(|reply| matches!(reply, Frame::Simple(_)));
-            replies.into_iter().next().filter(|_| fits).unwrap_or_else(misfit)
+            let all_fit = replies.iter().all(|reply| matches!(reply, Frame::Simple(_)));
+            replies.into_iter().next().filter(|_| all_fit).unwrap_or_else(misfit)
         }
     }
     // </exercise>

@@ -81,11 +81,18 @@ impl Ring {
     pub fn with_points(servers: &[Server], average: u32) -> Ring {
         // <exercise 6.2 with_points>
         let weights: Vec<u32> = servers.iter().map(|server| server.weight).collect();
+
+        // A point's position depends only on its server's name, so it stays put when servers join or leave.
         let mut points = Vec::new();
         for (index, server) in servers.iter().enumerate() {
             let count = point_count(server.weight, &weights, average);
-            points.extend(points_of(&server.name, count).into_iter().map(|at| Point { at, server: index }));
+            for at in points_of(&server.name, count) {
+                points.push(Point { at, server: index });
+            }
         }
+
+        // Points compare by position and then by server, so even an unstable sort breaks a tie in the same
+        // way in every client. Otherwise two clients could send one key to different servers.
         points.sort_unstable();
         Ring { points }
         // </exercise>
@@ -107,8 +114,13 @@ impl Ring {
     /// A hash exactly on a point belongs to that point. Of several points at one position, the first wins.
     pub fn owner(&self, hash: u32) -> Option<usize> {
         // <exercise 6.3>
+        // Unlike `binary_search`, this finds the first of several points at one position, so all clients
+        // choose the same server.
         let next = self.points.partition_point(|point| point.at < hash);
-        self.points.get(next).or(self.points.first()).map(|point| point.server)
+
+        // The ring wraps around: the hashes after the last point would otherwise have no owner.
+        let point = self.points.get(next).or(self.points.first())?;
+        Some(point.server)
         // </exercise>
     }
 }

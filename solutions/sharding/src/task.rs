@@ -49,9 +49,14 @@ impl Member for Process {
 fn owner(key: u64, servers: &[Server]) -> u64 {
     let key = hash(key);
     let time = |server: &&Server| {
-        // The logarithm makes the times exponential, so each server wins in exact proportion to its size.
+        // The draw uses the server's ID, because its position in the list differs between clients.
         let random = hash(key ^ server.id) as f64 / u64::MAX as f64;
-        (-random.ln() / server.size as f64 * 1e15) as u64
+
+        // The logarithm makes the times exponential, so each server wins in exact proportion to its size.
+        let time = -random.ln() / server.size as f64;
+
+        // `min_by_key` needs `Ord`, which `f64` lacks. The factor keeps the fraction's digits.
+        (time * 1e15) as u64
     };
     servers.iter().min_by_key(time).map_or(0, |server| server.id)
 }
