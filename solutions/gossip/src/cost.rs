@@ -49,6 +49,8 @@ impl Plan {
         if others == 0 {
             return 0.0;
         }
+
+        // The timeout is in milliseconds, so a second has 2000 / timeout half timeouts.
         1.0 + others as f64 * 2000.0 / self.timeout.0 as f64
         // </exercise>
     }
@@ -63,9 +65,13 @@ impl Plan {
         if others == 0 {
             return 0.0;
         }
-        let elsewhere = self.nodes.saturating_sub(self.here) as f64 / others as f64;
-        // The machine sends as many pongs as pings.
-        2.0 * self.here as f64 * self.pings() * elsewhere * self.heartbeat() as f64 * 8.0
+
+        // Pings are spread evenly over the other nodes, so this fraction of them leaves the machine.
+        let remote_share = self.nodes.saturating_sub(self.here) as f64 / others as f64;
+
+        // The other nodes ping just as often, so the machine sends as many pongs as pings.
+        let heartbeats = 2.0 * self.here as f64 * self.pings() * remote_share;
+        heartbeats * self.heartbeat() as f64 * 8.0
         // </exercise>
     }
 }

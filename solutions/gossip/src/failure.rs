@@ -30,8 +30,14 @@ pub struct Opinion {
 /// `cluster.c`). The chapter gives the rules for this file, before exercise 7.7.
 pub fn agreed(opinion: &Opinion) -> bool {
     // <exercise 7.7 agreed>
+    // A node sends itself no report, so its own vote is added here. Dead voters count towards the total;
+    // otherwise each side of a partition would be a majority, and could declare the other side failed.
     let votes = opinion.reports + usize::from(opinion.i_vote);
-    opinion.suspected && !opinion.already && votes > opinion.voters / 2
+    let has_majority = votes > opinion.voters / 2;
+
+    // Reports may be two node timeouts old, so they do not outweigh a member that still answers this node.
+    // A member that is already flagged needs no second broadcast.
+    opinion.suspected && !opinion.already && has_majority
     // </exercise>
 }
 
@@ -41,6 +47,9 @@ pub fn agreed(opinion: &Opinion) -> bool {
 /// After exactly [`UNDO_AFTER`] node timeouts, the waiting time is not over yet.
 pub fn lifted(owns_slots: bool, failed_for: Millis, timeout: Millis) -> bool {
     // <exercise 7.7 lifted>
-    !owns_slots || failed_for > timeout * UNDO_AFTER
+    // A master with slots stays flagged so that its replicas can finish a failover, even if it keeps coming
+    // and going. If it still has the slots after that time, nobody has replaced it, and it is needed again.
+    let failover_had_time = failed_for > timeout * UNDO_AFTER;
+    !owns_slots || failover_had_time
     // </exercise>
 }

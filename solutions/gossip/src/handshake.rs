@@ -44,8 +44,15 @@ pub struct Welcome {
 /// or in a `MEET`.
 pub fn welcome(greeting: Greeting, known: bool) -> Welcome {
     // <exercise 7.1 welcome>
-    let meets = greeting == Greeting::Meet;
-    Welcome { answer: greeting != Greeting::Pong, handshake: meets && !known, listen: meets || known }
+    let is_meet = greeting == Greeting::Meet;
+    Welcome {
+        // If a pong were answered too, two nodes would exchange pongs forever.
+        answer: greeting != Greeting::Pong,
+        // An unknown sender may belong to another cluster. Only a `MEET` shows that an operator wants it
+        // here, so a stray ping cannot merge two clusters.
+        handshake: is_meet && !known,
+        listen: is_meet || known,
+    }
     // </exercise>
 }
 
@@ -78,8 +85,11 @@ pub enum Introduction {
 pub fn introduced<N: Eq>(expected: Expected<N>, speaker: N, known: bool) -> Introduction {
     // <exercise 7.1 introduced>
     match expected {
+        // An operator may `MEET` a member again, or this node itself. A second entry would count it twice.
         Expected::Anybody if known => Introduction::AlreadyKnown,
         Expected::Anybody => Introduction::Named,
+
+        // Addresses are reused, and another node's pong must not make a dead member look alive.
         Expected::Member(id) if id == speaker => Introduction::AsExpected,
         Expected::Member(_) => Introduction::SomebodyElse,
     }
@@ -92,6 +102,8 @@ pub fn introduced<N: Eq>(expected: Expected<N>, speaker: N, known: bool) -> Intr
 /// node is not added if it is `forgotten`: removed with `CLUSTER FORGET` within the last minute.
 pub fn worth_meeting(teller_is_known: bool, no_address: bool, forgotten: bool) -> bool {
     // <exercise 7.1 worth_meeting>
+    // `CLUSTER FORGET` reaches the nodes one by one. Without the ban, gossip from the others would add the
+    // forgotten node again.
     teller_is_known && !no_address && !forgotten
     // </exercise>
 }

@@ -77,30 +77,39 @@ impl Serving {
     /// The two waits never stop a node that already serves, such as a promoted replica.
     pub fn look(&mut self, now: Millis, timeout: Millis, seen: &Seen) -> bool {
         // <exercise 7.8>
-        let down = !self.ok;
-        if down && seen.i_am_master && now.since(self.started) < QUIET_START {
+        // The waits protect writes, which a replica does not take. They never stop a master that already
+        // serves, or a promotion would take its slots down again.
+        let was_serving = self.ok;
+        let waits_apply = seen.i_am_master && !was_serving;
+
+        // A restarted master knows only its saved configuration, and may have been replaced since.
+        let just_started = now.since(self.started) < QUIET_START;
+        if waits_apply && just_started {
             return false;
         }
-        if seen.reachable <= seen.voters / 2 {
+
+        // Exactly half is not enough, or both halves of a cluster would serve. The time is renewed at every
+        // check, because the wait must begin when the partition ends.
+        let in_minority = seen.reachable <= seen.voters / 2;
+        if in_minority {
             self.minority_at = Some(now);
-            self.why = Some(DownReason::Minority);
-            self.ok = false;
-            return !down;
         }
-        if seen.full_coverage && !seen.covered {
-            self.why = Some(DownReason::Coverage);
-            self.ok = false;
-            return !down;
-        }
-        let wait = timeout.clamp(LEAST_REJOIN, MOST_REJOIN);
-        let just_back = self.minority_at.is_some_and(|at| now.since(at) < wait);
-        if down && seen.i_am_master && just_back {
-            self.why = Some(DownReason::Rejoining);
-            return false;
-        }
-        self.why = None;
-        self.ok = true;
-        down
+
+        // The majority may have given this master's slots away, and that news needs time to arrive.
+        let rejoin_delay = timeout.clamp(LEAST_REJOIN, MOST_REJOIN);
+        let just_rejoined = self.minority_at.is_some_and(|at| now.since(at) < rejoin_delay);
+
+        self.why = if in_minority {
+            Some(DownReason::Minority)
+        } else if seen.full_coverage && !seen.covered {
+            Some(DownReason::Coverage)
+        } else if waits_apply && just_rejoined {
+            Some(DownReason::Rejoining)
+        } else {
+            None
+        };
+        self.ok = self.why.is_none();
+        self.ok != was_serving
         // </exercise>
     }
 }

@@ -48,19 +48,28 @@ pub struct Due {
 /// Several actions can be due at once. A time limit is exceeded only when *more* than that time has passed.
 pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
-    let half = timeout / 2;
-    let waiting = contact.ping_sent != Millis::ZERO;
-    let (ping_age, silent) = (now.since(contact.ping_sent), now.since(contact.data_received));
-    // Only a connection older than the node timeout is replaced, so a new one gets time to work.
-    let old = contact.linked.is_some_and(|since| now.since(since) > timeout);
-    let reconnect = old && waiting && ping_age > half && silent > half;
-    let linked = contact.linked.is_some() && !reconnect;
-    Due {
-        reconnect,
-        ping: linked && !waiting && now.since(contact.pong_received) > half,
-        // Any packet shows that the member is alive: its pong may be queued behind a large message.
-        suspect: waiting && ping_age.min(silent) > timeout,
-    }
+    let half_timeout = timeout / 2;
+    let ping_pending = contact.ping_sent != Millis::ZERO;
+
+    // Pinging after half the timeout detects a failure soon, without flooding the bus. Only one ping is
+    // pending at a time, because the timeouts below are measured from it.
+    let pong_is_old = now.since(contact.pong_received) > half_timeout;
+    let ping = contact.linked.is_some() && !ping_pending && pong_is_old;
+
+    // Silence means nothing until the member has been pinged. After that, any packet shows that it is
+    // alive, because its pong may be queued behind a large message.
+    let last_activity = contact.ping_sent.max(contact.data_received);
+    let silent_for = |limit: Millis| ping_pending && now.since(last_activity) > limit;
+
+    // The connection may have failed while the member is healthy, and a new one leaves it half a timeout to
+    // answer. Only an old connection is replaced, or every tick would replace the new one before it works.
+    let link_is_old = contact.linked.is_some_and(|opened| now.since(opened) > timeout);
+    let reconnect = link_is_old && silent_for(half_timeout);
+
+    // Suspicion needs no connection, because a dead machine accepts none.
+    let suspect = silent_for(timeout);
+
+    Due { reconnect, ping, suspect }
     // </exercise>
 }
 
@@ -75,12 +84,13 @@ pub fn extra_ping(
     mut candidate: impl FnMut(usize) -> Option<Millis>,
 ) -> Option<usize> {
     // <exercise 7.3>
+    // A small sample costs the same in a cluster of any size, and still favours the members with old pongs.
+    // A useless draw is not repeated, because there may be no member that can be pinged.
     let mut oldest: Option<(Millis, usize)> = None;
     for _ in 0..DRAWN {
         let index = rng.below(known.max(1) as u64) as usize;
-        if let Some(last_pong) = candidate(index)
-            && oldest.is_none_or(|(least, _)| last_pong < least)
-        {
+        let Some(last_pong) = candidate(index) else { continue };
+        if oldest.is_none_or(|(oldest_pong, _)| last_pong < oldest_pong) {
             oldest = Some((last_pong, index));
         }
     }

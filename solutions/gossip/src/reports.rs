@@ -49,6 +49,7 @@ impl<N: Ord> Reports<N> {
     /// exactly that age still counts.
     pub fn count(&mut self, now: Millis, timeout: Millis) -> usize {
         // <exercise 7.6 count>
+        // Without expiry, unrelated suspicions from different days could add up to a majority.
         let validity = timeout * HOLDS;
         self.said.retain(|_, at| now.since(*at) <= validity);
         self.said.len()

@@ -17,6 +17,7 @@ const AHEAD: Millis = Millis(500);
 /// never more than `known` minus two, since the sender and the receiver need no entry.
 pub fn wanted(known: usize) -> usize {
     // <exercise 7.4 wanted>
+    // With a fixed number, news about any one member would get rarer as the cluster grows.
     (known / 10).max(LEAST).min(known.saturating_sub(2))
     // </exercise>
 }
@@ -60,18 +61,28 @@ pub struct Candidate {
 /// The sender, a member in a handshake and one without an address never get an entry.
 pub fn choose<N: Copy>(rng: &mut Rng, members: impl IntoIterator<Item = (N, Candidate)>) -> Vec<N> {
     // <exercise 7.4 choose>
-    let (mut known, mut eligible, mut suspected) = (0, Vec::new(), Vec::new());
-    for (name, member) in members {
+    let mut known = 0;
+    let mut eligible = Vec::new();
+    let mut suspected = Vec::new();
+    for (id, member) in members {
         known += 1;
-        if member.myself || member.handshake || member.no_address {
+
+        // The header already describes the sender, and a temporary ID or a member without an address is of
+        // no use to the receiver.
+        let is_useless = member.myself || member.handshake || member.no_address;
+        if is_useless {
             continue;
         }
+
         if member.suspected {
-            suspected.push(name);
+            suspected.push(id);
         } else if member.linked || member.owns_slots {
-            eligible.push(name);
+            eligible.push(id);
         }
     }
+
+    // Failure reports expire, so a majority of them must reach one node within a short time. Suspected
+    // members are therefore not left to chance.
     let mut chosen = draw(rng, eligible, wanted(known));
     chosen.extend(suspected);
     chosen
@@ -129,15 +140,28 @@ pub type Rumour = GossipEntry;
 /// The three results are independent. A timestamp that is more than `AHEAD` after `now` is ignored.
 pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: bool) -> Belief {
     // <exercise 7.5>
-    let report = (teller_votes && !known.myself).then_some(rumour.failing);
-    let heard = rumour.pong_received;
-    let plausible = heard <= now + AHEAD && heard > known.pong_received;
-    Belief {
-        report,
-        // While any node suspects the member, ignore gossiped pong times: only a direct pong counts.
-        heard: (!rumour.failing && !known.waiting && !known.reported && plausible).then_some(heard),
-        take_address: known.failing && !rumour.failing && !rumour.no_address && !rumour.same_address,
-    }
+    // `FAIL` needs a majority of the masters with slots, so only their reports count. A healthy entry
+    // withdraws the sender's report, or an outdated one could complete that majority.
+    let report_counts = teller_votes && !known.myself;
+    let report = report_counts.then_some(rumour.failing);
+
+    // A newer pong time saves a ping. But if the member may be down, this node must find out whether it can
+    // reach the member itself. Its own flag does not matter: without a pending ping, the member has answered.
+    let may_be_down = rumour.failing || known.waiting || known.reported;
+
+    // An old time would cause needless pings. One from a fast clock would postpone the next ping, and so
+    // hide a failure.
+    let is_newer = rumour.pong_received > known.pong_received;
+    let is_plausible = rumour.pong_received <= now + AHEAD;
+    let accepts_time = !may_be_down && is_newer && is_plausible;
+    let heard = accepts_time.then_some(rumour.pong_received);
+
+    // The sender's address may be the outdated one. It is better only if it works, and ours does not.
+    let only_sender_reaches = known.failing && !rumour.failing;
+    let has_other_address = !rumour.no_address && !rumour.same_address;
+    let take_address = only_sender_reaches && has_other_address;
+
+    Belief { report, heard, take_address }
     // </exercise>
 }
 

@@ -54,7 +54,9 @@ impl Member for Process {
     }
 
     fn message(&mut self, from: Id, Knows(theirs): Knows, io: &mut Io<Self>) {
-        if self.dead.iter().any(|node| !theirs.contains(node)) {
+        // Replying lets a node that has missed the news pull it, instead of waiting to be chosen at random.
+        let sender_is_behind = self.dead.iter().any(|node| !theirs.contains(node));
+        if sender_is_behind {
             io.send(from, Knows(self.dead.clone()));
         }
         self.learn(theirs, io);
@@ -68,12 +70,14 @@ impl Member for Process {
 
 impl Process {
     fn learn(&mut self, mut news: Vec<Id>, io: &mut Io<Self>) {
+        // Only news is forwarded. Otherwise every message would cause several more, without end.
         news.retain(|node| !self.dead.contains(node));
         if news.is_empty() {
             return;
         }
-        self.dead.extend(&news);
+
         // Save first, because no other node may know of this death yet.
+        self.dead.extend(&news);
         io.save(&self.dead);
         news.into_iter().for_each(|node| io.report(Dead(node)));
         self.gossip(FANOUT, io);
@@ -81,6 +85,7 @@ impl Process {
 
     fn gossip(&self, number: usize, io: &mut Io<Self>) {
         for _ in 0..number {
+            // The offset starts at 1, so that no message is wasted on this node itself.
             let offset = io.random(1..io.members() as u64) as usize;
             io.send((io.me() + offset) % io.members(), Knows(self.dead.clone()));
         }
